@@ -8,19 +8,26 @@ internal sealed class ShardBacklogMemory
 {
     public const long Limit = 64 << 20;
 
+    /// <summary>Heartbeats and ordinary commits are no larger. There is as much memory again for them alone, so that large requests do not keep them out.</summary>
+    private const long SmallBytes = 64 << 10;
+
     private long _used;
 
-    /// <returns>False when too much waits. One request may be larger than the limit, if it is alone.</returns>
+    /// <returns>False when too much waits.</returns>
     public bool TryTake(long bytes)
     {
-        if (Interlocked.Add(ref _used, bytes) is var used && (used <= Limit || used == bytes))
+        bytes = Counted(bytes);
+        if (Interlocked.Add(ref _used, bytes) <= (bytes <= SmallBytes ? 2 * Limit : Limit))
         {
             return true;
         }
 
-        GiveBack(bytes);
+        Interlocked.Add(ref _used, -bytes);
         return false;
     }
 
-    public void GiveBack(long bytes) => Interlocked.Add(ref _used, -bytes);
+    public void GiveBack(long bytes) => Interlocked.Add(ref _used, -Counted(bytes));
+
+    // One request may be larger than the limit, if it is alone.
+    private static long Counted(long bytes) => Math.Min(bytes, Limit);
 }

@@ -663,12 +663,14 @@ public class ShardRunnerTests
             answers.Clear();
             await scene.AskAsync(null, (_, _, _) =>
             {
-                _ = PostAsync(ShardBacklogMemory.Limit);
-                _ = PostAsync(1);
+                _ = PostAsync(2 * ShardBacklogMemory.Limit);
+                _ = PostAsync(ShardBacklogMemory.Limit / 10);
+                // A heartbeat.
+                _ = PostAsync(0);
                 return ErrorCode.None;
             });
             Assert.Equal(ErrorCode.None, await scene.AskAsync("g", (_, _, _) => ErrorCode.None));
-            Assert.Equal([ErrorCode.CoordinatorNotAvailable, ErrorCode.None], answers);
+            Assert.Equal([ErrorCode.CoordinatorNotAvailable, ErrorCode.None, ErrorCode.None], answers);
         }
     }
 
