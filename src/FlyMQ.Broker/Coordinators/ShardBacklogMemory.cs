@@ -8,7 +8,7 @@ internal sealed class ShardBacklogMemory
 {
     public const long Limit = 64 << 20;
 
-    /// <summary>Heartbeats and ordinary commits are no larger. There is as much memory again for them alone, so that large requests do not keep them out.</summary>
+    /// <summary>Ordinary commits are no larger. There is as much memory again for them alone, so that large requests do not keep them out.</summary>
     private const long SmallBytes = 64 << 10;
 
     private long _used;
@@ -17,7 +17,8 @@ internal sealed class ShardBacklogMemory
     public bool TryTake(long bytes)
     {
         bytes = Counted(bytes);
-        if (Interlocked.Add(ref _used, bytes) <= (bytes <= SmallBytes ? 2 * Limit : Limit))
+        // A heartbeat takes nothing, and its member would be thrown out if it was refused.
+        if (bytes == 0 || Interlocked.Add(ref _used, bytes) <= (bytes <= SmallBytes ? 2 * Limit : Limit))
         {
             return true;
         }
