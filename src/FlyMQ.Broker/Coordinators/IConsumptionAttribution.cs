@@ -10,10 +10,11 @@ internal interface IConsumptionAttribution
     /// <param name="partition">That is fetched from.</param>
     /// <param name="clientId">As the fetch said it.</param>
     /// <param name="clientHost">With a slash before the address.</param>
-    FetchOwner Of(string topic, int partition, string? clientId, string clientHost);
+    /// <param name="client">The fetch's connection.</param>
+    FetchOwner Of(string topic, int partition, string? clientId, string clientHost, FetchingClient client);
 
     /// <summary>A fetch arrived, with records to read or without. The first one of a member says where its group begins. If it could be of several groups, it counts for each.</summary>
-    void Fetches(string topic, TopicIdPartition id, string? clientId, string clientHost, Offset from);
+    void Fetches(string topic, TopicIdPartition id, string? clientId, string clientHost, FetchingClient client, Offset from);
 }
 
 /// <param name="Group">

@@ -21,7 +21,7 @@ internal sealed class PartitionOwners : IConsumptionAttribution
     /// <summary>Where members began to fetch.</summary>
     public FetchStarts Starts { get; } = new();
 
-    public FetchOwner Of(string topic, int partition, string? clientId, string clientHost)
+    public FetchOwner Of(string topic, int partition, string? clientId, string clientHost, FetchingClient client)
     {
         if (!_owners.TryGetValue((topic, partition), out var owners))
         {
@@ -31,6 +31,11 @@ internal sealed class PartitionOwners : IConsumptionAttribution
         if (owners.Others > 0)
         {
             return FetchOwner.Nobody(UnattributedReason.SeveralGroups);
+        }
+
+        if (OwnerFor(owners, clientId, clientHost, client) is { } own)
+        {
+            return FetchOwner.To(own.Label);
         }
 
         string? found = null;
@@ -52,16 +57,23 @@ internal sealed class PartitionOwners : IConsumptionAttribution
         return found is null ? FetchOwner.Nobody(UnattributedReason.OtherClient) : FetchOwner.To(found);
     }
 
-    public void Fetches(string topic, TopicIdPartition id, string? clientId, string clientHost, Offset from)
+    public void Fetches(string topic, TopicIdPartition id, string? clientId, string clientHost, FetchingClient client, Offset from)
     {
         if (!_owners.TryGetValue((topic, id.Partition), out var owners))
         {
             return;
         }
 
+        if (owners.Others == 0)
+        {
+            Conclude(owners, clientId, clientHost, client);
+        }
+
+        var own = OwnerFor(owners, clientId, clientHost, client);
+        own?.IsReadBy(client);
         foreach (var owner in owners.Known)
         {
-            if (!owner.HasFetched && owner.Is(clientId, clientHost))
+            if (!owner.HasFetched && (own is null ? owner.Is(clientId, clientHost) : owner == own))
             {
                 Begin(owner, id, from);
             }
@@ -104,6 +116,43 @@ internal sealed class PartitionOwners : IConsumptionAttribution
             Forget(group);
             Starts.ForgetGroup(group);
         }
+    }
+
+    /// <summary>
+    /// Finds a connection's group where several have the same client id on one host. It is the only one that has the partition, or the only one whose member is not reading it over another
+    /// connection.
+    /// </summary>
+    private static void Conclude(Owners owners, string? clientId, string clientHost, FetchingClient client)
+    {
+        var (possible, free) = (0, 0);
+        (Owner? Possible, Owner? Free) last = default;
+        foreach (var owner in owners.Known)
+        {
+            if (owner.Is(clientId, clientHost))
+            {
+                (possible, last.Possible) = (possible + 1, owner);
+                (free, last.Free) = owner.HasReader ? (free, last.Free) : (free + 1, owner);
+            }
+        }
+
+        if ((possible == 1 ? last.Possible : free == 1 && client.Group is null ? last.Free : null) is { } only)
+        {
+            client.Conclude(only.Group);
+        }
+    }
+
+    private static Owner? OwnerFor(Owners owners, string? clientId, string clientHost, FetchingClient client)
+    {
+        var group = client.Group;
+        foreach (var owner in group is null ? [] : owners.Known)
+        {
+            if (owner.Group == group && owner.Is(clientId, clientHost))
+            {
+                return owner;
+            }
+        }
+
+        return null;
     }
 
     private void Begin(Owner owner, TopicIdPartition id, Offset from)
@@ -153,6 +202,7 @@ internal sealed class PartitionOwners : IConsumptionAttribution
     private sealed class Owner(string group, string label, string clientId, string clientHost)
     {
         private volatile bool _hasFetched;
+        private FetchingClient? _reader;
 
         public string Group => group;
 
@@ -163,6 +213,19 @@ internal sealed class PartitionOwners : IConsumptionAttribution
         {
             get => _hasFetched;
             set => _hasFetched = value;
+        }
+
+        /// <summary>True while the member's own connection is known and open.</summary>
+        public bool HasReader => Volatile.Read(ref _reader) is { IsGone: false, Group: not null };
+
+        public void IsReadBy(FetchingClient client)
+        {
+            // A member reads a partition over one connection. Of two that seem to be its own, one is not.
+            if (Volatile.Read(ref _reader) != client && Interlocked.Exchange(ref _reader, client) is { IsGone: false } other && other != client)
+            {
+                other.Doubt();
+                client.Doubt();
+            }
         }
 
         public bool Is(string? id, string host)

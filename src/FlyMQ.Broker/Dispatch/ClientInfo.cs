@@ -1,5 +1,6 @@
 using System.Net;
 using FlyMQ.Broker.Authorization;
+using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Quotas;
 using FlyMQ.Security;
 using FlyMQ.Security.Audit;
@@ -47,6 +48,9 @@ public sealed class ClientInfo(long connectionId, string listener, IPEndPoint re
 
     /// <summary>The rights that the client has used so far.</summary>
     internal KnownAccess Access { get; init; } = new(memory: null);
+
+    /// <summary>The group that the client fetches for.</summary>
+    internal FetchingClient Fetching { get; } = new();
 
     /// <summary>The client's quotas; null until there are some.</summary>
     internal KnownQuotas? Quotas { get; set; }

@@ -72,7 +72,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
             // Also without records: a group that waits at the end is not behind.
             if (!IsReplica && _slots[i] is { Partition: { } partition, Answer.ErrorCode: ErrorCode.None })
             {
-                services.Attribution.Fetches(partition.Topic, partition.Id, context.ClientId, context.Client.Host, new Offset(fetch.Partitions[i].Request.FetchOffset));
+                services.Attribution.Fetches(partition.Topic, partition.Id, context.ClientId, context.Client.Host, context.Client.Fetching, new Offset(fetch.Partitions[i].Request.FetchOffset));
             }
         }
     }
@@ -167,7 +167,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
             return;
         }
 
-        var whose = services.Attribution.Of(partition.Topic, partition.Id.Partition, context.ClientId, context.Client.Host);
+        var whose = services.Attribution.Of(partition.Topic, partition.Id.Partition, context.ClientId, context.Client.Host, context.Client.Fetching);
         group = whose.Group;
         var consumed = partition.Traffic.ConsumedBy(whose.Group);
         consumed.Fetched(slot.RecordsFrom(fetchOffset), records.Length);

@@ -299,6 +299,7 @@ internal sealed class ClientListeners : IAsyncDisposable
             running.SetResult();
             _services.Gate?.Leave(client);
             client.Access.Forget();
+            client.Fetching.Leave();
             _events.Disconnected(client.ConnectionId, client.Remote);
         }
     }

@@ -9,23 +9,24 @@ namespace FlyMQ.Broker.Tests.Attribution;
 public sealed class PartitionOwnersTests
 {
     private readonly PartitionOwners _owners = new();
+    private readonly FetchingClient _client = new();
 
     [Fact]
     public void Member_that_names_a_partition_a_million_times_owns_it_once()
     {
         _owners.Set("g", "g", Enumerable.Repeat(Of("orders", 0, "client", "/h"), 1_000_000));
-        Assert.Equal("g", _owners.Of("orders", 0, "client", "/h").Group);
+        Assert.Equal("g", _owners.Of("orders", 0, "client", "/h", _client).Group);
     }
 
     [Fact]
     public void A_fetch_belongs_to_the_one_group_whose_member_has_its_client_id_and_host_and_the_partition()
     {
         _owners.Set("g", "g", [Of("orders", 0, "client", "/10.0.0.1"), Of("orders", 1, "client", "/10.0.0.2")]);
-        Assert.Equal("g", _owners.Of("orders", 0, "client", "/10.0.0.1").Group);
-        Assert.Equal("g", _owners.Of("orders", 1, "client", "/10.0.0.2").Group);
-        Assert.Equal(FetchOwner.Nobody(UnattributedReason.OtherClient), _owners.Of("orders", 1, "client", "/10.0.0.1"));
-        Assert.Equal(FetchOwner.Nobody(UnattributedReason.OtherClient), _owners.Of("orders", 0, "another", "/10.0.0.1"));
-        Assert.Equal(FetchOwner.Nobody(UnattributedReason.NoGroup), _owners.Of("payments", 0, "client", "/10.0.0.1"));
+        Assert.Equal("g", _owners.Of("orders", 0, "client", "/10.0.0.1", _client).Group);
+        Assert.Equal("g", _owners.Of("orders", 1, "client", "/10.0.0.2", _client).Group);
+        Assert.Equal(FetchOwner.Nobody(UnattributedReason.OtherClient), _owners.Of("orders", 1, "client", "/10.0.0.1", _client));
+        Assert.Equal(FetchOwner.Nobody(UnattributedReason.OtherClient), _owners.Of("orders", 0, "another", "/10.0.0.1", _client));
+        Assert.Equal(FetchOwner.Nobody(UnattributedReason.NoGroup), _owners.Of("payments", 0, "client", "/10.0.0.1", _client));
     }
 
     [Fact]
@@ -34,17 +35,17 @@ public sealed class PartitionOwnersTests
         _owners.Set("g", "g", [Of("orders", 0, "client", "/h")]);
         _owners.Set("h", "h", [Of("orders", 0, "client", "/h")]);
         _owners.Set("i", "i", [Of("orders", 0, "another", "/h")]);
-        Assert.Equal(FetchOwner.Nobody(UnattributedReason.SeveralGroups), _owners.Of("orders", 0, "client", "/h"));
-        Assert.Equal("i", _owners.Of("orders", 0, "another", "/h").Group);
+        Assert.Equal(FetchOwner.Nobody(UnattributedReason.SeveralGroups), _owners.Of("orders", 0, "client", "/h", _client));
+        Assert.Equal("i", _owners.Of("orders", 0, "another", "/h", _client).Group);
         _owners.Remove("h");
-        Assert.Equal("g", _owners.Of("orders", 0, "client", "/h").Group);
+        Assert.Equal("g", _owners.Of("orders", 0, "client", "/h", _client).Group);
     }
 
     [Fact]
     public void The_first_fetch_of_a_member_says_where_its_group_begins()
     {
         var id = new TopicIdPartition(Guid.NewGuid(), 0);
-        void Fetch(string client, long offset) => _owners.Fetches("orders", id, client, "/h", new Offset(offset));
+        void Fetch(string client, long offset) => _owners.Fetches("orders", id, client, "/h", _client, new Offset(offset));
         _owners.Set("g", "g", [Of("orders", 0, "client", "/h")]);
         Fetch("another", 3);
         Assert.Null(_owners.Starts.Of("g", id));
@@ -68,15 +69,15 @@ public sealed class PartitionOwnersTests
     {
         _owners.Set("g", "g", [Of("orders", 0, "client", "/h"), Of("orders", 1, "client", "/h")]);
         _owners.Set("g", "g", [Of("orders", 1, "client", "/h")]);
-        Assert.Equal(FetchOwner.Nobody(UnattributedReason.NoGroup), _owners.Of("orders", 0, "client", "/h"));
-        Assert.Equal("g", _owners.Of("orders", 1, "client", "/h").Group);
+        Assert.Equal(FetchOwner.Nobody(UnattributedReason.NoGroup), _owners.Of("orders", 0, "client", "/h", _client));
+        Assert.Equal("g", _owners.Of("orders", 1, "client", "/h", _client).Group);
     }
 
     [Fact]
     public void A_client_without_an_id_matches_a_member_with_an_empty_one()
     {
         _owners.Set("g", "g", [Of("orders", 0, "", "/h")]);
-        Assert.Equal("g", _owners.Of("orders", 0, null, "/h").Group);
+        Assert.Equal("g", _owners.Of("orders", 0, null, "/h", _client).Group);
     }
 
     [Fact]
@@ -84,8 +85,8 @@ public sealed class PartitionOwnersTests
     {
         var beginning = new string('c', AssignedPartition.MostOfClientId);
         _owners.Set("g", "g", [Of("orders", 0, beginning, "/h")]);
-        Assert.Equal("g", _owners.Of("orders", 0, beginning + "1", "/h").Group);
-        Assert.Equal(FetchOwner.Nobody(UnattributedReason.OtherClient), _owners.Of("orders", 0, beginning[1..], "/h"));
+        Assert.Equal("g", _owners.Of("orders", 0, beginning + "1", "/h", _client).Group);
+        Assert.Equal(FetchOwner.Nobody(UnattributedReason.OtherClient), _owners.Of("orders", 0, beginning[1..], "/h", _client));
     }
 
     /// <summary>A group may have ten thousand partitions, and all shards share the lock.</summary>
@@ -95,7 +96,7 @@ public sealed class PartitionOwnersTests
         var hasChanged = false;
         _owners.Set("g", "g", LookThrough());
         Assert.True(hasChanged);
-        Assert.Equal(["g", "h"], new[] { "g", "h" }.Select(client => _owners.Of("orders", 0, client, "/h").Group));
+        Assert.Equal(["g", "h"], new[] { "g", "h" }.Select(client => _owners.Of("orders", 0, client, "/h", _client).Group));
 
         IEnumerable<AssignedPartition> LookThrough()
         {
@@ -109,9 +110,9 @@ public sealed class PartitionOwnersTests
     {
         _owners.Set("g", "<other>", [Of("orders", 0, "client", "/h")]);
         _owners.Set("h", "<other>", [Of("orders", 0, "client", "/h")]);
-        Assert.Equal("<other>", _owners.Of("orders", 0, "client", "/h").Group);
+        Assert.Equal("<other>", _owners.Of("orders", 0, "client", "/h", _client).Group);
         _owners.Remove("g");
-        Assert.Equal("<other>", _owners.Of("orders", 0, "client", "/h").Group);
+        Assert.Equal("<other>", _owners.Of("orders", 0, "client", "/h", _client).Group);
     }
 
     [Fact]
@@ -126,7 +127,7 @@ public sealed class PartitionOwnersTests
         var before = GC.GetAllocatedBytesForCurrentThread();
         _owners.Set("late", "late", [Of("orders", 0, "late", "/h")]);
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 10_000);
-        Assert.Equal(FetchOwner.Nobody(UnattributedReason.SeveralGroups), _owners.Of("orders", 0, "late", "/h"));
+        Assert.Equal(FetchOwner.Nobody(UnattributedReason.SeveralGroups), _owners.Of("orders", 0, "late", "/h", _client));
 
         // They are told apart again when most have left.
         for (var i = 1; i < groups; i++)
@@ -135,21 +136,21 @@ public sealed class PartitionOwnersTests
         }
 
         _owners.Set("late", "late", [Of("orders", 0, "late", "/h")]);
-        Assert.Equal(("0", "late"), (_owners.Of("orders", 0, "client 0", "/h").Group, _owners.Of("orders", 0, "late", "/h").Group));
+        Assert.Equal(("0", "late"), (_owners.Of("orders", 0, "client 0", "/h", _client).Group, _owners.Of("orders", 0, "late", "/h", _client).Group));
         _owners.Remove("0");
         _owners.Remove("late");
-        Assert.Equal(FetchOwner.Nobody(UnattributedReason.NoGroup), _owners.Of("orders", 0, "late", "/h"));
+        Assert.Equal(FetchOwner.Nobody(UnattributedReason.NoGroup), _owners.Of("orders", 0, "late", "/h", _client));
     }
 
     [Fact]
     public void Looking_up_allocates_nothing()
     {
         _owners.Set("g", "g", [Of("orders", 0, "client", "/h")]);
-        _owners.Of("orders", 0, "client", "/h");
+        _owners.Of("orders", 0, "client", "/h", _client);
         Assert.Equal(0, Allocations.Of(() =>
         {
-            _owners.Of("orders", 0, "client", "/h");
-            _owners.Of("orders", 1, "client", "/h");
+            _owners.Of("orders", 0, "client", "/h", _client);
+            _owners.Of("orders", 1, "client", "/h", _client);
         }));
     }
 

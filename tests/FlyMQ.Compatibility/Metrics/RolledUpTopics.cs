@@ -131,6 +131,7 @@ public sealed class RolledUpTopics
         Assert.Equal(4 + 2, scrape["flymq_consumer_group_lag", ("group", "readers"), ("topic", "t"), ("partition", "<all>")]);
         Assert.Empty(scrape.Of("flymq_topic_oldest_offset"));
         Assert.Empty(scrape.Of("flymq_topic_newest_offset"));
+        Assert.Empty(scrape.Of("flymq_consumer_group_committed_offset"));
         Assert.Equal(["<all>"], scrape.Values("partition"));
     }
 
@@ -152,12 +153,17 @@ public sealed class RolledUpTopics
         ReadAll(first);
         Assert.Equal(10, (await Scrape.OfAsync(broker.MetricsPort))["flymq_messages_consumed_total", ("topic", "shared"), ("group", "first")]);
 
-        // A second group with the same client id on the same machine: whose a fetch is cannot be told.
+        // A second group with the same client id on the same machine: the first one's connection is known, so the new one is the second's.
         using var second = Member(broker, "second", "same");
         ReadAll(second);
+        Assert.Equal(10, (await Scrape.OfAsync(broker.MetricsPort))["flymq_messages_consumed_total", ("topic", "shared"), ("group", "second")]);
+
+        // One more reader with that id belongs to neither, as far as the broker can tell.
+        using var stranger = new ConsumerBuilder<Ignore, string>(new ConsumerConfig { BootstrapServers = broker.Address, GroupId = "stranger", ClientId = "same", EnableAutoCommit = false }).Build();
+        stranger.Assign(new TopicPartitionOffset("shared", 0, Offset.Beginning));
+        ReadAll(stranger);
         var ambiguous = await Scrape.OfAsync(broker.MetricsPort);
-        Assert.Equal(10, ambiguous["flymq_messages_consumed_total", ("topic", "shared"), ("group", "<unattributed>")]);
-        Assert.Null(ambiguous.Find("flymq_messages_consumed_total", ("topic", "shared"), ("group", "second")));
+        Assert.All(["first", "second", "<unattributed>"], group => Assert.Equal(10, ambiguous["flymq_messages_consumed_total", ("topic", "shared"), ("group", group)]));
         Assert.Equal(["flymq_messages_unattributed_total{topic=shared,reason=several_groups} 10"], ambiguous.Of("flymq_messages_unattributed_total"));
 
         using var third = Member(broker, "third", "another");
