@@ -1,5 +1,7 @@
 # What FlyMQ's metrics can tell of trouble. Thresholds are beginnings: set them to what is normal for you.
 #   critical: clients are without service, or records are about to be lost; warning: somebody should look today.
+# A broker that is not ready has one alert, FlyMQNotReady. Alerts about what follows from that are silent meanwhile.
+# Each alert has a paragraph in docs/runbooks.md. With --web.user-assets=docs Prometheus serves that page, and runbook_url leads there.
 # alerts.test.yml shows each of them firing and not firing: promtool test rules alerts.test.yml
 groups:
   - name: flymq-broker-alerts
@@ -12,6 +14,7 @@ groups:
         annotations:
           summary: "FlyMQ at {{ $labels.instance }} does not answer"
           description: "Its metrics could not be read for a minute. Runbook: see whether the process runs and what its last log lines say; a broker that serves clients but not metrics has logged that the metrics port was taken."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqbrokerdown"
 
       - alert: FlyMQNotScraped
         expr: absent(up{job="flymq"})
@@ -21,6 +24,7 @@ groups:
         annotations:
           summary: "Prometheus scrapes no FlyMQ broker"
           description: "There is no target in the job flymq, so that no other alert can fire. Runbook: compare scrape_configs with the brokers there are."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqnotscraped"
 
       - alert: FlyMQBrokerRestarts
         expr: resets(flymq_server_uptime_seconds{job="flymq"}[30m]) >= 3
@@ -29,6 +33,7 @@ groups:
         annotations:
           summary: "FlyMQ at {{ $labels.instance }} restarted {{ $value }} times in 30 minutes"
           description: "Its uptime began again. Runbook: read the log lines before each start; memory that ran out is in the kernel's log and not in the broker's."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqbrokerrestarts"
 
       - alert: FlyMQNoLeader
         expr: max by (job, instance) (flymq_cluster_leader{job="flymq"}) == 0
@@ -38,6 +43,7 @@ groups:
         annotations:
           summary: "FlyMQ at {{ $labels.instance }} knows no leader of the metadata quorum"
           description: "Topics cannot be created or changed without one. Runbook: see that a majority of the voters runs and reaches each other at metadata.listen."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqnoleader"
 
       - alert: FlyMQLeaderElections
         expr: increase(flymq_raft_elections_total{job="flymq"}[15m]) > 3
@@ -46,17 +52,55 @@ groups:
         annotations:
           summary: "FlyMQ at {{ $labels.instance }} has seen {{ printf `%.0f` $value }} elections in 15 minutes"
           description: "A quorum at rest elects nobody. Runbook: look for restarts, slow flushes (FlyMQSyncLatencyHigh) and a network that loses packets between the voters."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqleaderelections"
 
       - alert: FlyMQNotReady
         expr: |
           flymq_health_ok{job="flymq", endpoint="ready"} == 0
-            unless on (job, instance) flymq_health_problem{job="flymq", reason=~"starting|recovering|draining|storage_full"} == 1
+            unless on (job, instance) flymq_health_problem{job="flymq", reason=~"starting|recovering|draining"} == 1
         for: 2m
         labels:
           severity: critical
         annotations:
           summary: "FlyMQ at {{ $labels.instance }} is not ready for clients"
-          description: "It runs, and does not serve as it should. Runbook: flymq_health_problem == 1 names the reason, and GET /health on the port of the health checks says it in a sentence; a start, a stop and a full disk are no reason for this alert."
+          description: "It runs, and does not serve as it should. Runbook: flymq_health_problem == 1 names the reason, and GET /health on the port of the health checks says it in a sentence; a start and a stop are no reason for this alert."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqnotready"
+
+      - alert: FlyMQUnhealthy
+        expr: |
+          max by (job, instance, reason) (flymq_health_problem{job="flymq", reason=~"storage_failed|groups_unavailable"}) == 1
+            unless on (job, instance) flymq_health_ok{job="flymq", endpoint="ready"} == 0
+            unless on (job, instance) flymq_health_problem{job="flymq", reason="storage_full"} == 1
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "FlyMQ at {{ $labels.instance }} serves only a part of its clients: {{ $labels.reason }}"
+          description: "It stays ready, because the others need it. Runbook: GET /health on the port of the health checks says what is wrong, and the broker's log says why."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqunhealthy"
+
+      - alert: FlyMQMemoryHigh
+        expr: max by (job, instance) (flymq_health_problem{job="flymq", reason="memory_high"}) == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "FlyMQ at {{ $labels.instance }} uses over 90 % of its memory"
+          description: "It has given back what it could. At the limit the kernel ends it. Runbook: compare flymq_connection_memory_bytes, flymq_request_memory_bytes and flymq_storage_tail_memory_bytes with their limits; lower those, or give the broker more."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqmemoryhigh"
+
+      - alert: FlyMQCanarySlow
+        expr: |
+          min_over_time(flymq_canary_seconds{job="flymq"}[5m]) > 1
+            unless on (job, instance) flymq_health_ok{job="flymq", endpoint="ready"} == 0
+            unless on (job, instance) flymq_health_problem{job="flymq", reason="storage_full"} == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "FlyMQ at {{ $labels.instance }} takes {{ $value | humanizeDuration }} to write a record and read it back"
+          description: "Clients wait as long, even if none is there to show it. Runbook: see the processor time and the flushes on the dashboard, and /debug/slow on the port of the health checks."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqcanaryslow"
 
       - alert: FlyMQConnectionsLeap
         expr: |
@@ -68,15 +112,19 @@ groups:
         annotations:
           summary: "FlyMQ at {{ $labels.instance }} has {{ $value | humanize }} connections, over three times the hour's average"
           description: "Most often a client that makes a new connection for each record, or a deployment that started twice. Runbook: count connections by peer address (ss -tn) and look at what that client changed."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqconnectionsleap"
 
       - alert: FlyMQProduceLatencyHigh
-        expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(flymq_produce_latency_seconds_bucket{job="flymq"}[5m]))) > 0.5
+        expr: |
+          histogram_quantile(0.99, sum by (job, instance, le) (rate(flymq_produce_latency_seconds_bucket{job="flymq"}[5m]))) > 0.5
+            unless on (job, instance) flymq_health_ok{job="flymq", endpoint="ready"} == 0
         for: 10m
         labels:
           severity: warning
         annotations:
           summary: "The slowest 1 % of produces at {{ $labels.instance }} take over {{ $value | humanizeDuration }}"
           description: "From a request's last byte to its answer, the flush included. Runbook: when the flushes are slow as well (FlyMQSyncLatencyHigh) it is the disk, otherwise see processor time and the size of requests."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqproducelatencyhigh"
 
       - alert: FlyMQFileHandlesNearLimit
         expr: instance:flymq_process_open_fds:ratio{job="flymq"} > 0.8
@@ -86,6 +134,7 @@ groups:
         annotations:
           summary: "FlyMQ at {{ $labels.instance }} has {{ $value | humanizePercentage }} of its file handles open"
           description: "At the limit it can neither take connections nor open segments. Runbook: raise LimitNOFILE (the broker takes the hard limit), and see whether connections or partitions have leapt."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqfilehandlesnearlimit"
 
       - alert: FlyMQConnectionsRefused
         expr: sum by (job, instance, reason) (increase(flymq_server_connections_refused_total{job="flymq"}[10m])) > 0
@@ -95,6 +144,7 @@ groups:
         annotations:
           summary: "FlyMQ at {{ $labels.instance }} refuses connections: {{ $labels.reason }}"
           description: "Clients are turned away at network.{{ $labels.reason }}. Runbook: count connections by peer address (ss -tn); raise the limit when they are all wanted."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqconnectionsrefused"
 
       - alert: FlyMQThreadPoolStarved
         expr: min_over_time(flymq_runtime_thread_pool_queue_length{job="flymq"}[5m]) > 50
@@ -104,15 +154,21 @@ groups:
         annotations:
           summary: "{{ $value | humanize }} pieces of work wait for a thread at FlyMQ at {{ $labels.instance }}"
           description: "The thread pool's queue has not been shorter for five minutes, so every request is late. Runbook: see processor time (flymq_process_cpu_seconds_total): all cores busy is too few cores, idle ones are a disk or something else that blocks."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqthreadpoolstarved"
 
+      # A full disk and an offline partition make errors too, and have alerts of their own.
       - alert: FlyMQRequestErrors
-        expr: instance:flymq_request_errors:ratio_rate5m{job="flymq"} > 0.05
+        expr: |
+          instance:flymq_request_errors:ratio_rate5m{job="flymq"} > 0.05
+            unless on (job, instance) flymq_health_ok{job="flymq", endpoint="health"} == 0
+            unless on (job, instance) flymq_partitions_offline{job="flymq"} > 0
         for: 10m
         labels:
           severity: warning
         annotations:
           summary: "FlyMQ at {{ $labels.instance }} answers {{ printf `%.2f` $value }} errors per request"
           description: "More than one for twenty requests for ten minutes; what belongs to how groups work is left out. Runbook: sum by (api, error) (rate(flymq_request_errors_total[5m])) says which, and flymq_client_connections what kinds of clients there are."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqrequesterrors"
 
       - alert: FlyMQSeriesLeftOut
         expr: flymq_metrics_series_left_out{job="flymq"} > 0
@@ -122,6 +178,7 @@ groups:
         annotations:
           summary: "FlyMQ at {{ $labels.instance }} leaves {{ $value | humanize }} series off its page"
           description: "There is more than observability.metrics.max_series or max_bytes, so that alerts may miss what they watch. Runbook: raise them, turn observability.metrics.partition_detail off, or delete topics and groups that nobody needs."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqseriesleftout"
 
       - alert: FlyMQSeriesRolledUp
         expr: sum by (job, instance) (flymq_metrics_rolled_up_topics{job="flymq"} + flymq_metrics_rolled_up_groups{job="flymq"}) > 0
@@ -131,173 +188,209 @@ groups:
         annotations:
           summary: "{{ $value | humanize }} topics and groups of FlyMQ at {{ $labels.instance }} have no series of their own"
           description: "They are counted together as <other>, and alerts see the sum or the worst of them. Runbook: raise observability.metrics.max_topics or max_groups and restart; many groups with made-up names are a client that makes a new one at each start."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqseriesrolledup"
 
   - name: flymq-consumer-alerts
+    interval: 1m
     rules:
-      - alert: FlyMQConsumerLagHigh
-        expr: sum by (job, group, topic) (flymq_consumer_group_lag{job="flymq"}) > 100000
-        for: 10m
-        labels:
-          severity: warning
-        annotations:
-          summary: "Group {{ $labels.group }} is {{ $value | humanize }} records behind on {{ $labels.topic }}"
-          description: "More than 100,000 records for ten minutes. Runbook: see in the dashboard whether the lag is on all partitions (add members, or make processing faster) or on one (a hot key, or a record the consumer fails on)."
-
-      - alert: FlyMQConsumerLagGrowing
+      # Ages count from the arrival at the broker, so old timestamps fool nobody. A group that replays a topic and will soon be done is left in peace.
+      - alert: FlyMQConsumerLagSecondsHigh
         expr: |
-          group_topic:flymq_consumer_group_lag:sum{job="flymq"} > 1000
-            and group_topic:flymq_consumer_group_lag:sum{job="flymq"} > 1.2 * (group_topic:flymq_consumer_group_lag:sum{job="flymq"} offset 15m)
-            and deriv(group_topic:flymq_consumer_group_lag:sum{job="flymq"}[15m]) > 0
+          group_topic:flymq_consumer_group_arrival_lag_seconds:max{job="flymq"} > 10 * 60
+            and flymq_consumer_group_catch_up_seconds{job="flymq"} > 60 * 60
+            and on (job, instance, group) flymq_consumer_group_last_commit_age_seconds{job="flymq"} < 10 * 60
         for: 15m
         labels:
           severity: warning
         annotations:
-          summary: "Group {{ $labels.group }} falls behind on {{ $labels.topic }}: {{ $value | humanize }} records, and growing"
-          description: "The lag grew by a fifth or more in each quarter of an hour. Runbook: compare the topic's produce rate with the group's consume rate; add members up to the number of partitions, or find what slowed them."
+          summary: "Group {{ $labels.group }} is {{ $value | humanizeDuration }} behind on {{ $labels.topic }}"
+          description: "It commits, but its next record arrived over ten minutes ago, and it will not catch up within an hour. Runbook: see in the dashboard whether all partitions wait (add members, or make processing faster) or one (a hot key, or a record the consumer fails on)."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqconsumerlagsecondshigh"
 
-      - alert: FlyMQGroupWithoutMembers
+      - alert: FlyMQGroupStopped
         expr: |
-          sum by (job, group) (flymq_consumer_group_lag{job="flymq"}) > 0
-            and on (job, group) max by (job, group) (flymq_consumer_group_members{job="flymq"}) == 0
+          group:flymq_consumer_group_arrival_lag_seconds:max{job="flymq"} > 10 * 60
+            and max_over_time(group:flymq_consumer_group_steady:bool{job="flymq"}[1d])
+            unless group:flymq_consumer_group_active:bool{job="flymq"}
+            unless on (job, instance) flymq_health_ok{job="flymq", endpoint="ready"} == 0
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: "Group {{ $labels.group }} has no members and {{ $value | humanize }} records to read"
-          description: "Nobody has read for ten minutes what the group has not committed. Runbook: start its consumers; a group that is not needed any more is deleted, and this alert with it."
+          summary: "Group {{ $labels.group }} has stopped, and its next record has waited {{ $value | humanizeDuration }}"
+          description: "It read without a pause for at least an hour, and now has neither members nor commits. The alert ends after a day. Runbook: start its consumers; a group that is not needed any more is deleted, and this alert with it."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqgroupstopped"
 
+      # A rolling restart makes many rebalances too, and is over within twenty minutes.
       - alert: FlyMQGroupRebalancesOften
-        expr: increase(flymq_consumer_group_rebalances_total{job="flymq"}[15m]) > 10
+        expr: increase(flymq_consumer_group_rebalances_total{job="flymq"}[10m]) > 2
+        for: 30m
         labels:
           severity: warning
         annotations:
-          summary: "Group {{ $labels.group }} rebalanced {{ printf `%.0f` $value }} times in 15 minutes"
-          description: "Members come and go, and read little in between. Runbook: look for consumers that restart or take longer than max.poll.interval.ms for what one poll gives them."
+          summary: "Group {{ $labels.group }} rebalanced {{ printf `%.0f` $value }} times in 10 minutes"
+          description: "Members have come and gone for half an hour, and read little in between. Runbook: look for consumers that restart or take longer than max.poll.interval.ms for what one poll gives them."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqgrouprebalancesoften"
 
       - alert: FlyMQProduceStopped
         expr: |
-          sum by (job, topic) (rate(flymq_messages_produced_total{job="flymq"}[10m])) == 0
-            and sum by (job, topic) (rate(flymq_messages_produced_total{job="flymq"}[1h] offset 15m)) > 1
+          max_over_time(topic:flymq_messages_produced:rate5m{job="flymq"}[10m]) == 0
+            and max_over_time(topic:flymq_messages_produced_steady:bool{job="flymq"}[1d])
+            unless on (job, instance) flymq_health_ok{job="flymq", endpoint="health"} == 0
         for: 5m
         labels:
           severity: warning
         annotations:
           summary: "Nothing is produced to {{ $labels.topic }} any more"
-          description: "In the hour before it was more than a record a second. The alert ends by itself when that hour is over. Runbook: see whether the producers run and what errors they report."
+          description: "It got records without a pause for at least an hour, and none for a quarter of an hour. The alert ends after a day. Runbook: see whether the producers run, reach the broker, and what errors they report."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqproducestopped"
 
-      - alert: FlyMQConsumerLagSecondsHigh
-        expr: group_topic:flymq_consumer_group_lag_seconds:max{job="flymq"} > 600
-        for: 10m
-        labels:
-          severity: warning
-        annotations:
-          summary: "Group {{ $labels.group }} is {{ $value | humanizeDuration }} behind on {{ $labels.topic }}"
-          description: "The oldest record that it has not committed has waited for over ten minutes, and so for ten minutes. Runbook: see in the dashboard whether all partitions wait (add members, or make processing faster) or one (a hot key, or a record the consumer fails on)."
-
+      # A record with an old timestamp has no headroom when it arrives. That is no risk for a group that reads it at once.
       - alert: FlyMQRetentionRisk
         expr: |
-          group_topic:flymq_consumer_group_retention_headroom_seconds:min{job="flymq"} < 3600
-            and group_topic:flymq_consumer_group_retention_headroom_seconds:min{job="flymq"} < group_topic:flymq_consumer_group_lag_seconds:max{job="flymq"}
+          min by (job, instance, group, topic) (
+            flymq_consumer_group_retention_headroom_seconds{job="flymq"} < 60 * 60
+              and flymq_consumer_group_retention_headroom_seconds{job="flymq"} < flymq_consumer_group_arrival_lag_seconds{job="flymq"}
+              and flymq_consumer_group_arrival_lag_seconds{job="flymq"} > 2 * 60
+          )
+            and on (job, instance, group) group:flymq_consumer_group_used:bool{job="flymq"}
         for: 5m
         labels:
           severity: critical
         annotations:
           summary: "Group {{ $labels.group }} loses records of {{ $labels.topic }} in {{ $value | humanizeDuration }}"
           description: "Retention deletes the first record that the group has not read within the hour, and more than half of the time there was for it is over. Runbook: raise retention.ms or retention.bytes of the topic at once, then see why the group is behind."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqretentionrisk"
 
       - alert: FlyMQGroupStuck
         expr: |
-          max by (job, group) (flymq_consumer_group_last_commit_age_seconds{job="flymq"}) > 900
-            and on (job, group) group:flymq_consumer_group_lag:sum{job="flymq"} > 0
-            and on (job, group) max by (job, group) (flymq_consumer_group_members{job="flymq"}) > 0
+          flymq_consumer_group_last_commit_age_seconds{job="flymq"} > 15 * 60
+            and group:flymq_consumer_group_arrival_lag_seconds:max{job="flymq"} > 10 * 60
+            and flymq_consumer_group_members{job="flymq"} > 0
+            unless on (job, instance) flymq_health_ok{job="flymq", endpoint="ready"} == 0
         for: 5m
         labels:
           severity: warning
         annotations:
           summary: "Group {{ $labels.group }} has members and records to read, and has not committed for {{ $value | humanizeDuration }}"
-          description: "Its members send heartbeats and get nowhere. Runbook: look for one that hangs in processing or fails on the same record again and again; the worst partition is at the top of flymq_consumer_group_lag_seconds."
+          description: "Its members send heartbeats and get nowhere. Runbook: look for one that hangs in processing or fails on the same record again and again; the worst partition is at the top of flymq_consumer_group_arrival_lag_seconds."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqgroupstuck"
 
       - alert: FlyMQGroupNeverCommitted
         expr: |
-          max by (job, group) (flymq_consumer_group_uncommitted_partitions{job="flymq"}) > 0
-            and on (job, group) group:flymq_consumer_group_lag:sum{job="flymq"} > 0
-            unless on (job, group) flymq_consumer_group_last_commit_age_seconds{job="flymq"}
+          flymq_consumer_group_uncommitted_partitions{job="flymq"} > 0
+            and group:flymq_consumer_group_lag:sum{job="flymq"} > 0
+            unless flymq_consumer_group_last_commit_age_seconds{job="flymq"}
         for: 15m
         labels:
           severity: warning
         annotations:
           summary: "Group {{ $labels.group }} has records to read and has never committed"
           description: "It may be stuck from the first record: {{ $value | humanize }} of its partitions have no offset. Runbook: look for a consumer that fails on its first records, or has enable.auto.commit off and commits nothing; one that keeps its offsets elsewhere is to be left out of this rule."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqgroupnevercommitted"
 
       # A loss is told for an hour. A counter begins with its first loss, which increase() does not see.
       - alert: FlyMQRecordsLost
         expr: |
-          sum by (job, group, topic) (
+          sum by (job, instance, group, topic) (
             increase(flymq_consumer_group_records_lost_total{job="flymq"}[1h]) > 0
               or (flymq_consumer_group_records_lost_total{job="flymq"} unless flymq_consumer_group_records_lost_total{job="flymq"} offset 1h)
           )
+            and on (job, instance, group) group:flymq_consumer_group_used:bool{job="flymq"}
         for: 5m
         labels:
           severity: critical
         annotations:
           summary: "Group {{ $labels.group }} has lost {{ $value | humanize }} records of {{ $labels.topic }}"
           description: "They were deleted in the last hour, before the group had committed them, and its lag fell with them. Runbook: raise retention.ms or retention.bytes of the topic if the group is still behind, then send the records again from their source."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqrecordslost"
 
       - alert: FlyMQOffsetBeyondEnd
-        expr: max by (job, group, topic) (flymq_consumer_group_offset_beyond_end{job="flymq"}) > 0
+        expr: max by (job, instance, group, topic) (flymq_consumer_group_offset_beyond_end{job="flymq"}) > 0
         for: 5m
         labels:
           severity: warning
         annotations:
           summary: "Group {{ $labels.group }} has an offset {{ $value | humanize }} records beyond the end of {{ $labels.topic }}"
           description: "Its lag reads 0, and its consumer fails or begins anew by its auto.offset.reset. Runbook: see whether records were lost in a crash or the offset was set by hand; then stop the consumers and reset the group's offsets."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqoffsetbeyondend"
+
+      - alert: FlyMQOffsetsExpireSoon
+        expr: |
+          flymq_consumer_group_offsets_expire_seconds{job="flymq"} < 24 * 60 * 60
+            and flymq_consumer_group_offsets_expire_seconds{job="flymq"} < flymq_consumer_group_last_commit_age_seconds{job="flymq"}
+            and group:flymq_consumer_group_lag:sum{job="flymq"} > 0
+            and on (job, instance, group) group:flymq_consumer_group_used:bool{job="flymq"}
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The offsets of group {{ $labels.group }} expire in {{ $value | humanizeDuration }}"
+          description: "Its consumers would then begin anew by their auto.offset.reset, and skip or repeat records. Runbook: start them, or commit the offsets again with kafka-consumer-groups --reset-offsets --to-current --execute; delete a group that is not needed any more."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqoffsetsexpiresoon"
 
   - name: flymq-storage-alerts
     rules:
       - alert: FlyMQSyncLatencyHigh
-        expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(flymq_storage_sync_latency_seconds_bucket{job="flymq"}[5m]))) > 0.1
+        expr: |
+          histogram_quantile(0.99, sum by (job, instance, le) (rate(flymq_storage_sync_latency_seconds_bucket{job="flymq"}[5m]))) > 0.1
+            unless on (job, instance) flymq_health_ok{job="flymq", endpoint="ready"} == 0
         for: 10m
         labels:
           severity: warning
         annotations:
           summary: "The slowest 1 % of flushes at {{ $labels.instance }} take over {{ $value | humanizeDuration }}"
           description: "Every produce with acks=all waits for a flush. Runbook: see what else writes to that disk (iostat -x), and whether the volume has used up a limit on its operations."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqsynclatencyhigh"
 
       - alert: FlyMQFlushStuck
-        expr: flymq_storage_unflushed_age_seconds{job="flymq"} > 30
+        expr: |
+          flymq_storage_unflushed_age_seconds{job="flymq"} > 30
+            unless on (job, instance) flymq_health_ok{job="flymq", endpoint="ready"} == 0
         for: 1m
         labels:
           severity: critical
         annotations:
           summary: "A record has waited {{ $value | humanizeDuration }} for its flush at FlyMQ at {{ $labels.instance }}"
           description: "The disk does not answer, and while a flush hangs the latency of flushes says nothing of it. Producers with acks=all wait. Runbook: see the kernel's log and the volume's state; with storage.sync=interval it may be that storage.sync_interval_ms is longer than this."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqflushstuck"
 
       - alert: FlyMQProducersWaitForMemory
-        expr: rate(flymq_storage_tail_memory_waits_total{job="flymq"}[5m]) > 0
+        expr: |
+          rate(flymq_storage_tail_memory_waits_total{job="flymq"}[5m]) > 0
+            unless on (job, instance) flymq_health_ok{job="flymq", endpoint="ready"} == 0
         for: 10m
         labels:
           severity: warning
         annotations:
           summary: "{{ printf `%.1f` $value }} produce requests a second wait for memory at FlyMQ at {{ $labels.instance }}"
           description: "More comes in than the settler moves into segments. Runbook: see what the disk does (iostat -x); raise storage.tail_memory_bytes only for load that comes in bursts."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqproducerswaitformemory"
 
+      # Of the alerts about free space only the most urgent one fires.
       - alert: FlyMQDiskLow
-        expr: instance:flymq_storage_writable:ratio{job="flymq"} < 0.1
+        expr: |
+          instance:flymq_storage_writable:ratio{job="flymq"} < 0.1 >= 0.03
+            unless instance:flymq_storage_writable:seconds_left{job="flymq"} < 60 * 60
         for: 5m
         labels:
           severity: warning
         annotations:
           summary: "The disk of FlyMQ at {{ $labels.instance }} has {{ $value | humanizePercentage }} left for clients"
           description: "Less than a tenth, storage.min_free_bytes left aside. Runbook: find the topics that are large (topic:flymq_topic_bytes:sum) and set retention.ms or retention.bytes, or make the volume larger; others may write to it too."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqdisklow"
 
       - alert: FlyMQDiskAlmostFull
-        expr: instance:flymq_storage_writable:ratio{job="flymq"} < 0.03
+        expr: |
+          instance:flymq_storage_writable:ratio{job="flymq"} < 0.03
+            unless on (job, instance) flymq_health_problem{job="flymq", reason="storage_full"} == 1
         for: 1m
         labels:
           severity: critical
         annotations:
           summary: "The disk of FlyMQ at {{ $labels.instance }} has {{ $value | humanizePercentage }} left for clients"
           description: "The broker takes no more records when nothing is left but storage.min_free_bytes. Runbook: make the volume larger, or delete records: lower retention.ms of the largest topics and wait for storage.retention_check_interval_ms."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqdiskalmostfull"
 
       - alert: FlyMQDiskFull
         expr: max by (job, instance) (flymq_health_problem{job="flymq", reason="storage_full"}) == 1
@@ -307,37 +400,46 @@ groups:
         annotations:
           summary: "FlyMQ at {{ $labels.instance }} refuses records, because its disk is full"
           description: "Consumers are still served. Runbook: make the volume larger, or delete records: lower retention.ms of the largest topics and wait for storage.retention_check_interval_ms. Produces are accepted again by themselves."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqdiskfull"
 
       - alert: FlyMQDiskFullSoon
-        expr: instance:flymq_storage_writable:seconds_left{job="flymq"} < 3600
+        expr: |
+          instance:flymq_storage_writable:seconds_left{job="flymq"} < 60 * 60
+            unless instance:flymq_storage_writable:ratio{job="flymq"} < 0.03
         for: 10m
         labels:
           severity: critical
         annotations:
           summary: "The disk of FlyMQ at {{ $labels.instance }} will be full in {{ $value | humanizeDuration }}"
           description: "As it filled up in the last half hour, produces will be refused then. Runbook: find the topic that grows (topic:flymq_messages_bytes_produced:rate5m) and stop its producer or lower its retention.ms or retention.bytes, or make the volume larger."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqdiskfullsoon"
 
       - alert: FlyMQDiskWillBeFull
         expr: |
-          -predict_linear(flymq_storage_writable_bytes{job="flymq"}[6h], 86400) > 0
-            and instance:flymq_storage_writable:ratio{job="flymq"} < 0.5
+          -predict_linear(flymq_storage_writable_bytes{job="flymq"}[6h], 24 * 60 * 60) > 0
+            and instance:flymq_storage_writable:ratio{job="flymq"} < 0.5 >= 0.1
+            unless instance:flymq_storage_writable:seconds_left{job="flymq"} < 60 * 60
         for: 1h
         labels:
           severity: warning
         annotations:
           summary: "The disk of FlyMQ at {{ $labels.instance }} will be full within a day"
           description: "As it filled up in the last six hours, {{ $value | humanize1024 }}B are missing in a day. Runbook: find the topics that grow (topic:flymq_topic_bytes:sum) and set retention.ms or retention.bytes, or make the volume larger."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqdiskwillbefull"
 
   - name: flymq-partition-alerts
     rules:
       - alert: FlyMQPartitionsOffline
-        expr: sum by (job, instance) (flymq_partitions_offline{job="flymq"}) > 0
+        expr: |
+          sum by (job, instance) (flymq_partitions_offline{job="flymq"}) > 0
+            unless on (job, instance) flymq_health_ok{job="flymq", endpoint="ready"} == 0
         for: 1m
         labels:
           severity: critical
         annotations:
           summary: "{{ $value | humanize }} partitions of FlyMQ at {{ $labels.instance }} take no records"
           description: "Their log is damaged or cannot be opened, or they have no leader. Runbook: the broker's log names each of them and the reason; a store that failed is well again after a restart."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqpartitionsoffline"
 
       - alert: FlyMQPartitionsUnderMinIsr
         expr: sum by (job, instance) (flymq_partitions_under_min_isr{job="flymq"}) > 0
@@ -347,6 +449,7 @@ groups:
         annotations:
           summary: "{{ $value | humanize }} partitions of FlyMQ at {{ $labels.instance }} have too few replicas in sync"
           description: "Fewer than min.insync.replicas, so that producers with acks=all are refused. Runbook: see which brokers are down (FlyMQBrokerDown) or cannot keep up."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqpartitionsunderminisr"
 
       - alert: FlyMQPartitionsUnderReplicated
         expr: sum by (job, instance) (flymq_partitions_under_replicated{job="flymq"}) > 0
@@ -356,18 +459,19 @@ groups:
         annotations:
           summary: "{{ $value | humanize }} partitions of FlyMQ at {{ $labels.instance }} lack replicas in sync"
           description: "The next broker that fails may take them offline. Runbook: see which brokers are down (FlyMQBrokerDown), restarted, or have slow disks."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqpartitionsunderreplicated"
 
-  # What they look at comes with TLS and the audit trail; until then they find nothing.
   - name: flymq-security-alerts
     rules:
       - alert: FlyMQCertificateExpires
-        expr: flymq_tls_certificate_expiry_timestamp_seconds{job="flymq"} - time() < 14 * 86400
+        expr: flymq_tls_certificate_expiry_timestamp_seconds{job="flymq"} - time() < 14 * 86400 >= 86400
         for: 1h
         labels:
           severity: warning
         annotations:
           summary: "A certificate of FlyMQ at {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           description: "Less than two weeks are left. Runbook: renew it, and see why whatever renews it has not."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqcertificateexpires"
 
       - alert: FlyMQCertificateExpiresToday
         expr: flymq_tls_certificate_expiry_timestamp_seconds{job="flymq"} - time() < 86400
@@ -377,6 +481,17 @@ groups:
         annotations:
           summary: "A certificate of FlyMQ at {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           description: "When it has expired clients cannot connect any more. Runbook: renew it now."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqcertificateexpirestoday"
+
+      - alert: FlyMQLoginsFail
+        expr: rate(flymq_authentications_total{job="flymq", result="failure"}[5m]) > 0.2
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ printf `%.1f` $value }} logins a second fail at FlyMQ at {{ $labels.instance }}"
+          description: "A program has an old password, or somebody guesses. Runbook: flymq-cli audit query --type auth.failure names the users and addresses."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqloginsfail"
 
       - alert: FlyMQAuditBroken
         expr: increase(flymq_audit_failures_total{job="flymq"}[10m]) > 0
@@ -385,3 +500,4 @@ groups:
         annotations:
           summary: "FlyMQ at {{ $labels.instance }} could not write its audit trail {{ printf `%.0f` $value }} times"
           description: "Administrative changes are refused meanwhile, unless audit.on_failure is continue. Runbook: see the broker's log for the reason, and whether the disk is full."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqauditbroken"

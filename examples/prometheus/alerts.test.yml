@@ -10,6 +10,7 @@ group_eval_order:
   - flymq-latency
   - flymq-requests
   - flymq-groups
+  - flymq-habits
   - flymq-storage
   - flymq-broker-alerts
   - flymq-consumer-alerts
@@ -38,6 +39,8 @@ tests:
             exp_annotations:
               summary: "FlyMQ at a:9094 does not answer"
               description: "Its metrics could not be read for a minute. Runbook: see whether the process runs and what its last log lines say; a broker that serves clients but not metrics has logged that the metrics port was taken."
+              runbook_url: "/user/runbooks.md#flymqbrokerdown"
+
   # FlyMQNotScraped: no target in the job.
   - interval: 1m
     input_series:
@@ -54,6 +57,8 @@ tests:
             exp_annotations:
               summary: "Prometheus scrapes no FlyMQ broker"
               description: "There is no target in the job flymq, so that no other alert can fire. Runbook: compare scrape_configs with the brokers there are."
+              runbook_url: "/user/runbooks.md#flymqnotscraped"
+
   # FlyMQNotScraped: a target in the job, though it is down.
   - interval: 1m
     input_series:
@@ -63,6 +68,7 @@ tests:
       - eval_time: 10m
         alertname: FlyMQNotScraped
         exp_alerts: []
+
   # FlyMQBrokerRestarts: three restarts in half an hour; one on the other broker.
   - interval: 1m
     input_series:
@@ -81,6 +87,8 @@ tests:
             exp_annotations:
               summary: "FlyMQ at a:9094 restarted 3 times in 30 minutes"
               description: "Its uptime began again. Runbook: read the log lines before each start; memory that ran out is in the kernel's log and not in the broker's."
+              runbook_url: "/user/runbooks.md#flymqbrokerrestarts"
+
   # FlyMQNoLeader: a broker that loses its leader; another that has one.
   - interval: 1m
     input_series:
@@ -103,6 +111,8 @@ tests:
             exp_annotations:
               summary: "FlyMQ at a:9094 knows no leader of the metadata quorum"
               description: "Topics cannot be created or changed without one. Runbook: see that a majority of the voters runs and reaches each other at metadata.listen."
+              runbook_url: "/user/runbooks.md#flymqnoleader"
+
   # FlyMQLeaderElections: an election a minute; one on the other broker.
   - interval: 1m
     input_series:
@@ -121,7 +131,9 @@ tests:
             exp_annotations:
               summary: "FlyMQ at a:9094 has seen 15 elections in 15 minutes"
               description: "A quorum at rest elects nobody. Runbook: look for restarts, slow flushes (FlyMQSyncLatencyHigh) and a network that loses packets between the voters."
-  # FlyMQNotReady: a disk that hangs; a broker that recovers; one whose disk is full, which has an alert of its own; one that is well.
+              runbook_url: "/user/runbooks.md#flymqleaderelections"
+
+  # FlyMQNotReady: a disk that hangs; a broker that recovers; one that is well.
   - interval: 1m
     input_series:
       - series: 'flymq_health_ok{job="flymq", instance="a:9094", endpoint="ready"}'
@@ -133,10 +145,6 @@ tests:
       - series: 'flymq_health_problem{job="flymq", instance="b:9094", check="recovery", reason="recovering"}'
         values: '1x20'
       - series: 'flymq_health_ok{job="flymq", instance="c:9094", endpoint="ready"}'
-        values: '0x20'
-      - series: 'flymq_health_problem{job="flymq", instance="c:9094", check="storage", reason="storage_full"}'
-        values: '1x20'
-      - series: 'flymq_health_ok{job="flymq", instance="d:9094", endpoint="ready"}'
         values: '1x20'
     alert_rule_test:
       - eval_time: 7m
@@ -148,7 +156,73 @@ tests:
           - exp_labels: { severity: critical, job: flymq, instance: "a:9094", endpoint: ready }
             exp_annotations:
               summary: "FlyMQ at a:9094 is not ready for clients"
-              description: "It runs, and does not serve as it should. Runbook: flymq_health_problem == 1 names the reason, and GET /health on the port of the health checks says it in a sentence; a start, a stop and a full disk are no reason for this alert."
+              description: "It runs, and does not serve as it should. Runbook: flymq_health_problem == 1 names the reason, and GET /health on the port of the health checks says it in a sentence; a start and a stop are no reason for this alert."
+              runbook_url: "/user/runbooks.md#flymqnotready"
+
+  # FlyMQUnhealthy: groups that cannot be loaded; a disk that is only slow; a full disk, which has an alert of its own.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_health_problem{job="flymq", instance="a:9094", check="groups", reason="groups_unavailable"}'
+        values: '0x5 1x15'
+      - series: 'flymq_health_problem{job="flymq", instance="b:9094", check="storage", reason="storage_slow"}'
+        values: '1x20'
+      - series: 'flymq_health_problem{job="flymq", instance="c:9094", check="groups", reason="groups_unavailable"}'
+        values: '1x20'
+      - series: 'flymq_health_problem{job="flymq", instance="c:9094", check="storage", reason="storage_full"}'
+        values: '1x20'
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: FlyMQUnhealthy
+        exp_alerts: []
+      - eval_time: 10m
+        alertname: FlyMQUnhealthy
+        exp_alerts:
+          - exp_labels: { severity: critical, job: flymq, instance: "a:9094", reason: groups_unavailable }
+            exp_annotations:
+              summary: "FlyMQ at a:9094 serves only a part of its clients: groups_unavailable"
+              description: "It stays ready, because the others need it. Runbook: GET /health on the port of the health checks says what is wrong, and the broker's log says why."
+              runbook_url: "/user/runbooks.md#flymqunhealthy"
+
+  # FlyMQMemoryHigh: memory that stays high; a peak that the broker gives back.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_health_problem{job="flymq", instance="a:9094", check="memory", reason="memory_high"}'
+        values: '0x5 1x20'
+      - series: 'flymq_health_problem{job="flymq", instance="b:9094", check="memory", reason="memory_high"}'
+        values: '0x10 1x5 0x10'
+    alert_rule_test:
+      - eval_time: 14m
+        alertname: FlyMQMemoryHigh
+        exp_alerts: []
+      - eval_time: 17m
+        alertname: FlyMQMemoryHigh
+        exp_alerts:
+          - exp_labels: { severity: warning, job: flymq, instance: "a:9094" }
+            exp_annotations:
+              summary: "FlyMQ at a:9094 uses over 90 % of its memory"
+              description: "It has given back what it could. At the limit the kernel ends it. Runbook: compare flymq_connection_memory_bytes, flymq_request_memory_bytes and flymq_storage_tail_memory_bytes with their limits; lower those, or give the broker more."
+              runbook_url: "/user/runbooks.md#flymqmemoryhigh"
+
+  # FlyMQCanarySlow: every round is slow; one round now and then is.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_canary_seconds{job="flymq", instance="a:9094"}'
+        values: '0.002x5 3x20'
+      - series: 'flymq_canary_seconds{job="flymq", instance="b:9094"}'
+        values: '0.002 3 3 0.002 3 3 0.002 3 3 0.002 3 3 0.002 3 3 0.002 3 3 0.002 3 3 0.002 3 3 0.002 3 3 0.002'
+    alert_rule_test:
+      - eval_time: 12m
+        alertname: FlyMQCanarySlow
+        exp_alerts: []
+      - eval_time: 20m
+        alertname: FlyMQCanarySlow
+        exp_alerts:
+          - exp_labels: { severity: warning, job: flymq, instance: "a:9094" }
+            exp_annotations:
+              summary: "FlyMQ at a:9094 takes 3s to write a record and read it back"
+              description: "Clients wait as long, even if none is there to show it. Runbook: see the processor time and the flushes on the dashboard, and /debug/slow on the port of the health checks."
+              runbook_url: "/user/runbooks.md#flymqcanaryslow"
+
   # FlyMQConnectionsLeap: 200 connections where there were 50; another broker always has 200.
   - interval: 1m
     input_series:
@@ -167,6 +241,8 @@ tests:
             exp_annotations:
               summary: "FlyMQ at a:9094 has 200 connections, over three times the hour's average"
               description: "Most often a client that makes a new connection for each record, or a deployment that started twice. Runbook: count connections by peer address (ss -tn) and look at what that client changed."
+              runbook_url: "/user/runbooks.md#flymqconnectionsleap"
+
   # FlyMQConnectionsLeap: thirty connections where there were five are no leap.
   - interval: 1m
     input_series:
@@ -176,6 +252,7 @@ tests:
       - eval_time: 88m
         alertname: FlyMQConnectionsLeap
         exp_alerts: []
+
   # FlyMQProduceLatencyHigh: one produce in fifty takes over 250 ms.
   - interval: 1m
     input_series:
@@ -196,6 +273,8 @@ tests:
             exp_annotations:
               summary: "The slowest 1 % of produces at a:9094 take over 625ms"
               description: "From a request's last byte to its answer, the flush included. Runbook: when the flushes are slow as well (FlyMQSyncLatencyHigh) it is the disk, otherwise see processor time and the size of requests."
+              runbook_url: "/user/runbooks.md#flymqproducelatencyhigh"
+
   # FlyMQProduceLatencyHigh: one produce in a thousand does.
   - interval: 1m
     input_series:
@@ -209,6 +288,7 @@ tests:
       - eval_time: 20m
         alertname: FlyMQProduceLatencyHigh
         exp_alerts: []
+
   # FlyMQProduceLatencyHigh: a broker at rest has no percentile.
   - interval: 1m
     input_series:
@@ -222,153 +302,7 @@ tests:
       - eval_time: 20m
         alertname: FlyMQProduceLatencyHigh
         exp_alerts: []
-  # FlyMQConsumerLagHigh: the lag of a topic is the sum of its partitions.
-  - interval: 1m
-    input_series:
-      - series: 'flymq_consumer_group_lag{job="flymq", instance="a:9094", group="readers", topic="orders", partition="0"}'
-        values: '10x5 60000x20'
-      - series: 'flymq_consumer_group_lag{job="flymq", instance="a:9094", group="readers", topic="orders", partition="1"}'
-        values: '10x5 60000x20'
-      - series: 'flymq_consumer_group_lag{job="flymq", instance="a:9094", group="others", topic="orders", partition="0"}'
-        values: '99000x25'
-    alert_rule_test:
-      - eval_time: 12m
-        alertname: FlyMQConsumerLagHigh
-        exp_alerts: []
-      - eval_time: 18m
-        alertname: FlyMQConsumerLagHigh
-        exp_alerts:
-          - exp_labels: { severity: warning, job: flymq, group: readers, topic: orders }
-            exp_annotations:
-              summary: "Group readers is 120k records behind on orders"
-              description: "More than 100,000 records for ten minutes. Runbook: see in the dashboard whether the lag is on all partitions (add members, or make processing faster) or on one (a hot key, or a record the consumer fails on)."
-  # FlyMQConsumerLagGrowing: 200 records more each minute; a lag that is high and falls.
-  - interval: 1m
-    input_series:
-      - series: 'flymq_consumer_group_lag{job="flymq", instance="a:9094", group="readers", topic="orders", partition="0"}'
-        values: '1000x20 1000+200x60'
-      - series: 'flymq_consumer_group_lag{job="flymq", instance="a:9094", group="others", topic="orders", partition="0"}'
-        values: '90000-500x80'
-    alert_rule_test:
-      - eval_time: 20m
-        alertname: FlyMQConsumerLagGrowing
-        exp_alerts: []
-      - eval_time: 50m
-        alertname: FlyMQConsumerLagGrowing
-        exp_alerts:
-          - exp_labels: { severity: warning, job: flymq, group: readers, topic: orders }
-            exp_annotations:
-              summary: "Group readers falls behind on orders: 6.8k records, and growing"
-              description: "The lag grew by a fifth or more in each quarter of an hour. Runbook: compare the topic's produce rate with the group's consume rate; add members up to the number of partitions, or find what slowed them."
-  # FlyMQConsumerLagGrowing: a lag of a few records may double.
-  - interval: 1m
-    input_series:
-      - series: 'flymq_consumer_group_lag{job="flymq", instance="a:9094", group="readers", topic="orders", partition="0"}'
-        values: '1x20 1+5x60'
-    alert_rule_test:
-      - eval_time: 60m
-        alertname: FlyMQConsumerLagGrowing
-        exp_alerts: []
-  # FlyMQGroupWithoutMembers: the last member leaves; a group with a member; one that has read everything.
-  - interval: 1m
-    input_series:
-      - series: 'flymq_consumer_group_lag{job="flymq", instance="a:9094", group="readers", topic="orders", partition="0"}'
-        values: '5x60'
-      - series: 'flymq_consumer_group_members{job="flymq", instance="a:9094", group="readers"}'
-        values: '2x10 0x50'
-      - series: 'flymq_consumer_group_lag{job="flymq", instance="a:9094", group="others", topic="orders", partition="0"}'
-        values: '5x60'
-      - series: 'flymq_consumer_group_members{job="flymq", instance="a:9094", group="others"}'
-        values: '1x60'
-      - series: 'flymq_consumer_group_lag{job="flymq", instance="a:9094", group="done", topic="orders", partition="0"}'
-        values: '0x60'
-      - series: 'flymq_consumer_group_members{job="flymq", instance="a:9094", group="done"}'
-        values: '0x60'
-    alert_rule_test:
-      - eval_time: 15m
-        alertname: FlyMQGroupWithoutMembers
-        exp_alerts: []
-      - eval_time: 25m
-        alertname: FlyMQGroupWithoutMembers
-        exp_alerts:
-          - exp_labels: { severity: warning, job: flymq, group: readers }
-            exp_annotations:
-              summary: "Group readers has no members and 5 records to read"
-              description: "Nobody has read for ten minutes what the group has not committed. Runbook: start its consumers; a group that is not needed any more is deleted, and this alert with it."
-  # FlyMQGroupRebalancesOften: a rebalance a minute; another group had two.
-  - interval: 1m
-    input_series:
-      - series: 'flymq_consumer_group_rebalances_total{job="flymq", instance="a:9094", group="readers"}'
-        values: '1x20 1+1x40'
-      - series: 'flymq_consumer_group_rebalances_total{job="flymq", instance="a:9094", group="others"}'
-        values: '1x20 3x40'
-    alert_rule_test:
-      - eval_time: 20m
-        alertname: FlyMQGroupRebalancesOften
-        exp_alerts: []
-      - eval_time: 40m
-        alertname: FlyMQGroupRebalancesOften
-        exp_alerts:
-          - exp_labels: { severity: warning, job: flymq, instance: "a:9094", group: readers }
-            exp_annotations:
-              summary: "Group readers rebalanced 15 times in 15 minutes"
-              description: "Members come and go, and read little in between. Runbook: look for consumers that restart or take longer than max.poll.interval.ms for what one poll gives them."
-  # FlyMQProduceStopped: ten records a second end; a topic that goes on; one that never had any.
-  - interval: 1m
-    input_series:
-      - series: 'flymq_messages_produced_total{job="flymq", instance="a:9094", topic="orders"}'
-        values: '0+600x60 36000x120'
-      - series: 'flymq_messages_produced_total{job="flymq", instance="a:9094", topic="payments"}'
-        values: '0+600x180'
-      - series: 'flymq_messages_produced_total{job="flymq", instance="a:9094", topic="idle"}'
-        values: '0x180'
-    alert_rule_test:
-      - eval_time: 60m
-        alertname: FlyMQProduceStopped
-        exp_alerts: []
-      - eval_time: 85m
-        alertname: FlyMQProduceStopped
-        exp_alerts:
-          - exp_labels: { severity: warning, job: flymq, topic: orders }
-            exp_annotations:
-              summary: "Nothing is produced to orders any more"
-              description: "In the hour before it was more than a record a second. The alert ends by itself when that hour is over. Runbook: see whether the producers run and what errors they report."
-      - eval_time: 170m
-        alertname: FlyMQProduceStopped
-        exp_alerts: []
-  # FlyMQSyncLatencyHigh: one flush in fifty takes over 50 ms.
-  - interval: 1m
-    input_series:
-      - series: 'flymq_storage_sync_latency_seconds_bucket{job="flymq", instance="a:9094", le="0.05"}'
-        values: '0+98x60'
-      - series: 'flymq_storage_sync_latency_seconds_bucket{job="flymq", instance="a:9094", le="1"}'
-        values: '0+100x60'
-      - series: 'flymq_storage_sync_latency_seconds_bucket{job="flymq", instance="a:9094", le="+Inf"}'
-        values: '0+100x60'
-    alert_rule_test:
-      - eval_time: 9m
-        alertname: FlyMQSyncLatencyHigh
-        exp_alerts: []
-      - eval_time: 20m
-        alertname: FlyMQSyncLatencyHigh
-        exp_alerts:
-          - exp_labels: { severity: warning, job: flymq, instance: "a:9094" }
-            exp_annotations:
-              summary: "The slowest 1 % of flushes at a:9094 take over 525ms"
-              description: "Every produce with acks=all waits for a flush. Runbook: see what else writes to that disk (iostat -x), and whether the volume has used up a limit on its operations."
-  # FlyMQSyncLatencyHigh: one flush in a thousand does.
-  - interval: 1m
-    input_series:
-      - series: 'flymq_storage_sync_latency_seconds_bucket{job="flymq", instance="a:9094", le="0.05"}'
-        values: '0+999x60'
-      - series: 'flymq_storage_sync_latency_seconds_bucket{job="flymq", instance="a:9094", le="1"}'
-        values: '0+1000x60'
-      - series: 'flymq_storage_sync_latency_seconds_bucket{job="flymq", instance="a:9094", le="+Inf"}'
-        values: '0+1000x60'
-    alert_rule_test:
-      - eval_time: 20m
-        alertname: FlyMQSyncLatencyHigh
-        exp_alerts: []
+
   # FlyMQFileHandlesNearLimit: sockets leak; another broker has as many as ever.
   - interval: 1m
     input_series:
@@ -394,6 +328,8 @@ tests:
             exp_annotations:
               summary: "FlyMQ at a:9094 has 90% of its file handles open"
               description: "At the limit it can neither take connections nor open segments. Runbook: raise LimitNOFILE (the broker takes the hard limit), and see whether connections or partitions have leapt."
+              runbook_url: "/user/runbooks.md#flymqfilehandlesnearlimit"
+
   # FlyMQConnectionsRefused: clients are turned away for ten minutes; a limit that nobody meets.
   - interval: 1m
     input_series:
@@ -412,6 +348,8 @@ tests:
             exp_annotations:
               summary: "FlyMQ at a:9094 refuses connections: max_connections"
               description: "Clients are turned away at network.max_connections. Runbook: count connections by peer address (ss -tn); raise the limit when they are all wanted."
+              runbook_url: "/user/runbooks.md#flymqconnectionsrefused"
+
   # FlyMQThreadPoolStarved: a queue that stays, and one that is long for a moment each minute.
   - interval: 1m
     input_series:
@@ -430,6 +368,8 @@ tests:
             exp_annotations:
               summary: "200 pieces of work wait for a thread at FlyMQ at a:9094"
               description: "The thread pool's queue has not been shorter for five minutes, so every request is late. Runbook: see processor time (flymq_process_cpu_seconds_total): all cores busy is too few cores, idle ones are a disk or something else that blocks."
+              runbook_url: "/user/runbooks.md#flymqthreadpoolstarved"
+
   # FlyMQRequestErrors: one answer in ten is an error; another broker's are those of groups that rebalance.
   - interval: 1m
     input_series:
@@ -457,6 +397,8 @@ tests:
             exp_annotations:
               summary: "FlyMQ at a:9094 answers 0.10 errors per request"
               description: "More than one for twenty requests for ten minutes; what belongs to how groups work is left out. Runbook: sum by (api, error) (rate(flymq_request_errors_total[5m])) says which, and flymq_client_connections what kinds of clients there are."
+              runbook_url: "/user/runbooks.md#flymqrequesterrors"
+
   # FlyMQSeriesLeftOut: topics grow over the bound; a page with room.
   - interval: 1m
     input_series:
@@ -478,6 +420,8 @@ tests:
             exp_annotations:
               summary: "FlyMQ at a:9094 leaves 1.5k series off its page"
               description: "There is more than observability.metrics.max_series or max_bytes, so that alerts may miss what they watch. Runbook: raise them, turn observability.metrics.partition_detail off, or delete topics and groups that nobody needs."
+              runbook_url: "/user/runbooks.md#flymqseriesleftout"
+
   # FlyMQSeriesRolledUp: three topics and two groups too many.
   - interval: 1m
     input_series:
@@ -503,44 +447,193 @@ tests:
             exp_annotations:
               summary: "5 topics and groups of FlyMQ at a:9094 have no series of their own"
               description: "They are counted together as <other>, and alerts see the sum or the worst of them. Runbook: raise observability.metrics.max_topics or max_groups and restart; many groups with made-up names are a client that makes a new one at each start."
-  # FlyMQConsumerLagSecondsHigh: a partition that stands still, beside one that is read; a group that is a little late.
+              runbook_url: "/user/runbooks.md#flymqseriesrolledup"
+
+  # FlyMQConsumerLagSecondsHigh: a group that falls behind; a replay that will soon be done; old timestamps that are read at once; an hourly job between two runs.
   - interval: 1m
     input_series:
-      - series: 'flymq_consumer_group_lag_seconds{job="flymq", instance="a:9094", group="readers", topic="orders", partition="0"}'
-        values: '0+60x60'
-      - series: 'flymq_consumer_group_lag_seconds{job="flymq", instance="a:9094", group="readers", topic="orders", partition="1"}'
-        values: '0x60'
-      - series: 'flymq_consumer_group_lag_seconds{job="flymq", instance="a:9094", group="others", topic="orders", partition="0"}'
-        values: '300x60'
+      - series: 'flymq_consumer_group_arrival_lag_seconds{job="flymq", instance="a:9094", group="readers", topic="orders", partition="0"}'
+        values: '0+30x90'
+      - series: 'flymq_consumer_group_catch_up_seconds{job="flymq", instance="a:9094", group="readers", topic="orders"}'
+        values: 'Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf'
+      - series: 'flymq_consumer_group_last_commit_age_seconds{job="flymq", instance="a:9094", group="readers"}'
+        values: '5x90'
+      - series: 'flymq_consumer_group_arrival_lag_seconds{job="flymq", instance="a:9094", group="replay", topic="orders", partition="0"}'
+        values: '86400-1500x55'
+      - series: 'flymq_consumer_group_catch_up_seconds{job="flymq", instance="a:9094", group="replay", topic="orders"}'
+        values: '3300-60x55'
+      - series: 'flymq_consumer_group_last_commit_age_seconds{job="flymq", instance="a:9094", group="replay"}'
+        values: '5x55'
+      - series: 'flymq_consumer_group_arrival_lag_seconds{job="flymq", instance="a:9094", group="devices", topic="orders", partition="0"}'
+        values: '2x90'
+      - series: 'flymq_consumer_group_catch_up_seconds{job="flymq", instance="a:9094", group="devices", topic="orders"}'
+        values: '0x90'
+      - series: 'flymq_consumer_group_last_commit_age_seconds{job="flymq", instance="a:9094", group="devices"}'
+        values: '5x90'
+      - series: 'flymq_consumer_group_lag_seconds{job="flymq", instance="a:9094", group="devices", topic="orders", partition="0"}'
+        values: '86400x90'
+      - series: 'flymq_consumer_group_arrival_lag_seconds{job="flymq", instance="a:9094", group="hourly", topic="orders", partition="0"}'
+        values: '0+60x55 0x4 0+60x30'
+      - series: 'flymq_consumer_group_catch_up_seconds{job="flymq", instance="a:9094", group="hourly", topic="orders"}'
+        values: 'Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf'
+      - series: 'flymq_consumer_group_last_commit_age_seconds{job="flymq", instance="a:9094", group="hourly"}'
+        values: '0+60x55 0x4 0+60x30'
     alert_rule_test:
-      - eval_time: 10m
-        alertname: FlyMQConsumerLagSecondsHigh
-        exp_alerts: []
-      - eval_time: 19m
-        alertname: FlyMQConsumerLagSecondsHigh
-        exp_alerts: []
       - eval_time: 30m
         alertname: FlyMQConsumerLagSecondsHigh
+        exp_alerts: []
+      - eval_time: 50m
+        alertname: FlyMQConsumerLagSecondsHigh
         exp_alerts:
-          - exp_labels: { severity: warning, job: flymq, group: readers, topic: orders }
+          - exp_labels: { severity: warning, job: flymq, instance: "a:9094", group: readers, topic: orders }
             exp_annotations:
-              summary: "Group readers is 30m 0s behind on orders"
-              description: "The oldest record that it has not committed has waited for over ten minutes, and so for ten minutes. Runbook: see in the dashboard whether all partitions wait (add members, or make processing faster) or one (a hot key, or a record the consumer fails on)."
-  # FlyMQRetentionRisk: half an hour is left of a day; a topic that keeps an hour, of which its group is a minute behind; one with days left.
+              summary: "Group readers is 25m 0s behind on orders"
+              description: "It commits, but its next record arrived over ten minutes ago, and it will not catch up within an hour. Runbook: see in the dashboard whether all partitions wait (add members, or make processing faster) or one (a hot key, or a record the consumer fails on)."
+              runbook_url: "/user/runbooks.md#flymqconsumerlagsecondshigh"
+
+  # FlyMQGroupStopped: a service that dies, and one that assigned itself; the same group at an unrelated broker; an hourly job; one look with kcat; a consumer that assigns itself and runs.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_consumer_group_members{job="flymq", instance="a:9094", group="readers"}'
+        values: '2x69 0x109'
+      - series: 'flymq_consumer_group_last_commit_age_seconds{job="flymq", instance="a:9094", group="readers"}'
+        values: '5x69 0+60x109'
+      - series: 'flymq_consumer_group_arrival_lag_seconds{job="flymq", instance="a:9094", group="readers", topic="orders", partition="0"}'
+        values: '1x69 0+60x109'
+      - series: 'flymq_consumer_group_members{job="flymq", instance="a:9094", group="assigned"}'
+        values: '0x179'
+      - series: 'flymq_consumer_group_last_commit_age_seconds{job="flymq", instance="a:9094", group="assigned"}'
+        values: '5x69 0+60x109'
+      - series: 'flymq_consumer_group_arrival_lag_seconds{job="flymq", instance="a:9094", group="assigned", topic="orders", partition="0"}'
+        values: '1x69 0+60x109'
+      - series: 'flymq_consumer_group_members{job="flymq", instance="b:9094", group="readers"}'
+        values: '2x179'
+      - series: 'flymq_consumer_group_last_commit_age_seconds{job="flymq", instance="b:9094", group="readers"}'
+        values: '5x179'
+      - series: 'flymq_consumer_group_arrival_lag_seconds{job="flymq", instance="b:9094", group="readers", topic="orders", partition="0"}'
+        values: '1x179'
+      - series: 'flymq_consumer_group_members{job="flymq", instance="a:9094", group="hourly"}'
+        values: '1x9 0x49 1x9 0x49 1x9 0x49'
+      - series: 'flymq_consumer_group_last_commit_age_seconds{job="flymq", instance="a:9094", group="hourly"}'
+        values: '5x9 0+60x49 5x9 0+60x49 5x9 0+60x49'
+      - series: 'flymq_consumer_group_arrival_lag_seconds{job="flymq", instance="a:9094", group="hourly", topic="orders", partition="0"}'
+        values: '0x9 0+60x49 0x9 0+60x49 0x9 0+60x49'
+      - series: 'flymq_consumer_group_members{job="flymq", instance="a:9094", group="kcat"}'
+        values: '1x2 0x176'
+      - series: 'flymq_consumer_group_last_commit_age_seconds{job="flymq", instance="a:9094", group="kcat"}'
+        values: '5x2 0+60x176'
+      - series: 'flymq_consumer_group_arrival_lag_seconds{job="flymq", instance="a:9094", group="kcat", topic="orders", partition="0"}'
+        values: '0x2 0+60x176'
+      - series: 'flymq_consumer_group_members{job="flymq", instance="a:9094", group="flink"}'
+        values: '0x179'
+      - series: 'flymq_consumer_group_last_commit_age_seconds{job="flymq", instance="a:9094", group="flink"}'
+        values: '300x179'
+      - series: 'flymq_consumer_group_arrival_lag_seconds{job="flymq", instance="a:9094", group="flink", topic="orders", partition="0"}'
+        values: '300x179'
+    alert_rule_test:
+      - eval_time: 59m
+        alertname: FlyMQGroupStopped
+        exp_alerts: []
+      - eval_time: 85m
+        alertname: FlyMQGroupStopped
+        exp_alerts: []
+      - eval_time: 119m
+        alertname: FlyMQGroupStopped
+        exp_alerts:
+          - exp_labels: { severity: warning, job: flymq, instance: "a:9094", group: readers }
+            exp_annotations:
+              summary: "Group readers has stopped, and its next record has waited 49m 0s"
+              description: "It read without a pause for at least an hour, and now has neither members nor commits. The alert ends after a day. Runbook: start its consumers; a group that is not needed any more is deleted, and this alert with it."
+              runbook_url: "/user/runbooks.md#flymqgroupstopped"
+          - exp_labels: { severity: warning, job: flymq, instance: "a:9094", group: assigned }
+            exp_annotations:
+              summary: "Group assigned has stopped, and its next record has waited 49m 0s"
+              description: "It read without a pause for at least an hour, and now has neither members nor commits. The alert ends after a day. Runbook: start its consumers; a group that is not needed any more is deleted, and this alert with it."
+              runbook_url: "/user/runbooks.md#flymqgroupstopped"
+
+  # FlyMQGroupRebalancesOften: a rebalance each minute; a rolling restart of 12 consumers, which takes 12 minutes.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_consumer_group_rebalances_total{job="flymq", instance="a:9094", group="readers"}'
+        values: '1x20 1+1x50'
+      - series: 'flymq_consumer_group_rebalances_total{job="flymq", instance="a:9094", group="rolled"}'
+        values: '1x20 1+2x12 25x40'
+    alert_rule_test:
+      - eval_time: 35m
+        alertname: FlyMQGroupRebalancesOften
+        exp_alerts: []
+      - eval_time: 45m
+        alertname: FlyMQGroupRebalancesOften
+        exp_alerts: []
+      - eval_time: 60m
+        alertname: FlyMQGroupRebalancesOften
+        exp_alerts:
+          - exp_labels: { severity: warning, job: flymq, instance: "a:9094", group: readers }
+            exp_annotations:
+              summary: "Group readers rebalanced 10 times in 10 minutes"
+              description: "Members have come and gone for half an hour, and read little in between. Runbook: look for consumers that restart or take longer than max.poll.interval.ms for what one poll gives them."
+              runbook_url: "/user/runbooks.md#flymqgrouprebalancesoften"
+
+  # FlyMQProduceStopped: ten records a second end; the same topic at an unrelated broker; an hourly job; a topic that never had any.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_messages_produced_total{job="flymq", instance="a:9094", topic="orders"}'
+        values: '0+600x70 42000x110'
+      - series: 'flymq_messages_produced_total{job="flymq", instance="b:9094", topic="orders"}'
+        values: '0+600x180'
+      - series: 'flymq_messages_produced_total{job="flymq", instance="a:9094", topic="hourly"}'
+        values: '0+60000x9 600000x49 600000+60000x9 1200000x49 1200000+60000x9 1800000x49'
+      - series: 'flymq_messages_produced_total{job="flymq", instance="a:9094", topic="idle"}'
+        values: '0x180'
+    alert_rule_test:
+      - eval_time: 59m
+        alertname: FlyMQProduceStopped
+        exp_alerts: []
+      - eval_time: 80m
+        alertname: FlyMQProduceStopped
+        exp_alerts: []
+      - eval_time: 119m
+        alertname: FlyMQProduceStopped
+        exp_alerts:
+          - exp_labels: { severity: warning, job: flymq, instance: "a:9094", topic: orders }
+            exp_annotations:
+              summary: "Nothing is produced to orders any more"
+              description: "It got records without a pause for at least an hour, and none for a quarter of an hour. The alert ends after a day. Runbook: see whether the producers run, reach the broker, and what errors they report."
+              runbook_url: "/user/runbooks.md#flymqproducestopped"
+
+  # FlyMQRetentionRisk: half an hour is left of a day; a topic that keeps an hour, of which its group is five minutes behind; days are left; old timestamps that are read at once; one look with kcat.
   - interval: 1m
     input_series:
       - series: 'flymq_consumer_group_retention_headroom_seconds{job="flymq", instance="a:9094", group="readers", topic="orders", partition="0"}'
         values: '5400-60x60'
-      - series: 'flymq_consumer_group_lag_seconds{job="flymq", instance="a:9094", group="readers", topic="orders", partition="0"}'
+      - series: 'flymq_consumer_group_arrival_lag_seconds{job="flymq", instance="a:9094", group="readers", topic="orders", partition="0"}'
         values: '81000+60x60'
-      - series: 'flymq_consumer_group_retention_headroom_seconds{job="flymq", instance="a:9094", group="readers", topic="short", partition="0"}'
-        values: '3540x60'
-      - series: 'flymq_consumer_group_lag_seconds{job="flymq", instance="a:9094", group="readers", topic="short", partition="0"}'
-        values: '60x60'
+      - series: 'flymq_consumer_group_members{job="flymq", instance="a:9094", group="readers"}'
+        values: '1x60'
+      - series: 'flymq_consumer_group_retention_headroom_seconds{job="flymq", instance="a:9094", group="short", topic="orders", partition="0"}'
+        values: '3300x60'
+      - series: 'flymq_consumer_group_arrival_lag_seconds{job="flymq", instance="a:9094", group="short", topic="orders", partition="0"}'
+        values: '300x60'
+      - series: 'flymq_consumer_group_members{job="flymq", instance="a:9094", group="short"}'
+        values: '1x60'
       - series: 'flymq_consumer_group_retention_headroom_seconds{job="flymq", instance="a:9094", group="others", topic="orders", partition="0"}'
         values: '200000-60x60'
-      - series: 'flymq_consumer_group_lag_seconds{job="flymq", instance="a:9094", group="others", topic="orders", partition="0"}'
+      - series: 'flymq_consumer_group_arrival_lag_seconds{job="flymq", instance="a:9094", group="others", topic="orders", partition="0"}'
         values: '404800+60x60'
+      - series: 'flymq_consumer_group_members{job="flymq", instance="a:9094", group="others"}'
+        values: '1x60'
+      - series: 'flymq_consumer_group_retention_headroom_seconds{job="flymq", instance="a:9094", group="devices", topic="orders", partition="0"}'
+        values: '0x60'
+      - series: 'flymq_consumer_group_arrival_lag_seconds{job="flymq", instance="a:9094", group="devices", topic="orders", partition="0"}'
+        values: '3x60'
+      - series: 'flymq_consumer_group_members{job="flymq", instance="a:9094", group="devices"}'
+        values: '1x60'
+      - series: 'flymq_consumer_group_retention_headroom_seconds{job="flymq", instance="a:9094", group="kcat", topic="orders", partition="0"}'
+        values: '5400-60x60'
+      - series: 'flymq_consumer_group_arrival_lag_seconds{job="flymq", instance="a:9094", group="kcat", topic="orders", partition="0"}'
+        values: '81000+60x60'
+      - series: 'flymq_consumer_group_members{job="flymq", instance="a:9094", group="kcat"}'
+        values: '1x2 0x58'
     alert_rule_test:
       - eval_time: 20m
         alertname: FlyMQRetentionRisk
@@ -551,31 +644,33 @@ tests:
       - eval_time: 60m
         alertname: FlyMQRetentionRisk
         exp_alerts:
-          - exp_labels: { severity: critical, job: flymq, group: readers, topic: orders }
+          - exp_labels: { severity: critical, job: flymq, instance: "a:9094", group: readers, topic: orders }
             exp_annotations:
               summary: "Group readers loses records of orders in 30m 0s"
               description: "Retention deletes the first record that the group has not read within the hour, and more than half of the time there was for it is over. Runbook: raise retention.ms or retention.bytes of the topic at once, then see why the group is behind."
-  # FlyMQGroupStuck: members that commit no more with records to read; a group without records to read, one without members.
+              runbook_url: "/user/runbooks.md#flymqretentionrisk"
+
+  # FlyMQGroupStuck: members that commit no more with records to read; a quiet topic whose first record has just come; a group without members.
   - interval: 1m
     input_series:
-      - series: 'flymq_consumer_group_last_commit_age_seconds{job="flymq", instance="a:9094", group="readers"}'
-        values: '0+60x60'
-      - series: 'flymq_consumer_group_lag{job="flymq", instance="a:9094", group="readers", topic="orders", partition="0"}'
-        values: '7x60'
       - series: 'flymq_consumer_group_members{job="flymq", instance="a:9094", group="readers"}'
         values: '2x60'
-      - series: 'flymq_consumer_group_last_commit_age_seconds{job="flymq", instance="a:9094", group="done"}'
+      - series: 'flymq_consumer_group_last_commit_age_seconds{job="flymq", instance="a:9094", group="readers"}'
         values: '0+60x60'
-      - series: 'flymq_consumer_group_lag{job="flymq", instance="a:9094", group="done", topic="orders", partition="0"}'
-        values: '0x60'
-      - series: 'flymq_consumer_group_members{job="flymq", instance="a:9094", group="done"}'
+      - series: 'flymq_consumer_group_arrival_lag_seconds{job="flymq", instance="a:9094", group="readers", topic="orders", partition="0"}'
+        values: '0+60x60'
+      - series: 'flymq_consumer_group_members{job="flymq", instance="a:9094", group="quiet"}'
         values: '1x60'
-      - series: 'flymq_consumer_group_last_commit_age_seconds{job="flymq", instance="a:9094", group="gone"}'
+      - series: 'flymq_consumer_group_last_commit_age_seconds{job="flymq", instance="a:9094", group="quiet"}'
         values: '0+60x60'
-      - series: 'flymq_consumer_group_lag{job="flymq", instance="a:9094", group="gone", topic="orders", partition="0"}'
-        values: '7x60'
+      - series: 'flymq_consumer_group_arrival_lag_seconds{job="flymq", instance="a:9094", group="quiet", topic="orders", partition="0"}'
+        values: '3x60'
       - series: 'flymq_consumer_group_members{job="flymq", instance="a:9094", group="gone"}'
         values: '0x60'
+      - series: 'flymq_consumer_group_last_commit_age_seconds{job="flymq", instance="a:9094", group="gone"}'
+        values: '0+60x60'
+      - series: 'flymq_consumer_group_arrival_lag_seconds{job="flymq", instance="a:9094", group="gone", topic="orders", partition="0"}'
+        values: '0+60x60'
     alert_rule_test:
       - eval_time: 15m
         alertname: FlyMQGroupStuck
@@ -586,10 +681,12 @@ tests:
       - eval_time: 30m
         alertname: FlyMQGroupStuck
         exp_alerts:
-          - exp_labels: { severity: warning, job: flymq, group: readers }
+          - exp_labels: { severity: warning, job: flymq, instance: "a:9094", group: readers }
             exp_annotations:
               summary: "Group readers has members and records to read, and has not committed for 30m 0s"
-              description: "Its members send heartbeats and get nowhere. Runbook: look for one that hangs in processing or fails on the same record again and again; the worst partition is at the top of flymq_consumer_group_lag_seconds."
+              description: "Its members send heartbeats and get nowhere. Runbook: look for one that hangs in processing or fails on the same record again and again; the worst partition is at the top of flymq_consumer_group_arrival_lag_seconds."
+              runbook_url: "/user/runbooks.md#flymqgroupstuck"
+
   # FlyMQGroupNeverCommitted: stuck from the first record; a group that has committed, and one that has nothing to read.
   - interval: 1m
     input_series:
@@ -615,17 +712,27 @@ tests:
       - eval_time: 40m
         alertname: FlyMQGroupNeverCommitted
         exp_alerts:
-          - exp_labels: { severity: warning, job: flymq, group: readers }
+          - exp_labels: { severity: warning, job: flymq, instance: "a:9094", group: readers }
             exp_annotations:
               summary: "Group readers has records to read and has never committed"
               description: "It may be stuck from the first record: 3 of its partitions have no offset. Runbook: look for a consumer that fails on its first records, or has enable.auto.commit off and commits nothing; one that keeps its offsets elsewhere is to be left out of this rule."
-  # FlyMQRecordsLost: a first loss and a second one in another partition; a group whose losses are old.
+              runbook_url: "/user/runbooks.md#flymqgroupnevercommitted"
+
+  # FlyMQRecordsLost: a first loss and a second one in another partition; a group whose losses are old; one look with kcat.
   - interval: 1m
     input_series:
       - series: 'flymq_consumer_group_records_lost_total{job="flymq", instance="a:9094", group="readers", topic="orders", partition="0"}'
         values: '_x80 500x100'
       - series: 'flymq_consumer_group_records_lost_total{job="flymq", instance="a:9094", group="others", topic="orders", partition="0"}'
         values: '500x180'
+      - series: 'flymq_consumer_group_members{job="flymq", instance="a:9094", group="readers"}'
+        values: '1x180'
+      - series: 'flymq_consumer_group_members{job="flymq", instance="a:9094", group="others"}'
+        values: '1x180'
+      - series: 'flymq_consumer_group_records_lost_total{job="flymq", instance="a:9094", group="kcat", topic="orders", partition="0"}'
+        values: '_x80 500x100'
+      - series: 'flymq_consumer_group_members{job="flymq", instance="a:9094", group="kcat"}'
+        values: '1x2 0x178'
     alert_rule_test:
       - eval_time: 79m
         alertname: FlyMQRecordsLost
@@ -633,18 +740,28 @@ tests:
       - eval_time: 90m
         alertname: FlyMQRecordsLost
         exp_alerts:
-          - exp_labels: { severity: critical, job: flymq, group: readers, topic: orders }
+          - exp_labels: { severity: critical, job: flymq, instance: "a:9094", group: readers, topic: orders }
             exp_annotations:
               summary: "Group readers has lost 500 records of orders"
               description: "They were deleted in the last hour, before the group had committed them, and its lag fell with them. Runbook: raise retention.ms or retention.bytes of the topic if the group is still behind, then send the records again from their source."
+              runbook_url: "/user/runbooks.md#flymqrecordslost"
       - eval_time: 160m
         alertname: FlyMQRecordsLost
         exp_alerts: []
+
   # The same for a group that has lost records before.
   - interval: 1m
     input_series:
       - series: 'flymq_consumer_group_records_lost_total{job="flymq", instance="a:9094", group="readers", topic="orders", partition="0"}'
         values: '500x100 900x30'
+      - series: 'flymq_consumer_group_members{job="flymq", instance="a:9094", group="readers"}'
+        values: '1x180'
+      - series: 'flymq_consumer_group_members{job="flymq", instance="a:9094", group="others"}'
+        values: '1x180'
+      - series: 'flymq_consumer_group_records_lost_total{job="flymq", instance="a:9094", group="kcat", topic="orders", partition="0"}'
+        values: '_x80 500x100'
+      - series: 'flymq_consumer_group_members{job="flymq", instance="a:9094", group="kcat"}'
+        values: '1x2 0x178'
     alert_rule_test:
       - eval_time: 99m
         alertname: FlyMQRecordsLost
@@ -652,10 +769,12 @@ tests:
       - eval_time: 120m
         alertname: FlyMQRecordsLost
         exp_alerts:
-          - exp_labels: { severity: critical, job: flymq, group: readers, topic: orders }
+          - exp_labels: { severity: critical, job: flymq, instance: "a:9094", group: readers, topic: orders }
             exp_annotations:
               summary: "Group readers has lost 400 records of orders"
               description: "They were deleted in the last hour, before the group had committed them, and its lag fell with them. Runbook: raise retention.ms or retention.bytes of the topic if the group is still behind, then send the records again from their source."
+              runbook_url: "/user/runbooks.md#flymqrecordslost"
+
   # FlyMQOffsetBeyondEnd: one that stays, and one that was set right within minutes.
   - interval: 1m
     input_series:
@@ -670,10 +789,96 @@ tests:
       - eval_time: 25m
         alertname: FlyMQOffsetBeyondEnd
         exp_alerts:
-          - exp_labels: { severity: warning, job: flymq, group: readers, topic: orders }
+          - exp_labels: { severity: warning, job: flymq, instance: "a:9094", group: readers, topic: orders }
             exp_annotations:
               summary: "Group readers has an offset 15 records beyond the end of orders"
               description: "Its lag reads 0, and its consumer fails or begins anew by its auto.offset.reset. Runbook: see whether records were lost in a crash or the offset was set by hand; then stop the consumers and reset the group's offsets."
+              runbook_url: "/user/runbooks.md#flymqoffsetbeyondend"
+
+  # FlyMQOffsetsExpireSoon: a group that was used; one look with kcat; a group that has read everything; one that commits, where offsets are kept for an hour.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_consumer_group_members{job="flymq", instance="a:9094", group="readers"}'
+        values: '1x40 0x50'
+      - series: 'flymq_consumer_group_offsets_expire_seconds{job="flymq", instance="a:9094", group="readers"}'
+        values: '_x41 7200-60x49'
+      - series: 'flymq_consumer_group_last_commit_age_seconds{job="flymq", instance="a:9094", group="readers"}'
+        values: '500000x90'
+      - series: 'flymq_consumer_group_lag{job="flymq", instance="a:9094", group="readers", topic="orders", partition="0"}'
+        values: '7x90'
+      - series: 'flymq_consumer_group_members{job="flymq", instance="a:9094", group="kcat"}'
+        values: '1x2 0x88'
+      - series: 'flymq_consumer_group_offsets_expire_seconds{job="flymq", instance="a:9094", group="kcat"}'
+        values: '7200-60x90'
+      - series: 'flymq_consumer_group_last_commit_age_seconds{job="flymq", instance="a:9094", group="kcat"}'
+        values: '500000x90'
+      - series: 'flymq_consumer_group_lag{job="flymq", instance="a:9094", group="kcat", topic="orders", partition="0"}'
+        values: '7x90'
+      - series: 'flymq_consumer_group_members{job="flymq", instance="a:9094", group="done"}'
+        values: '1x40 0x50'
+      - series: 'flymq_consumer_group_offsets_expire_seconds{job="flymq", instance="a:9094", group="done"}'
+        values: '7200-60x90'
+      - series: 'flymq_consumer_group_last_commit_age_seconds{job="flymq", instance="a:9094", group="done"}'
+        values: '500000x90'
+      - series: 'flymq_consumer_group_lag{job="flymq", instance="a:9094", group="done", topic="orders", partition="0"}'
+        values: '0x90'
+      - series: 'flymq_consumer_group_members{job="flymq", instance="a:9094", group="flink"}'
+        values: '0x90'
+      - series: 'flymq_consumer_group_offsets_expire_seconds{job="flymq", instance="a:9094", group="flink"}'
+        values: '3595x90'
+      - series: 'flymq_consumer_group_last_commit_age_seconds{job="flymq", instance="a:9094", group="flink"}'
+        values: '5x90'
+      - series: 'flymq_consumer_group_lag{job="flymq", instance="a:9094", group="flink", topic="orders", partition="0"}'
+        values: '7x90'
+    alert_rule_test:
+      - eval_time: 45m
+        alertname: FlyMQOffsetsExpireSoon
+        exp_alerts: []
+      - eval_time: 61m
+        alertname: FlyMQOffsetsExpireSoon
+        exp_alerts:
+          - exp_labels: { severity: warning, job: flymq, instance: "a:9094", group: readers }
+            exp_annotations:
+              summary: "The offsets of group readers expire in 1h 40m 0s"
+              description: "Its consumers would then begin anew by their auto.offset.reset, and skip or repeat records. Runbook: start them, or commit the offsets again with kafka-consumer-groups --reset-offsets --to-current --execute; delete a group that is not needed any more."
+              runbook_url: "/user/runbooks.md#flymqoffsetsexpiresoon"
+
+  # FlyMQSyncLatencyHigh: one flush in fifty takes over 50 ms.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_storage_sync_latency_seconds_bucket{job="flymq", instance="a:9094", le="0.05"}'
+        values: '0+98x60'
+      - series: 'flymq_storage_sync_latency_seconds_bucket{job="flymq", instance="a:9094", le="1"}'
+        values: '0+100x60'
+      - series: 'flymq_storage_sync_latency_seconds_bucket{job="flymq", instance="a:9094", le="+Inf"}'
+        values: '0+100x60'
+    alert_rule_test:
+      - eval_time: 9m
+        alertname: FlyMQSyncLatencyHigh
+        exp_alerts: []
+      - eval_time: 20m
+        alertname: FlyMQSyncLatencyHigh
+        exp_alerts:
+          - exp_labels: { severity: warning, job: flymq, instance: "a:9094" }
+            exp_annotations:
+              summary: "The slowest 1 % of flushes at a:9094 take over 525ms"
+              description: "Every produce with acks=all waits for a flush. Runbook: see what else writes to that disk (iostat -x), and whether the volume has used up a limit on its operations."
+              runbook_url: "/user/runbooks.md#flymqsynclatencyhigh"
+
+  # FlyMQSyncLatencyHigh: one flush in a thousand does.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_storage_sync_latency_seconds_bucket{job="flymq", instance="a:9094", le="0.05"}'
+        values: '0+999x60'
+      - series: 'flymq_storage_sync_latency_seconds_bucket{job="flymq", instance="a:9094", le="1"}'
+        values: '0+1000x60'
+      - series: 'flymq_storage_sync_latency_seconds_bucket{job="flymq", instance="a:9094", le="+Inf"}'
+        values: '0+1000x60'
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: FlyMQSyncLatencyHigh
+        exp_alerts: []
+
   # FlyMQFlushStuck: a flush that hangs; one that is done within the second.
   - interval: 1m
     input_series:
@@ -695,6 +900,8 @@ tests:
             exp_annotations:
               summary: "A record has waited 4m 0s for its flush at FlyMQ at a:9094"
               description: "The disk does not answer, and while a flush hangs the latency of flushes says nothing of it. Producers with acks=all wait. Runbook: see the kernel's log and the volume's state; with storage.sync=interval it may be that storage.sync_interval_ms is longer than this."
+              runbook_url: "/user/runbooks.md#flymqflushstuck"
+
   # FlyMQProducersWaitForMemory: a request a second waits; another broker's waited long ago.
   - interval: 1m
     input_series:
@@ -716,17 +923,19 @@ tests:
             exp_annotations:
               summary: "1.0 produce requests a second wait for memory at FlyMQ at a:9094"
               description: "More comes in than the settler moves into segments. Runbook: see what the disk does (iostat -x); raise storage.tail_memory_bytes only for load that comes in bursts."
+              runbook_url: "/user/runbooks.md#flymqproducerswaitformemory"
+
   # FlyMQDiskLow: a disk that fills up; one with room.
   - interval: 1m
     input_series:
       - series: 'flymq_storage_writable_bytes{job="flymq", instance="a:9094"}'
-        values: '50x10 8x20'
+        values: '10100000000x10 9900000000x20'
       - series: 'flymq_storage_disk_bytes{job="flymq", instance="a:9094"}'
-        values: '100x30'
+        values: '100000000000x30'
       - series: 'flymq_storage_writable_bytes{job="flymq", instance="b:9094"}'
-        values: '50x30'
+        values: '50000000000x30'
       - series: 'flymq_storage_disk_bytes{job="flymq", instance="b:9094"}'
-        values: '100x30'
+        values: '100000000000x30'
     alert_rule_test:
       - eval_time: 10m
         alertname: FlyMQDiskLow
@@ -739,8 +948,10 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: flymq, instance: "a:9094" }
             exp_annotations:
-              summary: "The disk of FlyMQ at a:9094 has 8% left for clients"
+              summary: "The disk of FlyMQ at a:9094 has 9.9% left for clients"
               description: "Less than a tenth, storage.min_free_bytes left aside. Runbook: find the topics that are large (topic:flymq_topic_bytes:sum) and set retention.ms or retention.bytes, or make the volume larger; others may write to it too."
+              runbook_url: "/user/runbooks.md#flymqdisklow"
+
   # FlyMQDiskAlmostFull: a disk that fills up; one with room.
   - interval: 1m
     input_series:
@@ -766,6 +977,8 @@ tests:
             exp_annotations:
               summary: "The disk of FlyMQ at a:9094 has 2% left for clients"
               description: "The broker takes no more records when nothing is left but storage.min_free_bytes. Runbook: make the volume larger, or delete records: lower retention.ms of the largest topics and wait for storage.retention_check_interval_ms."
+              runbook_url: "/user/runbooks.md#flymqdiskalmostfull"
+
   # FlyMQDiskFull: a broker that refuses records; one that has another problem.
   - interval: 1m
     input_series:
@@ -786,6 +999,8 @@ tests:
             exp_annotations:
               summary: "FlyMQ at a:9094 refuses records, because its disk is full"
               description: "Consumers are still served. Runbook: make the volume larger, or delete records: lower retention.ms of the largest topics and wait for storage.retention_check_interval_ms. Produces are accepted again by themselves."
+              runbook_url: "/user/runbooks.md#flymqdiskfull"
+
   # FlyMQDiskFullSoon: 60 GB that become 1 GB less each minute; a disk that fills and is emptied by retention every ten minutes; one that is at rest.
   - interval: 1m
     input_series:
@@ -806,6 +1021,8 @@ tests:
             exp_annotations:
               summary: "The disk of FlyMQ at a:9094 will be full in 15m 0s"
               description: "As it filled up in the last half hour, produces will be refused then. Runbook: find the topic that grows (topic:flymq_messages_bytes_produced:rate5m) and stop its producer or lower its retention.ms or retention.bytes, or make the volume larger."
+              runbook_url: "/user/runbooks.md#flymqdiskfullsoon"
+
   # FlyMQDiskWillBeFull: 40 GB free that become 2 GB less each hour; one that fills more slowly, one that has more than half free.
   - interval: 5m
     input_series:
@@ -832,6 +1049,8 @@ tests:
             exp_annotations:
               summary: "The disk of FlyMQ at a:9094 will be full within a day"
               description: "As it filled up in the last six hours, 18.63GiB are missing in a day. Runbook: find the topics that grow (topic:flymq_topic_bytes:sum) and set retention.ms or retention.bytes, or make the volume larger."
+              runbook_url: "/user/runbooks.md#flymqdiskwillbefull"
+
   # FlyMQPartitionsOffline: two of them; a broker that is well.
   - interval: 1m
     input_series:
@@ -850,6 +1069,8 @@ tests:
             exp_annotations:
               summary: "2 partitions of FlyMQ at a:9094 take no records"
               description: "Their log is damaged or cannot be opened, or they have no leader. Runbook: the broker's log names each of them and the reason; a store that failed is well again after a restart."
+              runbook_url: "/user/runbooks.md#flymqpartitionsoffline"
+
   # FlyMQPartitionsUnderMinIsr: two of them; a broker that is well.
   - interval: 1m
     input_series:
@@ -868,6 +1089,8 @@ tests:
             exp_annotations:
               summary: "2 partitions of FlyMQ at a:9094 have too few replicas in sync"
               description: "Fewer than min.insync.replicas, so that producers with acks=all are refused. Runbook: see which brokers are down (FlyMQBrokerDown) or cannot keep up."
+              runbook_url: "/user/runbooks.md#flymqpartitionsunderminisr"
+
   # FlyMQPartitionsUnderReplicated: two of them; a broker that is well.
   - interval: 1m
     input_series:
@@ -889,6 +1112,8 @@ tests:
             exp_annotations:
               summary: "2 partitions of FlyMQ at a:9094 lack replicas in sync"
               description: "The next broker that fails may take them offline. Runbook: see which brokers are down (FlyMQBrokerDown), restarted, or have slow disks."
+              runbook_url: "/user/runbooks.md#flymqpartitionsunderreplicated"
+
   # FlyMQCertificateExpires: less than two weeks are left in the end; another certificate has two months.
   - interval: 5m
     input_series:
@@ -910,6 +1135,8 @@ tests:
             exp_annotations:
               summary: "A certificate of FlyMQ at a:9094 expires in 13d 22h 0m 0s"
               description: "Less than two weeks are left. Runbook: renew it, and see why whatever renews it has not."
+              runbook_url: "/user/runbooks.md#flymqcertificateexpires"
+
   # FlyMQCertificateExpiresToday: less than a day is left in the end; another certificate has three days.
   - interval: 5m
     input_series:
@@ -928,6 +1155,28 @@ tests:
             exp_annotations:
               summary: "A certificate of FlyMQ at a:9094 expires in 23h 0m 0s"
               description: "When it has expired clients cannot connect any more. Runbook: renew it now."
+              runbook_url: "/user/runbooks.md#flymqcertificateexpirestoday"
+
+  # FlyMQLoginsFail: a program with an old password; a person who mistypes.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_authentications_total{job="flymq", instance="a:9094", result="failure"}'
+        values: '0+60x30'
+      - series: 'flymq_authentications_total{job="flymq", instance="b:9094", result="failure"}'
+        values: '0x10 3x20'
+    alert_rule_test:
+      - eval_time: 14m
+        alertname: FlyMQLoginsFail
+        exp_alerts: []
+      - eval_time: 20m
+        alertname: FlyMQLoginsFail
+        exp_alerts:
+          - exp_labels: { severity: warning, job: flymq, instance: "a:9094", result: failure }
+            exp_annotations:
+              summary: "1.0 logins a second fail at FlyMQ at a:9094"
+              description: "A program has an old password, or somebody guesses. Runbook: flymq-cli audit query --type auth.failure names the users and addresses."
+              runbook_url: "/user/runbooks.md#flymqloginsfail"
+
   # FlyMQAuditBroken: records that could not be written; a broker that failed long ago.
   - interval: 1m
     input_series:
@@ -949,3 +1198,4 @@ tests:
             exp_annotations:
               summary: "FlyMQ at a:9094 could not write its audit trail 5 times"
               description: "Administrative changes are refused meanwhile, unless audit.on_failure is continue. Runbook: see the broker's log for the reason, and whether the disk is full."
+              runbook_url: "/user/runbooks.md#flymqauditbroken"

@@ -1,17 +1,18 @@
-# Sums and rates that dashboards and alerts ask for again and again. Names are level:metric:operation; the level says which labels are left beside job.
+# Sums and rates that dashboards and alerts ask for again and again. Names are level:metric:operation; the level says which labels are left beside job and instance.
+# Every rule keeps those two, because brokers in one job may have nothing to do with each other.
 groups:
   - name: flymq-messages
     rules:
       - record: instance:flymq_messages_produced:rate5m
         expr: sum by (job, instance) (rate(flymq_messages_produced_total[5m]))
       - record: topic:flymq_messages_produced:rate5m
-        expr: sum by (job, topic) (rate(flymq_messages_produced_total[5m]))
+        expr: sum by (job, instance, topic) (rate(flymq_messages_produced_total[5m]))
       - record: topic:flymq_messages_bytes_produced:rate5m
-        expr: sum by (job, topic) (rate(flymq_messages_bytes_produced_total[5m]))
+        expr: sum by (job, instance, topic) (rate(flymq_messages_bytes_produced_total[5m]))
       - record: group_topic:flymq_messages_consumed:rate5m
-        expr: sum by (job, group, topic) (rate(flymq_messages_consumed_total[5m]))
+        expr: sum by (job, instance, group, topic) (rate(flymq_messages_consumed_total[5m]))
       - record: group_topic:flymq_messages_bytes_consumed:rate5m
-        expr: sum by (job, group, topic) (rate(flymq_messages_bytes_consumed_total[5m]))
+        expr: sum by (job, instance, group, topic) (rate(flymq_messages_bytes_consumed_total[5m]))
 
   - name: flymq-latency
     rules:
@@ -25,31 +26,59 @@ groups:
   - name: flymq-requests
     rules:
       - record: api:flymq_requests:rate5m
-        expr: sum by (job, api) (rate(flymq_requests_total[5m]))
+        expr: sum by (job, instance, api) (rate(flymq_requests_total[5m]))
       - record: instance:flymq_request_errors:ratio_rate5m
         expr: sum by (job, instance) (rate(flymq_request_errors_total{error!~"MEMBER_ID_REQUIRED|REBALANCE_IN_PROGRESS"}[5m])) / (sum by (job, instance) (rate(flymq_requests_total[5m])) > 0)
       - record: api_stage:flymq_request_stage_seconds:mean5m
-        expr: sum by (job, api, stage) (rate(flymq_request_stage_seconds_sum[5m])) / (sum by (job, api, stage) (rate(flymq_request_stage_seconds_count[5m])) > 0)
+        expr: sum by (job, instance, api, stage) (rate(flymq_request_stage_seconds_sum[5m])) / (sum by (job, instance, api, stage) (rate(flymq_request_stage_seconds_count[5m])) > 0)
 
   - name: flymq-groups
     rules:
       - record: group:flymq_consumer_group_lag:sum
-        expr: sum by (job, group) (flymq_consumer_group_lag)
+        expr: sum by (job, instance, group) (flymq_consumer_group_lag)
       - record: group_topic:flymq_consumer_group_lag:sum
-        expr: sum by (job, group, topic) (flymq_consumer_group_lag)
+        expr: sum by (job, instance, group, topic) (flymq_consumer_group_lag)
       - record: group:flymq_consumer_group_lag_seconds:max
-        expr: max by (job, group) (flymq_consumer_group_lag_seconds)
+        expr: max by (job, instance, group) (flymq_consumer_group_lag_seconds)
       - record: group_topic:flymq_consumer_group_lag_seconds:max
-        expr: max by (job, group, topic) (flymq_consumer_group_lag_seconds)
+        expr: max by (job, instance, group, topic) (flymq_consumer_group_lag_seconds)
+      - record: group:flymq_consumer_group_arrival_lag_seconds:max
+        expr: max by (job, instance, group) (flymq_consumer_group_arrival_lag_seconds)
+      - record: group_topic:flymq_consumer_group_arrival_lag_seconds:max
+        expr: max by (job, instance, group, topic) (flymq_consumer_group_arrival_lag_seconds)
       - record: group_topic:flymq_consumer_group_retention_headroom_seconds:min
-        expr: min by (job, group, topic) (flymq_consumer_group_retention_headroom_seconds)
+        expr: min by (job, instance, group, topic) (flymq_consumer_group_retention_headroom_seconds)
+
+  # The habits of groups and topics tell a service that has died from a job between two runs. These rules count samples, so keep their interval at a minute.
+  - name: flymq-habits
+    interval: 1m
+    rules:
+      # A consumer that assigns itself is no member, and shows only by its commits.
+      - record: group:flymq_consumer_group_active:bool
+        expr: clamp((flymq_consumer_group_members > 0) or (flymq_consumer_group_last_commit_age_seconds < 10 * 60), 1, 1)
+      # Active all through the last hour. A service is, and an hourly job is not.
+      - record: group:flymq_consumer_group_steady:bool
+        expr: clamp(count_over_time(group:flymq_consumer_group_active:bool[1h]) >= 55, 1, 1)
+      # Somebody relies on the group: it has members, or was active for more than half an hour in the last eight days. One look with kcat is less.
+      - record: group:flymq_consumer_group_used:bool
+        expr: clamp((flymq_consumer_group_members > 0) or (count_over_time(group:flymq_consumer_group_active:bool[8d]) > 30), 1, 1)
+      # Neither active now, nor steady in the last day. Such a group is expected to be behind.
+      - record: group:flymq_consumer_group_resting:bool
+        expr: |
+          clamp(flymq_consumer_group_members, 1, 1)
+            unless group:flymq_consumer_group_active:bool
+            unless max_over_time(group:flymq_consumer_group_steady:bool[1d])
+      - record: topic:flymq_messages_produced_active:bool
+        expr: clamp(topic:flymq_messages_produced:rate5m > 0.1, 1, 1)
+      - record: topic:flymq_messages_produced_steady:bool
+        expr: clamp(count_over_time(topic:flymq_messages_produced_active:bool[1h]) >= 55, 1, 1)
 
   - name: flymq-storage
     rules:
       - record: instance:flymq_topic_bytes:sum
         expr: sum by (job, instance) (flymq_topic_bytes_total)
       - record: topic:flymq_topic_bytes:sum
-        expr: sum by (job, topic) (flymq_topic_bytes_total)
+        expr: sum by (job, instance, topic) (flymq_topic_bytes_total)
       - record: instance:flymq_storage_disk_free:ratio
         expr: flymq_storage_disk_free_bytes / flymq_storage_disk_bytes
       # What clients may still write. At 0 produces are refused.

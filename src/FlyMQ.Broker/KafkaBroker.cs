@@ -23,6 +23,7 @@ using FlyMQ.Broker.Telemetry;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Broker.Tracing;
 using FlyMQ.Coordination.Groups;
+using FlyMQ.Files;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Partitions;
@@ -52,6 +53,7 @@ public sealed class KafkaBroker : IAsyncDisposable
     private readonly PartitionSet _partitions;
     private readonly LocalPartitions _local;
     private readonly GroupCoordinator _groups;
+    private readonly Arrivals _arrivals;
     private readonly GroupLags _lags;
     private readonly LostRecords _lost;
     private readonly ApiRegistry _apis;
@@ -71,7 +73,8 @@ public sealed class KafkaBroker : IAsyncDisposable
             parts.NodeId, parts.Metadata, parts.Logs, _partitions, parts.Configs, parts.Producers, parts.Time, parts.Loggers, parts.Failed);
         _groups = new GroupCoordinator(parts.Metadata, parts.Logs, parts.Groups, new GroupMetrics(_partitions.Traffic), parts.Time, parts.Loggers);
         var lagEvents = new LagEvents(parts.Loggers.CreateLogger("FlyMQ.Lag"));
-        _lags = new GroupLags(_partitions, _groups.Metrics.Owners.Starts, parts.Time, lagEvents, others: OtherGroups);
+        _arrivals = new Arrivals(_partitions, () => parts.Metadata.Image, OsFiles.Instance, parts.DataDir, parts.Time, lagEvents);
+        _lags = new GroupLags(_partitions, _groups.Metrics.Owners.Starts, _arrivals, parts.Time, lagEvents, others: OtherGroups);
         _lost = new LostRecords(_partitions, _groups.Metrics, _groups.FiguresAsync, () => parts.Metadata.Image, parts.Time, lagEvents);
         _local.LeadershipChanged += _groups.OnLeadershipChanged;
         _local.TopicDeleted += _groups.OnTopicDeleted;
@@ -206,6 +209,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         }
 
         await _local.StartAsync(cancellation).ConfigureAwait(false);
+        _arrivals.Start();
         _listeners.Open();
     }
 
@@ -218,6 +222,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         // Members that wait for a rebalance could wait for minutes, and fetches as long as they ask to. Both are answered now.
         await _groups.DisposeAsync().ConfigureAwait(false);
         await Task.WhenAny(drained, Task.Delay(AppendsInFlight, _parts.Time, cancellation)).ConfigureAwait(false);
+        await _arrivals.DisposeAsync().ConfigureAwait(false);
         await _local.DisposeAsync().ConfigureAwait(false);
         await drained.ConfigureAwait(false);
         _parts.Audit.Record(new AuditEvent(AuditType.ClusterLeave, AuditOrigin.Broker, $"Broker:{_parts.NodeId}", "Shutdown"));
@@ -230,6 +235,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         if (!_stopped)
         {
             await _groups.DisposeAsync().ConfigureAwait(false);
+            await _arrivals.DisposeAsync().ConfigureAwait(false);
             await _local.DisposeAsync().ConfigureAwait(false);
         }
 

@@ -5,8 +5,8 @@ namespace FlyMQ.Partitions;
 /// <summary>The limits of topics' and groups' metrics, which stay bounded however many of them clients create.</summary>
 public sealed record MeasuringLimits
 {
-    // Lag in records and in seconds, and how long until it is deleted.
-    private const int OfLag = 3;
+    // Lag in records, in seconds and since the arrival, the committed offset, and how long until the next record is deleted.
+    private const int OfLag = 5;
 
     // Records, bytes, both offsets, segments, bytes written and read.
     private const int OfPartition = 7, OffsetsOfPartition = 2;
@@ -14,8 +14,8 @@ public sealed record MeasuringLimits
     // Produced records and bytes, partitions, producers.
     private const int OfTopic = 4;
 
-    // Consumed records and bytes, commits.
-    private const int OfGroup = 3;
+    // Consumed records and bytes, commits, the lag's trend and the time to catch up.
+    private const int OfGroup = 5;
 
     /// <summary>No limits.</summary>
     public static MeasuringLimits None { get; } = new();

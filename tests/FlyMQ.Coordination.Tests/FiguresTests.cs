@@ -38,6 +38,26 @@ public class FiguresTests
     }
 
     [Fact]
+    public void Offsets_expire_when_the_figures_said_and_not_while_the_group_has_members()
+    {
+        var scene = new Scene();
+        var a = scene.Client("a");
+        scene.Commit("g", "orders", 0, 5);
+        scene.Settle(a);
+        Assert.Null(Assert.Single(scene.Shard.Figures()).FirstExpiryMs);
+        a.Leave();
+        scene.Pass(60_000);
+        scene.Commit("g", "orders", 1, 6);
+        scene.Pass(Assert.Single(scene.Shard.Figures()).FirstExpiryMs!.Value - scene.Now - 1);
+        scene.Expire();
+        Assert.NotNull(scene.CommittedOffset("g", "orders", 0));
+        scene.Pass(1);
+        scene.Expire();
+        Assert.Null(scene.CommittedOffset("g", "orders", 0));
+        Assert.Equal(scene.Now + 60_000, Assert.Single(scene.Shard.Figures()).FirstExpiryMs);
+    }
+
+    [Fact]
     public void Loading_a_log_counts_nothing_again()
     {
         var scene = new Scene();

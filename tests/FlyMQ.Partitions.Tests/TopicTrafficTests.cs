@@ -26,8 +26,8 @@ public sealed class TopicTrafficTests
     [Fact]
     public void With_a_bound_of_zero_all_share_one() => Assert.Equal(Guid.Empty, new TopicTraffics(new MeasuringLimits { MaxTopics = 0 }).Of(First, 1).TopicId);
 
-    // A topic that is written to has 4 series and a histogram of 17 buckets, one more, sum and count, and 7 for each partition; a group that reads it 3, such a
-    // histogram, and 3 for each partition.
+    // A topic that is written to has 4 series and a histogram of 17 buckets, one more, sum and count, and 7 for each partition; a group that reads it 5, such a
+    // histogram, and 5 for each partition.
     [Fact]
     public void Topics_share_one_when_the_series_are_too_many_and_a_smaller_one_may_still_fit()
     {
@@ -55,7 +55,7 @@ public sealed class TopicTrafficTests
     [Fact]
     public void Groups_share_one_when_the_series_are_too_many_until_another_group_goes()
     {
-        var traffics = new TopicTraffics(new MeasuringLimits { MaxSeries = 31 + 26 });
+        var traffics = new TopicTraffics(new MeasuringLimits { MaxSeries = 31 + 30 });
         var topic = traffics.Of(First, 1);
         topic.ConsumedBy("first").Fetched(1, 10);
         topic.ConsumedBy("second").Fetched(2, 20);

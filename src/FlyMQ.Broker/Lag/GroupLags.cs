@@ -22,11 +22,12 @@ internal sealed class GroupLags : IAsyncDisposable
     /// <summary>How long it is waited for files. From the page cache thousands of look-ups are done in that time.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>The most positions that are remembered: some 50 MB. Clients decide in how many partitions groups lag.</summary>
+    /// <summary>The most positions that are remembered: some 70 MB. Clients decide in how many partitions groups lag.</summary>
     public const int MostPositions = 200_000;
 
     private readonly PartitionSet _partitions;
     private readonly FetchStarts _starts;
+    private readonly Arrivals _arrivals;
     private readonly GroupCounters? _others;
     private readonly int _most;
     private readonly TimeProvider _time;
@@ -41,16 +42,19 @@ internal sealed class GroupLags : IAsyncDisposable
 
     /// <param name="partitions">The partitions that groups read.</param>
     /// <param name="starts">Where members of groups began to fetch.</param>
+    /// <param name="arrivals">When records arrived.</param>
     /// <param name="time">The clock.</param>
     /// <param name="events">Log lines.</param>
     /// <param name="readFiles">Looks into files; by default those of the log.</param>
     /// <param name="others">The shared counters of the groups that are counted together.</param>
     /// <param name="most">The most positions that are remembered.</param>
     public GroupLags(
-        PartitionSet partitions, FetchStarts starts, TimeProvider time, LagEvents events, Func<IPartitionLog, Offset, BatchPlace?>? readFiles = null, GroupCounters? others = null, int most = MostPositions)
+        PartitionSet partitions, FetchStarts starts, Arrivals arrivals, TimeProvider time, LagEvents events, Func<IPartitionLog, Offset, BatchPlace?>? readFiles = null,
+        GroupCounters? others = null, int most = MostPositions)
     {
         _partitions = partitions;
         _starts = starts;
+        _arrivals = arrivals;
         _others = others;
         _most = most;
         _time = time;
@@ -106,6 +110,7 @@ internal sealed class GroupLags : IAsyncDisposable
         lock (_gate)
         {
             _round++;
+            var seconds = _time.GetElapsedTime(0).TotalSeconds;
             foreach (var group in groups)
             {
                 var behind = IsOther(group) ? null : new List<Behind>(group.Committed.Count);
@@ -121,7 +126,9 @@ internal sealed class GroupLags : IAsyncDisposable
 
                     if (behind is not null)
                     {
-                        behind.Add(new Behind(partition, records - beyondEnd, next, records == 0 ? null : PositionOf(group.GroupId, partition, next, unknown)));
+                        var position = records == 0 ? null : PositionOf(group.GroupId, partition, next, unknown);
+                        position?.Pace.Look(seconds, place.Offset, next.Value, next.Value + records);
+                        behind.Add(new Behind(partition, records - beyondEnd, next, position, place.IsCommitted ? place.Offset : null, position?.Pace.Trend));
                         continue;
                     }
 
@@ -270,11 +277,11 @@ internal sealed class GroupLags : IAsyncDisposable
     {
         var nowMs = _time.GetUtcNow().ToUnixTimeMilliseconds();
         var partitions = new List<PartitionLag>(behind.Count);
-        foreach (var (partition, records, next, position) in behind)
+        foreach (var (partition, records, next, position, committed, trend) in behind)
         {
             if (records <= 0)
             {
-                partitions.Add(new PartitionLag(partition, records, 0, null));
+                partitions.Add(new PartitionLag(partition, records, committed, seconds: 0, arrivalSeconds: 0, headroomSeconds: null, trend: 0));
                 continue;
             }
 
@@ -285,21 +292,27 @@ internal sealed class GroupLags : IAsyncDisposable
             partitions.Add(new PartitionLag(
                 partition,
                 records,
+                committed,
                 place?.TimestampMs >= 0 ? Math.Max(0, nowMs - place.TimestampMs) / 1000.0 : null,
-                place is null ? null : partition.Log.RetentionHeadroomSeconds(next, place)));
+                _arrivals.AgeOf(partition.Id, next),
+                place is null ? null : partition.Log.RetentionHeadroomSeconds(next, place),
+                trend));
         }
 
         return partitions;
     }
 
     /// <param name="Records">Negative where the committed offset lies beyond the end, by so many records.</param>
-    private readonly record struct Behind(Partition Partition, long Records, Offset Next, Position? Position);
+    private readonly record struct Behind(Partition Partition, long Records, Offset Next, Position? Position, long? Committed = null, double? Trend = null);
 
     /// <summary>A group's position in a partition that it lags behind in. Written under the lock, except for the place, which the thread that reads files writes as well.</summary>
     private sealed class Position
     {
         private volatile BatchPlace? _place;
         private long _next;
+        private ReadingPace _pace;
+
+        public ref ReadingPace Pace => ref _pace;
 
         public long Round { get; set; }
 

@@ -21,6 +21,9 @@ public sealed record GroupFigures
     /// <summary>When an offset that is kept was committed last, ms since 1970; null without any.</summary>
     public required long? LastCommitMs { get; init; }
 
+    /// <summary>When the first of its offsets expires, ms since 1970; null while it has members, or no offsets.</summary>
+    public long? FirstExpiryMs { get; init; }
+
     /// <summary>Every offset it has committed and that is still kept.</summary>
     public required IReadOnlyList<CommittedFigure> Committed { get; init; }
 

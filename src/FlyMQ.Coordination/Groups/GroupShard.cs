@@ -204,7 +204,8 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
     public IEnumerable<(string GroupId, string ProtocolType, GroupState State)> List() => _groups.Values.Select(g => (g.Id, g.ProtocolType ?? "", g.State));
 
     /// <summary>Every group in numbers.</summary>
-    public IReadOnlyList<GroupFigures> Figures() => [.. _groups.Values.Select(g => g.Figures(_offsets.Of(g.Id)))];
+    public IReadOnlyList<GroupFigures> Figures() =>
+        [.. _groups.Values.Select(g => g.Figures(_offsets.Of(g.Id), g.IsEmpty ? _offsets.FirstExpiry(g.Id, g.EmptySinceMs) : null))];
 
     /// <returns>Null when there is no such group.</returns>
     public DescribeGroupsResponse.DescribedGroup? Describe(string groupId)
@@ -378,8 +379,7 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
         bool IsRead(string topic) => context.NowMs < _expirationBeginsMs || (!group.IsEmpty && subscribed?.Contains(topic) != false);
 
         effects.MaySplit = true;
-        var emptySinceMs = group.IsEmpty && group.ProtocolType is not null ? group.StateSinceMs : 0;
-        var left = _offsets.Expire(entry, emptySinceMs, IsRead, effects, context);
+        var left = _offsets.Expire(entry, group.EmptySinceMs, IsRead, effects, context);
         if (left == 0 && group is { IsEmpty: true, Pending.Count: 0 })
         {
             effects.Records.Add(new GroupRecord(entry, null));

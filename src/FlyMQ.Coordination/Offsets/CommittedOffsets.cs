@@ -138,9 +138,7 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
         var left = committed.Count;
         foreach (var ((topic, partition), value) in committed)
         {
-            var isOver = value.ExpiresAtMs >= 0 ? context.UnixMs >= value.ExpiresAtMs
-                : context.UnixMs - Math.Max(emptySinceMs, value.CommitTimestamp) >= options.OffsetsRetentionMs;
-            var isExpired = isOver && !isRead(topic);
+            var isExpired = context.UnixMs >= ExpiryOf(value, emptySinceMs) && !isRead(topic);
             if (isExpired || IsOrphan(topic, value.TopicId, context.Topics))
             {
                 effects.Records.Add(new OffsetRecord(group, topic, partition, null));
@@ -150,6 +148,9 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
 
         return left;
     }
+
+    /// <summary>When the first offset of a group without members expires, in ms since 1970. Null if it has none.</summary>
+    public long? FirstExpiry(string group, long emptySinceMs) => Of(group).Values.Min(value => (long?)ExpiryOf(value, emptySinceMs));
 
     /// <summary>Whether the topic that an offset was committed for is gone. A later topic of the same name has another id.</summary>
     /// <param name="topic">The topic's name.</param>
@@ -222,6 +223,9 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
             Forget(group);
         }
     }
+
+    private long ExpiryOf(OffsetCommitValue value, long emptySinceMs) =>
+        value.ExpiresAtMs >= 0 ? value.ExpiresAtMs : long.CreateSaturating((Int128)Math.Max(emptySinceMs, value.CommitTimestamp) + options.OffsetsRetentionMs);
 
     private void NoteSizes(string group, string topic, OffsetCommitValue? before, OffsetCommitValue? after)
     {

@@ -27,6 +27,7 @@ public sealed class GroupLagsTests : IAsyncLifetime
     private readonly List<Offset> _filesRead = [];
     private readonly FetchStarts _starts = new();
     private LogStore _logs = null!;
+    private Arrivals _arrivals = null!;
     private GroupLags _lags = null!;
     private Action _beforeFiles = static () => { };
 
@@ -34,7 +35,8 @@ public sealed class GroupLagsTests : IAsyncLifetime
     {
         _logs = LogStore.Open(
             OsFiles.Instance, new LogStoreOptions { DataDir = _folder, Threads = false, MinFreeBytes = 0 }, _ => LogConfig.Default, _time, NullLogger.Instance);
-        _lags = new GroupLags(_partitions, _starts, _time, new LagEvents(NullLogger.Instance), (log, offset) =>
+        _arrivals = LoadArrivals();
+        _lags = new GroupLags(_partitions, _starts, _arrivals, _time, new LagEvents(NullLogger.Instance), (log, offset) =>
         {
             _beforeFiles();
             _filesRead.Add(offset);
@@ -311,7 +313,7 @@ public sealed class GroupLagsTests : IAsyncLifetime
         Append(orders, 10);
         _time.Advance(TimeSpan.FromSeconds(60));
         var others = new GroupCounters();
-        await using var lags = new GroupLags(_partitions, _starts, _time, new LagEvents(NullLogger.Instance), others: others);
+        await using var lags = new GroupLags(_partitions, _starts, _arrivals, _time, new LagEvents(NullLogger.Instance), others: others);
         var shared = Enumerable.Range(0, 100).Select(i => Group($"shared{i}", orders, 3 + (i % 5)) with { Counters = others, Uncommitted = [("orders", 0)] });
         var told = await lags.TakeAsync([.. shared, Group("own", orders, 9)], _metadata.Image, default);
         Assert.Equal([("own", 0), ("<other>", 100)], told.Groups.Select(g => (g.Group, g.Uncommitted)));
@@ -328,7 +330,7 @@ public sealed class GroupLagsTests : IAsyncLifetime
         var orders = await CreateAsync("orders");
         Append(orders, 10);
         _time.Advance(TimeSpan.FromSeconds(60));
-        await using var lags = new GroupLags(_partitions, _starts, _time, new LagEvents(NullLogger.Instance), most: 2);
+        await using var lags = new GroupLags(_partitions, _starts, _arrivals, _time, new LagEvents(NullLogger.Instance), most: 2);
         async Task<LagSnapshot> TellAsync(params long[] committed) =>
             await lags.TakeAsync([.. committed.Select((offset, i) => Group($"g{i}", orders, offset))], _metadata.Image, default);
 
@@ -339,6 +341,114 @@ public sealed class GroupLagsTests : IAsyncLifetime
         await TellAsync(10, 10, 3, 3);
         Assert.Equal([0, 0, 57.0, 57.0], (await TellAsync(10, 10, 3, 3)).Groups.Select(g => g.Partitions[0].Seconds));
     }
+
+    [Fact]
+    public async Task The_lag_since_arrival_ignores_the_records_own_timestamps()
+    {
+        var orders = await CreateAsync("orders");
+        _time.Advance(TimeSpan.FromHours(1));
+        Arrive(orders, 3, secondsBefore: 0);
+        Arrive(orders, 2, secondsBefore: 40);
+        _time.Advance(TimeSpan.FromSeconds(5));
+        // The last record has not been looked at yet.
+        Append(orders, 1);
+        var lags = await Task.WhenAll(new long[] { 0, 2, 3, 5, 6 }.Select(offset => LagAsync(orders, offset)));
+        Assert.Equal([45, 45, 5, 0, 0], lags.Select(lag => lag.ArrivalSeconds));
+        Assert.Equal([0, 2, 3, 5, 6], lags.Select(lag => lag.Committed));
+        Assert.Equal(3645, lags[0].Seconds);
+    }
+
+    [Fact]
+    public async Task Times_of_arrival_outlive_a_restart_and_a_crash_costs_a_minute_of_exactness()
+    {
+        var (orders, gone) = (await CreateAsync("orders"), await CreateAsync("gone"));
+        Append(gone, 1);
+        Arrive(orders, 3, secondsBefore: 0);
+        await DeleteAsync(gone);
+        _time.Advance(TimeSpan.FromSeconds(100));
+        var saved = _arrivals.Encode();
+        Assert.Equal([orders.Id], ArrivalsFile.Decode(saved).Histories.Keys);
+        _arrivals.Save(saved);
+        Arrive(orders, 2, secondsBefore: 10);
+        _time.Advance(TimeSpan.FromSeconds(990));
+        var restarted = LoadArrivals();
+        Assert.Equal([1100, 1100, 1000, 940], new long[] { 0, 2, 3, 4 }.Select(offset => restarted.AgeOf(orders.Id, new Offset(offset))));
+    }
+
+    [Fact]
+    public async Task Records_count_as_arrived_at_the_start_whichever_byte_of_the_file_is_damaged()
+    {
+        var orders = await CreateAsync("orders");
+        Arrive(orders, 3, secondsBefore: 0);
+        var saved = _arrivals.Encode();
+        _time.Advance(TimeSpan.FromSeconds(100));
+        for (var i = 0; i < saved.Length; i++)
+        {
+            foreach (var damaged in new byte[][] { saved[..i], [.. saved[..i], (byte)~saved[i], .. saved[(i + 1)..]] })
+            {
+                await File.WriteAllBytesAsync(Path.Combine(_folder, ArrivalsFile.Name), damaged, TestContext.Current.CancellationToken);
+                var restarted = LoadArrivals();
+                _time.Advance(TimeSpan.FromSeconds(1));
+                Assert.Equal(1, restarted.AgeOf(orders.Id, new Offset(0)));
+            }
+        }
+    }
+
+    [Fact]
+    public async Task The_time_to_catch_up_follows_from_reading_less_arriving_and_is_endless_while_the_lag_grows()
+    {
+        var orders = await CreateAsync("orders");
+        Arrive(orders, 100, secondsBefore: 0);
+        // A lag of a few seconds is the wait for the next commit.
+        Assert.Equal((null, 0), Pace(await LagAsync(orders, 0)));
+        Arrive(orders, 10, secondsBefore: 20);
+        Assert.Equal((-1, 80), Pace(await LagAsync(orders, 30)));
+        Arrive(orders, 60, secondsBefore: 20);
+        Assert.Equal((1, double.PositiveInfinity), Pace(await LagAsync(orders, 30)));
+        // What was long ago does not count any more.
+        foreach (var offset in new[] { 30, 30, 105 })
+        {
+            _time.Advance(TimeSpan.FromSeconds(150));
+            await LagAsync(orders, offset);
+        }
+
+        Assert.Equal((-0.5, 130), Pace(await LagAsync(orders, 105)));
+        // The group was set back, and its pace is not known yet.
+        Assert.Equal((null, null), Pace(await LagAsync(orders, 0)));
+        Assert.Equal((0, 0), Pace(await LagAsync(orders, 170)));
+    }
+
+    [Fact]
+    public async Task Records_that_are_deleted_unread_are_no_progress()
+    {
+        var orders = await CreateAsync("orders");
+        Arrive(orders, 100, secondsBefore: 0);
+        await LagAsync(orders, 0);
+        await DeleteRecordsAsync(orders, 80);
+        _time.Advance(TimeSpan.FromSeconds(20));
+        Assert.Equal((0, double.PositiveInfinity), Pace(await LagAsync(orders, 0)));
+        _time.Advance(TimeSpan.FromSeconds(20));
+        Assert.Equal((-0.25, 40), Pace(await LagAsync(orders, 90)));
+    }
+
+    private static (double? Trend, double? CatchUpSeconds) Pace(PartitionLag lag) => (lag.Trend, lag.CatchUpSeconds);
+
+    private Arrivals LoadArrivals()
+    {
+        var arrivals = new Arrivals(_partitions, () => _metadata.Image, OsFiles.Instance, _folder, _time, new LagEvents(NullLogger.Instance));
+        arrivals.Load();
+        return arrivals;
+    }
+
+    private void Arrive(Partition partition, int records, int secondsBefore)
+    {
+        _time.Advance(TimeSpan.FromSeconds(secondsBefore));
+        Append(partition, records);
+        _arrivals.Look();
+    }
+
+    private async Task<PartitionLag> LagAsync(Partition partition, long committed) =>
+        (await _lags.TakeAsync([Group("g", partition, committed)], _metadata.Image, default)).Groups[0].Partitions[0];
 
     /// <summary>A group for each offset: how many records and seconds it is behind.</summary>
     private async Task<List<(long, double?)>> LagsAsync(Partition partition, params long[] committed)

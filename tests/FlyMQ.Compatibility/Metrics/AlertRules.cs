@@ -22,12 +22,12 @@ public sealed class AlertRules
     }
 
     [Theory]
-    [InlineData("> 100000", "> 1000000000")]
-    [InlineData("> 100000", "> 1")]
+    [InlineData("catch_up_seconds{job=\"flymq\"} > 60 * 60", "catch_up_seconds{job=\"flymq\"} >= 0")]
+    [InlineData("flymq_consumer_group_steady:bool{job=\"flymq\"}[1d]", "flymq_consumer_group_active:bool{job=\"flymq\"}[1d]")]
     [InlineData("up{job=\"flymq\"} == 0", "up == 0")]
     [InlineData("(flymq_cluster_leader{job=\"flymq\"}) == 0", "(flymq_cluster_leader{job=\"flymq\"}) == 1")]
-    [InlineData("{job=\"flymq\"}[1h] offset 15m)) > 1", "{job=\"flymq\"}[1h] offset 15m)) >= 0")]
-    [InlineData("_headroom_seconds:min{job=\"flymq\"} < group_topic", "_headroom_seconds:min{job=\"flymq\"} < 1000 * group_topic")]
+    [InlineData("flymq_messages_produced_steady:bool", "flymq_messages_produced_active:bool")]
+    [InlineData("arrival_lag_seconds{job=\"flymq\"} > 2 * 60", "arrival_lag_seconds{job=\"flymq\"} > 0")]
     [InlineData("- time() < 14 * 86400", "- time() < 90 * 86400")]
     public async Task The_alerts_tests_notice_an_alert_that_is_wrong(string right, string wrong)
     {
@@ -64,6 +64,20 @@ public sealed class AlertRules
             Assert.Contains($"alertname: {alert.Name}\n        exp_alerts:\n", RuleFiles.AlertTests, StringComparison.Ordinal);
         });
     }
+
+    [Fact]
+    public void Every_alert_leads_to_a_runbook_that_says_what_it_means_what_to_look_at_and_what_to_do()
+    {
+        var runbooks = File.ReadAllText(Path.Combine(SuiteEnvironment.RepositoryRoot, "docs/runbooks.md")).Split("\n### ").Skip(1).ToList();
+        Assert.Equal(RuleFiles.AlertTexts.Select(alert => alert.Name), runbooks.Select(runbook => runbook.Split('\n')[0]));
+        Assert.All(runbooks, runbook => Assert.Matches(@"\n\n\w.+\. \*\*Look at\*\* .+\. \*\*Do:\*\* .+\.\n", runbook));
+        Assert.All(RuleFiles.AlertTexts, alert => Assert.EndsWith($"/runbooks.md#{alert.Name}", alert.RunbookUrl, StringComparison.OrdinalIgnoreCase));
+    }
+
+    [Fact]
+    public void No_rule_mixes_brokers() => Assert.DoesNotMatch(
+        @"\b(by|on) \((?!job, instance\b)|\b(sum|min|max|avg|count) ?\(",
+        string.Join('\n', $"{RuleFiles.Recording}{RuleFiles.Alerts}".Split('\n').Where(line => !line.Contains("description:", StringComparison.Ordinal))));
 
     [Fact]
     public void The_documentation_lists_every_alert_and_no_other()

@@ -31,7 +31,11 @@ internal sealed partial class Dashboard
                 if ((string?)panel["type"] == "row")
                 {
                     row = (string)panel["title"]!;
-                    Assert.Empty(panel["panels"]!.AsArray());
+                    // Grafana keeps the panels of a folded row inside it.
+                    foreach (var folded in panel["panels"]!.AsArray())
+                    {
+                        yield return (row, folded!);
+                    }
                 }
                 else
                 {

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using FlyMQ.Compatibility.Brokers;
 
 namespace FlyMQ.Compatibility.Metrics;
@@ -22,23 +23,38 @@ public sealed class DashboardFile
     }
 
     [Fact]
-    public void Its_groups_are_the_guides_and_behind_them_those_beyond_it() => Assert.Equal(
-        [
-            "Message throughput", "Consumer lag by group", "Latency percentiles", "Cluster health and leader status", "Storage utilization",
-            "Lag in time", "Where the time goes", "Saturation", "Partitions and producers", "Recovery and the metrics themselves", "Traces and metrics over OTLP",
-            "Clients' own metrics", "Logins and the audit trail",
-        ],
-        File.Panels.Select(p => p.Row).Distinct());
+    public void It_begins_with_whether_all_is_well_shows_some_twenty_panels_and_folds_the_rest_by_question()
+    {
+        Assert.Equal(["Verdict", "Alerts", "Worst group", "Disk is full in", "Errors", "Produce p99", "Restarts"], File.Panels.TakeWhile(p => p.Row == "Is it well?").Select(p => (string)p.Panel["title"]!));
+        var inView = File.Json["panels"]!.AsArray().ToLookup(p => (string?)p!["type"] == "row");
+        Assert.InRange(inView[false].Count(), 15, 24);
+        Assert.All(inView[true], row => Assert.Equal((bool)row!["collapsed"]!, row["panels"]!.AsArray().Count > 0));
+        Assert.All(inView[true].Skip(6), row => Assert.True((bool)row!["collapsed"]! && ((string)row["title"]!).EndsWith('?'), $"{row["title"]} is no folded question"));
+    }
 
     [Fact]
-    public void The_first_groups_are_those_that_the_guide_names()
+    public void No_panel_mixes_brokers()
+    {
+        var broker = File.Json["templating"]!["list"]!.AsArray().Single(v => (string?)v!["name"] == "instance")!;
+        Assert.False((bool)broker["multi"]! || (bool)broker["includeAll"]!);
+        Assert.StartsWith("max by (instance) (", File.Queries.First().Expression, StringComparison.Ordinal);
+        Assert.All(File.Queries.Skip(1), query => Assert.DoesNotMatch("""(flymq_[\w:]+|ALERTS)(?![\w:]|\{instance="\$instance")""", query.Expression));
+    }
+
+    [Fact]
+    public void The_axes_of_lags_and_percentiles_survive_an_outlier() => Assert.All(
+        File.Panels.Select(p => p.Panel).Where(p => (string?)p["type"] == "timeseries" && Regex.IsMatch((string)p["targets"]![0]!["expr"]!, @"histogram_quantile|_lag(_seconds)?\{")),
+        panel => Assert.Equal("symlog", (string?)panel["fieldConfig"]!["defaults"]!["custom"]!["scaleDistribution"]?["type"]));
+
+    [Fact]
+    public void The_groups_after_the_first_are_those_that_the_guide_names()
     {
         var guide = new[] { "../shared", "../../shared" }.Select(f => Path.Combine(SuiteEnvironment.RepositoryRoot, f, "seeds/flymq-observability-guide.md")).FirstOrDefault(System.IO.File.Exists);
         Assert.SkipWhen(guide is null, "the observability guide is not beside the checkout (../shared/seeds)");
         var text = System.IO.File.ReadAllText(guide);
         var named = text[text.IndexOf("Key panels include:", StringComparison.Ordinal)..].Split('\n').Where(l => l.StartsWith("- ", StringComparison.Ordinal)).Select(l => l[2..].Split(" (")[0]).ToList();
         Assert.Equal(5, named.Count);
-        Assert.Equal(named, File.Panels.Select(p => p.Row).Distinct().Take(5));
+        Assert.Equal(named, File.Panels.Select(p => p.Row).Distinct().Skip(1).Take(5));
         Assert.Contains("`examples/grafana/flymq-dashboard.json`", text, StringComparison.Ordinal);
     }
 
@@ -49,15 +65,14 @@ public sealed class DashboardFile
         Assert.All(asked, query => Assert.Matches("flymq_(produce|consume)_latency_seconds_bucket", query.Expression));
         Assert.Distinct(asked.Select(q => q.Panel));
         Assert.Equal(
-            File.Queries.Where(q => q.Row == "Latency percentiles" && q.Expression.Contains("_bucket", StringComparison.Ordinal)).Select(q => q.Panel).Distinct(), asked.Select(q => q.Panel));
+            File.Queries.Where(q => q.Row != "Is it well?" && Regex.IsMatch(q.Expression, "flymq_(produce|consume)_latency_seconds_bucket")).Select(q => q.Panel).Distinct(), asked.Select(q => q.Panel));
     }
 
     [Fact]
     public void Every_panel_has_a_title_a_description_a_unit_and_legends_and_a_place_of_its_own()
     {
-        var taken = new HashSet<(int, int)>();
         var panels = File.Json["panels"]!.AsArray();
-        Assert.Distinct(panels.Select(p => (int)p!["id"]!));
+        Assert.Distinct(panels.Union(File.Panels.Select(p => p.Panel)).Select(p => (int)p!["id"]!));
         foreach (var (_, panel) in File.Panels)
         {
             var title = (string)panel["title"]!;
@@ -68,7 +83,12 @@ public sealed class DashboardFile
             Assert.All(panel["targets"]!.AsArray().Append(panel), part => Assert.Equal("${datasource}", (string?)part!["datasource"]!["uid"]));
         }
 
-        Assert.All(panels, panel => Assert.True(Cells(panel!).All(taken.Add), $"{panel!["title"]} lies on another panel"));
+        foreach (var together in panels.Select(p => p!["panels"]?.AsArray()).OfType<JsonArray>().Append(panels))
+        {
+            var taken = new HashSet<(int, int)>();
+            Assert.All(together, panel => Assert.True(Cells(panel!).All(taken.Add), $"{panel!["title"]} lies on another panel"));
+        }
+
         Assert.Contains(File.Panels, p => (string?)p.Panel["type"] == "heatmap");
     }
 

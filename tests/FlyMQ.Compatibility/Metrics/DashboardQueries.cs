@@ -15,7 +15,10 @@ public sealed partial class DashboardQueries
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60), Shown = TimeSpan.FromSeconds(5);
 
     /// <summary>The groups of panels in which, under load, nothing is zero.</summary>
-    private static readonly string[] MovingRows = ["Message throughput", "Latency percentiles", "Where the time goes"];
+    private static readonly string[] MovingRows = ["Message throughput", "Latency percentiles", "Where does the time go?"];
+
+    /// <summary>Parts of the names of rules that need an hour of history, or a group that has ten minutes without a commit. The game day tries them.</summary>
+    private static readonly string[] Habits = ["_steady:", "_resting:"];
 
     /// <summary>Parts of expressions whose queries are zero at a healthy broker without overload. Every other query has a value that is not zero.</summary>
     private static readonly string[] Quiet =
@@ -31,7 +34,7 @@ public sealed partial class DashboardQueries
         // A quorum of one, and partitions that are all there.
         "flymq_raft_term", "flymq_raft_elections_total", "flymq_partitions_offline", "flymq_storage_stray_logs", "flymq_partitions_under_replicated", "flymq_partitions_under_min_isr",
         // Nothing is wrong.
-        "flymq_health_problem",
+        "flymq_health_problem", "resets(",
         // Every event reaches the audit trail.
         "flymq_audit_failures_total",
         // Room for all.
@@ -49,11 +52,11 @@ public sealed partial class DashboardQueries
         Librdkafka.EnsureLoaded();
         await using var load = await DashboardLoad.StartAsync();
         var target = $"127.0.0.1:{load.Broker.MetricsPort}";
-        await using var prometheus = await PrometheusServer.StartAsync(program, target);
+        await using var prometheus = await PrometheusServer.StartAsync(program, [target], changeRules: rules => rules.Replace("interval: 1m", "interval: 1s", StringComparison.Ordinal));
         await CheckPanelsAsync(prometheus, Choice(target, DashboardLoad.Topics, DashboardLoad.Groups));
-        await CheckPanelsAsync(prometheus, Choice(instance: ".*", topic: ".*", group: ".*"));
-        await CheckExemplarsAsync(prometheus);
-        await CheckJudgeAsync(prometheus);
+        await CheckPanelsAsync(prometheus, Choice(target));
+        await CheckExemplarsAsync(prometheus, target);
+        await CheckJudgeAsync(prometheus, target);
         await CheckVariablesAsync(prometheus, target);
         await CheckRulesAsync(prometheus);
         CheckNames(await Scrape.OfAsync(load.Broker.MetricsPort));
@@ -62,7 +65,8 @@ public sealed partial class DashboardQueries
 
     private static async Task CheckPanelsAsync(PrometheusServer prometheus, IReadOnlyDictionary<string, string> choice)
     {
-        var queries = Dashboard.Read().Queries.ToList();
+        // No alert fires here. The game day tries that panel.
+        var queries = Dashboard.Read().Queries.Where(q => q.Panel != "Alerts").ToList();
         Assert.True(queries.Count > 150, "queries are missing");
         List<string> complaints = [];
         await Until.TrueAsync(
@@ -82,14 +86,14 @@ public sealed partial class DashboardQueries
     }
 
     // Grafana asks beside the values, with the same expression.
-    private static async Task CheckExemplarsAsync(PrometheusServer prometheus)
+    private static async Task CheckExemplarsAsync(PrometheusServer prometheus, string instance)
     {
         foreach (var query in Dashboard.Read().Queries.Where(q => q.HasExemplars))
         {
             IReadOnlyList<IReadOnlyDictionary<string, string>> found = [];
             await Until.TrueAsync(
                 $"{query.Panel} has exemplars",
-                async () => (found = await prometheus.ExemplarsAsync(Dashboard.Substitute(query.Expression, Choice(".*", ".*", ".*")), Patience)).Count > 0,
+                async () => (found = await prometheus.ExemplarsAsync(Dashboard.Substitute(query.Expression, Choice(instance)), Patience)).Count > 0,
                 Patience);
             Assert.All(found, exemplar => Assert.Matches("^[0-9a-f]{32}$", exemplar["trace_id"]));
         }
@@ -102,7 +106,7 @@ public sealed partial class DashboardQueries
         var found = query.IsInstant ? await prometheus.QueryAsync(expression) : await prometheus.QueryRangeAsync(expression, Shown);
         List<string> wrong = found.Count == 0 ? ["no series"] : [];
         wrong.AddRange(found.Where(s => !double.IsFinite(s.Last)).Select(s => $"{s} is {s.Last}"));
-        wrong.AddRange(found.Where(s => s.Last < 0).Select(s => $"{s} is negative"));
+        wrong.AddRange(found.Where(s => s.Last < 0 && !query.Expression.Contains("_lag_trend", StringComparison.Ordinal)).Select(s => $"{s} is negative"));
         foreach (var label in LegendLabel().Matches(query.Legend).Select(m => m.Groups[1].Value))
         {
             wrong.AddRange(found.Where(s => !s.Labels.ContainsKey(label)).Select(s => $"{s} has no {label} for its legend"));
@@ -134,10 +138,10 @@ public sealed partial class DashboardQueries
     }
 
     // A judge that finds nothing wrong with anything is none.
-    private static async Task CheckJudgeAsync(PrometheusServer prometheus)
+    private static async Task CheckJudgeAsync(PrometheusServer prometheus, string instance)
     {
         async Task<string> WrongWith(string expression, string legend = "", string row = "", string type = "timeseries", string unit = "none") =>
-            Assert.Single(await JudgeAsync(prometheus, new PanelQuery(row, "", type, unit, expression, legend, IsInstant: false, HasExemplars: false), Choice(".*", ".*", ".*")));
+            Assert.Single(await JudgeAsync(prometheus, new PanelQuery(row, "", type, unit, expression, legend, IsInstant: false, HasExemplars: false), Choice(instance)));
 
         Assert.Equal("no series", await WrongWith("rate(flymq_messages_made_total[$__rate_interval])"));
         Assert.Equal("no series", await WrongWith("sum(flymq_server_memory_bytes{topic=~\"orders\"})"));
@@ -151,7 +155,7 @@ public sealed partial class DashboardQueries
 
     private static async Task CheckVariablesAsync(PrometheusServer prometheus, string instance)
     {
-        var choice = Choice(".*", ".*", ".*");
+        var choice = Choice(instance);
         var values = new Dictionary<string, IReadOnlyList<string>>();
         foreach (var (name, selector, label) in Dashboard.Read().Variables)
         {
@@ -171,7 +175,7 @@ public sealed partial class DashboardQueries
             async () =>
             {
                 missing.Clear();
-                foreach (var name in RuleFiles.RecordedNames)
+                foreach (var name in RuleFiles.RecordedNames.Where(name => !Habits.Any(name.Contains)))
                 {
                     var found = await prometheus.QueryAsync(name);
                     missing.AddRange(found.Count > 0 && found.All(s => double.IsFinite(s.Last)) ? [] : [name]);
@@ -193,12 +197,12 @@ public sealed partial class DashboardQueries
         var served = page.Rows().SelectMany(row => row.SampleNames()).ToHashSet(StringComparer.Ordinal);
         var named = RuleFiles.MetricsIn($"{RuleFiles.Recording}\n{RuleFiles.Alerts}\n{string.Join('\n', Dashboard.Read().Queries.Select(q => q.Expression))}");
         Assert.Contains("flymq_storage_sync_latency_seconds_bucket", named);
-        Assert.Contains("group_topic:flymq_consumer_group_lag:sum", named);
+        Assert.Contains("group:flymq_consumer_group_lag:sum", named);
         // Exactly these: one that has come is to be provoked like the others.
         Assert.Empty(named.Except(served).Except(RuleFiles.RecordedNames));
     }
 
-    private static Dictionary<string, string> Choice(string instance, string topic, string group) => new()
+    private static Dictionary<string, string> Choice(string instance, string topic = ".*", string group = ".*") => new()
     {
         ["instance"] = instance, ["topic"] = topic, ["group"] = group, ["__rate_interval"] = "10s", ["__range"] = "30s",
     };

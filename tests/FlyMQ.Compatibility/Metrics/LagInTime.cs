@@ -91,6 +91,38 @@ public sealed class LagInTime
     }
 
     [Fact]
+    public async Task The_lag_since_arrival_is_not_fooled_by_a_record_of_1970_nor_by_a_restart_and_a_group_that_stands_still_never_catches_up()
+    {
+        SuiteEnvironment.OnlyFlyMQ();
+        Librdkafka.EnsureLoaded();
+        await using var broker = await BrokerProcess.StartAsync(new BrokerSettings { FlyMQ = new Dictionary<string, string> { ["offsets.retention_minutes"] = "60" } });
+        using var admin = Admin(broker);
+        await CreateAsync(admin, "orders", new() { ["retention.ms"] = "-1" });
+        var beforeMs = NowMs();
+        await ProduceAsync(broker, "orders", 1000, 2000);
+        Commit(broker, "readers", ("orders", 1));
+        (string, string)[] ofTopic = [("group", "readers"), ("topic", "orders")];
+        Scrape page = null!;
+        await Until.TrueAsync(
+            "the lag does not fall", async () => (page = await Scrape.OfAsync(broker.MetricsPort)).Find("flymq_consumer_group_catch_up_seconds", ofTopic) == double.PositiveInfinity, Patience);
+        var age = page["flymq_consumer_group_arrival_lag_seconds", Labels("readers", "orders")];
+        var most = (NowMs() - beforeMs) / 1000.0;
+        Assert.InRange(age, 10, most);
+        Assert.InRange(page["flymq_consumer_group_offsets_expire_seconds", ("group", "readers")], 3600 - most, 3600 - 9);
+        Assert.InRange(page["flymq_consumer_group_lag_seconds", Labels("readers", "orders")], (beforeMs / 1000) - 2, double.MaxValue);
+        Assert.Equal((1, 0), (page["flymq_consumer_group_committed_offset", Labels("readers", "orders")], page["flymq_consumer_group_lag_trend", ofTopic]));
+
+        Assert.Equal(0, await broker.StopAsync());
+        await broker.StartAgainAsync();
+        double? after = null;
+        await Until.TrueAsync(
+            "the group is loaded", async () => (after = (await Scrape.OfAsync(broker.MetricsPort)).Find("flymq_consumer_group_arrival_lag_seconds", Labels("readers", "orders"))) is not null, Patience);
+        Assert.InRange(after!.Value, age, (NowMs() - beforeMs) / 1000.0);
+        Commit(broker, "readers", ("orders", 2));
+        Assert.Equal(0, (await Scrape.OfAsync(broker.MetricsPort))["flymq_consumer_group_catch_up_seconds", ofTopic]);
+    }
+
+    [Fact]
     public async Task Headroom_by_size_is_told_by_the_rate_at_which_the_partition_is_written_to()
     {
         SuiteEnvironment.OnlyFlyMQ();

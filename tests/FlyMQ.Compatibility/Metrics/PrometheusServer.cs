@@ -8,8 +8,8 @@ using FlyMQ.Compatibility.Scenarios;
 namespace FlyMQ.Compatibility.Metrics;
 
 /// <summary>
-/// A real Prometheus with the configuration and the rules of <c>examples/prometheus</c>, on a free port and over a temporary folder, which asks one broker every
-/// second. It is this test's own process, never the package's service.
+/// A real Prometheus with the configuration and the rules of <c>examples/prometheus</c>, on a free port and over a temporary folder, which scrapes the test's
+/// brokers. It is this test's own process, never the package's service.
 /// </summary>
 internal sealed class PrometheusServer : IAsyncDisposable
 {
@@ -19,15 +19,15 @@ internal sealed class PrometheusServer : IAsyncDisposable
     private readonly Process _process;
     private readonly BrokerLog _log;
 
-    private PrometheusServer(string program, string target)
+    private PrometheusServer(string program, IReadOnlyList<string> targets, int intervalSeconds, Func<string, string> changeRules)
     {
         var example = File.ReadAllText(Path.Combine(Examples, "prometheus.yml"));
         File.WriteAllText(
             Path.Combine(_folder, "prometheus.yml"),
-            Replaced(Replaced(example, "localhost:9094", target), "_interval: 15s", "_interval: 1s"));
+            Replaced(Replaced(example, "localhost:9094", string.Join("\", \"", targets)), "_interval: 15s", $"_interval: {intervalSeconds}s"));
         foreach (var rules in Directory.GetFiles(Examples, "*.rules.yml"))
         {
-            File.Copy(rules, Path.Combine(_folder, Path.GetFileName(rules)));
+            File.WriteAllText(Path.Combine(_folder, Path.GetFileName(rules)), changeRules(File.ReadAllText(rules)));
         }
 
         var port = FreePorts.Take(1);
@@ -37,6 +37,8 @@ internal sealed class PrometheusServer : IAsyncDisposable
         start.ArgumentList.Add($"--config.file={_folder}/prometheus.yml");
         start.ArgumentList.Add($"--storage.tsdb.path={_folder}/series");
         start.ArgumentList.Add($"--web.listen-address=127.0.0.1:{port}");
+        start.ArgumentList.Add($"--web.external-url=http://127.0.0.1:{port}");
+        start.ArgumentList.Add($"--web.user-assets={SuiteEnvironment.RepositoryRoot}/docs");
         start.ArgumentList.Add("--enable-feature=exemplar-storage");
         start.ArgumentList.Add("--log.level=warn");
         _process = Process.Start(start)!;
@@ -44,10 +46,12 @@ internal sealed class PrometheusServer : IAsyncDisposable
     }
 
     /// <param name="program">The path of Prometheus.</param>
-    /// <param name="target">The broker's metrics, <c>host:port</c>.</param>
-    public static async Task<PrometheusServer> StartAsync(string program, string target)
+    /// <param name="targets">The brokers' metrics, <c>host:port</c>.</param>
+    /// <param name="intervalSeconds">The time between two scrapes, and between two evaluations.</param>
+    /// <param name="changeRules">Changes the text of a file of rules.</param>
+    public static async Task<PrometheusServer> StartAsync(string program, IReadOnlyList<string> targets, int intervalSeconds = 1, Func<string, string>? changeRules = null)
     {
-        var server = new PrometheusServer(program, target);
+        var server = new PrometheusServer(program, targets, intervalSeconds, changeRules ?? (rules => rules));
         try
         {
             await Until.TrueAsync("Prometheus is ready", server.IsReadyAsync, TimeSpan.FromSeconds(60), server._log.Tail);
@@ -91,6 +95,10 @@ internal sealed class PrometheusServer : IAsyncDisposable
     /// <summary>Every rule as Prometheus tells of it: <c>name</c>, <c>type</c>, <c>health</c>, <c>lastError</c>, for an alert <c>state</c>.</summary>
     public async Task<IReadOnlyList<JsonNode>> RulesAsync() =>
         [.. (await GetAsync("/api/v1/rules"))["groups"]!.AsArray().SelectMany(group => group!["rules"]!.AsArray()).Select(rule => rule!)];
+
+    /// <summary>The page that the <c>runbook_url</c> of an active alert leads to.</summary>
+    public async Task<string> RunbookAsync(string alert) =>
+        await _http.GetStringAsync((string)(await GetAsync("/api/v1/alerts"))["alerts"]!.AsArray().First(a => (string?)a!["labels"]!["alertname"] == alert)!["annotations"]!["runbook_url"]!);
 
     public async ValueTask DisposeAsync()
     {

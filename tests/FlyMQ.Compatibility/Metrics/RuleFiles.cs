@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace FlyMQ.Compatibility.Metrics;
 
 /// <summary>One alert as its file has it, text for text.</summary>
-internal sealed record AlertText(string Name, string Severity, string Summary, string Description);
+internal sealed record AlertText(string Name, string Severity, string Summary, string Description, string RunbookUrl);
 
 /// <summary>The files of rules, read as the text they are: one form, which the checks hold them to.</summary>
 internal static partial class RuleFiles
@@ -19,7 +19,7 @@ internal static partial class RuleFiles
     public static IReadOnlyList<AlertText> AlertTexts =>
     [
         .. Alerts.Split("- alert: ").Skip(1).Select(text => new AlertText(
-            text.Split('\n')[0], Value(text, "severity"), Value(text, "summary").Trim('"'), Value(text, "description").Trim('"'))),
+            text.Split('\n')[0], Value(text, "severity"), Value(text, "summary").Trim('"'), Value(text, "description").Trim('"'), Value(text, "runbook_url").Trim('"'))),
     ];
 
     /// <summary>The metrics that expressions name: FlyMQ's own, and the recorded ones, which have a colon.</summary>

@@ -135,6 +135,6 @@ internal sealed class Scrape
             }
         }
 
-        _samples.Add((name, family, labels, double.Parse(line[(space + 1)..], CultureInfo.InvariantCulture)));
+        _samples.Add((name, family, labels, line.EndsWith(" +Inf", StringComparison.Ordinal) ? double.PositiveInfinity : double.Parse(line[(space + 1)..], CultureInfo.InvariantCulture)));
     }
 }

@@ -15,7 +15,7 @@ internal static class Programs
         ["openssl"] = "openssl",
         ["strace"] = "strace",
         ["rsyslogd"] = "rsyslog",
-        ["unshare"] = "util-linux",
+        ["nsenter"] = "util-linux",
         ["node"] = "nodejs",
         ["npm"] = "npm",
         ["java"] = "default-jre-headless",

@@ -126,6 +126,9 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
 
     public bool IsEmpty => State == GroupState.Empty;
 
+    /// <summary>When the group lost its last member, in ms since 1970. 0 if it has members or never had any.</summary>
+    public long EmptySinceMs => IsEmpty && ProtocolType is not null ? StateSinceMs : 0;
+
     /// <summary>The memory that the group takes because it has members, or had some before a rebalance, about.</summary>
     public long Bytes => OldRecordBytes + (Members.Count == 0
         ? 0
@@ -401,7 +404,7 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
         }
     }
 
-    public GroupFigures Figures(IReadOnlyDictionary<(string Topic, int Partition), OffsetCommitValue> offsets)
+    public GroupFigures Figures(IReadOnlyDictionary<(string Topic, int Partition), OffsetCommitValue> offsets, long? firstExpiryMs)
     {
         var committed = new List<CommittedFigure>(offsets.Count);
         long? lastCommitMs = null;
@@ -419,6 +422,7 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
             Counters = Counters,
             LastRebalanceMs = LastRebalanceMs,
             LastCommitMs = lastCommitMs,
+            FirstExpiryMs = firstExpiryMs,
             Committed = committed,
             Uncommitted = [.. ReadPartitions().Where(p => !offsets.ContainsKey(p))],
         };

@@ -18,6 +18,7 @@ namespace FlyMQ.Server.Exporters.Prometheus;
 internal sealed class ExpositionWriter(PipeWriter output, ExpositionFormat format) : IMetricSink
 {
     private const int PageBytes = 16 * 1024, FlushBytes = 64 * 1024;
+    private static readonly NumberFormatInfo Numbers = NumberFormatInfo.ReadOnly(new() { PositiveInfinitySymbol = "+Inf", NegativeInfinitySymbol = "-Inf" });
     private static readonly SearchValues<char> Special = SearchValues.Create("\\\"\n");
 
     // The bounds of the previous histogram are kept, because nearly all histograms of a page have the same.
@@ -197,7 +198,7 @@ internal sealed class ExpositionWriter(PipeWriter output, ExpositionFormat forma
 
     private void Number(double value, ReadOnlySpan<byte> end)
     {
-        value.TryFormat(Space(40), out var written, "R", CultureInfo.InvariantCulture);
+        value.TryFormat(Space(40), out var written, "R", Numbers);
         _used += written;
         Raw(end);
     }

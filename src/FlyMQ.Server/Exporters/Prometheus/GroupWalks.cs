@@ -39,10 +39,10 @@ internal static class GroupWalks
     /// <param name="family">Labelled by group, topic and partition.</param>
     /// <param name="scrape">The groups.</param>
     /// <param name="value">Returns the value of a group's partition; null when it has none.</param>
-    /// <param name="together">Puts two into one.</param>
+    /// <param name="together">Puts two into one. Without it, partitions that are rolled up have no sample.</param>
     /// <param name="cancellation">The reader is gone.</param>
     public static async ValueTask ByGroupPartitionAsync(
-        this IMetricSink page, MetricFamily family, ScrapeView scrape, Func<PartitionLag, double?> value, Func<double, double, double> together, CancellationToken cancellation)
+        this IMetricSink page, MetricFamily family, ScrapeView scrape, Func<PartitionLag, double?> value, Func<double, double, double>? together, CancellationToken cancellation)
     {
         var detail = scrape.Topics.PartitionDetail;
         Dictionary<(string Topic, string Partition), double> several = [];
@@ -61,7 +61,7 @@ internal static class GroupWalks
                 {
                     page.Sample(family, sample, group, labels.Topic, labels.Partition);
                 }
-                else
+                else if (together is not null)
                 {
                     several[labels] = several.TryGetValue(labels, out var before) ? together(before, sample) : sample;
                 }
@@ -73,6 +73,34 @@ internal static class GroupWalks
             }
 
             several.Clear();
+            await page.FlushIfMuchAsync(cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>One sample for each topic that a group reads, from the partitions that have a value. Groups that are counted together have none.</summary>
+    /// <inheritdoc cref="ByGroupPartitionAsync"/>
+    public static async ValueTask ByGroupTopicAsync(
+        this IMetricSink page, MetricFamily family, ScrapeView scrape, Func<PartitionLag, double?> value, Func<double, double, double> together, CancellationToken cancellation)
+    {
+        Dictionary<string, double> topics = [];
+        page.Begin(family);
+        foreach (var (group, partitions, _) in scrape.Lags.Groups.Where(g => g.Group != GroupLabels.Other))
+        {
+            foreach (var lag in partitions)
+            {
+                if (value(lag) is { } sample)
+                {
+                    var topic = LabelsOf(lag.Partition, scrape.Topics).Topic;
+                    topics[topic] = topics.TryGetValue(topic, out var before) ? together(before, sample) : sample;
+                }
+            }
+
+            foreach (var (topic, sample) in topics)
+            {
+                page.Sample(family, sample, group, topic);
+            }
+
+            topics.Clear();
             await page.FlushIfMuchAsync(cancellation).ConfigureAwait(false);
         }
     }

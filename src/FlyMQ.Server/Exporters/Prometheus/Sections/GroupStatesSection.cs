@@ -11,6 +11,7 @@ internal sealed class GroupStatesSection(TimeProvider time) : IMetricsSection
         Uncommitted = new(
             "flymq_consumer_group_uncommitted_partitions", MetricType.Gauge, "Partitions that are assigned to members and that the group has no committed offset of", "group"),
         LastCommitAge = new("flymq_consumer_group_last_commit_age_seconds", MetricType.Gauge, "Time since the group committed an offset", "group"),
+        Expiry = new("flymq_consumer_group_offsets_expire_seconds", MetricType.Gauge, "Time until the first offset of a group without members expires", "group"),
         RebalanceDuration = new("flymq_consumer_group_rebalance_duration_seconds", MetricType.Gauge, "How long the last completed rebalance took", "group"),
         RebalanceTime = new("flymq_consumer_group_rebalance_seconds_total", MetricType.Counter, "Time that completed rebalances took", "group"),
         RebalanceReasons = new("flymq_consumer_group_rebalance_reasons_total", MetricType.Counter, "Rebalances that were begun, by what made the group begin", "group", "reason"),
@@ -31,7 +32,7 @@ internal sealed class GroupStatesSection(TimeProvider time) : IMetricsSection
         (RebalanceReason.StaticMemberChanged, "static_member_changed"),
     ];
 
-    public IReadOnlyList<MetricFamily> Families => [State, Uncommitted, LastCommitAge, RebalanceDuration, RebalanceTime, RebalanceReasons, RolledUp];
+    public IReadOnlyList<MetricFamily> Families => [State, Uncommitted, LastCommitAge, Expiry, RebalanceDuration, RebalanceTime, RebalanceReasons, RolledUp];
 
     public async ValueTask WriteAsync(ScrapeView scrape, IMetricSink page, CancellationToken cancellation)
     {
@@ -40,6 +41,7 @@ internal sealed class GroupStatesSection(TimeProvider time) : IMetricsSection
         await WriteUncommittedAsync(scrape, page, cancellation).ConfigureAwait(false);
         var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         await page.ByGroupAsync(LastCommitAge, scrape, g => g.LastCommitMs is { } at ? Math.Max(0, nowMs - at) / 1000.0 : null, static _ => null, cancellation).ConfigureAwait(false);
+        await page.ByGroupAsync(Expiry, scrape, g => g.FirstExpiryMs is { } at ? Math.Max(0, at - nowMs) / 1000.0 : null, static _ => null, cancellation).ConfigureAwait(false);
         await page.ByGroupAsync(RebalanceDuration, scrape, static g => g.LastRebalanceMs / 1000.0, static _ => null, cancellation).ConfigureAwait(false);
         await page.ByGroupAsync(
             RebalanceTime, scrape, static g => g.Counters.RebalanceMs / 1000.0, static s => s.OtherGroups.RebalanceMs / 1000.0, cancellation).ConfigureAwait(false);

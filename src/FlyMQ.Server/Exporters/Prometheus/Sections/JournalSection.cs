@@ -29,6 +29,7 @@ internal sealed class JournalSection(LogStore logs, string dataDir, long minFree
     private static readonly MetricFamily StrayLogs = new(
         "flymq_storage_stray_logs", MetricType.Gauge, "Partition logs in the data folder that the cluster's metadata does not know; they are kept and not served");
     private static readonly MetricFamily DiskFree = new("flymq_storage_disk_free_bytes", MetricType.Gauge, "Free bytes of the file system of the data folder");
+    private static readonly MetricFamily MinFree = new("flymq_storage_min_free_bytes", MetricType.Gauge, "Free bytes at which the broker stops taking records");
     private static readonly MetricFamily Writable = new(
         "flymq_storage_writable_bytes", MetricType.Gauge, "Bytes that clients may still write: those that are free beyond storage.min_free_bytes");
     private static readonly MetricFamily DiskSize = new("flymq_storage_disk_bytes", MetricType.Gauge, "Size of the file system of the data folder");
@@ -36,7 +37,7 @@ internal sealed class JournalSection(LogStore logs, string dataDir, long minFree
     public IReadOnlyList<MetricFamily> Families =>
     [
         QueuedRecords, UnflushedBytes, UnflushedAge, JournalRecords, JournalBytes, JournalRounds, JournalSize, JournalLimit,
-        SettledBytes, IndexBytes, UnsettledBytes, TailMemory, TailLimit, RoomWaits, StrayLogs, DiskFree, Writable, DiskSize,
+        SettledBytes, IndexBytes, UnsettledBytes, TailMemory, TailLimit, RoomWaits, StrayLogs, DiskFree, MinFree, Writable, DiskSize,
     ];
 
     public ValueTask WriteAsync(ScrapeView scrape, IMetricSink page, CancellationToken cancellation)
@@ -61,6 +62,7 @@ internal sealed class JournalSection(LogStore logs, string dataDir, long minFree
         if (Disk() is var (free, size))
         {
             page.One(DiskFree, free);
+            page.One(MinFree, minFreeBytes);
             page.One(Writable, Math.Max(0, free - minFreeBytes));
             page.One(DiskSize, size);
         }

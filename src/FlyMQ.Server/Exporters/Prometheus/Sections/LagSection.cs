@@ -9,6 +9,12 @@ internal sealed class LagSection(KafkaBroker broker) : IMetricsSection
     private static readonly MetricFamily
         LagSeconds = new(
             "flymq_consumer_group_lag_seconds", MetricType.Gauge, "Age of the first record that is not committed, 0 when there is none", "group", "topic", "partition"),
+        ArrivalLag = new(
+            "flymq_consumer_group_arrival_lag_seconds", MetricType.Gauge, "Time since the first record that is not committed arrived at the broker, 0 when there is none", "group", "topic", "partition"),
+        Committed = new("flymq_consumer_group_committed_offset", MetricType.Gauge, "The offset that the group has committed", "group", "topic", "partition"),
+        Trend = new("flymq_consumer_group_lag_trend", MetricType.Gauge, "Records that the lag grows by in a second, negative while it falls", "group", "topic"),
+        CatchUp = new(
+            "flymq_consumer_group_catch_up_seconds", MetricType.Gauge, "Time until the slowest partition is read at the present pace, +Inf when its lag does not fall", "group", "topic"),
         Headroom = new(
             "flymq_consumer_group_retention_headroom_seconds", MetricType.Gauge, "Time until retention may delete the first record that is not committed", "group", "topic", "partition"),
         Lost = new("flymq_consumer_group_records_lost_total", MetricType.Counter, "Records that were deleted before the group had committed them", "group", "topic", "partition"),
@@ -17,13 +23,17 @@ internal sealed class LagSection(KafkaBroker broker) : IMetricsSection
         Pending = new(
             "flymq_consumer_group_lag_pending", MetricType.Gauge, "Partitions of groups whose lag in time is of an earlier scrape or missing, because files were not read in time");
 
-    public IReadOnlyList<MetricFamily> Families => [LagSeconds, Headroom, Lost, BeyondEnd, Pending];
+    public IReadOnlyList<MetricFamily> Families => [LagSeconds, ArrivalLag, Committed, Trend, CatchUp, Headroom, Lost, BeyondEnd, Pending];
 
     public async ValueTask WriteAsync(ScrapeView scrape, IMetricSink page, CancellationToken cancellation)
     {
         page = new SparseSink(page);
         // Ages do not add up: of several the one that is worst is told.
         await page.ByGroupPartitionAsync(LagSeconds, scrape, static l => l.Seconds, Math.Max, cancellation).ConfigureAwait(false);
+        await page.ByGroupPartitionAsync(ArrivalLag, scrape, static l => l.ArrivalSeconds, Math.Max, cancellation).ConfigureAwait(false);
+        await page.ByGroupPartitionAsync(Committed, scrape, static l => l.Committed, together: null, cancellation).ConfigureAwait(false);
+        await page.ByGroupTopicAsync(Trend, scrape, static l => l.Trend, static (a, b) => a + b, cancellation).ConfigureAwait(false);
+        await page.ByGroupTopicAsync(CatchUp, scrape, static l => l.CatchUpSeconds, Math.Max, cancellation).ConfigureAwait(false);
         await page.ByGroupPartitionAsync(Headroom, scrape, static l => l.HeadroomSeconds, Math.Min, cancellation).ConfigureAwait(false);
         await WriteLostAsync(scrape, page, cancellation).ConfigureAwait(false);
         await page.ByGroupPartitionAsync(BeyondEnd, scrape, static l => l.BeyondEnd, static (a, b) => a + b, cancellation).ConfigureAwait(false);
