@@ -1,0 +1,24 @@
+namespace FlyMQ.Compatibility.GameDay;
+
+/// <summary>Something that happens to one broker.</summary>
+/// <param name="Happens">The words of the table in <c>docs/observability.md</c>.</param>
+/// <param name="Play">Does it, beside the clients that it needs, until the game ends.</param>
+internal sealed record Situation(string Happens, Func<Stage, Task> Play)
+{
+    /// <summary>The one alert that has to fire. Null where nobody may be woken.</summary>
+    public string? Alert { get; init; }
+
+    /// <summary>The minute in which the harm begins.</summary>
+    public int At { get; init; } = 10;
+
+    /// <summary>The minutes after that in which the alert has to fire.</summary>
+    public int Within { get; init; }
+
+    /// <summary>A panel of the dashboard's first row that shows the harm beside the verdict, and the values that it may have. Seconds are minutes of the game here.</summary>
+    public (string Panel, double Least, double Most)? Shows { get; init; }
+
+    public IReadOnlyDictionary<string, string> Flags { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>True if clients reach the broker over a <see cref="NetworkPath"/>.</summary>
+    public bool HasNetwork { get; init; }
+}
