@@ -9,6 +9,8 @@ metadata:
 spec:
   # Headless: the name is the pod's own address.
   clusterIP: None
+  # Clients are told the pod's name, and no other broker has its partitions. So the name stays while the broker is not ready, for its clients and for whoever mends it.
+  publishNotReadyAddresses: true
   selector:
     app.kubernetes.io/name: flymq
   ports:

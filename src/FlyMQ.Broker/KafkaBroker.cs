@@ -98,6 +98,9 @@ public sealed class KafkaBroker : IAsyncDisposable
     /// <summary>The partitions of this node, with their counters.</summary>
     public PartitionSet Partitions => _partitions;
 
+    /// <summary>Partitions of <c>__consumer_offsets</c> that this node leads.</summary>
+    public int GroupShards => _groups.ShardCount;
+
     /// <summary>Partitions of <c>__consumer_offsets</c> whose groups are unavailable because they cannot be loaded or written.</summary>
     public int FailedGroupShards => _groups.FailedShards;
 

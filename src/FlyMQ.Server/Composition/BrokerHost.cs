@@ -95,6 +95,7 @@ internal sealed class BrokerHost : IRunningBroker
             StorageFull = _logs.IsFull || _logs.LacksRoom,
             StorageLacksRoom = _logs.LacksRoom,
             FencedLogs = _logs.FencedLogs,
+            GroupShards = _broker.GroupShards,
             FailedGroupShards = _broker.FailedGroupShards,
             Storage = _logs.Progress,
             Metadata = _metadata.Progress,

@@ -4,7 +4,7 @@ namespace FlyMQ.Server.Health;
 
 /// <summary>
 /// The verdict: facts in, answers out. <c>/live</c> fails only where a restart would help, so neither for a full disk nor for a slow one;
-/// <c>/ready</c> fails where a client would not be served; <c>/health</c> says everything.
+/// <c>/ready</c> fails only for what a client cannot do anywhere on this broker, and never for a full disk (decision 0018); <c>/health</c> says everything.
 /// </summary>
 internal static class HealthRules
 {
@@ -26,7 +26,7 @@ internal static class HealthRules
         Problem?[] all = [process, recovery, journal, settler, metadata, storage, cluster, memory, logs, groups, connections, pool];
 
         var helpedByRestart = facts.Phase == HealthPhase.Failed || ageMs > limits.StaleAfterMs ? process : HelpedByRestart(journal, facts) ?? settler ?? metadata;
-        var unready = Array.Find([process, recovery, journal, settler, metadata, storage, cluster, groups], p => p is { Severe: true });
+        var unready = process ?? recovery ?? HelpedByRestart(journal, facts) ?? settler ?? metadata ?? SilentDiskProblem(facts, limits) ?? cluster ?? OfAllGroups(groups, facts);
         return new HealthVerdict(
             helpedByRestart,
             unready,
@@ -79,11 +79,15 @@ internal static class HealthRules
         { Serving.StorageFull: true } => new Problem("storage_full", "The disk has too little room (storage.min_free_bytes): produces are refused until there is more."),
         { Probe.Full: true } => new Problem("storage_full", $"The data folder cannot be written for want of room: {OneLine(facts.Probe.Error ?? "")}"),
         { Probe.Error: { } error } => new Problem("storage_failed", $"The data folder cannot be written: {OneLine(error)}"),
-        _ when facts.Probe.PendingMs >= limits.SilentDiskMs => new Problem("storage_silent", $"A small write to the data folder has taken {Seconds(facts.Probe.PendingMs)} and is not done."),
+        _ when SilentDiskProblem(facts, limits) is { } silent => silent,
         _ when IsDiskSlow(facts, limits) => new Problem(
             "storage_slow", $"A small write to the data folder took {Seconds(Math.Max(facts.Probe.PendingMs, facts.Probe.LatencyMs ?? 0))}.", Severe: false),
         _ => null,
     };
+
+    private static Problem? SilentDiskProblem(HealthFacts facts, HealthLimits limits) => facts.Probe.PendingMs >= limits.SilentDiskMs
+        ? new Problem("storage_silent", $"A small write to the data folder has taken {Seconds(facts.Probe.PendingMs)} and is not done.")
+        : null;
 
     private static Problem? ClusterProblem(HealthFacts facts) => facts.Serving switch
     {
@@ -139,6 +143,10 @@ internal static class HealthRules
             "groups_unavailable",
             string.Create(CultureInfo.InvariantCulture, $"The groups of {failed} partition(s) of __consumer_offsets cannot be loaded or written; the broker's log says why."))
         : null;
+
+    // While one partition of __consumer_offsets works, its groups need the broker. A full disk may be why none does.
+    private static Problem? OfAllGroups(Problem? groups, HealthFacts facts) =>
+        facts.Serving is { StorageFull: false } serving && serving.FailedGroupShards >= serving.GroupShards ? groups : null;
 
     private static Problem? ConnectionsProblem(HealthFacts facts) => facts.Serving is { } serving && serving.Connections >= serving.ConnectionLimit
         ? new Problem(

@@ -18,6 +18,9 @@ public sealed record ServingFacts
     /// <summary>Logs that take no more writes.</summary>
     public int FencedLogs { get; init; }
 
+    /// <summary>Partitions of <c>__consumer_offsets</c> that this broker leads.</summary>
+    public int GroupShards { get; init; }
+
     /// <summary>Partitions of <c>__consumer_offsets</c> whose groups are unavailable because they cannot be loaded or written.</summary>
     public int FailedGroupShards { get; init; }
 

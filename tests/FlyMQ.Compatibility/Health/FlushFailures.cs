@@ -64,7 +64,7 @@ public sealed class FlushFailures
     }
 
     [Fact]
-    public async Task A_probe_that_cannot_be_flushed_is_not_ready_and_no_reason_to_restart_until_it_can()
+    public async Task A_probe_that_cannot_be_flushed_is_unhealthy_and_ready_and_no_reason_to_restart_until_it_can()
     {
         SuiteEnvironment.OnlyFlyMQ();
         await using var broker = await StartAsync();
@@ -72,7 +72,8 @@ public sealed class FlushFailures
         await HealthAnswer.UntilOkAsync(broker, "/ready");
         await using (await FailingCalls.OfAsync(broker, Path.Combine(broker.DataFolder, ".health"), InputOutput))
         {
-            await HealthAnswer.UntilFailedAsync(broker, "/ready", "storage_failed");
+            await HealthAnswer.UntilReasonAsync(broker, "storage", "storage_failed");
+            Assert.Equal(new HealthAnswer(200, "OK"), await HealthAnswer.OfAsync(broker, "/ready"));
             Assert.Equal(new HealthAnswer(200, "OK"), await HealthAnswer.OfAsync(broker, "/live"));
             var checks = (await HealthAnswer.OfAsync(broker, "/health"))!.Json()["checks"]!;
             Assert.Equal(("unhealthy", "storage_failed"), ((string?)checks["storage"]!["status"], (string?)checks["storage"]!["reason"]));

@@ -44,6 +44,10 @@ internal sealed record HealthAnswer(int Status, string Body)
 
     public static Task<HealthAnswer> UntilOkAsync(BrokerProcess broker, string path) => UntilAsync(broker, path, a => a.Status == (int)HttpStatusCode.OK);
 
+    /// <summary>Asks <c>/health</c> until a check has this reason.</summary>
+    public static Task<HealthAnswer> UntilReasonAsync(BrokerProcess broker, string check, string reason) =>
+        UntilAsync(broker, "/health", a => (string?)a.Json()["checks"]![check]?["reason"] == reason);
+
     public static Task<HealthAnswer> UntilFailedAsync(BrokerProcess broker, string path, string reason) =>
         UntilAsync(broker, path, a => a.Status == (int)HttpStatusCode.ServiceUnavailable && a.Body.StartsWith($"{reason}: ", StringComparison.Ordinal));
 }

@@ -98,7 +98,7 @@ public sealed partial class HealthFaults
     }
 
     [Fact]
-    public async Task A_full_disk_is_not_ready_and_no_reason_to_restart_until_there_is_room_again()
+    public async Task A_full_disk_is_unhealthy_and_ready_and_no_reason_to_restart_until_there_is_room_again()
     {
         SuiteEnvironment.OnlyFlyMQ();
         var free = new DriveInfo(Path.GetTempPath()).AvailableFreeSpace;
@@ -113,7 +113,8 @@ public sealed partial class HealthFaults
             var taken = free - new DriveInfo(Path.GetTempPath()).AvailableFreeSpace;
             Assert.SkipWhen(taken < Ballast * 3 / 4, "This file system does not reserve what is allocated.");
             await using var broker = await StartAsync(("storage.min_free_bytes", (free - (Ballast / 2)).ToString(CultureInfo.InvariantCulture)));
-            await HealthAnswer.UntilFailedAsync(broker, "/ready", "storage_full");
+            await HealthAnswer.UntilReasonAsync(broker, "storage", "storage_full");
+            Assert.Equal(new HealthAnswer(200, "OK"), await HealthAnswer.OfAsync(broker, "/ready"));
             Assert.Equal(new HealthAnswer(200, "OK"), await HealthAnswer.OfAsync(broker, "/live"));
             var health = await HealthAnswer.OfAsync(broker, "/health");
             Assert.Equal(503, health!.Status);
@@ -121,7 +122,6 @@ public sealed partial class HealthFaults
             Assert.Equal("storage_full", (string?)health.Json()["checks"]!["storage"]!["reason"]);
 
             File.Delete(ballast);
-            await HealthAnswer.UntilOkAsync(broker, "/ready");
             await HealthAnswer.UntilOkAsync(broker, "/health");
         }
         finally
@@ -131,7 +131,7 @@ public sealed partial class HealthFaults
     }
 
     [Fact]
-    public async Task A_data_folder_that_cannot_be_written_is_not_ready_and_no_reason_to_restart()
+    public async Task A_probe_that_cannot_be_written_is_unhealthy_and_ready_and_no_reason_to_restart()
     {
         SuiteEnvironment.OnlyFlyMQ();
         await using var broker = await StartAsync(("health.probe_interval_ms", "100"));
@@ -139,10 +139,11 @@ public sealed partial class HealthFaults
         // In the place of the file that is written; replaced at once, so that the next write meets it.
         var probed = Path.Combine(broker.DataFolder, ".health");
         await ReplaceByFolderAsync(probed);
-        await HealthAnswer.UntilFailedAsync(broker, "/ready", "storage_failed");
+        Assert.Equal(503, (await HealthAnswer.UntilReasonAsync(broker, "storage", "storage_failed")).Status);
+        Assert.Equal(new HealthAnswer(200, "OK"), await HealthAnswer.OfAsync(broker, "/ready"));
         Assert.Equal(200, (await HealthAnswer.OfAsync(broker, "/live"))!.Status);
         Directory.Delete(probed);
-        await HealthAnswer.UntilOkAsync(broker, "/ready");
+        await HealthAnswer.UntilOkAsync(broker, "/health");
     }
 
     [Fact]

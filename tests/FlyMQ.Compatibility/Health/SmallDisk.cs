@@ -3,6 +3,7 @@ using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Clients;
+using FlyMQ.Compatibility.Metrics;
 using FlyMQ.Compatibility.Processes;
 
 namespace FlyMQ.Compatibility.Health;
@@ -22,7 +23,7 @@ public sealed class SmallDisk
         """;
 
     [Fact]
-    public async Task A_disk_that_is_full_refuses_produces_is_not_ready_and_goes_on_where_there_is_room_again()
+    public async Task A_disk_that_is_full_refuses_produces_stays_ready_and_goes_on_where_there_is_room_again()
     {
         await using var broker = await StartAsync(MinFreeMb);
         Assert.False(Directory.Exists(Path.Combine(broker.DataFolder, "topics")), "the mount is seen from outside");
@@ -37,17 +38,19 @@ public sealed class SmallDisk
         await HealthAnswer.UntilOkAsync(broker, "/health");
         await producer.ProduceAsync(records: 5);
         await producer.UntilAsync(WordProducer.StorageError);
-        await HealthAnswer.UntilFailedAsync(broker, "/ready", "storage_full");
+        await HealthAnswer.UntilReasonAsync(broker, "storage", "storage_full");
+        Assert.Equal(new HealthAnswer(200, "OK"), await HealthAnswer.OfAsync(broker, "/ready"));
         Assert.Equal(new HealthAnswer(200, "OK"), await HealthAnswer.OfAsync(broker, "/live"));
         var health = (await HealthAnswer.OfAsync(broker, "/health"))!;
         Assert.Equal((503, "unhealthy"), (health.Status, (string?)health.Json()["status"]));
         Assert.Equal("storage_full", (string?)health.Json()["checks"]!["storage"]!["reason"]);
         Assert.Equal("healthy", (string?)health.Json()["checks"]!["journal"]!["status"]);
+        var scrape = await Scrape.OfAsync(broker.MetricsPort);
+        Assert.Equal((1, 1), (scrape["flymq_health_problem", ("check", "storage"), ("reason", "storage_full")], scrape["flymq_health_ok", ("endpoint", "ready")]));
         Assert.Equal(WordProducer.StorageError, await producer.ProduceAsync());
         await producer.VerifyAsync(broker);
 
         File.Delete(ballast);
-        await HealthAnswer.UntilOkAsync(broker, "/ready");
         await HealthAnswer.UntilOkAsync(broker, "/health");
         await producer.UntilAsync(WordProducer.None);
         await producer.ProduceAsync(records: 5);

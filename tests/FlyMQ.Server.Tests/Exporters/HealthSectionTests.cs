@@ -21,7 +21,8 @@ public sealed class HealthSectionTests
         var full = await PageAsync(() => Verdict(Well with { Serving = Serving with { StorageFull = true, FencedLogs = 1 } }));
         Assert.Equal(
             [
-                """flymq_health_ok{endpoint="live"} 1""", """flymq_health_problem{check="storage",reason="storage_full"} 1""", """flymq_health_problem{check="logs",reason="logs_fenced"} 1""",
+                """flymq_health_ok{endpoint="live"} 1""", """flymq_health_ok{endpoint="ready"} 1""",
+                """flymq_health_problem{check="storage",reason="storage_full"} 1""", """flymq_health_problem{check="logs",reason="logs_fenced"} 1""",
             ],
             full.Where(line => line.EndsWith('1')));
         Assert.Equal(well.Count, full.Count);

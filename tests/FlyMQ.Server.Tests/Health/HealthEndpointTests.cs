@@ -70,11 +70,14 @@ public sealed class HealthEndpointTests : IDisposable
     }
 
     [Fact]
-    public void A_folder_that_cannot_be_written_is_not_ready_and_alive()
+    public void A_probe_that_cannot_be_written_is_unhealthy_and_fails_no_probe()
     {
         using var endpoint = Start(new HeldFlushes(_ => throw new IOException("Input/output error")));
         _watch.Serving(() => Serving);
-        Expect(endpoint, "/ready", 503, "storage_failed: The data folder cannot be written: Input/output error");
+        Assert.True(SpinWait.SpinUntil(() => (string?)Health(endpoint)["checks"]!["storage"]!["reason"] == "storage_failed", Patience));
+        Assert.Equal("The data folder cannot be written: Input/output error", (string?)Health(endpoint)["checks"]!["storage"]!["message"]);
+        Assert.Equal(503, Ask.Get(endpoint.Bound[0], "/health").Status);
+        Expect(endpoint, "/ready", 200, "OK");
         Assert.Equal(200, Ask.Get(endpoint.Bound[0], "/live").Status);
     }
 

@@ -19,9 +19,11 @@ public sealed class HealthRulesTests
         new("draining", Well with { Phase = HealthPhase.Draining }, null, "draining", "unhealthy"),
         new("failed", Well with { Phase = HealthPhase.Failed, FailureReason = "the log failed" }, "failed", "failed", "unhealthy"),
 
-        new("the disk is full", Well with { Serving = Serving with { StorageFull = true } }, null, "storage_full", "unhealthy"),
-        new("the probe finds no room", Well with { Probe = new(2, 0, "No room for 4096 bytes", Full: true) }, null, "storage_full", "unhealthy"),
-        new("the probe cannot write", Well with { Probe = new(2, 0, "open: Read-only file system", Full: false) }, null, "storage_failed", "unhealthy"),
+        new("the disk is full", Well with { Serving = Serving with { StorageFull = true } }, null, null, "unhealthy"),
+        new("the disk is full and hangs", Well with { Serving = Serving with { StorageFull = true }, Probe = new(2, 3000, null, Full: false) }, null, "storage_silent", "unhealthy"),
+        new("the disk is full and there is no leader", Well with { Serving = Serving with { StorageFull = true, LeaderId = null } }, null, "no_leader", "unhealthy"),
+        new("the probe finds no room", Well with { Probe = new(2, 0, "No room for 4096 bytes", Full: true) }, null, null, "unhealthy"),
+        new("the probe cannot write", Well with { Probe = new(2, 0, "open: Read-only file system", Full: false) }, null, null, "unhealthy"),
         new("the disk is slow", Well with { Probe = new(1000, 0, null, Full: false) }, null, null, "degraded"),
         new("the disk is not slow yet", Well with { Probe = new(999, 0, null, Full: false) }, null, null, "healthy"),
         new("a write takes long", Well with { Probe = new(2, 2999, null, Full: false) }, null, null, "degraded"),
@@ -29,21 +31,23 @@ public sealed class HealthRulesTests
         new("a write has not come back for an hour", Well with { Probe = new(2, 3_600_000, null, Full: false), Stalls = new(3_600_000, 3_600_000, 3_600_000) }, null, "storage_silent", "unhealthy"),
 
         new("the journal failed", Well with { Serving = Serving with { StoreFailure = "fdatasync: Input/output error" } }, "store_failed", "store_failed", "unhealthy"),
-        new("the journal failed for want of room", Well with { Serving = Serving with { StoreFailure = "No room", StorageFull = true } }, null, "store_failed", "unhealthy"),
+        new("the journal failed for want of room", Well with { Serving = Serving with { StoreFailure = "No room", StorageFull = true } }, null, null, "unhealthy"),
         new("the journal is stuck", Well with { Stalls = new(Stuck, 0, 0) }, "journal_stuck", "journal_stuck", "unhealthy"),
         new("the settler is stuck", Well with { Stalls = new(0, Stuck, 0) }, "settler_stuck", "settler_stuck", "unhealthy"),
         new("the metadata log is stuck", Well with { Stalls = new(0, 0, Stuck) }, "metadata_log_stuck", "metadata_log_stuck", "unhealthy"),
         new("nothing is stuck yet", Well with { Stalls = new(Stuck - 1, Stuck - 1, Stuck - 1) }, null, null, "healthy"),
         new("threads wait for a slow disk", Well with { Stalls = new(Stuck, Stuck, Stuck), Probe = new(1500, 0, null, Full: false) }, null, null, "degraded"),
         new("threads wait for a silent disk", Well with { Stalls = new(Stuck, Stuck, Stuck), Probe = new(2, Stuck, null, Full: false) }, null, "storage_silent", "unhealthy"),
-        new("threads wait for a full disk", Well with { Stalls = new(Stuck, Stuck, 0), Serving = Serving with { StorageFull = true } }, null, "storage_full", "unhealthy"),
+        new("threads wait for a full disk", Well with { Stalls = new(Stuck, Stuck, 0), Serving = Serving with { StorageFull = true } }, null, null, "unhealthy"),
         new("threads wait, and no probe has told of the disk", Well with { Stalls = new(Stuck, Stuck, Stuck), Probe = ProbeFacts.None }, null, null, "healthy"),
         new("threads that ended with the drain", Well with { Phase = HealthPhase.Draining, Stalls = new(Stuck, Stuck, Stuck) }, null, "draining", "unhealthy"),
 
         new("no leader", Well with { Serving = Serving with { LeaderId = null } }, null, "no_leader", "unhealthy"),
         new("fenced by the cluster", Well with { Serving = Serving with { Fenced = true } }, null, "fenced", "unhealthy"),
         new("one log fenced", Well with { Serving = Serving with { FencedLogs = 1 } }, null, null, "degraded"),
-        new("groups cannot be loaded", Well with { Serving = Serving with { FailedGroupShards = 1 } }, null, "groups_unavailable", "unhealthy"),
+        new("some groups cannot be loaded", Well with { Serving = Serving with { GroupShards = 50, FailedGroupShards = 49 } }, null, null, "unhealthy"),
+        new("no group can be loaded", Well with { Serving = Serving with { GroupShards = 50, FailedGroupShards = 50 } }, null, "groups_unavailable", "unhealthy"),
+        new("no group can be written to a full disk", Well with { Serving = Serving with { GroupShards = 50, FailedGroupShards = 50, StorageFull = true } }, null, null, "unhealthy"),
 
         new("memory is high", Well with { UsedMb = 1844 }, null, null, "degraded"),
         new("memory is not high yet", Well with { UsedMb = 1843 }, null, null, "healthy"),
@@ -112,9 +116,9 @@ public sealed class HealthRulesTests
         Assert.Equal("100 connections are open and 100 are allowed (network.max_connections).", Connections(full));
         Assert.Equal("100 connections are open and 100 are allowed (the limit of open files, LimitNOFILE or ulimit -n).", Connections(full with { IsConnectionLimitOfFiles = true }));
 
-        string Storage(ServingFacts serving) => Verdict(Well with { Serving = serving }).Ready!.Line;
-        Assert.StartsWith("storage_full: The disk has too little room (storage.min_free_bytes)", Storage(Serving with { StorageFull = true }), StringComparison.Ordinal);
-        Assert.StartsWith("storage_full: The disk has no room left, or a quota", Storage(Serving with { StorageFull = true, StorageLacksRoom = true }), StringComparison.Ordinal);
+        string Storage(ServingFacts serving) => Verdict(Well with { Serving = serving }).Body.Checks.Storage.Message!;
+        Assert.StartsWith("The disk has too little room (storage.min_free_bytes)", Storage(Serving with { StorageFull = true }), StringComparison.Ordinal);
+        Assert.StartsWith("The disk has no room left, or a quota", Storage(Serving with { StorageFull = true, StorageLacksRoom = true }), StringComparison.Ordinal);
     }
 
     [Fact]

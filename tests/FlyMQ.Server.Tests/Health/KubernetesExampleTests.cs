@@ -94,6 +94,10 @@ public sealed class KubernetesExampleTests
         Assert.Equal("1", (string)Set["spec"]["replicas"]!);
     }
 
+    [Fact]
+    public void The_service_publishes_the_name_of_a_broker_that_is_not_ready() =>
+        Assert.Equal("true", (string)_documents.Single(d => (string?)d["kind"] == "Service")["spec"]["publishNotReadyAddresses"]!);
+
     private static IReadOnlyList<YamlNode> Parse(string text)
     {
         var stream = new YamlStream();
