@@ -29,6 +29,7 @@ using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Records;
+using FlyMQ.Security;
 using FlyMQ.Security.Audit;
 using FlyMQ.Security.Sasl;
 
@@ -115,6 +116,9 @@ public sealed class KafkaBroker : IAsyncDisposable
 
     /// <summary>Clients that are connected.</summary>
     public int ActiveConnections => _listeners.ActiveConnections;
+
+    /// <summary>True while no listener has memory for one more connection. No lock.</summary>
+    public bool ConnectionsLackMemory => !_memory.HasRoomForConnection(isEncrypted: _parts.Listeners.All(l => l.Protocol.IsEncrypted));
 
     /// <summary>Lets go of memory that is only kept for the next request.</summary>
     public void GiveBackMemory() => _listeners.GiveBackMemory();

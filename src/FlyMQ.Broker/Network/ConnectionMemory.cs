@@ -48,6 +48,10 @@ internal sealed class ConnectionMemory(long limit, RequestMemory requests)
     // The blocks of large requests and responses are among the rented ones.
     private long Blocks => Math.Max(0, Volatile.Read(ref _blocks) - requests.Used);
 
+    /// <summary>Whether one more connection would leave the memory below <see cref="IsFull"/>.</summary>
+    public bool HasRoomForConnection(bool isEncrypted) =>
+        Math.Max(Blocks, Volatile.Read(ref _reserved) + BlockPool.SmallBytes) + Volatile.Read(ref _others) + BytesOf(isEncrypted) <= limit;
+
     /// <summary>Called by the pool when a connection rents a block, and with less than nothing when it gives one back.</summary>
     public void AddBlock(int bytes) => Interlocked.Add(ref _blocks, bytes);
 
@@ -59,9 +63,11 @@ internal sealed class ConnectionMemory(long limit, RequestMemory requests)
     /// <summary>Adds what connections take apart from blocks. Call it with less than nothing when they take it no longer.</summary>
     public void Add(long bytes) => Interlocked.Add(ref _others, bytes);
 
+    private static int BytesOf(bool isEncrypted) => BytesOfConnection + (isEncrypted ? BytesOfEncryption : 0);
+
     private void CountConnection(bool isEncrypted, int count)
     {
-        Add(count * (BytesOfConnection + (isEncrypted ? BytesOfEncryption : 0)));
+        Add(count * BytesOf(isEncrypted));
         Interlocked.Add(ref _reserved, count * BlockPool.SmallBytes);
     }
 }

@@ -104,6 +104,7 @@ internal sealed class BrokerHost : IRunningBroker
             Connections = _broker.ActiveConnections,
             ConnectionLimit = limits.MostConnections,
             IsConnectionLimitOfFiles = limits.IsBoundByHandles,
+            ConnectionsLackMemory = _broker.ConnectionsLackMemory,
             Anonymous = _anonymous,
         };
     }

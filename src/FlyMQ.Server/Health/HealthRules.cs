@@ -26,7 +26,8 @@ internal static class HealthRules
         Problem?[] all = [process, recovery, journal, settler, metadata, storage, cluster, memory, logs, groups, connections, pool];
 
         var helpedByRestart = facts.Phase == HealthPhase.Failed || ageMs > limits.StaleAfterMs ? process : HelpedByRestart(journal, facts) ?? settler ?? metadata;
-        var unready = process ?? recovery ?? HelpedByRestart(journal, facts) ?? settler ?? metadata ?? SilentDiskProblem(facts, limits) ?? cluster ?? OfAllGroups(groups, facts);
+        var unready = process ?? recovery ?? HelpedByRestart(journal, facts) ?? settler ?? metadata ?? SilentDiskProblem(facts, limits) ?? cluster
+            ?? OfAllGroups(groups, facts) ?? connections;
         return new HealthVerdict(
             helpedByRestart,
             unready,
@@ -148,12 +149,15 @@ internal static class HealthRules
     private static Problem? OfAllGroups(Problem? groups, HealthFacts facts) =>
         facts.Serving is { StorageFull: false } serving && serving.FailedGroupShards >= serving.GroupShards ? groups : null;
 
-    private static Problem? ConnectionsProblem(HealthFacts facts) => facts.Serving is { } serving && serving.Connections >= serving.ConnectionLimit
-        ? new Problem(
+    private static Problem? ConnectionsProblem(HealthFacts facts) => facts.Serving switch
+    {
+        { } serving when serving.Connections >= serving.ConnectionLimit => new Problem(
             "connections_at_limit",
-            string.Create(CultureInfo.InvariantCulture, $"{serving.Connections} connections are open and {serving.ConnectionLimit} are allowed ({(serving.IsConnectionLimitOfFiles ? "the limit of open files, LimitNOFILE or ulimit -n" : "network.max_connections")})."),
-            Severe: false)
-        : null;
+            string.Create(CultureInfo.InvariantCulture, $"{serving.Connections} connections are open and {serving.ConnectionLimit} are allowed ({(serving.IsConnectionLimitOfFiles ? "the limit of open files, LimitNOFILE or ulimit -n" : "network.max_connections")}).")),
+        { ConnectionsLackMemory: true } serving => new Problem(
+            "connections_at_limit", string.Create(CultureInfo.InvariantCulture, $"{serving.Connections} connections are open and leave no memory for another (network.connection_memory_bytes).")),
+        _ => null,
+    };
 
     private static Problem? PoolProblem(HealthFacts facts, HealthLimits limits) => facts.Pool.WaitedMs >= limits.StarvedPoolMs
         ? new Problem(

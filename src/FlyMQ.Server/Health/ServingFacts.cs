@@ -38,6 +38,9 @@ public sealed record ServingFacts
 
     public int ConnectionLimit { get; init; }
 
+    /// <summary>The next connection would be refused for <c>network.connection_memory_bytes</c>.</summary>
+    public bool ConnectionsLackMemory { get; init; }
+
     /// <summary>The listeners by which other machines get in without authentication.</summary>
     public IReadOnlyList<string> Anonymous { get; init; } = [];
 

@@ -53,7 +53,9 @@ public sealed class HealthRulesTests
         new("memory is not high yet", Well with { UsedMb = 1843 }, null, null, "healthy"),
         new("memory is over its limit", Well with { UsedMb = 2049 }, null, null, "unhealthy"),
         new("no limit of memory is known", Well with { LimitMb = 0 }, null, null, "healthy"),
-        new("all connections are taken", Well with { Serving = Serving with { Connections = 100 } }, null, null, "degraded"),
+        new("all connections are taken", Well with { Serving = Serving with { Connections = 100 } }, null, "connections_at_limit", "unhealthy"),
+        new("one connection is left", Well with { Serving = Serving with { Connections = 99 } }, null, null, "healthy"),
+        new("connections have taken their memory", Well with { Serving = Serving with { ConnectionsLackMemory = true } }, null, "connections_at_limit", "unhealthy"),
 
         new("the pool is starved", Well with { Pool = new(1000, 200, 12) }, null, null, "degraded"),
         new("the pool is late", Well with { Pool = new(999, 200, 12) }, null, null, "healthy"),
@@ -115,6 +117,7 @@ public sealed class HealthRulesTests
         string Connections(ServingFacts serving) => Verdict(Well with { Serving = serving }).Body.Checks.Connections.Message!;
         Assert.Equal("100 connections are open and 100 are allowed (network.max_connections).", Connections(full));
         Assert.Equal("100 connections are open and 100 are allowed (the limit of open files, LimitNOFILE or ulimit -n).", Connections(full with { IsConnectionLimitOfFiles = true }));
+        Assert.Equal("3 connections are open and leave no memory for another (network.connection_memory_bytes).", Connections(Serving with { ConnectionsLackMemory = true }));
 
         string Storage(ServingFacts serving) => Verdict(Well with { Serving = serving }).Body.Checks.Storage.Message!;
         Assert.StartsWith("The disk has too little room (storage.min_free_bytes)", Storage(Serving with { StorageFull = true }), StringComparison.Ordinal);
