@@ -2,6 +2,7 @@ using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Fetching;
 using FlyMQ.Broker.Logging;
 using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Probing;
 using FlyMQ.Broker.Quotas;
 using FlyMQ.Broker.Telemetry;
 using FlyMQ.Broker.Topics;
@@ -73,6 +74,9 @@ public sealed record BrokerParts
 
     /// <summary>Decides which requests are traced; null when none is.</summary>
     public RequestTracing? Tracing { get; init; }
+
+    /// <summary>The settings by which the broker writes to itself now and then.</summary>
+    public CanaryOptions Canary { get; init; } = new() { Enabled = false };
 
     /// <summary>Decides who may do what; null when everybody may do everything.</summary>
     public Authorizer? Authorizer { get; init; }

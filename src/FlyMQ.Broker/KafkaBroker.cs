@@ -17,6 +17,7 @@ using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Fetching;
 using FlyMQ.Broker.Lag;
 using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Probing;
 using FlyMQ.Broker.Producing;
 using FlyMQ.Broker.Quotas;
 using FlyMQ.Broker.Telemetry;
@@ -61,6 +62,10 @@ public sealed class KafkaBroker : IAsyncDisposable
     private readonly ConnectionMemory _memory;
     private readonly ClientListeners _listeners;
     private readonly HeavyWork _heavy = new();
+    private readonly ProduceServices _producing;
+    private readonly FetchServices _fetching;
+    private readonly FetchSessions _sessions;
+    private readonly Canary? _canary;
     private volatile IReadOnlyList<GroupFigures>? _groupsAtStop;
     private bool _stopped;
 
@@ -78,6 +83,10 @@ public sealed class KafkaBroker : IAsyncDisposable
         _local.TopicDeleted += _groups.OnTopicDeleted;
         Telemetry = new ClientTelemetry(parts.Metadata, parts.Telemetry, parts.NodeId, parts.ClientMetrics, _heavy, parts.Time, Guid.NewGuid, parts.Loggers);
         _memory = new ConnectionMemory(parts.Network);
+        var lookup = new PartitionLookup(_partitions, parts.Metadata);
+        _producing = new ProduceServices(lookup, parts.Logs, _heavy, new HeavyMemory(parts.Network.RequestMemoryBytes / HeavyPart), parts.Time, parts.Tracing);
+        _fetching = new FetchServices(lookup, _groups.Metrics.Owners, parts.Fetch, new WaitingPartitions(_memory), parts.Time);
+        _sessions = new FetchSessions(parts.Fetch.MaxSessions, parts.Time, Random.Shared);
         _apis = Apis(parts);
         SlowRequests = new SlowRequests(parts.Time);
         Quotas = new ClientQuotas(() => parts.Metadata.Image, parts.Quotas, parts.Time);
@@ -85,6 +94,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         _authenticator = new Authenticator(parts.Sasl, () => parts.Metadata.Image, parts.Authentication, RandomNumberGenerator.GetBytes, parts.Time, parts.Bearer);
         var gate = new AuthenticationGate(_authenticator, new RequestDispatcher(_apis.Only(ApiKey.ApiVersions, ApiKey.SaslHandshake, ApiKey.SaslAuthenticate), _door, parts.Time));
         _listeners = new ClientListeners(new RequestDispatcher(_apis, _door, parts.Time, Quotas), SlowRequests, Limits, _memory, parts.Time, parts.Loggers, gate, parts.Tls, Quotas);
+        _canary = parts.Canary.Enabled ? NewCanary(parts) : null;
     }
 
     /// <summary>The addresses of each listener once it is started, in the order of the parts.</summary>
@@ -104,6 +114,9 @@ public sealed class KafkaBroker : IAsyncDisposable
 
     /// <summary>Partitions of <c>__consumer_offsets</c> whose groups are unavailable because they cannot be loaded or written.</summary>
     public int FailedGroupShards => _groups.FailedShards;
+
+    /// <summary>The state of the broker's writes to itself; null when they are turned off. No lock.</summary>
+    public CanaryFacts? Canary => _canary?.Facts;
 
     /// <summary>Clients' own metrics.</summary>
     public ClientTelemetry Telemetry { get; }
@@ -214,24 +227,28 @@ public sealed class KafkaBroker : IAsyncDisposable
 
         await _local.StartAsync(cancellation).ConfigureAwait(false);
         _listeners.Open();
+        _canary?.Start(Bound[0][0]);
     }
 
     /// <summary>Answers the requests in flight, then closes the partitions. Cancellation ends the wait for clients.</summary>
     public async Task StopAsync(CancellationToken cancellation)
     {
         _stopped = true;
+        var canaryEnded = EndCanaryAsync();
         var drained = _listeners.DrainAsync(cancellation);
         await KeepGroupsAsync().ConfigureAwait(false);
         // Members that wait for a rebalance could wait for minutes, and fetches as long as they ask to. Both are answered now.
         await _groups.DisposeAsync().ConfigureAwait(false);
         await Task.WhenAny(drained, Task.Delay(AppendsInFlight, _parts.Time, cancellation)).ConfigureAwait(false);
         await _local.DisposeAsync().ConfigureAwait(false);
+        await canaryEnded.ConfigureAwait(false);
         await drained.ConfigureAwait(false);
         _parts.Audit.Record(new AuditEvent(AuditType.ClusterLeave, AuditOrigin.Broker, $"Broker:{_parts.NodeId}", "Shutdown"));
     }
 
     public async ValueTask DisposeAsync()
     {
+        await EndCanaryAsync().ConfigureAwait(false);
         await _lost.DisposeAsync().ConfigureAwait(false);
         await _lags.DisposeAsync().ConfigureAwait(false);
         if (!_stopped)
@@ -241,6 +258,20 @@ public sealed class KafkaBroker : IAsyncDisposable
         }
 
         await _listeners.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private Task EndCanaryAsync() => _canary?.DisposeAsync().AsTask() ?? Task.CompletedTask;
+
+    // The canary's handlers share everything with those of clients but partitions, counters, rights, quotas and traces.
+    private Canary NewCanary(BrokerParts parts)
+    {
+        var logger = parts.Loggers.CreateLogger("FlyMQ.Canary");
+        var topic = new CanaryTopic(parts.Logs, parts.Canary.SegmentBytes, parts.Time, logger);
+        var lookup = new PartitionLookup(topic.Partitions, parts.Metadata);
+        var apis = new ApiRegistry(parts.Time, parts.Measuring.Buckets)
+            .Add(new ProduceHandler(_producing with { Lookup = lookup, Tracing = null }))
+            .Add(new FetchHandler(_fetching with { Lookup = lookup }, _sessions, tracing: null));
+        return new Canary(parts.Canary, topic, new RequestDispatcher(apis, Door.Open, parts.Time), _listeners, parts.Logs, parts.Time, new CanaryEvents(logger));
     }
 
     // Metrics are read until the very end, and groups are gone before it. A shard that does not answer is not worth a late stop.
@@ -266,12 +297,10 @@ public sealed class KafkaBroker : IAsyncDisposable
         var creation = new TopicCreation(parts.Metadata, proposals, parts.Topics, Guid.NewGuid);
         var logLevels = new LoggerConfigs(parts.LogLevels);
         var alteration = new ConfigAlteration(parts.Metadata, changes, _local, parts.Configs, logLevels, parts.Loggers, Guid.NewGuid);
-        var lookup = new PartitionLookup(_partitions, parts.Metadata);
         var aclChanges = new AclChanges(changes);
-        var sessions = new FetchSessions(parts.Fetch.MaxSessions, parts.Time, Random.Shared);
         return apis
-            .Add(new ProduceHandler(new ProduceServices(lookup, parts.Logs, _heavy, new HeavyMemory(parts.Network.RequestMemoryBytes / HeavyPart), parts.Time, parts.Tracing)))
-            .Add(new FetchHandler(new FetchServices(lookup, _groups.Metrics.Owners, parts.Fetch, new WaitingPartitions(_memory), parts.Time), sessions, parts.Tracing))
+            .Add(new ProduceHandler(_producing))
+            .Add(new FetchHandler(_fetching, _sessions, parts.Tracing))
             .Add(new ListOffsetsHandler(_partitions, _heavy))
             .Add(new DeleteRecordsHandler(_partitions, parts.Metadata))
             .Add(new InitProducerIdHandler(new ProducerIds(parts.Metadata, parts.NodeId, Guid.NewGuid)))

@@ -32,6 +32,8 @@ internal sealed class ClientListeners : IAsyncDisposable
     private static readonly TimeSpan HandshakesAtStop = TimeSpan.FromSeconds(1);
 
     private readonly ConnectionServices _services;
+    // The broker's requests to itself are not among the slow ones of clients.
+    private readonly SlowRequests _ownSlow;
     private readonly Func<NetworkLimits> _limits;
     private readonly ILoggerFactory _loggers;
     private readonly NetworkEvents _events;
@@ -51,6 +53,7 @@ internal sealed class ClientListeners : IAsyncDisposable
     private long _refusedByMemory;
     private readonly CancellationTokenSource _stopping = new();
     private volatile bool _draining;
+    private volatile OwnConnection? _own;
 
     /// <param name="gate">Serves clients that have not authenticated; null where no listener asks them to.</param>
     /// <param name="tls">The certificates of listeners that are encrypted; null where none is.</param>
@@ -66,6 +69,7 @@ internal sealed class ClientListeners : IAsyncDisposable
         _memory = memory;
         _blocks = new BlockPool(memory);
         _services = new ConnectionServices(dispatcher, _memory, _blocks, slow, _events, time) { Gate = gate };
+        _ownSlow = new SlowRequests(time);
     }
 
     /// <summary>Connections that are open, those included that are about to be refused.</summary>
@@ -174,6 +178,9 @@ internal sealed class ClientListeners : IAsyncDisposable
     /// <summary>From now on requests are served.</summary>
     public void Open() => _open.TrySetResult();
 
+    /// <summary>Announces the broker's next connection to itself. It is served without TLS and SASL, and is neither counted nor limited.</summary>
+    public void Expect(OwnConnection connection) => _own = connection;
+
     /// <summary>No request is started any more; those under way are answered. Cancellation abandons the wait.</summary>
     public async Task DrainAsync(CancellationToken cancellation)
     {
@@ -210,6 +217,13 @@ internal sealed class ClientListeners : IAsyncDisposable
     private async Task AdmitAsync(ConnectionContext context, bool isEncrypted, ConnectionDelegate next)
     {
         var remote = RemoteOf(context);
+        if (_own is { } own && own.HasEnds(remote, context.LocalEndPoint) && await own.IsConnected.ConfigureAwait(false))
+        {
+            var services = _services with { Dispatcher = own.Dispatcher, Slow = _ownSlow, Gate = null };
+            await new ClientConnection(context, new ClientInfo(connectionId: 0, listener: "", remote), _limits(), services).RunAsync().ConfigureAwait(false);
+            return;
+        }
+
         var limits = _limits();
         var ofAddress = _perAddress.AddOrUpdate(remote.Address, 1, static (_, n) => n + 1);
         var all = Interlocked.Increment(ref _count);

@@ -1,5 +1,6 @@
 using System.Runtime.ExceptionServices;
 using System.Threading.Channels;
+using FlyMQ.Broker.Probing;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Partitions;
@@ -367,7 +368,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     // Before the image is followed, for a topic of the image may need the name of such a log's folder.
     private async Task LeaveUnknownLogsAsync(ClusterImage image)
     {
-        var unknown = _logs.Logs.Where(log => image.PartitionOrNull(log.Id) is null).ToLookup(log => image.Deleted.Contains(log.Id.TopicId));
+        var unknown = _logs.Logs.Where(log => image.PartitionOrNull(log.Id) is null && log.Topic != CanaryTopic.Name).ToLookup(log => image.Deleted.Contains(log.Id.TopicId));
         foreach (var ofTopic in unknown[true].GroupBy(log => log.Id.TopicId))
         {
             _events.DeletionFinished(ofTopic.First().Topic, ofTopic.Key);

@@ -14,4 +14,5 @@ internal sealed record HealthChecks(
     HealthCheck Groups,
     ConnectionsCheck Connections,
     ThreadPoolCheck Threadpool,
+    CanaryCheck Canary,
     SecurityCheck Security);

@@ -12,6 +12,8 @@ internal sealed record HealthLimits
 
     public int StuckAfterMs { get; init; } = HealthKeys.StuckAfterMs.Default;
 
+    public int CanaryTimeoutMs { get; init; } = HealthKeys.CanaryTimeoutMs.Default;
+
     /// <summary>Facts older than this say that the monitor itself is stuck: it looks every <see cref="LookIntervalMs"/>.</summary>
     public int StaleAfterMs { get; init; } = 15_000;
 
@@ -37,5 +39,8 @@ internal sealed record HealthLimits
 
     public int MostReliefIntervalMs { get; init; } = 600_000;
 
-    public static HealthLimits Of(HealthOptions options) => new() { SlowDiskMs = options.SlowDiskMs, SilentDiskMs = options.SilentDiskMs, StuckAfterMs = options.StuckAfterMs };
+    public static HealthLimits Of(HealthOptions options) => new()
+    {
+        SlowDiskMs = options.SlowDiskMs, SilentDiskMs = options.SilentDiskMs, StuckAfterMs = options.StuckAfterMs, CanaryTimeoutMs = options.Canary.TimeoutMs,
+    };
 }

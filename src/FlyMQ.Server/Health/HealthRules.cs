@@ -23,11 +23,12 @@ internal static class HealthRules
         var groups = GroupsProblem(facts);
         var connections = ConnectionsProblem(facts);
         var pool = PoolProblem(facts, limits);
-        Problem?[] all = [process, recovery, journal, settler, metadata, storage, cluster, memory, logs, groups, connections, pool];
+        var canary = CanaryProblem(facts, limits);
+        Problem?[] all = [process, recovery, journal, settler, metadata, storage, cluster, memory, logs, groups, connections, pool, canary];
 
         var helpedByRestart = facts.Phase == HealthPhase.Failed || ageMs > limits.StaleAfterMs ? process : HelpedByRestart(journal, facts) ?? settler ?? metadata;
         var unready = process ?? recovery ?? HelpedByRestart(journal, facts) ?? settler ?? metadata ?? SilentDiskProblem(facts, limits) ?? cluster
-            ?? OfAllGroups(groups, facts) ?? connections;
+            ?? OfAllGroups(groups, facts) ?? connections ?? canary;
         return new HealthVerdict(
             helpedByRestart,
             unready,
@@ -46,6 +47,7 @@ internal static class HealthRules
                     new HealthCheck(groups),
                     new ConnectionsCheck(connections, facts.Serving?.Connections ?? 0, facts.Serving?.ConnectionLimit ?? 0),
                     new ThreadPoolCheck(pool, facts.Pool),
+                    new CanaryCheck(canary, facts.Serving?.Canary?.Last is { } last ? (long)Math.Round(last.TotalMilliseconds) : null),
                     // Somebody has decided on it, so it is no problem, but nobody should have to guess it.
                     new SecurityCheck(null, facts.Serving?.Anonymous ?? [])),
                 UptimeText.Of(facts.Uptime),
@@ -167,6 +169,12 @@ internal static class HealthRules
                 $"An item of the thread pool has waited {Seconds(facts.Pool.WaitedMs)} for a thread; {facts.Pool.Queued} wait and {facts.Pool.Threads} threads are busy."),
             Severe: false)
         : null;
+
+    // The canary itself leaves out the time that it waits for room on the disk.
+    private static Problem? CanaryProblem(HealthFacts facts, HealthLimits limits) =>
+        facts is { Phase: HealthPhase.Serving, Serving.Canary: { } canary } && canary.Pending.TotalMilliseconds >= limits.CanaryTimeoutMs
+            ? new Problem("canary_failed", OneLine($"The broker has tried for {Seconds((long)canary.Pending.TotalMilliseconds)} to write a record to itself and read it back. {canary.Failure}"))
+            : null;
 
     private static string Seconds(long ms) => string.Create(CultureInfo.InvariantCulture, $"{ms / 1000.0:0.#} s");
 

@@ -1,3 +1,4 @@
+using FlyMQ.Broker.Probing;
 using FlyMQ.Metadata.Raft;
 using FlyMQ.Storage;
 
@@ -23,6 +24,9 @@ public sealed record ServingFacts
 
     /// <summary>Partitions of <c>__consumer_offsets</c> whose groups are unavailable because they cannot be loaded or written.</summary>
     public int FailedGroupShards { get; init; }
+
+    /// <summary>Null when the canary is turned off.</summary>
+    public CanaryFacts? Canary { get; init; }
 
     public StorageProgress Storage { get; init; }
 

@@ -1,3 +1,4 @@
+using FlyMQ.Broker.Probing;
 using static FlyMQ.Server.Options.OptionTypes;
 
 namespace FlyMQ.Server.Options;
@@ -20,6 +21,8 @@ public sealed record HealthOptions
 
     public int StuckAfterMs { get; init; } = HealthKeys.StuckAfterMs.Default;
 
+    public CanaryOptions Canary { get; init; } = new();
+
     internal static HealthOptions From(OptionValues values) => new()
     {
         Enabled = values.Get(HealthKeys.Enabled),
@@ -29,11 +32,17 @@ public sealed record HealthOptions
         SlowDiskMs = values.Get(HealthKeys.SlowDiskMs),
         SilentDiskMs = values.Get(HealthKeys.SilentDiskMs),
         StuckAfterMs = values.Get(HealthKeys.StuckAfterMs),
+        Canary = new CanaryOptions
+        {
+            Enabled = values.Get(HealthKeys.CanaryEnabled), IntervalMs = values.Get(HealthKeys.CanaryIntervalMs), TimeoutMs = values.Get(HealthKeys.CanaryTimeoutMs),
+        },
     };
 }
 
 internal static class HealthKeys
 {
+    private static readonly CanaryOptions Canary = new();
+
     public static readonly OptionSection Section = new("health", "Health checks over HTTP: /live, /ready and /health ([observability.md](observability.md#health)).");
 
     public static readonly OptionKey<bool> Enabled = Section.Key("enabled", OptionTypes.Boolean, true, "Whether the endpoint is served.");
@@ -57,4 +66,13 @@ internal static class HealthKeys
     public static readonly OptionKey<int> StuckAfterMs = Section.Key(
         "stuck_after_ms", Whole(1000, 3_600_000), 60_000,
         "The time after which the storage's threads and the metadata log count as stuck if they have work and do none of it, unless the disk is slow.");
+
+    public static readonly OptionKey<bool> CanaryEnabled = Section.Key(
+        "canary_enabled", OptionTypes.Boolean, Canary.Enabled, "Whether the broker now and then produces a record to itself and fetches it, as a client does.");
+
+    public static readonly OptionKey<int> CanaryIntervalMs = Section.Key(
+        "canary_interval_ms", Whole(100, 600_000), Canary.IntervalMs, "The time between two rounds of the canary. Each is one small write to the journal.");
+
+    public static readonly OptionKey<int> CanaryTimeoutMs = Section.Key(
+        "canary_timeout_ms", Whole(1000, 3_600_000), Canary.TimeoutMs, "The time after which a round of the canary counts as failed. /ready fails until it succeeds.");
 }

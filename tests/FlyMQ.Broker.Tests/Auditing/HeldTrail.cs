@@ -8,6 +8,8 @@ internal sealed class HeldTrail : IAuditTrail
 {
     private readonly ConcurrentQueue<AuditEvent> _events = [];
 
+    public IReadOnlyCollection<AuditEvent> Events => _events;
+
     public string? Refusal { get; set; }
 
     /// <summary>The answer to those who wait for their event. Completed: it is on disk at once.</summary>

@@ -37,6 +37,9 @@ internal sealed class HeldLogs(LogStore logs) : ILogStore
 
     public IReadOnlyCollection<IPartitionLog> Logs => logs.Logs;
 
+    /// <summary>The disk has no room for what is in the tails.</summary>
+    public bool DiskLacksRoom { get; set; }
+
     public bool IsFull => logs.IsFull;
 
     public string? Failure => logs.Failure;
@@ -44,9 +47,9 @@ internal sealed class HeldLogs(LogStore logs) : ILogStore
     public bool TailsAreFull => Room is { Task.IsCompleted: false } || logs.TailsAreFull;
 
     /// <summary>The tails are full until it completes. The first that wait for room do not see that yet.</summary>
-    public TaskCompletionSource? Room { get; init; }
+    public TaskCompletionSource? Room { get; set; }
 
-    public bool LacksRoom => logs.LacksRoom;
+    public bool LacksRoom => DiskLacksRoom || logs.LacksRoom;
 
     public void SettleSoon() => logs.SettleSoon();
 

@@ -54,7 +54,7 @@ public class TestBroker : IAsyncLifetime
     {
         await Metadata.ProposeAsync(new InitializeCluster(Guid.NewGuid(), Guid.NewGuid(), ClusterFeatures.Levels));
         var options = new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0, JournalFileBytes = 1 << 20, JournalBytes = 4 << 20, ChunkBytes = 256 << 10, Threads = Flushes };
-        _logs = LogStore.Open(OsFiles.Instance, options, _ => new LogConfig(), TimeProvider.System, _faults.CreateLogger("FlyMQ.Storage"));
+        _logs = LogStore.Open(OsFiles.Instance, Change(options), _ => new LogConfig(), TimeProvider.System, _faults.CreateLogger("FlyMQ.Storage"));
         _broker = new KafkaBroker(Change(new BrokerParts
         {
             NodeId = NodeId,
@@ -116,4 +116,7 @@ public class TestBroker : IAsyncLifetime
 
     /// <summary>Lets a test class change the parts of its broker.</summary>
     protected virtual BrokerParts Change(BrokerParts parts) => parts;
+
+    /// <summary>Lets a test class change the options of its logs.</summary>
+    protected virtual LogStoreOptions Change(LogStoreOptions options) => options;
 }

@@ -16,10 +16,15 @@ internal sealed class FailingCalls : IAsyncDisposable
     /// <param name="file">As the broker opened it.</param>
     /// <param name="error">Its name: <c>EIO</c>.</param>
     /// <param name="calls">Which of them fail.</param>
-    public static async Task<FailingCalls> OfAsync(BrokerProcess broker, string file, string error, string calls = Calls)
+    public static Task<FailingCalls> OfAsync(BrokerProcess broker, string file, string error, string calls = Calls) => InjectAsync(broker, file, $"error={error}", calls);
+
+    /// <summary>The writes and flushes of the file do not come back.</summary>
+    public static Task<FailingCalls> HangingAsync(BrokerProcess broker, string file) => InjectAsync(broker, file, "delay_enter=600s", Calls);
+
+    private static async Task<FailingCalls> InjectAsync(BrokerProcess broker, string file, string fault, string calls)
     {
         var start = new ProcessStartInfo(Programs.Require("strace")) { RedirectStandardError = true };
-        foreach (var argument in (string[])["-f", "-qq", "-p", $"{broker.Pid}", "-P", file, "-e", $"trace={calls}", "-e", $"inject={calls}:error={error}", "-o", "/dev/null"])
+        foreach (var argument in (string[])["-f", "-qq", "-p", $"{broker.Pid}", "-P", file, "-e", $"trace={calls}", "-e", $"inject={calls}:{fault}", "-o", "/dev/null"])
         {
             start.ArgumentList.Add(argument);
         }

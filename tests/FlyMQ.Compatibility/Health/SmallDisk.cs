@@ -49,6 +49,8 @@ public sealed class SmallDisk
         Assert.Equal((1, 1), (scrape["flymq_health_problem", ("check", "storage"), ("reason", "storage_full")], scrape["flymq_health_ok", ("endpoint", "ready")]));
         Assert.Equal(WordProducer.StorageError, await producer.ProduceAsync());
         await producer.VerifyAsync(broker);
+        // The canary's rounds go on and end, as those of a consumer.
+        await CanaryFaults.RoundsAsync(broker, 3);
 
         File.Delete(ballast);
         await HealthAnswer.UntilOkAsync(broker, "/health");
@@ -131,6 +133,7 @@ public sealed class SmallDisk
                 ["storage.journal_file_bytes"] = "4194304",
                 ["storage.journal_bytes"] = "8388608",
                 ["health.probe_interval_ms"] = "100",
+                ["health.canary_interval_ms"] = "100",
                 // By default all administrative changes are refused while the audit trail cannot be written. These tests are about the metadata.
                 ["audit.on_failure"] = "continue",
             },

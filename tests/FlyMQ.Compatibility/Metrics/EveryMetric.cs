@@ -22,7 +22,8 @@ public sealed class EveryMetric
     {
         SuiteEnvironment.OnlyFlyMQ();
         Librdkafka.EnsureLoaded();
-        await using var broker = await BrokerProcess.StartAsync();
+        // The canary's flushes would be among those that are counted.
+        await using var broker = await BrokerProcess.StartAsync(new BrokerSettings { FlyMQ = new Dictionary<string, string> { ["health.canary_enabled"] = "false" } });
         using var admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = broker.Address, ClientId = "admin" }).Build();
         await admin.CreateTopicsAsync([new TopicSpecification { Name = "orders", NumPartitions = 2, ReplicationFactor = 1 }, new TopicSpecification { Name = "payments", NumPartitions = 1, ReplicationFactor = 1 }]);
         var empty = await Scrape.OfAsync(broker.MetricsPort);

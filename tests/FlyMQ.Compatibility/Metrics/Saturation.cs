@@ -9,6 +9,9 @@ public sealed class Saturation
     private const string Topic = "watched";
     private static readonly (string, string)[] Partition = [("topic", Topic), ("partition", "0")];
 
+    // The journal's numbers have the canary's records too, and these tests count each one.
+    private static readonly (string, string) NoCanary = ("health.canary_enabled", "false");
+
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
@@ -47,7 +50,7 @@ public sealed class Saturation
     public async Task A_batch_that_is_sent_twice_and_a_connection_too_many_are_counted()
     {
         SuiteEnvironment.OnlyFlyMQ();
-        await using var broker = await StartAsync(("network.max_connections", "3"));
+        await using var broker = await StartAsync(("network.max_connections", "3"), NoCanary);
         using var client = await TopicAsync(broker);
         var before = await Scrape.OfAsync(broker.MetricsPort);
         Assert.Equal(0, before["flymq_producers_active"]);
@@ -107,7 +110,7 @@ public sealed class Saturation
         SuiteEnvironment.OnlyFlyMQ();
         // Large enough that no checkpoint comes before the end, and that its replay takes longer than a page.
         const int batches = 300;
-        await using var broker = await StartAsync(("storage.journal_bytes", "1073741824"), ("storage.sync", "none"));
+        await using var broker = await StartAsync(("storage.journal_bytes", "1073741824"), ("storage.sync", "none"), NoCanary);
         long bytes;
         using (var client = await TopicAsync(broker))
         {

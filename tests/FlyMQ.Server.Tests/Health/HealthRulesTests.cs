@@ -60,6 +60,11 @@ public sealed class HealthRulesTests
         new("the pool is starved", Well with { Pool = new(1000, 200, 12) }, null, null, "degraded"),
         new("the pool is late", Well with { Pool = new(999, 200, 12) }, null, null, "healthy"),
 
+        new("the canary is slow", WithCanary(lastMs: 60_000, pendingMs: 14_999), null, null, "healthy"),
+        new("the canary has failed once", WithCanary(lastMs: 2, pendingMs: 1000, "Produce got no answer."), null, null, "healthy"),
+        new("the canary does not come back", WithCanary(lastMs: 2, pendingMs: 15_000, "Produce got\nno answer."), null, "canary_failed", "unhealthy"),
+        new("the canary waits for a silent disk", WithCanary(lastMs: 2, pendingMs: 15_000) with { Probe = new(2, 3000, null, Full: false) }, null, "storage_silent", "unhealthy"),
+
         new("the monitor is stuck", Well, "monitor_stuck", "monitor_stuck", "unhealthy", 15_001),
         new("the monitor is late", Well, null, null, "healthy", 15_000),
     ];
@@ -87,7 +92,7 @@ public sealed class HealthRulesTests
         HealthCheck[] all =
         [
             checks.Storage, checks.Cluster, checks.Memory, checks.Process, checks.Recovery, checks.Journal, checks.Settler, checks.Metadata, checks.Logs, checks.Groups, checks.Connections,
-            checks.Threadpool, checks.Security,
+            checks.Threadpool, checks.Canary, checks.Security,
         ];
         Assert.Equal(typeof(HealthChecks).GetProperties().Length, all.Length);
         Assert.All(all, check =>
@@ -170,6 +175,9 @@ public sealed class HealthRulesTests
         watch.Look(5, hasWork: true, 1000);
         Assert.InRange(watch.Look(5, hasWork: true, 3_601_000), 1, Limits.StuckAfterMs / 10);
     }
+
+    private static HealthFacts WithCanary(int lastMs, int pendingMs, string? failure = null) =>
+        Well with { Serving = Serving with { Canary = new(TimeSpan.FromMilliseconds(lastMs), TimeSpan.FromMilliseconds(pendingMs), failure) } };
 
     /// <param name="Live">The reason, or null for 200.</param>
     /// <param name="Ready">The reason, or null for 200.</param>

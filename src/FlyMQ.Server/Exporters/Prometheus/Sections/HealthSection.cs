@@ -24,6 +24,7 @@ internal sealed class HealthSection(BrokerWatch watch) : IMetricsSection
         ("memory", static c => c.Memory, ["memory_high"]),
         ("connections", static c => c.Connections, ["connections_at_limit"]),
         ("threadpool", static c => c.Threadpool, ["threadpool_starved"]),
+        ("canary", static c => c.Canary, ["canary_failed"]),
         // Always healthy: it only tells.
         ("security", static c => c.Security, []),
     ];

@@ -1,0 +1,80 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using FlyMQ.Protocol;
+using FlyMQ.Protocol.Messages;
+using FlyMQ.Protocol.Messages.Data;
+using FlyMQ.Records;
+
+namespace FlyMQ.Broker.Probing;
+
+/// <summary>The canary's side of a connection: Kafka's protocol, one request at a time. Every failure is an <see cref="IOException"/> whose message says what happened.</summary>
+/// <param name="stream">The connection.</param>
+/// <param name="cancellation">Gives the attempt up.</param>
+internal sealed class CanaryClient(Stream stream, CancellationToken cancellation)
+{
+    private const string ClientId = "flymq-canary";
+    private const int MostAnswerBytes = 64 << 10, FetchBytes = 1;
+
+    /// <summary>Produces one record with acks=all, fetches it and compares the bytes.</summary>
+    public async Task WriteAndReadAsync(TopicIdPartition partition, long nowMs, int timeoutMs)
+    {
+        using var builder = new RecordBatchBuilder();
+        var batch = builder.Append(nowMs, null, Guid.NewGuid().ToByteArray()).Build();
+        var produced = (await AskAsync(new ProduceRequest
+        {
+            Acks = -1,
+            TimeoutMs = timeoutMs,
+            TopicData = [new() { TopicId = partition.TopicId, PartitionData = [new() { Index = partition.Partition, Records = new ReadOnlySequence<byte>(batch) }] }],
+        }).ConfigureAwait(false)).Responses[0].PartitionResponses[0];
+        if (produced.ErrorCode != ErrorCode.None)
+        {
+            throw new IOException($"The produce was answered with {produced.ErrorCode.KafkaName()}. {produced.ErrorMessage}".TrimEnd());
+        }
+
+        var answer = await FetchAsync(partition, new Offset(produced.BaseOffset)).ConfigureAwait(false);
+        var fetched = answer.ErrorCode == ErrorCode.None ? answer.Responses[0].Partitions[0] : new FetchResponse.PartitionData { ErrorCode = answer.ErrorCode };
+        if (fetched.ErrorCode != ErrorCode.None)
+        {
+            throw new IOException($"The fetch was answered with {fetched.ErrorCode.KafkaName()}.");
+        }
+
+        // The broker stamps offset and epoch on the batch's header.
+        if (fetched.Records is not SequenceRecordsSource read || read.Length != batch.Length || !read.Records.ToArray().AsSpan().EndsWith(batch.AsSpan(RecordBatchHeader.Size)))
+        {
+            throw new IOException($"The fetch did not bring the record that was acknowledged at offset {produced.BaseOffset}.");
+        }
+    }
+
+    /// <summary>Asks for the one batch at an offset, without a wait.</summary>
+    public Task<FetchResponse> FetchAsync(TopicIdPartition partition, Offset offset) => AskAsync(new FetchRequest
+    {
+        Topics = [new() { TopicId = partition.TopicId, Partitions = [new() { Partition = partition.Partition, FetchOffset = offset.Value, PartitionMaxBytes = FetchBytes }] }],
+    });
+
+    private async Task<TResponse> AskAsync<TRequest, TResponse>(IRequestMessage<TRequest, TResponse> request)
+        where TRequest : class, IRequestMessage<TRequest, TResponse>
+        where TResponse : class, IResponseMessage<TResponse>
+    {
+        var version = TRequest.Api.StableVersions.Max;
+        var frame = new ArrayBufferWriter<byte>();
+        Frame.WriteRequest(frame, version, correlationId: 0, ClientId, request);
+        try
+        {
+            await stream.WriteAsync(frame.WrittenMemory, cancellation).ConfigureAwait(false);
+            var size = BinaryPrimitives.ReadInt32BigEndian(await ReadAsync(Frame.SizePrefix).ConfigureAwait(false));
+            var answer = size is > 0 and <= MostAnswerBytes ? await ReadAsync(size).ConfigureAwait(false) : throw new IOException($"The answer to {TRequest.Api.Name} announces {size} bytes.");
+            return Frame.ReadResponse<TResponse>(new ReadOnlySequence<byte>(answer), version, out _);
+        }
+        catch (Exception e) when (e is OperationCanceledException or EndOfStreamException)
+        {
+            throw new IOException($"{TRequest.Api.Name} got no answer.", e);
+        }
+    }
+
+    private async Task<byte[]> ReadAsync(int count)
+    {
+        var bytes = new byte[count];
+        await stream.ReadExactlyAsync(bytes, cancellation).ConfigureAwait(false);
+        return bytes;
+    }
+}
