@@ -95,7 +95,9 @@ internal sealed class BrokerHost : IRunningBroker
             StorageFull = _logs.IsFull || _logs.LacksRoom,
             StorageLacksRoom = _logs.LacksRoom,
             FencedLogs = _logs.FencedLogs,
+            GroupShards = _broker.GroupShards,
             FailedGroupShards = _broker.FailedGroupShards,
+            Canary = _broker.Canary,
             Storage = _logs.Progress,
             Metadata = _metadata.Progress,
             LeaderId = _metadata.LeaderId,
@@ -103,6 +105,7 @@ internal sealed class BrokerHost : IRunningBroker
             Connections = _broker.ActiveConnections,
             ConnectionLimit = limits.MostConnections,
             IsConnectionLimitOfFiles = limits.IsBoundByHandles,
+            ConnectionsLackMemory = _broker.ConnectionsLackMemory,
             Anonymous = _anonymous,
         };
     }
@@ -274,6 +277,7 @@ internal sealed class BrokerHost : IRunningBroker
         Telemetry = options.ClientMetrics.Limits,
         ClientMetrics = _clientMetrics,
         Tracing = _tracing?.Requests,
+        Canary = options.Health.Canary,
         Authentication = _audit is null ? null : new AuditedLogins(_audit),
         Audit = _audit ?? (IAuditTrail)NoAuditTrail.Instance,
         Time = time,
@@ -293,6 +297,7 @@ internal sealed class BrokerHost : IRunningBroker
         .. ofStart,
         new ServerSection(_broker, _logs),
         new NetworkSection(_broker),
+        new CanarySection(_broker),
         new SecuritySection(_broker),
         new QuotasSection(_broker),
         new MessagesSection(),

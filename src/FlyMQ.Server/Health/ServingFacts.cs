@@ -1,3 +1,4 @@
+using FlyMQ.Broker.Probing;
 using FlyMQ.Metadata.Raft;
 using FlyMQ.Storage;
 
@@ -18,8 +19,14 @@ public sealed record ServingFacts
     /// <summary>Logs that take no more writes.</summary>
     public int FencedLogs { get; init; }
 
+    /// <summary>Partitions of <c>__consumer_offsets</c> that this broker leads.</summary>
+    public int GroupShards { get; init; }
+
     /// <summary>Partitions of <c>__consumer_offsets</c> whose groups are unavailable because they cannot be loaded or written.</summary>
     public int FailedGroupShards { get; init; }
+
+    /// <summary>Null when the canary is turned off.</summary>
+    public CanaryFacts? Canary { get; init; }
 
     public StorageProgress Storage { get; init; }
 
@@ -34,6 +41,9 @@ public sealed record ServingFacts
     public int Connections { get; init; }
 
     public int ConnectionLimit { get; init; }
+
+    /// <summary>The next connection would be refused for <c>network.connection_memory_bytes</c>.</summary>
+    public bool ConnectionsLackMemory { get; init; }
 
     /// <summary>The listeners by which other machines get in without authentication.</summary>
     public IReadOnlyList<string> Anonymous { get; init; } = [];

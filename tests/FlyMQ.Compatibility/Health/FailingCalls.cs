@@ -18,6 +18,9 @@ internal sealed class FailingCalls : IAsyncDisposable
     /// <param name="calls">Which of them fail.</param>
     public static Task<FailingCalls> OfAsync(BrokerProcess broker, string file, string error, string calls = Calls) => InjectAsync(broker, [file], $"error={error}", calls);
 
+    /// <summary>The writes and flushes of the file do not come back.</summary>
+    public static Task<FailingCalls> HangingAsync(BrokerProcess broker, string file) => InjectAsync(broker, [file], "delay_enter=600s");
+
     /// <param name="fault">In strace's words: <c>error=EIO</c>, <c>delay_enter=10s</c>.</param>
     public static async Task<FailingCalls> InjectAsync(BrokerProcess broker, string[] files, string fault, string calls = Calls)
     {
