@@ -101,7 +101,7 @@ public sealed class DashboardFile
         Assert.True(metrics.Count > 80, "the documentation's tables are not found");
         var shown = RuleFiles.MetricsIn(string.Join('\n', File.Queries.Select(q => q.Expression)));
         string[] Samples(string metric) => [metric, $"{metric}_bucket", $"{metric}_sum", $"{metric}_count"];
-        Assert.Empty(shown.Except(metrics.SelectMany(Samples)));
+        Assert.Empty(shown.Except(metrics.SelectMany(Samples)).Except(RuleFiles.RecordedNames));
         Assert.All(metrics, metric => Assert.True(Samples(metric).Any(shown.Contains), $"no panel shows {metric}"));
     }
 
