@@ -16,6 +16,8 @@ spec:
   ports:
     - name: kafka
       port: 9092
+    - name: metrics
+      port: 9094
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -34,6 +36,11 @@ spec:
     metadata:
       labels:
         app.kubernetes.io/name: flymq
+      # For a Prometheus that finds pods by these annotations. A PodMonitor names the port "metrics" instead.
+      annotations:
+        prometheus.io/scrape: "true"
+        prometheus.io/port: "9094"
+        prometheus.io/path: /metrics
     spec:
       # Else a service called "flymq" puts variables such as FLYMQ_PORT into the container, which are no keys of the broker's.
       enableServiceLinks: false
@@ -61,6 +68,9 @@ spec:
             # The kubelet asks from outside the pod.
             - name: FLYMQ_HEALTH_LISTEN
               value: "*:9095"
+            # So does Prometheus. The page names topics and groups, and has no authentication either.
+            - name: FLYMQ_OBSERVABILITY_METRICS_LISTEN
+              value: "*:9094"
             - name: FLYMQ_LOGGING_FORMAT
               value: json
           ports:
@@ -68,6 +78,8 @@ spec:
               containerPort: 9092
             - name: health
               containerPort: 9095
+            - name: metrics
+              containerPort: 9094
           livenessProbe:
             httpGet:
               path: /live

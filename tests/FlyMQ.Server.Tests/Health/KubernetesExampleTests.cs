@@ -70,6 +70,10 @@ public sealed class KubernetesExampleTests
         Assert.True(options.Health.Listen.IsEveryAddress);
         Assert.Equal(ports["health"], options.Health.Listen.Port);
         Assert.Equal($"{ports["health"]}", (string)Container["livenessProbe"]["httpGet"]["port"]!);
+        Assert.True(options.Metrics.Listen.IsEveryAddress);
+        Assert.Equal(ports["metrics"], options.Metrics.Listen.Port);
+        Assert.Equal($"{ports["metrics"]}", (string)Set["spec"]["template"]["metadata"]["annotations"]["prometheus.io/port"]!);
+        Assert.All(List(_documents.Single(d => (string?)d["kind"] == "Service")["spec"]["ports"]), p => Assert.Equal($"{ports[(string)p["name"]!]}", (string)p["port"]!));
         Assert.Equal(options.DataDir, (string)List(Container["volumeMounts"]).Single()["mountPath"]!);
     }
 
