@@ -7,7 +7,8 @@ using FlyMQ.Storage;
 namespace FlyMQ.Broker.Tracing;
 
 /// <summary>One batch of a produce: <c>flymq.produce</c>, and in it <c>flymq.storage.append</c> from when it is handed to the log until it is as safe as its acks ask for.</summary>
-internal sealed class ProduceTrace(RequestTracing tracing, RequestContext request, ActivityContext parent, List<ActivityLink>? links, long bytes, int records) : RequestTrace
+/// <param name="sampled">The spans of its client: the first is its parent, the others are links. Null for a trace of its own.</param>
+internal sealed class ProduceTrace(RequestTracing tracing, RequestContext request, List<SampledRecord>? sampled, long bytes, int records) : RequestTrace
 {
     private string _topic = "";
     private int _partition;
@@ -39,6 +40,7 @@ internal sealed class ProduceTrace(RequestTracing tracing, RequestContext reques
 
     public override ActivityContext Write(in SpanClock clock)
     {
+        var (parent, links) = (sampled?[0].Context ?? default, sampled?.Skip(1).Select(r => new ActivityLink(r.Context)));
         using var span = BrokerSpans.Source.StartActivity(BrokerSpans.Produce, ActivityKind.Server, parent, links: links, startTime: clock.At(request.Times.ArrivedAt));
         if (span is null)
         {

@@ -28,71 +28,117 @@ internal static class RecordTraces
     /// <summary>How many other traces a batch's span is linked to.</summary>
     public const int MaxLinks = 32;
 
-    /// <summary>How many records are looked at for them.</summary>
-    public const int MaxRecords = 1000;
+    /// <summary>How many records and headers of a batch are looked at, together. Clients' largest batches have 10,000 records, with a few headers each.</summary>
+    public const int MaxSteps = 100_000;
 
     // One more than version 00 has, for that one tells whether a longer value is of a later version.
     private const int ParentBytes = TraceParent.Length + 1;
 
-    /// <summary>Reads the trace context of the first record without allocating.</summary>
-    /// <param name="records">Uncompressed records, from the first.</param>
-    public static ClientTrace Peek(in ReadOnlySequence<byte> records)
-    {
-        var reader = new SequenceReader<byte>(records);
-        Span<byte> parent = stackalloc byte[ParentBytes];
-        return TryRead(ref reader, parent, default, out var parentLength, out _) && TraceParent.TryRead(parent[..Math.Min(parentLength, ParentBytes)], parentLength, out var sampled)
-            ? sampled ? ClientTrace.Sampled : ClientTrace.NotSampled
-            : ClientTrace.None;
-    }
+    private static ReadOnlySpan<byte> ParentName => "traceparent"u8;
 
-    /// <summary>The first record's context, which is a batch's parent, and those of the others, as far as they are recorded traces and not the same span.</summary>
-    /// <returns>The kind of context that the first record has; <paramref name="parent"/> is set when it has one.</returns>
-    public static ClientTrace Read(in ReadOnlySequence<byte> records, int count, out ActivityContext parent, out List<ActivityLink>? links)
+    /// <summary>Looks for a record of a sampled trace, without allocating.</summary>
+    /// <param name="records">Uncompressed records, from the first.</param>
+    /// <returns><see cref="ClientTrace.Sampled"/> if any record is; otherwise the kind of context that the first record has.</returns>
+    public static ClientTrace Peek(in ReadOnlySequence<byte> records, int count)
     {
+        // Most clients do not trace, and a search of the bytes is much quicker than a walk over small records.
+        if (!MayHaveParent(records))
+        {
+            return ClientTrace.None;
+        }
+
         var reader = new SequenceReader<byte>(records);
         Span<byte> text = stackalloc byte[ParentBytes];
-        Span<byte> state = stackalloc byte[MaxTraceStateBytes];
-        var first = ClientTrace.None;
-        parent = default;
-        links = null;
-        for (var i = 0; i < count && i < MaxRecords && (links is null || links.Count < MaxLinks); i++)
+        var (first, steps) = (ClientTrace.None, MaxSteps);
+        for (var i = 0; i < count && TryRead(ref reader, ref steps, text, default, out var length, out _); i++)
         {
-            if (!TryRead(ref reader, text, state, out var length, out var stateLength))
+            var kind = KindOf(text, length);
+            if (kind == ClientTrace.Sampled)
             {
-                break;
+                return kind;
             }
 
-            if (!TraceParent.TryRead(text[..Math.Min(length, ParentBytes)], length, out var sampled))
-            {
-                continue;
-            }
-
-            if (i > 0 && !sampled)
-            {
-                continue;
-            }
-
-            var context = TraceParent.ToContext(text, state[..stateLength]);
-            if (i == 0)
-            {
-                (first, parent) = (sampled ? ClientTrace.Sampled : ClientTrace.NotSampled, context);
-            }
-            else if (context.SpanId != parent.SpanId && (links is null || !links.Exists(l => l.Context.SpanId == context.SpanId)))
-            {
-                (links ??= []).Add(new ActivityLink(context));
-            }
+            first = i == 0 ? kind : first;
         }
 
         return first;
     }
 
+    /// <summary>Reads the sampled contexts of a batch: its span's parent, and <see cref="MaxLinks"/> more.</summary>
+    /// <param name="sampled">Each span once, in the order of the records; null for none. The offsets count from the batch's first record.</param>
+    /// <returns>The same as <see cref="Peek"/>.</returns>
+    public static ClientTrace Read(in ReadOnlySequence<byte> records, int count, out List<SampledRecord>? sampled)
+    {
+        var reader = new SequenceReader<byte>(records);
+        Span<byte> text = stackalloc byte[ParentBytes];
+        Span<byte> state = stackalloc byte[MaxTraceStateBytes];
+        // The texts of those in the list, so that a span that comes again allocates nothing.
+        Span<byte> known = stackalloc byte[(MaxLinks + 1) * TraceParent.Length];
+        var (first, steps) = (ClientTrace.None, MaxSteps);
+        sampled = null;
+        for (var i = 0; i < count && sampled is not { Count: > MaxLinks } && TryRead(ref reader, ref steps, text, state, out var length, out var stateLength); i++)
+        {
+            var kind = KindOf(text, length);
+            first = i == 0 ? kind : first;
+            if (kind != ClientTrace.Sampled)
+            {
+                continue;
+            }
+
+            sampled ??= [];
+            var index = 0;
+            while (index < sampled.Count && !known[(index * TraceParent.Length)..].StartsWith(text[..TraceParent.Length]))
+            {
+                index++;
+            }
+
+            if (index < sampled.Count)
+            {
+                sampled[index] = sampled[index] with { Offset = new Offset(i) };
+                continue;
+            }
+
+            text[..TraceParent.Length].CopyTo(known[(index * TraceParent.Length)..]);
+            sampled.Add(new SampledRecord(new Offset(i), TraceParent.ToContext(text, state[..stateLength])));
+        }
+
+        return sampled is null ? first : ClientTrace.Sampled;
+    }
+
+    private static ClientTrace KindOf(ReadOnlySpan<byte> text, int length) => !TraceParent.TryRead(text[..Math.Min(length, ParentBytes)], length, out var sampled)
+        ? ClientTrace.None
+        : sampled ? ClientTrace.Sampled : ClientTrace.NotSampled;
+
+    /// <summary>False when the header's name is nowhere in the bytes. A piece that ends with a beginning of the name counts as having it.</summary>
+    private static bool MayHaveParent(in ReadOnlySequence<byte> records)
+    {
+        foreach (var piece in records)
+        {
+            if (piece.Span.IndexOf(ParentName) >= 0)
+            {
+                return true;
+            }
+
+            for (var length = 1; length < ParentName.Length; length++)
+            {
+                if (piece.Span.EndsWith(ParentName[..length]))
+                {
+                    return true;
+                }
+            }
+        }
+
+        return false;
+    }
+
     /// <summary>One record: its headers' values, the last one where there are several of a name, which is what clients read too.</summary>
+    /// <param name="steps">How many more records and headers may be looked at.</param>
     /// <param name="parentLength">The length of the whole value, of which <paramref name="parent"/> may hold only the beginning; 0 for none.</param>
     /// <param name="stateLength">0 for none, and for one that does not fit.</param>
-    private static bool TryRead(ref SequenceReader<byte> reader, scoped Span<byte> parent, scoped Span<byte> state, out int parentLength, out int stateLength)
+    private static bool TryRead(ref SequenceReader<byte> reader, scoped ref int steps, scoped Span<byte> parent, scoped Span<byte> state, out int parentLength, out int stateLength)
     {
         (parentLength, stateLength) = (0, 0);
-        if (!TryReadInt(ref reader, out var bodyLength) || bodyLength < 0 || bodyLength > reader.Remaining)
+        if (--steps < 0 || !TryReadInt(ref reader, out var bodyLength) || bodyLength < 0 || bodyLength > reader.Remaining)
         {
             return false;
         }
@@ -107,12 +153,12 @@ internal static class RecordTraces
 
         for (var i = 0; i < headers; i++)
         {
-            if (!TryReadInt(ref reader, out var nameLength) || nameLength < 0 || nameLength > end - reader.Consumed)
+            if (--steps < 0 || !TryReadInt(ref reader, out var nameLength) || nameLength < 0 || nameLength > end - reader.Consumed)
             {
                 return false;
             }
 
-            var isParent = nameLength == "traceparent"u8.Length && reader.IsNext("traceparent"u8);
+            var isParent = nameLength == ParentName.Length && reader.IsNext(ParentName);
             var isState = !isParent && nameLength == "tracestate"u8.Length && state.Length > 0 && reader.IsNext("tracestate"u8);
             reader.Advance(nameLength);
             if (!isParent && !isState)

@@ -1,14 +1,13 @@
 using System.Buffers;
-using System.Diagnostics;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Records;
 
 namespace FlyMQ.Broker.Tracing;
 
 /// <summary>
-/// Decides which requests are traced, before anything is made for it: what is not traced allocates nothing. A produce whose first record carries a trace of its
-/// client follows that client's decision; all else, and batches whose headers are compressed, goes by the rate. Handlers without one of these trace nothing.
-/// Safe to call from any thread.
+/// Decides which requests are traced, before anything is made for it: what is not traced allocates nothing. A batch is traced if its client has sampled any of its
+/// records, and is not if the client has decided against its first one and sampled no other. All else, and batches whose headers are compressed, goes by the rate.
+/// Handlers without one of these trace nothing. Safe to call from any thread.
 /// </summary>
 public sealed class RequestTracing
 {
@@ -49,19 +48,18 @@ public sealed class RequestTracing
         // Bytes that are no batch are refused later on. Their request is traced like any other.
         var header = TryReadHeader(batch, head);
         var isOpen = header is { Compression: CompressionType.None };
-        var client = isOpen ? RecordTraces.Peek(batch.Slice(RecordBatchHeader.Size)) : ClientTrace.None;
+        var client = isOpen ? RecordTraces.Peek(batch.Slice(RecordBatchHeader.Size), header!.Value.RecordCount) : ClientTrace.None;
         if (!(client == ClientTrace.None ? _sampler.Next() : client == ClientTrace.Sampled) || !Budget.TryTake(ProduceSpans))
         {
             return null;
         }
 
-        ActivityContext parent = default;
-        List<ActivityLink>? links = null;
-        if (header is { } known)
+        List<SampledRecord>? sampled = null;
+        if (header is { } known && (!isOpen || client == ClientTrace.Sampled))
         {
             var says = isOpen
-                ? RecordTraces.Read(batch.Slice(RecordBatchHeader.Size), known.RecordCount, out parent, out links)
-                : Open(batch, known, out parent, out links);
+                ? RecordTraces.Read(batch.Slice(RecordBatchHeader.Size), known.RecordCount, out sampled)
+                : Open(batch, known, out sampled);
             if (says == ClientTrace.NotSampled)
             {
                 // Only now that it is open: its spans would hang under one that nobody records.
@@ -70,7 +68,7 @@ public sealed class RequestTracing
             }
         }
 
-        var trace = new ProduceTrace(this, request, parent, links, batch.Length, header?.RecordCount ?? -1);
+        var trace = new ProduceTrace(this, request, sampled, batch.Length, header?.RecordCount ?? -1);
         Add(request, trace);
         return trace;
     }
@@ -118,18 +116,18 @@ public sealed class RequestTracing
         return RecordBatchHeader.TryRead(head, out var header) && header.Magic == RecordBatchHeader.CurrentMagic && header.SizeInBytes == batch.Length ? header : null;
     }
 
-    private static ClientTrace Open(in ReadOnlySequence<byte> batch, in RecordBatchHeader header, out ActivityContext parent, out List<ActivityLink>? links)
+    private static ClientTrace Open(in ReadOnlySequence<byte> batch, in RecordBatchHeader header, out List<SampledRecord>? sampled)
     {
         OpenedBatch.TryOpen(batch, header, MaxOpenedBytes, out var opened);
         using (opened)
         {
             if (opened is not null)
             {
-                return RecordTraces.Read(new ReadOnlySequence<byte>(opened.RecordBytes), header.RecordCount, out parent, out links);
+                return RecordTraces.Read(new ReadOnlySequence<byte>(opened.RecordBytes), header.RecordCount, out sampled);
             }
         }
 
-        (parent, links) = (default, null);
+        sampled = null;
         return ClientTrace.None;
     }
 }

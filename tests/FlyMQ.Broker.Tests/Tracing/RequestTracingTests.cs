@@ -28,6 +28,10 @@ public sealed class RequestTracingTests
         Assert.Equal(traced, Tracing(rate).Produce(new(Of(compression, client is { } sampled ? Parent(sampled) : null)), Request()) is not null);
 
     [Fact]
+    public void The_last_of_ten_thousand_records_makes_its_batch_traced() =>
+        Assert.NotNull(Tracing(0).Produce(new(Of([.. Enumerable.Repeat(Parent(sampled: false), 9999), Parent()])), Request()));
+
+    [Fact]
     public void Bytes_that_are_no_batch_are_traced_by_the_rate()
     {
         foreach (var bytes in new[] { [], new byte[10], new byte[200], Of(Parent())[..^1] })
@@ -61,7 +65,7 @@ public sealed class RequestTracingTests
         // The first follows the client's decision at any rate. The second picks half of the requests by chance and has no budget to trace them.
         var (always, half) = (Tracing(1), Tracing(0.5, perSecond: 0));
         ReadOnlySequence<byte>[] plain = [new(Of("rubbish")), new(Of((string?)null)), InPieces(new(Of((string?)null)), 50), new(Of(CompressionType.Zstd, Parent())), new(new byte[20])];
-        ReadOnlySequence<byte>[] notSampled = [new(Of(Parent(sampled: false))), InPieces(new(Of(Parent(sampled: false))), 50)];
+        ReadOnlySequence<byte>[] notSampled = [new(Of([.. Enumerable.Repeat(Parent(sampled: false), 100)])), InPieces(new(Of(Parent(sampled: false))), 50)];
         AskAll();
         Assert.Equal(0, Allocations.Of(() =>
         {

@@ -51,6 +51,24 @@ public sealed class ClientsTrace
     }
 
     [Fact]
+    public async Task One_sampled_record_among_a_hundred_leads_from_its_producer_through_the_broker()
+    {
+        SuiteEnvironment.OnlyFlyMQ();
+        Librdkafka.EnsureLoaded();
+        var port = FreePorts.Take(1);
+        await using var receiver = await OtlpReceiver.StartAsync(port);
+        await using var broker = await TracedBroker.StartAsync(port, ("sample_rate", "0"));
+        await broker.CreateTopicAsync("orders");
+        // Long enough that the hundred are one batch.
+        using var client = new TracedClient(broker, lingerMs: 500);
+        await Task.WhenAll(Enumerable.Range(0, 100).Select(i => client.SendAsync("orders", 0, i == 70 ? TracedClient.Parent(Trace, Span) : TracedClient.Parent(OtherTrace, OtherSpan, sampled: false))));
+
+        var produce = await receiver.SpanAsync("the produce", s => s.Name == "flymq.produce");
+        Assert.Equal((Trace, Span), (produce.TraceId, produce.ParentId));
+        Assert.Empty(produce.Links);
+    }
+
+    [Fact]
     public async Task A_compressed_batch_is_decided_by_rate_and_opened_for_its_parent_and_links()
     {
         SuiteEnvironment.OnlyFlyMQ();
