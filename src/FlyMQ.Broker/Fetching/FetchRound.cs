@@ -13,7 +13,7 @@ namespace FlyMQ.Broker.Fetching;
 /// One fetch: reads its partitions in the order of the request, waits while there is less than the client wants, and makes the answer. While it waits it keeps only
 /// the sizes of the records, because producers need the memory that holds them. It reads the records again before it answers.
 /// </summary>
-internal sealed class FetchRound(FetchServices services, FetchRequest request, FetchContext fetch, RequestContext context, FetchTrace? trace)
+internal sealed class FetchRound(FetchServices services, FetchRequest request, FetchContext fetch, RequestContext context, RequestTracing? tracing)
 {
     private const short BatchesSince = 4, TopicIdsSince = 13;
 
@@ -26,6 +26,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
     private readonly Slot[] _slots = new Slot[fetch.Partitions.Count];
     private readonly int _maxBytes = Math.Clamp(request.MaxBytes, 0, Math.Min(services.Limits.MaxBytes, IsOfReplica(request) ? int.MaxValue : context.Quotas.MostFetchBytes(context)));
     private readonly long _began = services.Time.GetTimestamp();
+    private FetchTrace? _trace = tracing?.Fetch(context, fetch.Partitions.Count);
     private int _bytes;
     private long _readableBytes;
     private bool _mustAnswerNow;
@@ -181,7 +182,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
 
     private void Trace(int index, FetchKey key, long fetchOffset, string? group)
     {
-        if (trace is null)
+        if (_trace is not { } trace)
         {
             return;
         }
@@ -194,7 +195,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
         }
         else if (slot.Answer.Records is { Length: > 0 } records)
         {
-            trace.Delivered(index, topic, key.Partition, fetchOffset, records.Length, (int)slot.RecordsFrom(fetchOffset), group);
+            trace.Delivered(index, topic, slot.Partition!.Id, fetchOffset, records.Length, (int)slot.RecordsFrom(fetchOffset), group);
         }
     }
 
@@ -237,7 +238,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
         }
 
         _foundPartitions = true;
-        trace?.Reading(index);
+        var readingSince = tracing?.Time.GetTimestamp() ?? 0;
         // Taken before the read: records that arrive in between may count twice, which wakes the fetch early. Taken after it, they could be missed.
         slot.Seen = partition.View;
         var maxBytes = Math.Max(0, Math.Min(asked.PartitionMaxBytes, _maxBytes - _bytes));
@@ -248,7 +249,12 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
             ReadCommitted: request.IsolationLevel == 1,
             new LeaderEpoch(asked.CurrentLeaderEpoch),
             new LeaderEpoch(asked.LastFetchedEpoch)));
-        trace?.Read(index);
+        if (read.Records is not null && !IsReplica)
+        {
+            _trace ??= tracing?.FetchOfSampled(context, _slots.Length, partition.Id, new Offset(asked.FetchOffset), read.NextOffset);
+        }
+
+        _trace?.Read(index, readingSince);
         context.Topic ??= partition.Topic;
         slot.Next = read.NextOffset;
         Fill(answer, read);

@@ -174,7 +174,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         trace?.Appending(partition);
         var outcome = partition.Append(data.Records ?? ReadOnlySequence<byte>.Empty, new AppendOptions(request.Acks, context.Version >= ZstdSince, MaxExcessBytes: maxExcessBytes, SparesWork: sparesWork));
         (sparesWork ? ref _sparedExcessBytes : ref _excessBytes) += outcome.ExcessBytes;
-        trace?.Appended(outcome);
+        trace?.Appended(partition, outcome);
         var answer = new PartitionProduceResponse
         {
             Index = data.Index,

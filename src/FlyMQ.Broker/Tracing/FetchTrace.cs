@@ -1,40 +1,48 @@
 using System.Diagnostics;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Protocol;
+using FlyMQ.Records;
 using FlyMQ.Storage;
 
 namespace FlyMQ.Broker.Tracing;
 
 /// <summary>
 /// A fetch: <c>flymq.fetch</c>, and in it for each partition that brought records <c>flymq.storage.read</c>, in which the batches are found, and
-/// <c>flymq.consume</c>, in which they are given out. One that brought neither records nor an error makes no span.
+/// <c>flymq.consume</c>, in which they are given out. That one links to the producers' spans of its sampled records. A fetch that brought neither records nor an error makes no span.
 /// </summary>
-internal sealed class FetchTrace(RequestTracing tracing, RequestContext request, int partitions) : RequestTrace
+/// <param name="showsAll">False when only the partitions with sampled records get spans.</param>
+internal sealed class FetchTrace(RequestTracing tracing, RequestContext request, int partitions, bool showsAll) : RequestTrace
 {
+    /// <summary>The most links of a span, as OpenTelemetry's SDK exports by default.</summary>
+    public const int MaxLinks = 128;
+
     // By the partition's place in the fetch: what is read again counts as it was read last.
     private readonly (long Began, long Ended)[] _reads = new (long, long)[partitions];
     private List<Part>? _parts;
 
-    public void Reading(int index) => _reads[index] = (tracing.Time.GetTimestamp(), 0);
-
-    public void Read(int index) => _reads[index].Ended = tracing.Time.GetTimestamp();
+    public void Read(int index, long began) => _reads[index] = (began, tracing.Time.GetTimestamp());
 
     /// <param name="index">The partition's place in the fetch.</param>
     /// <param name="topic">Its name.</param>
-    /// <param name="partition">Its number.</param>
+    /// <param name="partition">Its id.</param>
     /// <param name="offset">That was asked for.</param>
     /// <param name="bytes">The size of the batches.</param>
     /// <param name="records">From the offset on.</param>
     /// <param name="group">The group that fetches; null when it is unknown.</param>
-    public void Delivered(int index, string topic, int partition, long offset, int bytes, int records, string? group) =>
-        (_parts ??= []).Add(new Part(index, topic, partition, offset, bytes, records, group, ErrorCode.None));
+    public void Delivered(int index, string topic, TopicIdPartition partition, long offset, int bytes, int records, string? group) =>
+        (_parts ??= []).Add(new Part(index, topic, partition.Partition, offset, bytes, records, group, ErrorCode.None)
+        {
+            Links = tracing.Sampled.LinksTo(partition, new Offset(offset), new Offset(offset + records), MaxLinks),
+        });
 
     public void Failed(int index, string topic, int partition, long offset, ErrorCode error) =>
         (_parts ??= []).Add(new Part(index, topic, partition, offset, 0, 0, null, error));
 
     public override ActivityContext Write(in SpanClock clock)
     {
-        if (_parts is null || !tracing.Budget.TryTake(1 + SpansOf(_parts[0])))
+        // Those with links come first, because the budget may not last for all.
+        var shown = _parts?.Where(p => showsAll || (p.Links is not null && _reads[p.Index].Ended != 0)).OrderBy(p => p.Links is null).ToList();
+        if (shown is not [var first, ..] || !tracing.Budget.TryTake(1 + SpansOf(first)))
         {
             return default;
         }
@@ -45,10 +53,10 @@ internal sealed class FetchTrace(RequestTracing tracing, RequestContext request,
             return default;
         }
 
-        Describe(span, _parts);
-        for (var i = 0; i < _parts.Count && (i == 0 || tracing.Budget.TryTake(SpansOf(_parts[i]))); i++)
+        Describe(span, _parts!);
+        for (var i = 0; i < shown.Count && (i == 0 || tracing.Budget.TryTake(SpansOf(shown[i]))); i++)
         {
-            Write(_parts[i], span.Context, clock);
+            Write(shown[i], span.Context, clock);
         }
 
         span.SetEndTime(clock.Now.UtcDateTime);
@@ -93,7 +101,7 @@ internal sealed class FetchTrace(RequestTracing tracing, RequestContext request,
             return;
         }
 
-        using var span = BrokerSpans.Source.StartActivity(BrokerSpans.Consume, ActivityKind.Internal, fetch, startTime: clock.At(ended));
+        using var span = BrokerSpans.Source.StartActivity(BrokerSpans.Consume, ActivityKind.Internal, fetch, links: part.Links, startTime: clock.At(ended));
         if (span is null)
         {
             return;
@@ -118,5 +126,8 @@ internal sealed class FetchTrace(RequestTracing tracing, RequestContext request,
 
     private static int SpansOf(in Part part) => part.Bytes > 0 ? 2 : 1;
 
-    private readonly record struct Part(int Index, string Topic, int Partition, long Offset, int Bytes, int Records, string? Group, ErrorCode Error);
+    private readonly record struct Part(int Index, string Topic, int Partition, long Offset, int Bytes, int Records, string? Group, ErrorCode Error)
+    {
+        public List<ActivityLink>? Links { get; init; }
+    }
 }

@@ -29,10 +29,14 @@ internal sealed class ProduceTrace(RequestTracing tracing, RequestContext reques
         _appendBegan = tracing.Time.GetTimestamp();
     }
 
-    public void Appended(in AppendOutcome outcome)
+    public void Appended(Partition partition, in AppendOutcome outcome)
     {
         _appendEnded = tracing.Time.GetTimestamp();
         _offset = outcome.BaseOffset.Value;
+        if (sampled is not null && outcome.Error == ErrorCode.None)
+        {
+            tracing.Sampled.Add(partition.Id, outcome.BaseOffset, sampled);
+        }
     }
 
     /// <summary>It need not be waited for any longer.</summary>

@@ -20,6 +20,9 @@ public sealed class RequestTracing
     // A batch has two spans: its own and that of its append.
     private const int ProduceSpans = 2;
 
+    // Each takes some 250 bytes.
+    private const int MaxSampledRecords = 20_000;
+
     private readonly SpanSampler _sampler;
 
     /// <param name="seed">The seed of the random numbers.</param>
@@ -36,6 +39,9 @@ public sealed class RequestTracing
     public SpanBudget Budget { get; }
 
     internal TimeProvider Time { get; }
+
+    /// <summary>The sampled records of the batches that were traced last.</summary>
+    internal SampledRecords Sampled { get; } = new(MaxSampledRecords);
 
     /// <summary>By the rate, and with what the budget has: whether so many spans that belong to no client's trace are made.</summary>
     public bool Wants(int spans) => _sampler.Next() && Budget.TryTake(spans);
@@ -81,7 +87,22 @@ public sealed class RequestTracing
             return null;
         }
 
-        var trace = new FetchTrace(this, request, partitions);
+        var trace = new FetchTrace(this, request, partitions, showsAll: true);
+        Add(request, trace);
+        return trace;
+    }
+
+    /// <summary>Traces a fetch that the rate has passed over, if it has read a sampled record. Otherwise most clients' traces would end in the broker.</summary>
+    /// <param name="upTo">The offset after the last record that it has read.</param>
+    /// <returns>Null when it has read none.</returns>
+    internal FetchTrace? FetchOfSampled(RequestContext request, int partitions, TopicIdPartition partition, Offset from, Offset upTo)
+    {
+        if (!Sampled.HasAny(partition, from, upTo))
+        {
+            return null;
+        }
+
+        var trace = new FetchTrace(this, request, partitions, showsAll: false);
         Add(request, trace);
         return trace;
     }

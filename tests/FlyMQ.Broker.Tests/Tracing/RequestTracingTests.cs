@@ -66,6 +66,8 @@ public sealed class RequestTracingTests
         var (always, half) = (Tracing(1), Tracing(0.5, perSecond: 0));
         ReadOnlySequence<byte>[] plain = [new(Of("rubbish")), new(Of((string?)null)), InPieces(new(Of((string?)null)), 50), new(Of(CompressionType.Zstd, Parent())), new(new byte[20])];
         ReadOnlySequence<byte>[] notSampled = [new(Of([.. Enumerable.Repeat(Parent(sampled: false), 100)])), InPieces(new(Of(Parent(sampled: false))), 50)];
+        var partition = new TopicIdPartition(Guid.NewGuid(), 0);
+        never.Sampled.Add(partition, new Offset(10), [new SampledRecord(Offset.Zero, default)]);
         AskAll();
         Assert.Equal(0, Allocations.Of(() =>
         {
@@ -89,6 +91,8 @@ public sealed class RequestTracingTests
                 Require(always.Produce(batch, request) is null);
             }
 
+            Require(never.FetchOfSampled(request, 10, partition, Offset.Zero, new Offset(10)) is null);
+            Require(never.FetchOfSampled(request, 10, partition with { Partition = 1 }, Offset.Zero, new Offset(20)) is null);
             Require(never.Fetch(request, 10) is null && never.Commit(request, "group") is null && !never.Wants(1));
         }
 

@@ -69,6 +69,46 @@ public sealed class SpansTests(SpansTests.Traced broker) : IClassFixture<SpansTe
         Assert.Single(_spans.Of("fetched", "flymq.fetch"));
     }
 
+    [Fact]
+    public async Task A_consume_links_to_the_sampled_records_from_its_offset_on()
+    {
+        const string otherSpan = "b7ad6b7169203331";
+        await using var client = await broker.ConnectAsync();
+        await client.CreateAsync("linked");
+        await client.AppendAsync("linked", Batches.Of("a"));
+        await client.AppendAsync("linked", TracedBatches.Of(null, TracedBatches.Parent(), TracedBatches.Parent(span: otherSpan), TracedBatches.Parent(sampled: false)));
+        await client.FetchAsync(Fetch("linked", 0, partitionMaxBytes: 1));
+        foreach (var offset in (int[])[0, 3, 4])
+        {
+            await client.FetchAsync(Fetch("linked", offset));
+        }
+
+        var consumes = await _spans.UntilAsync("linked", "flymq.consume", 4);
+        Assert.Equal(["", $"{TracedBatches.Span} {otherSpan}", otherSpan, ""], consumes.Select(c => string.Join(' ', c.Links.Select(l => l.Context.SpanId))));
+    }
+
+    [Fact]
+    public async Task A_fetch_that_the_rate_passes_over_has_spans_for_its_sampled_records_only()
+    {
+        await using var rare = new Traced { Rate = 0 };
+        await rare.InitializeAsync();
+        await using var client = await rare.ConnectAsync();
+        await client.CreateAsync("rare", partitions: 3);
+        await client.AppendAsync("rare", Batches.Of("a"), 0);
+        await client.AppendAsync("rare", TracedBatches.Of(TracedBatches.Parent()), 1);
+        await client.AppendAsync("rare", Batches.Of("b"), 2);
+        await client.FetchAsync(Fetch("rare", 0));
+        var request = Fetch("rare", 0);
+        request.Topics[0].Partitions.AddRange([Part(1, 0), Part(2, 0)]);
+        await client.AskAsync(request, 12);
+        // The spans of a request are made before the next one is answered.
+        await client.FetchAsync(Fetch("rare", 1, partition: 1));
+
+        var consume = Assert.Single(_spans.Of("rare", "flymq.consume"));
+        Assert.Equal((1, TracedBatches.Trace), ((int)consume.GetTagItem("flymq.partition")!, Assert.Single(consume.Links).Context.TraceId.ToString()));
+        Assert.Equal(consume.ParentSpanId, Assert.Single(_spans.Of("rare", "flymq.storage.read")).ParentSpanId);
+    }
+
     public void Dispose() => _spans.Dispose();
 
     private static FetchRequest.FetchPartition Part(int partition, long offset) =>
@@ -76,9 +116,11 @@ public sealed class SpansTests(SpansTests.Traced broker) : IClassFixture<SpansTe
 
     public sealed class Traced : TestBroker
     {
+        public double Rate { get; init; } = 1;
+
         protected override BrokerParts Change(BrokerParts parts) => parts with
         {
-            Tracing = new RequestTracing(new TraceSettings { SampleRate = 1 }, new SpanBudget(1_000_000, parts.Time), parts.Time, seed: 1),
+            Tracing = new RequestTracing(new TraceSettings { SampleRate = Rate }, new SpanBudget(1_000_000, parts.Time), parts.Time, seed: 1),
         };
     }
 

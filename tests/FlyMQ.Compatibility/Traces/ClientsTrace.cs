@@ -51,7 +51,7 @@ public sealed class ClientsTrace
     }
 
     [Fact]
-    public async Task One_sampled_record_among_a_hundred_leads_from_its_producer_through_the_broker()
+    public async Task One_sampled_record_among_a_hundred_leads_from_its_producer_through_the_broker_to_its_consumer()
     {
         SuiteEnvironment.OnlyFlyMQ();
         Librdkafka.EnsureLoaded();
@@ -66,6 +66,14 @@ public sealed class ClientsTrace
         var produce = await receiver.SpanAsync("the produce", s => s.Name == "flymq.produce");
         Assert.Equal((Trace, Span), (produce.TraceId, produce.ParentId));
         Assert.Empty(produce.Links);
+
+        using var consumer = new ConsumerBuilder<Ignore, byte[]>(new ConsumerConfig { BootstrapServers = broker.Address, GroupId = "readers", AutoOffsetReset = AutoOffsetReset.Earliest })
+            .SetLogHandler((_, _) => { }).Build();
+        consumer.Subscribe("orders");
+        Assert.NotNull(consumer.Consume(TimeSpan.FromSeconds(30)));
+        var consume = await receiver.SpanAsync("the delivery", s => s.Name == "flymq.consume");
+        Assert.Equal([(Trace, Span)], consume.Links);
+        Assert.Equal("readers", consume["flymq.group_id"]);
     }
 
     [Fact]

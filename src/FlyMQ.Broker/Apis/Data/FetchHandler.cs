@@ -34,7 +34,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
 
         // The fetch may wait for days. It keeps the partitions that it watches, each once, and not the lists that named them.
         (request.Topics, request.ForgottenTopicsData) = ([], []);
-        var round = new FetchRound(services, request, fetch, context, tracing?.Fetch(context, fetch.Partitions.Count));
+        var round = new FetchRound(services, request, fetch, context, tracing);
         try
         {
             if (round.ReadsFiles())
