@@ -47,6 +47,8 @@ public sealed class SmallDisk
         Assert.Equal("healthy", (string?)health.Json()["checks"]!["journal"]!["status"]);
         var scrape = await Scrape.OfAsync(broker.MetricsPort);
         Assert.Equal((1, 1), (scrape["flymq_health_problem", ("check", "storage"), ("reason", "storage_full")], scrape["flymq_health_ok", ("endpoint", "ready")]));
+        Assert.Equal((0, MinFreeMb << 20), (scrape["flymq_storage_writable_bytes"], scrape["flymq_storage_min_free_bytes"]));
+        Assert.InRange(scrape["flymq_storage_disk_free_bytes"], 1, MinFreeMb << 20);
         Assert.Equal(WordProducer.StorageError, await producer.ProduceAsync());
         await producer.VerifyAsync(broker);
         // The canary's rounds go on and end, as those of a consumer.

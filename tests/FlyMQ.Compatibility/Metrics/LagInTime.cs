@@ -3,6 +3,7 @@ using Confluent.Kafka.Admin;
 using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Clients;
 using FlyMQ.Compatibility.Scenarios;
+using FlyMQ.Compatibility.Wire;
 
 namespace FlyMQ.Compatibility.Metrics;
 
@@ -120,6 +121,35 @@ public sealed class LagInTime
         Assert.InRange(after!.Value, age, (NowMs() - beforeMs) / 1000.0);
         Commit(broker, "readers", ("orders", 2));
         Assert.Equal(0, (await Scrape.OfAsync(broker.MetricsPort))["flymq_consumer_group_catch_up_seconds", ofTopic]);
+    }
+
+    [Fact]
+    public async Task Groups_with_the_longest_ids_do_not_make_the_page_larger_than_its_bound()
+    {
+        SuiteEnvironment.OnlyFlyMQ();
+        Librdkafka.EnsureLoaded();
+        const int MostBytes = 1 << 20, Groups = 3000;
+        const short OffsetCommit = 8, InvalidGroupId = 24;
+        await using var broker = await BrokerProcess.StartAsync(new BrokerSettings
+        {
+            FlyMQ = new Dictionary<string, string> { ["observability.metrics.max_bytes"] = $"{MostBytes}", ["offsets.topic_num_partitions"] = "1" },
+        });
+        await ProduceAsync(broker, "orders", NowMs());
+        Commit(broker, "readers", ("orders", 0));
+        var cancel = TestContext.Current.CancellationToken;
+        using var raw = await RawConnection.OpenAsync(broker.Port, cancel);
+        for (var i = 0; i <= Groups; i++)
+        {
+            var group = $"{i}".PadLeft(i < Groups ? 255 : 32_000, 'g');
+            await raw.SendAsync(Frames.Header(OffsetCommit, 2, 1).String(group).Int32(-1).String("").Int64(-1).Int32(1).String("orders").Int32(1).Int32(0).Int64(0).String("").ToFrame(), cancel);
+            // The error is the answer's last field.
+            Assert.Equal(i < Groups ? 0 : InvalidGroupId, (await raw.ReceiveAsync(cancel))[^1]);
+        }
+
+        var page = await Scrape.PageAsync(broker.MetricsPort);
+        // Headings, and metrics without labels, are beyond the bound.
+        Assert.InRange(page.Length, MostBytes / 2, MostBytes + (64 << 10));
+        Assert.InRange(Scrape.Parse(page)["flymq_metrics_series_left_out"], Groups, double.MaxValue);
     }
 
     [Fact]
