@@ -282,6 +282,8 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
     private static RaftCluster.TcpConfiguration ClusterOptions(RaftOptions options, ILoggerFactory loggers)
     {
         var voters = VotersOf(options);
+        // A single node has no peer. Whoever connects is a stranger, who could append commands that no access rule and no audit trail sees.
+        var tls = options.Tls ?? (voters.Count == 1 ? RaftTls.RefusingAll() : null);
         return new RaftCluster.TcpConfiguration(options.Listen)
         {
             ConfigurationStorage = new StaticVoters(voters.Values),
@@ -297,7 +299,7 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
             IsLeaderLeaseEnabled = false,
             TransmissionBlockSize = 65_535,
             LoggerFactory = loggers,
-            SslOptions = options.Tls is null ? null : new SslOptions { ServerOptions = options.Tls.Server, ClientOptions = options.Tls.Client },
+            SslOptions = tls is null ? null : new SslOptions { ServerOptions = tls.Server, ClientOptions = tls.Client },
         };
     }
 }

@@ -11,7 +11,7 @@ public sealed record RaftOptions
     /// <summary>Holds the library's own files: the log in <c>log/</c>, snapshots in <c>snapshots/</c>.</summary>
     public required string Folder { get; init; }
 
-    /// <summary>The address on which this node listens. Without <see cref="Tls"/> anyone who reaches it can append to the log, so use loopback or a trusted network.</summary>
+    /// <summary>The address on which this node listens. A single node refuses every connection. With several nodes and without <see cref="Tls"/>, anyone who reaches it can append to the log.</summary>
     public required IPEndPoint Listen { get; init; }
 
     /// <summary>Every voter's address as the others reach it, this node's included. Empty: this node alone, by <see cref="Listen"/>.</summary>

@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Net.Security;
+using System.Net.Sockets;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Encoding;
 using FlyMQ.Metadata.Raft;
@@ -30,6 +32,34 @@ public sealed class SingleNodeTests
 
         Assert.Equal("orders", quorum.Image.TopicOrNull(created.Items[0].TopicId)!.Name);
         Assert.Equal(Protocol.ErrorCode.TopicAlreadyExists, again.Items[0].Error);
+        Assert.Equal(1, quorum.ElectionsTotal);
+    }
+
+    [Fact]
+    public async Task A_single_node_obeys_nobody_who_connects_to_its_port()
+    {
+        // The library's whole message that makes a leader resign.
+        byte[] resign = [2];
+        var cancel = TestContext.Current.CancellationToken;
+        using var folder = new TempFolder();
+        await using var quorum = await Start(folder);
+        var address = Assert.Single(quorum.Voters).Address!;
+
+        using var plain = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        await plain.ConnectAsync(address, cancel);
+        await plain.SendAsync(resign, cancel);
+        var answered = 0;
+        // The node closes the connection, or resets it.
+        var reset = await Record.ExceptionAsync(async () => answered = await plain.ReceiveAsync(new byte[1], cancel));
+        Assert.True(reset is null or SocketException { SocketErrorCode: SocketError.ConnectionReset }, reset?.ToString());
+        Assert.Equal(0, answered);
+
+        using var encrypted = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        await encrypted.ConnectAsync(address, cancel);
+        await using var tls = new SslStream(new NetworkStream(encrypted));
+        await Assert.ThrowsAnyAsync<IOException>(() => tls.AuthenticateAsClientAsync("localhost"));
+
+        Assert.True((await quorum.ProposeAsync(_some.Broker(1))).IsOk);
         Assert.Equal(1, quorum.ElectionsTotal);
     }
 
