@@ -9,7 +9,7 @@ namespace FlyMQ.Compatibility.Audit;
 /// <summary>The clients of a broker's admin API: curl, and bytes that no real client sends.</summary>
 internal static class AdminRequests
 {
-    public const string Password = "password", Export = "/api/v1/audit/export", Events = "/api/v1/audit/events";
+    public const string Password = Secrets.Right, Export = "/api/v1/audit/export", Events = "/api/v1/audit/events";
 
     public static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 

@@ -21,12 +21,14 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
         _settings = settings;
         Folder = Directory.CreateTempSubdirectory("flymq-compat-").FullName;
         Port = FreePorts.Take(7);
-        _log = new BrokerLog(Path.Combine(Folder, "broker.log"));
+        _log = new BrokerLog(LogFile);
     }
 
     public string Folder { get; }
 
     public string DataFolder => Path.Combine(Folder, "data");
+
+    public string LogFile => Path.Combine(Folder, "broker.log");
 
     public int Port { get; }
 
@@ -133,10 +135,13 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
         }
 
         _log.Dispose();
+        var secrets = _settings.Target == BrokerTarget.FlyMQ ? Secrets.ShownBy(LogFile, DataFolder) : [];
         if (Environment.GetEnvironmentVariable("FLYMQ_COMPAT_KEEP") is null or "")
         {
             Directory.Delete(Folder, recursive: true);
         }
+
+        Assert.True(secrets.Count == 0, $"the broker has written secrets down:\n{string.Join('\n', secrets.Take(10))}");
     }
 
     private static void Signal(int pid, int signal)

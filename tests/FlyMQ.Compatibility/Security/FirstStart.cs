@@ -37,7 +37,7 @@ public sealed class FirstStart
         KcatProgram.Require();
         await using var broker = await BrokerProcess.StartAsync(Settings("env", "FLYMQ_ADMIN_PASSWORD=a-secret"));
         Assert.True(await GetsInAsync(broker, "a-secret"));
-        Assert.False(await GetsInAsync(broker, "another"));
+        Assert.False(await GetsInAsync(broker, Secrets.Wrong));
         Assert.False(File.Exists(Path.Combine(broker.DataFolder, "admin-password")));
         Assert.DoesNotContain("a-secret", broker.LogTail, StringComparison.Ordinal);
     }

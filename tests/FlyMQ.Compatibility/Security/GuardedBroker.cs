@@ -7,7 +7,7 @@ namespace FlyMQ.Compatibility.Security;
 /// <summary>A broker with two listeners: the one of every test, which asks for nothing, and one that asks for a password. The user is <see cref="User"/>.</summary>
 public sealed class GuardedBroker : IAsyncLifetime
 {
-    public const string User = "anna", Password = "an=odd,pass word";
+    public const string User = "anna", Password = "an=odd,pass word" + Secrets.Mark;
 
     internal BrokerProcess Process { get; private set; } = null!;
 

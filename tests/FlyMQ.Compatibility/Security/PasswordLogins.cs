@@ -1,6 +1,7 @@
 using Confluent.Kafka;
 using FlyMQ.Compatibility.ApacheTools;
 using FlyMQ.Compatibility.Brokers;
+using FlyMQ.Compatibility.Clients;
 using FlyMQ.Compatibility.Processes;
 
 namespace FlyMQ.Compatibility.Security;
@@ -13,7 +14,7 @@ public sealed class PasswordLogins(GuardedBroker broker, ToolProcess tools) : IC
         { "PLAIN", true }, { "SCRAM-SHA-256", true }, { "SCRAM-SHA-512", true }, { "PLAIN", false }, { "SCRAM-SHA-512", false },
     };
 
-    private static string PasswordOf(bool isRight) => isRight ? GuardedBroker.Password : "wrong";
+    private static string PasswordOf(bool isRight) => isRight ? GuardedBroker.Password : Secrets.Wrong;
 
     [Theory, MemberData(nameof(Logins))]
     public async Task Kcat(string mechanism, bool isRight)
@@ -32,6 +33,7 @@ public sealed class PasswordLogins(GuardedBroker broker, ToolProcess tools) : IC
     [Theory, MemberData(nameof(Logins))]
     public async Task Confluent(string mechanism, bool isRight)
     {
+        Librdkafka.EnsureLoaded();
         string? failure = null;
         var config = new ProducerConfig
         {
@@ -91,10 +93,6 @@ public sealed class PasswordLogins(GuardedBroker broker, ToolProcess tools) : IC
             "/usr/bin/python3", [SuiteEnvironment.HelperPath("python/login.py"), broker.Guarded, "python", mechanism, GuardedBroker.User, PasswordOf(isRight)]);
         Expect(run.ExitCode == 0, run.Error, isRight, "");
     }
-
-    [Fact]
-    public void No_password_is_in_the_brokers_log() =>
-        Assert.DoesNotContain(GuardedBroker.Password, File.ReadAllText(Path.Combine(broker.Process.Folder, "broker.log")), StringComparison.Ordinal);
 
     private static void Expect(bool isIn, string? errors, bool isRight, string refusal)
     {
