@@ -1,0 +1,106 @@
+using System.Text;
+using System.Text.Json;
+using FlyMQ.Compatibility.Brokers;
+using FlyMQ.Compatibility.Processes;
+
+namespace FlyMQ.Compatibility.Audit;
+
+/// <summary>
+/// The command lines of the guide's audit section, taken from its text. The broker has all its defaults, in a network and with a <c>/var</c> of its own. Each line runs a second time with one word
+/// changed, and its check has to fail then.
+/// </summary>
+public sealed class GuideLines
+{
+    // Two users fail to log in, so that a filter has something to leave out.
+    private const string Start = """
+        ip link set lo up
+        mkdir var var/lib var/log
+        mount --bind var /var
+        FLYMQ_ADMIN_PASSWORD=password flymq > log 2>&1 &
+        until curl -s -f -o /dev/null http://localhost:9095/ready; do kill -0 $! && sleep 0.1; done
+        curl -s -o /dev/null -u admin:wrong-secret http://localhost:8080/
+        curl -s -o /dev/null -u anna:wrong-secret http://localhost:8080/
+        until flymq-cli audit query --user anna | grep auth.failure; do sleep 0.1; done
+
+        """;
+
+    private static readonly AuditGuide Guide = AuditGuide.Parse(AuditGuide.Text);
+
+    private static readonly Row[] Rows =
+    [
+        new(Guide.Commands[0], "list", "list --type topic", "", text => text.Contains(" cluster.join ", StringComparison.Ordinal) && text.Contains(" auth.failure ", StringComparison.Ordinal)),
+        new(Guide.Commands[1], "2026-", "2126-", "", text => Lines(text) is [_, var only] && only.Contains("auth.failure  admin", StringComparison.Ordinal)),
+        new(Guide.Commands[2], "--format json", "--format csv", "/var/log/flymq-audit.json", text => text.StartsWith('[') && Parse(text).EnumerateArray().Any(e => e.Text("type") == "cluster.join")),
+        new(Guide.Commands[3], "auth.failure", "auth.success", "", text => Parse(text).GetProperty("events").EnumerateArray().Select(e => $"{e.Text("type")} {e.Text("user")}").ToList() is ["auth.failure anna", "auth.failure admin"]),
+        new(
+            Guide.Commands[4], "format=csv", "format=json", "audit.csv",
+            text => text.StartsWith("id,timestamp,type,user,client_ip,resource,action,result,details,node_id,seq,prev,hash\r\n", StringComparison.Ordinal) && text.Contains(",cluster.join,", StringComparison.Ordinal)),
+        // Of the pipe to Splunk only the file can be tried: examples/splunk/README.md says why.
+        new(
+            Guide.Commands[5].Split(" | ")[0].Replace("tail -f", "cat", StringComparison.Ordinal), "audit.log", "audit.json", "",
+            text => text.Length > 0 && Lines(text).All(line => Parse(line).Text("type") is not null)),
+    ];
+
+    [Fact]
+    public async Task Each_line_does_what_the_guide_says_and_a_changed_line_does_not()
+    {
+        SuiteEnvironment.OnlyFlyMQ();
+        Programs.Require("curl");
+        Programs.Require("ip");
+        Assert.SkipWhen(
+            new[] { SuiteEnvironment.RepositoryRoot, Path.GetTempPath() }.Any(path => path.StartsWith("/var/", StringComparison.Ordinal)), "the test hides /var, and the checkout or the temporary folder is in it");
+        var script = new StringBuilder(Start);
+        foreach (var (number, row) in Rows.Index())
+        {
+            Assert.Contains(row.Word, row.Command, StringComparison.Ordinal);
+            script.Append(row.Script(row.Command, $"{number}.verbatim")).Append(row.Script(row.Command.Replace(row.Word, row.OtherWord, StringComparison.Ordinal) + " || true", $"{number}.changed"));
+        }
+
+        var folder = Directory.CreateTempSubdirectory("flymq-guide-");
+        try
+        {
+            (await ProgramRun.OfAsync(
+                Programs.Require("unshare"),
+                ["--map-root-user", "--net", "--pid", "--fork", "--mount-proc", "--kill-child", "bash", "-euo", "pipefail", "-c", script.ToString()],
+                limit: AdminRequests.Patience,
+                folder: folder.FullName,
+                environment: new Dictionary<string, string>
+                {
+                    ["PATH"] = $"{FlyMQCli.Folder}:{Path.GetDirectoryName(SuiteEnvironment.FlyMQBinary)}:{Environment.GetEnvironmentVariable("PATH")}", ["TMPDIR"] = folder.FullName,
+                })).Succeeded();
+            Assert.All(Rows, (row, number) =>
+            {
+                var (verbatim, changed) = (File.ReadAllText($"{folder.FullName}/{number}.verbatim"), File.ReadAllText($"{folder.FullName}/{number}.changed"));
+                Assert.True(row.Holds(verbatim), verbatim);
+                Assert.False(row.Holds(changed), changed);
+            });
+            Assert.Empty(Secrets.ShownBy(Path.Combine(folder.FullName, "log"), Path.Combine(folder.FullName, "var/lib/flymq")));
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
+
+    [Fact]
+    public void The_examples_have_the_guides_pipe_and_file()
+    {
+        var examples = Path.Combine(SuiteEnvironment.RepositoryRoot, "examples");
+        var (pipe, filebeat) = (Guide.Commands[5], Guide.Commands[6]);
+        Assert.Equal(7, Guide.Commands.Count);
+        Assert.Contains(pipe, File.ReadAllText(Path.Combine(examples, "splunk/README.md")), StringComparison.Ordinal);
+        Assert.Contains($"- {pipe.Split(' ')[2]}\n", File.ReadAllText(Path.Combine(examples, "filebeat", filebeat.Split(' ')[^1])), StringComparison.Ordinal);
+    }
+
+    private static string[] Lines(string text) => text.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+
+    private static JsonElement Parse(string json) => JsonDocument.Parse(json).RootElement;
+
+    /// <param name="Word">The part of the command that <paramref name="OtherWord"/> replaces in the second run.</param>
+    /// <param name="OutputFile">The file that the command writes; empty for its standard output.</param>
+    /// <param name="Holds">Whether the output is what the guide promises.</param>
+    private sealed record Row(string Command, string Word, string OtherWord, string OutputFile, Func<string, bool> Holds)
+    {
+        public string Script(string command, string keptIn) => $"{{\n{command}\n}} > {keptIn}\n" + (OutputFile.Length == 0 ? "" : $"mv {OutputFile} {keptIn}\n");
+    }
+}
