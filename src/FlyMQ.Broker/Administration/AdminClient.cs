@@ -25,6 +25,7 @@ public sealed class AdminClient
     private readonly Authenticator _authenticator;
     private readonly ClientInfo _client;
     private readonly Dictionary<string, Login> _logins = [];
+    private volatile bool _hasFailed;
 
     internal AdminClient(Door door, Authenticator authenticator, string listener, IPEndPoint remote)
     {
@@ -34,6 +35,9 @@ public sealed class AdminClient
 
     /// <summary>Whether a request of this connection has shown the right password.</summary>
     public bool IsLoggedIn => _logins.Count > 0;
+
+    /// <summary>Whether a login of this connection has failed. It is set before the delay of the answer, and any thread may read it.</summary>
+    public bool HasFailed => _hasFailed;
 
     /// <summary>
     /// Checks the name and password of a request. Every request brings them. The trail has one login of each user of the connection, whatever fails in between, so that nobody can fill it with
@@ -47,6 +51,7 @@ public sealed class AdminClient
         if (!answer.IsRight)
         {
             _client.Principal = Principal.Anonymous;
+            _hasFailed = true;
             _authenticator.Failed(LoginOf(user), answer.Wait > TimeSpan.Zero ? "Too many failed logins" : "Authentication failed: Invalid username or password");
             await Task.Delay(SaslSession.FailureDelay, _authenticator.Time, cancellation).ConfigureAwait(false);
             return answer;

@@ -1,10 +1,12 @@
+using System.Net;
 using FlyMQ.Broker.Administration;
+using FlyMQ.Security.Users;
 using Microsoft.AspNetCore.Connections;
 
 namespace FlyMQ.Server.Admin;
 
 /// <summary>
-/// The open connections to the admin API. With one too many, another has to go: first one without a login, then one that asks nothing, then the slowest reader. Safe to call from any thread.
+/// The open connections to the admin API. A new connection always gets a place, and the least useful one is closed if there are too many. Safe to call from any thread.
 /// </summary>
 internal sealed class AdminConnections
 {
@@ -25,8 +27,7 @@ internal sealed class AdminConnections
         {
             if (_open.Count >= Most)
             {
-                // Stable: the oldest of those that are worth the least.
-                surplus = _open.MinBy(c => c.Worth)!;
+                surplus = LeastUseful();
                 _open.Remove(surplus);
             }
 
@@ -57,6 +58,18 @@ internal sealed class AdminConnections
             }
         }
     }
+
+    /// <summary>
+    /// Clients that have not logged in go first: those whose login has failed, then those of the network with the most such clients. So a flood of guesses closes its own connections, and not
+    /// that of an administrator whose request is still on its way. Among equals an idle client goes first, then the one that has not moved for longest.
+    /// </summary>
+    private AdminConnection LeastUseful()
+    {
+        var strangers = _open.Where(c => !c.Client.IsLoggedIn).ToList();
+        var crowds = strangers.CountBy(c => c.Network).ToDictionary();
+        // MinBy returns the first of equals.
+        return strangers.Count > 0 ? strangers.MinBy(c => (!c.Client.HasFailed, -crowds[c.Network], c.IsAsking))! : _open.MinBy(c => c.IsAsking)!;
+    }
 }
 
 /// <summary>One connection to the admin API.</summary>
@@ -66,8 +79,10 @@ internal sealed class AdminConnection(AdminClient client, ConnectionContext conn
 
     public AdminClient Client => client;
 
-    /// <summary>The connection with the lowest worth goes first.</summary>
-    public int Worth => (client.IsLoggedIn ? 2 : 0) + (_isAsking ? 1 : 0);
+    public IPAddress Network { get; } = FailedLogins.NetworkOf(((IPEndPoint)connection.RemoteEndPoint!).Address);
+
+    /// <summary>Whether a request is being answered.</summary>
+    public bool IsAsking => _isAsking;
 
     /// <summary>A request begins or has been answered.</summary>
     public void Set(bool isAsking)

@@ -1,10 +1,11 @@
 using System.Net.Sockets;
 using System.Text;
 using FlyMQ.Compatibility.Brokers;
+using FlyMQ.Compatibility.Hostile;
 
 namespace FlyMQ.Compatibility.Audit;
 
-/// <summary>What strangers can do to the admin API. An administrator gets an answer all the same.</summary>
+/// <summary>What strangers can do to the admin API. An administrator gets an answer all the same, and messages flow on. PasswordFloods has the guessing of passwords.</summary>
 public sealed class AdminAttacks : IAsyncLifetime
 {
     private BrokerProcess _broker = null!;
@@ -24,7 +25,7 @@ public sealed class AdminAttacks : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Malformed_and_oversized_requests_are_refused()
+    public Task Malformed_and_oversized_requests_are_refused() => BesideMessagesAsync(async healthy =>
     {
         var line = $"GET {AdminRequests.Events} HTTP/1.1\r\nHost: x\r\n";
         foreach (var (request, status) in new[]
@@ -47,13 +48,14 @@ public sealed class AdminAttacks : IAsyncLifetime
         }
 
         await AdminRequests.CurlAsync(_broker, AdminRequests.Events);
-    }
+        await healthy.WorksOnAsync();
+    });
 
     // Each client stays until the end of the test.
     [Theory]
     [InlineData("")]
     [InlineData("GET /api/v1/au")]
-    public async Task Clients_that_send_nothing_more_keep_nobody_out(string request)
+    public Task Clients_that_send_nothing_more_keep_nobody_out(string request) => BesideMessagesAsync(async healthy =>
     {
         var others = new List<Socket>();
         try
@@ -67,41 +69,21 @@ public sealed class AdminAttacks : IAsyncLifetime
                     await AdminRequests.CurlAsync(_broker, AdminRequests.Events);
                 }
             }
+
+            await healthy.WorksOnAsync();
         }
         finally
         {
             others.ForEach(o => o.Dispose());
         }
-    }
+    });
 
-    [Fact]
-    public async Task The_right_password_gets_in_during_a_flood_of_wrong_ones()
+    /// <summary>A client writes and reads records while the attack lasts.</summary>
+    private async Task BesideMessagesAsync(Func<HealthyClient, Task> attack)
     {
-        using var end = new CancellationTokenSource();
-        var refused = 0;
-        var flood = Enumerable.Range(0, 8).Select(guesser => Task.Run(async () =>
-        {
-            for (var i = 0; !end.IsCancellationRequested; i++)
-            {
-                var password = Convert.ToBase64String(Encoding.ASCII.GetBytes($"admin:guess-{guesser}-{i}"));
-                using var client = await AdminRequests.ConnectAsync(_broker, from: $"127.0.1.{guesser + 1}");
-                // 0: its place went to another one.
-                Assert.Contains(await AdminRequests.StatusAsync(client, $"GET {AdminRequests.Events} HTTP/1.1\r\nHost: x\r\nAuthorization: Basic {password}\r\n\r\n"), (int[])[401, 429, 0]);
-                Interlocked.Increment(ref refused);
-            }
-        })).ToList();
-        try
-        {
-            for (var answered = 0; answered < 20 || Volatile.Read(ref refused) < 3000; answered++)
-            {
-                Assert.DoesNotContain(flood, f => f.IsFaulted);
-                await AdminRequests.CurlAsync(_broker, $"{AdminRequests.Events}?type=auth.failure&limit=1");
-            }
-        }
-        finally
-        {
-            await end.CancelAsync();
-            await Task.WhenAll(flood);
-        }
+        using var healthy = await HealthyClient.ConnectAsync(_broker.Port);
+        var attacking = attack(healthy);
+        await healthy.WorkWhileAsync(attacking);
+        await attacking;
     }
 }

@@ -7,19 +7,25 @@ namespace FlyMQ.Compatibility.Wire;
 /// <summary>A plain socket to the broker that sends and receives size-prefixed frames; it knows nothing of their content.</summary>
 internal sealed class RawConnection : IDisposable
 {
-    private readonly Socket _socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
     private readonly NetworkStream _stream;
 
-    private RawConnection(int port)
-    {
-        _socket.Connect(IPAddress.Loopback, port);
-        _stream = new NetworkStream(_socket, ownsSocket: true);
-    }
+    private RawConnection(Socket connected) => _stream = new NetworkStream(connected, ownsSocket: true);
 
     public static Task<RawConnection> OpenAsync(int port, CancellationToken cancel)
     {
         cancel.ThrowIfCancellationRequested();
-        return Task.FromResult(new RawConnection(port));
+        var socket = NewSocket();
+        socket.Connect(IPAddress.Loopback, port);
+        return Task.FromResult(new RawConnection(socket));
+    }
+
+    /// <param name="from">The client's address.</param>
+    public static async Task<RawConnection> OpenAsync(int port, IPAddress from, CancellationToken cancel)
+    {
+        var socket = NewSocket();
+        socket.Bind(new IPEndPoint(from, 0));
+        await socket.ConnectAsync(IPAddress.Loopback, port, cancel);
+        return new RawConnection(socket);
     }
 
     /// <summary>Sends bytes as they are, the size prefix included.</summary>
@@ -63,4 +69,6 @@ internal sealed class RawConnection : IDisposable
     }
 
     public void Dispose() => _stream.Dispose();
+
+    private static Socket NewSocket() => new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
 }
