@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Text.Json;
 using FlyMQ.Cli.Connections;
 using FlyMQ.Files;
 using FlyMQ.Security.Audit;
@@ -26,27 +27,56 @@ internal static class VerifyCommand
                 r.AddError("--head accepts a number, a colon and 64 hexadecimal digits, as an earlier verification showed them.");
             }
         });
-        var command = new Command("verify", "Looks for lines that were changed, removed, inserted, reordered or cut.") { key, head };
+        var command = new Command("verify", "Looks for lines that were changed, removed, inserted, reordered or cut. It reads the files. With --url or --profile it also asks the broker for the last line.") { key, head };
         command.SetAction(async (parsed, cancellation) =>
         {
-            if (ApiOptions.AreGiven(parsed))
+            var asksBroker = ApiOptions.AreGiven(parsed);
+            if (asksBroker && DataFolders.FindTrail(parsed) is null)
             {
-                throw new IOException("A broker cannot vouch for itself, so verify reads the trail's files. Run it on the broker's machine, or copy the folder and name it with --data-dir.");
+                throw new IOException("A broker cannot vouch for itself, so verify reads the trail's files. Run it on the broker's machine, and name the data folder with --data-dir.");
             }
 
             var folder = DataFolders.Trail(parsed);
             var publicKey = CheckpointKey.Read(OsFiles.Instance, parsed.GetValue(key) ?? Path.Combine(folder, CheckpointKey.FileName));
-            var known = parsed.GetValue(head) is { } text ? HeadOf(text) : null;
-            var result = TrailVerifier.Verify(OsFiles.Instance, folder, publicKey, known);
-            for (var attempt = 1; attempt < Attempts && result.Problem is { IsUnfinished: true }; attempt++)
+            var copied = parsed.GetValue(head) is { } text ? HeadOf(text) : null;
+            if (!asksBroker)
             {
-                await Task.Delay(Pause, cancellation);
-                result = TrailVerifier.Verify(OsFiles.Instance, folder, publicKey, known);
+                return Tell(await VerifyAsync(folder, publicKey, copied, cancellation));
             }
 
-            return Tell(result);
+            // The broker is asked first, so that its line is in the files when they are read.
+            var result = await VerifyAsync(folder, publicKey, await AskHeadAsync(parsed, cancellation), cancellation);
+            return Tell(result.Problem is null && copied is not null && await VerifyAsync(folder, publicKey, copied, cancellation) is { Problem: not null } older ? older : result);
         });
         return command;
+    }
+
+    private static async Task<TrailVerification> VerifyAsync(string folder, CheckpointKey key, ChainHead? known, CancellationToken cancellation)
+    {
+        var result = TrailVerifier.Verify(OsFiles.Instance, folder, key, known);
+        for (var attempt = 1; attempt < Attempts && result.Problem is { IsUnfinished: true }; attempt++)
+        {
+            await Task.Delay(Pause, cancellation);
+            result = TrailVerifier.Verify(OsFiles.Instance, folder, key, known);
+        }
+
+        return result;
+    }
+
+    /// <exception cref="IOException">The broker does not answer, refuses, or answers something else.</exception>
+    private static async Task<ChainHead> AskHeadAsync(ParseResult parsed, CancellationToken cancellation)
+    {
+        using var api = ApiOptions.Require(parsed);
+        await using var answer = await api.GetAsync("api/v1/audit/head", cancellation);
+        try
+        {
+            using var json = await JsonDocument.ParseAsync(answer, cancellationToken: cancellation);
+            return HeadOf($"{json.RootElement.GetProperty("seq")}:{json.RootElement.GetProperty("hash")}") ?? throw new JsonException("Its number or hash is malformed.");
+        }
+        catch (Exception error) when (error is JsonException or KeyNotFoundException or InvalidOperationException)
+        {
+            throw new IOException($"The answer is not the last line of an audit trail. {error.Message}", error);
+        }
     }
 
     private static int Tell(TrailVerification result)

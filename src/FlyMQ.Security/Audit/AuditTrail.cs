@@ -34,6 +34,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
     private readonly Action<ChainHead> _onSigned;
     private readonly List<Queued> _queue = [];
     private ChainHead _signed = ChainHead.Start;
+    private ChainHead _head;
     private long _lost;
 
     /// <summary>The number of archives that the second thread was told of. The first write tells it of those that an earlier process left.</summary>
@@ -44,6 +45,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
     private AuditTrail(IFiles files, AuditOptions options, int nodeId, TimeProvider time, ILogger logger, ChainHead known, Action<ChainHead> signed)
     {
         _onSigned = signed;
+        _head = known;
         _options = options;
         _time = time;
         _events = new AuditTrailEvents(logger);
@@ -68,6 +70,18 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
 
     /// <summary>Lines and bytes that this process has written.</summary>
     public (long Lines, long Bytes) Written { get; private set; }
+
+    /// <summary>The last line that this process knows to be on disk. It comes from memory, so a change of the files does not change it.</summary>
+    public ChainHead Head
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _head;
+            }
+        }
+    }
 
     /// <summary>Starts the threads. A trail that cannot be written yet is a <see cref="Failure"/>, not an exception.</summary>
     /// <param name="files">The file system.</param>
@@ -269,6 +283,11 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
     private void Publish()
     {
         Written = _writer.Written;
+        lock (_gate)
+        {
+            _head = _writer.Head;
+        }
+
         if (_writer.Signed != _signed)
         {
             _signed = _writer.Signed;

@@ -9,6 +9,8 @@ namespace FlyMQ.Server.Admin;
 /// <summary>Events of the audit trail: <c>/api/v1/audit/events</c> has pages of them, <c>/api/v1/audit/export</c> all that match.</summary>
 internal abstract class AuditEndpoint(IFiles files, string? folder, TrailReaders readers) : IAdminEndpoint
 {
+    public static HttpProblem NoTrail { get; } = new(StatusCodes.Status404NotFound, "This broker keeps no audit trail (audit.enabled).");
+
     public abstract string Path { get; }
 
     /// <summary>
@@ -29,7 +31,7 @@ internal abstract class AuditEndpoint(IFiles files, string? folder, TrailReaders
     {
         if (folder is null)
         {
-            return Task.FromResult<HttpProblem?>(new HttpProblem(StatusCodes.Status404NotFound, "This broker keeps no audit trail (audit.enabled)."));
+            return Task.FromResult<HttpProblem?>(NoTrail);
         }
 
         var values = new Dictionary<string, string>();

@@ -223,7 +223,7 @@ internal sealed class BrokerHost : IRunningBroker
         var (folder, readers) = (options.Audit.Enabled ? options.Audit.Folder : null, new TrailReaders());
         var api = new AdminApi(
             remote => _broker.NewAdminClient(AdminKeys.Section.Name, remote),
-            [new AuditEventsEndpoint(OsFiles.Instance, folder, readers), new AuditExportEndpoint(OsFiles.Instance, folder, readers)], loggers);
+            [new AuditEventsEndpoint(OsFiles.Instance, folder, readers), new AuditExportEndpoint(OsFiles.Instance, folder, readers), new AuditHeadEndpoint(_audit)], loggers);
         return new AdminListener(options.Admin.Listen, api, options.Admin.Tls ? () => _broker.AdminTls : null, loggers);
     }
 

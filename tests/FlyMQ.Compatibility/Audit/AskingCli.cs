@@ -48,6 +48,26 @@ public sealed class AskingCli : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_cut_after_the_last_signature_is_found_with_the_brokers_help()
+    {
+        var password = ("FLYMQ_ADMIN_PASSWORD", Password());
+        var whole = (await RunAsync($"audit verify --data-dir {_broker.DataFolder} --url {Url}", password)).Succeeded();
+        Assert.StartsWith("The trail is as it was written", whole.Output, StringComparison.Ordinal);
+        // A head that somebody has kept counts, too.
+        Assert.Equal(1, (await RunAsync($"audit verify --data-dir {_broker.DataFolder} --url {Url} --head 1:{new string('a', 64)}", password)).ExitCode);
+
+        // The broker would notice a cut of its own file at its next write, so this one is a copy.
+        var cut = _home.CreateSubdirectory("cut/audit").FullName;
+        var trail = Path.Combine(_broker.DataFolder, "audit");
+        File.Copy(Path.Combine(trail, "audit.pub"), Path.Combine(cut, "audit.pub"));
+        await File.WriteAllTextAsync(Path.Combine(cut, "audit.log"), TrailEvents.LinesOf(_broker.DataFolder)[0] + "\n", TestContext.Current.CancellationToken);
+        Assert.Contains("unproven", (await RunAsync("audit verify --data-dir cut")).Succeeded().Output, StringComparison.Ordinal);
+        var found = await RunAsync($"audit verify --data-dir cut --url {Url}", password);
+        Assert.Equal(1, found.ExitCode);
+        Assert.Contains("The end was cut", found.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_password_comes_from_the_first_place_that_has_one()
     {
         var right = Password();
@@ -58,7 +78,7 @@ public sealed class AskingCli : IAsyncLifetime
         Assert.Contains("--password, FLYMQ_ADMIN_PASSWORD or a profile", none.Error, StringComparison.Ordinal);
 
         // Before it: the profile, which names the address, too.
-        WriteProfile("wrong");
+        WriteProfile(Secrets.Wrong);
         var wrong = await RunAsync("audit list --profile test", ("FLYMQ_DATA_DIR", _broker.DataFolder));
         Assert.Equal(2, wrong.ExitCode);
         Assert.Contains("Wrong user name or password", wrong.Error, StringComparison.Ordinal);
@@ -66,8 +86,8 @@ public sealed class AskingCli : IAsyncLifetime
         (await RunAsync("audit list --profile test")).Succeeded();
 
         // Before that: the variable, and before all the command line.
-        Assert.Equal(2, (await RunAsync("audit list --profile test", ("FLYMQ_ADMIN_PASSWORD", "wrong"))).ExitCode);
-        (await RunAsync($"audit list --profile test --password {right}", ("FLYMQ_ADMIN_PASSWORD", "wrong"))).Succeeded();
+        Assert.Equal(2, (await RunAsync("audit list --profile test", ("FLYMQ_ADMIN_PASSWORD", Secrets.Wrong))).ExitCode);
+        (await RunAsync($"audit list --profile test --password {right}", ("FLYMQ_ADMIN_PASSWORD", Secrets.Wrong))).Succeeded();
 
         // The user who asks stands before the command. After it the same name chooses events.
         var asked = (await RunAsync($"--user admin audit query --user admin --type auth.success --profile test")).Succeeded();
@@ -84,7 +104,7 @@ public sealed class AskingCli : IAsyncLifetime
         var run = await RunAsync(
             $$"""
             audit tail --type auth.failure --format jsonl --url {{Url}} > events &
-            until [ -s events ]; do kill -0 $! && curl -s -o /dev/null -u anna:wrong {{Url}}; done
+            until [ -s events ]; do kill -0 $! && curl -s -o /dev/null -u anna:{{Secrets.Wrong}} {{Url}}; done
             kill $!
             wait $! || true
             cat events

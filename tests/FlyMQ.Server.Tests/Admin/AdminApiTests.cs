@@ -16,7 +16,7 @@ namespace FlyMQ.Server.Tests.Admin;
 /// <summary>The admin API of a broker in this process.</summary>
 public sealed class AdminApiTests : IDisposable
 {
-    private const string Password = "päss:word", Events = "/api/v1/audit/events", Export = "/api/v1/audit/export";
+    private const string Password = "päss:word", Events = "/api/v1/audit/events", Export = "/api/v1/audit/export", Head = "/api/v1/audit/head";
 
     private readonly TempFolder _folder = new();
 
@@ -98,7 +98,7 @@ public sealed class AdminApiTests : IDisposable
     {
         await using var broker = await StartAsync(("authorization.enabled", "true"), ("authorization.super_users", "User:root"), ("authorization.roles", $"User:admin={role}"));
         using var client = Client(broker, Password);
-        foreach (var path in new[] { Events, Export })
+        foreach (var path in new[] { Events, Export, Head })
         {
             var answer = await client.GetAsync(path, TestContext.Current.CancellationToken);
             Assert.Equal(isAllowed ? HttpStatusCode.OK : HttpStatusCode.Forbidden, answer.StatusCode);
@@ -182,6 +182,7 @@ public sealed class AdminApiTests : IDisposable
         await using var broker = await StartAsync(("audit.enabled", "false"));
         using var client = Client(broker, Password);
         Assert.StartsWith("404 ", await ProblemAsync(await client.GetAsync(Export, TestContext.Current.CancellationToken), "audit.enabled"), StringComparison.Ordinal);
+        Assert.StartsWith("404 ", await ProblemAsync(await client.GetAsync(Head, TestContext.Current.CancellationToken), "audit.enabled"), StringComparison.Ordinal);
     }
 
     private static async Task<IReadOnlyList<JsonElement>> EventsAsync(HttpClient client, string query)
