@@ -1,11 +1,20 @@
+using System.Net;
 using FlyMQ.Compatibility.Brokers;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
 
 namespace FlyMQ.Compatibility.Security;
 
-/// <summary>A broker with an encrypted listener that asks for a password (the admin's) and one that asks for a certificate, with the files that clients need.</summary>
+/// <summary>
+/// A broker with two encrypted listeners, and the files that clients need. One listener asks for the admin's password or a token, the other for a certificate. The broker reads the keys of
+/// tokens from a web server.
+/// </summary>
 public sealed class EncryptedBroker : IAsyncLifetime
 {
-    public const string Password = "a-secret";
+    public const string Password = Secrets.Right;
+
+    private WebApplication? _keyServer;
 
     internal BrokerProcess Process { get; private set; } = null!;
 
@@ -17,9 +26,16 @@ public sealed class EncryptedBroker : IAsyncLifetime
 
     internal TestCertificates Certificates { get; } = new();
 
+    internal TokenIssuer Issuer { get; } = new();
+
     public async ValueTask InitializeAsync()
     {
         SuiteEnvironment.OnlyFlyMQ();
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
+        _keyServer = builder.Build();
+        _keyServer.Run(context => context.Response.WriteAsync(Issuer.Keys));
+        await _keyServer.StartAsync();
         Process = await BrokerProcess.StartAsync(new BrokerSettings
         {
             Flags = port => new Dictionary<string, string>
@@ -32,6 +48,10 @@ public sealed class EncryptedBroker : IAsyncLifetime
                 ["security.tls.key_file"] = Certificates.BrokerKeyFile,
                 ["security.tls.client_authorities_file"] = Certificates.AuthorityFile,
                 ["security.tls.client_auth"] = "required",
+                ["security.sasl_mechanisms"] = "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER",
+                ["security.oauth.keys"] = $"{_keyServer.Urls.Single()}/keys",
+                ["security.oauth.issuer"] = TokenIssuer.Name,
+                ["security.oauth.audience"] = TokenIssuer.Audience,
                 ["admin.tls"] = "true",
             },
         });
@@ -44,6 +64,12 @@ public sealed class EncryptedBroker : IAsyncLifetime
             await Process.DisposeAsync();
         }
 
+        if (_keyServer is not null)
+        {
+            await _keyServer.DisposeAsync();
+        }
+
+        Issuer.Dispose();
         Certificates.Dispose();
     }
 }

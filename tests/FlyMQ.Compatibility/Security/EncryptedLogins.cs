@@ -1,17 +1,15 @@
 using System.Globalization;
-using FlyMQ.Compatibility.ApacheTools;
 using FlyMQ.Compatibility.Audit;
-using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Metrics;
 using FlyMQ.Compatibility.Processes;
 
 namespace FlyMQ.Compatibility.Security;
 
-/// <summary>Every client logs in over TLS, with a password or with a certificate.</summary>
-public sealed class EncryptedLogins(EncryptedBroker broker, ToolProcess tools) : IClassFixture<EncryptedBroker>, IClassFixture<ToolProcess>
+/// <summary>Records, the admin API and the certificate of a broker with TLS. <see cref="EveryLogin"/> has every client and mechanism.</summary>
+public sealed class EncryptedLogins(EncryptedBroker broker) : IClassFixture<EncryptedBroker>
 {
     [Fact]
-    public async Task Kcat()
+    public async Task Large_records_pass_and_a_client_without_a_certificate_is_refused()
     {
         KcatProgram.Require();
         string[] password = ["-X", "security.protocol=SASL_SSL", "-X", "sasl.mechanism=SCRAM-SHA-512", "-X", "sasl.username=admin", "-X", $"sasl.password={EncryptedBroker.Password}"];
@@ -35,25 +33,6 @@ public sealed class EncryptedLogins(EncryptedBroker broker, ToolProcess tools) :
     }
 
     [Fact]
-    public async Task ApacheTools()
-    {
-        JavaHelper.Require();
-        var trust = $"ssl.truststore.type=PEM\nssl.truststore.location={broker.Certificates.AuthorityFile}\n";
-        var password = $"""
-            security.protocol=SASL_SSL
-            sasl.mechanism=SCRAM-SHA-256
-            sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="admin" password="{EncryptedBroker.Password}";
-            """;
-        var certificate = $"security.protocol=SSL\nssl.keystore.type=PEM\nssl.keystore.location={broker.Certificates.ClientStoreFile}\n";
-        foreach (var (address, options) in new[] { (broker.Guarded, password), (broker.Mutual, certificate) })
-        {
-            var config = Path.Combine(broker.Process.Folder, "client.properties");
-            await File.WriteAllTextAsync(config, trust + options, TestContext.Current.CancellationToken);
-            (await tools.RunAsync(Tool.Topics, ["--bootstrap-server", address, "--command-config", config, "--create", "--if-not-exists", "--topic", "tools"])).Succeeded();
-        }
-    }
-
-    [Fact]
     public async Task Curl_and_the_command_line_ask_the_admin_API()
     {
         var url = $"https://localhost:{broker.Process.AdminPort}";
@@ -69,22 +48,6 @@ public sealed class EncryptedLogins(EncryptedBroker broker, ToolProcess tools) :
         string[] list = ["audit", "list", "--url", url, "--password", EncryptedBroker.Password];
         (await ProgramRun.OfAsync(Path.Combine(FlyMQCli.Folder, "flymq-cli"), list, environment: new Dictionary<string, string> { ["SSL_CERT_FILE"] = broker.Certificates.AuthorityFile })).Succeeded();
         Assert.Equal(2, (await ProgramRun.OfAsync(Path.Combine(FlyMQCli.Folder, "flymq-cli"), list)).ExitCode);
-    }
-
-    [Fact]
-    public async Task KafkaJs()
-    {
-        KafkaJsHelper.Require();
-        (await ProgramRun.OfAsync(
-            "node", ["login.js", broker.Guarded, "kafkajs", "SCRAM-SHA-512", "admin", EncryptedBroker.Password, broker.Certificates.AuthorityFile], folder: SuiteEnvironment.HelperPath("kafkajs"))).Succeeded();
-    }
-
-    [Fact]
-    public async Task KafkaPython()
-    {
-        KafkaPythonHelper.Require();
-        (await ProgramRun.OfAsync(
-            "/usr/bin/python3", [SuiteEnvironment.HelperPath("python/login.py"), broker.Guarded, "python", "SCRAM-SHA-512", "admin", EncryptedBroker.Password, broker.Certificates.AuthorityFile])).Succeeded();
     }
 
     [Fact]

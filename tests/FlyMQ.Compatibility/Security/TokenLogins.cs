@@ -1,10 +1,7 @@
-using System.Buffers.Text;
-using System.Security.Cryptography;
-using System.Text;
-using System.Text.Json.Nodes;
 using Confluent.Kafka;
 using FlyMQ.Compatibility.ApacheTools;
 using FlyMQ.Compatibility.Brokers;
+using FlyMQ.Compatibility.Clients;
 using FlyMQ.Compatibility.Processes;
 
 namespace FlyMQ.Compatibility.Security;
@@ -15,6 +12,7 @@ public sealed class TokenLogins(TokenLogins.Issuer issuer) : IClassFixture<Token
     [Theory, InlineData(true), InlineData(false)]
     public async Task Confluent(bool isRight)
     {
+        Librdkafka.EnsureLoaded();
         var token = issuer.Token(isRight);
         string? failure = null;
         var config = new ProducerConfig { BootstrapServers = issuer.Guarded, SecurityProtocol = SecurityProtocol.SaslPlaintext, SaslMechanism = SaslMechanism.OAuthBearer, MessageTimeoutMs = 5000 };
@@ -75,8 +73,7 @@ public sealed class TokenLogins(TokenLogins.Issuer issuer) : IClassFixture<Token
     /// <summary>A broker that takes tokens, and whoever signs them.</summary>
     public sealed class Issuer : IAsyncLifetime
     {
-        private const string Name = "https://issuer.test";
-        private readonly RSA _key = RSA.Create(2048), _other = RSA.Create(2048);
+        private readonly TokenIssuer _tokens = new();
 
         internal string Folder { get; } = Directory.CreateTempSubdirectory("flymq-issuer-").FullName;
 
@@ -84,21 +81,13 @@ public sealed class TokenLogins(TokenLogins.Issuer issuer) : IClassFixture<Token
 
         internal string Guarded => $"127.0.0.1:{Process.Port + 4}";
 
-        internal string Token(bool isRight)
-        {
-            var now = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
-            var claims = new JsonObject { ["iss"] = Name, ["aud"] = "flymq", ["sub"] = "anna", ["scope"] = "kafka", ["iat"] = now, ["exp"] = now + 600 };
-            var signed = $"{Encode("""{"alg":"RS256","typ":"JWT","kid":"one"}""")}.{Encode(claims.ToJsonString())}";
-            return $"{signed}.{Base64Url.EncodeToString((isRight ? _key : _other).SignData(Encoding.ASCII.GetBytes(signed), HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1))}";
-        }
+        internal string Token(bool isRight) => _tokens.Token(isRight);
 
         public async ValueTask InitializeAsync()
         {
             SuiteEnvironment.OnlyFlyMQ();
-            var key = _key.ExportParameters(false);
             var keys = Path.Combine(Folder, "keys.json");
-            await File.WriteAllTextAsync(
-                keys, $$"""{ "keys": [{ "kty": "RSA", "use": "sig", "kid": "one", "n": "{{Base64Url.EncodeToString(key.Modulus)}}", "e": "{{Base64Url.EncodeToString(key.Exponent)}}" }] }""");
+            await File.WriteAllTextAsync(keys, _tokens.Keys);
             Process = await BrokerProcess.StartAsync(new BrokerSettings
             {
                 Flags = port => new Dictionary<string, string>
@@ -107,8 +96,8 @@ public sealed class TokenLogins(TokenLogins.Issuer issuer) : IClassFixture<Token
                     ["security.protocols"] = "guarded=SASL_PLAINTEXT",
                     ["security.sasl_mechanisms"] = "OAUTHBEARER",
                     ["security.oauth.keys"] = keys,
-                    ["security.oauth.issuer"] = Name,
-                    ["security.oauth.audience"] = "flymq",
+                    ["security.oauth.issuer"] = TokenIssuer.Name,
+                    ["security.oauth.audience"] = TokenIssuer.Audience,
                 },
             });
         }
@@ -120,11 +109,8 @@ public sealed class TokenLogins(TokenLogins.Issuer issuer) : IClassFixture<Token
                 await Process.DisposeAsync();
             }
 
-            _key.Dispose();
-            _other.Dispose();
+            _tokens.Dispose();
             Directory.Delete(Folder, recursive: true);
         }
-
-        private static string Encode(string json) => Base64Url.EncodeToString(Encoding.UTF8.GetBytes(json));
     }
 }
