@@ -3,6 +3,9 @@ using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Clients;
+using FlyMQ.Compatibility.Metrics;
+using FlyMQ.Compatibility.Scenarios;
+using FlyMQ.Compatibility.Wire;
 
 namespace FlyMQ.Compatibility.Audit;
 
@@ -37,6 +40,34 @@ public sealed class RecordedChanges
         var verified = await FlyMQCli.RunAsync(broker, "audit verify");
         Assert.Contains("The trail is as it was written", verified.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("unproven", verified.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_thousand_produces_after_the_first_add_no_line_and_no_byte()
+    {
+        SuiteEnvironment.OnlyFlyMQ();
+        Librdkafka.EnsureLoaded();
+        await using var broker = await BrokerProcess.StartAsync();
+        using var admin = Admin(broker);
+        await admin.CreateTopicsAsync([new TopicSpecification { Name = "orders", NumPartitions = 1, ReplicationFactor = 1 }]);
+        using var producer = await RawConnection.OpenAsync(broker.Port, CancellationToken.None);
+        for (var i = 0; i <= 1000; i++)
+        {
+            await producer.SendAsync(Frames.ProduceTo(i, "orders", 0, acks: 1, Frames.Batch([1])), CancellationToken.None);
+            await producer.ReceiveAsync(CancellationToken.None);
+        }
+
+        // The trail keeps the order of events, so all lines of the producer are on disk before this change is acknowledged.
+        await admin.CreateTopicsAsync([new TopicSpecification { Name = "later", NumPartitions = 1, ReplicationFactor = 1 }]);
+        var (page, lines) = (await Scrape.OfAsync(broker.MetricsPort), TrailEvents.LinesOf(broker.DataFolder));
+        Assert.Equal(1001, page["flymq_messages_produced_total", ("topic", "orders")]);
+        Assert.Single(lines, line => line.Contains("\"api\":\"Produce\"", StringComparison.Ordinal));
+        Assert.InRange(lines.Count, 1, 20);
+        await Until.TrueAsync("the counters have the file's lines and bytes", async () =>
+        {
+            (page, lines) = (await Scrape.OfAsync(broker.MetricsPort), TrailEvents.LinesOf(broker.DataFolder));
+            return page["flymq_audit_lines_total"] == lines.Count && page["flymq_audit_bytes_total"] == lines.Sum(line => line.Length + 1);
+        });
     }
 
     [Fact]
