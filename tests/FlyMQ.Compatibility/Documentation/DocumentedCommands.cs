@@ -36,22 +36,48 @@ public sealed class DocumentedCommands
         });
     }
 
-    /// <param name="path">The page, from the repository's root.</param>
-    /// <param name="programs">Programs that it needs.</param>
-    /// <param name="parts">Parts of commands that it has. A page without commands would pass.</param>
-    /// <param name="addPrograms">Adds programs to a folder of the path.</param>
-    private static async Task RunPageAsync(string path, string[] programs, string[] parts, Func<string, Task>? addPrograms = null)
+    [Fact]
+    public Task Every_command_of_the_banner_works()
+    {
+        Require(["kcat"]);
+        return RunAsync(
+        [
+            $"{OwnTerminal}\n./run.sh",
+            """
+            until grep -qs 'flymq-cli audit list' "$TMPDIR/1.log"; do kill -0 $! && sleep 0.1; done
+            sed '1,/^Try:/d' "$TMPDIR/1.log" | grep '^  ' > "$TMPDIR/banner"
+            bash -e "$TMPDIR/banner" > "$TMPDIR/shown"
+            grep -x hello "$TMPDIR/shown"
+            grep 'topic.create.*Topic:greetings' "$TMPDIR/shown"
+            """,
+        ]);
+    }
+
+    private static void Require(string[] programs)
     {
         SuiteEnvironment.OnlyFlyMQ();
         foreach (var program in (string[])["unshare", "ip", .. programs])
         {
             Programs.Require(program);
         }
+    }
 
+    /// <param name="path">The page, from the repository's root.</param>
+    /// <param name="programs">Programs that it needs.</param>
+    /// <param name="parts">Parts of commands that it has. A page without commands would pass.</param>
+    /// <param name="addPrograms">Adds programs to a folder of the path.</param>
+    private static async Task RunPageAsync(string path, string[] programs, string[] parts, Func<string, Task>? addPrograms = null)
+    {
+        Require(programs);
         var page = await File.ReadAllTextAsync(Path.Combine(SuiteEnvironment.RepositoryRoot, path));
         var blocks = ShellBlocks.Of(page);
         Assert.All(parts, part => Assert.Contains(blocks, b => b.Contains(part, StringComparison.Ordinal)));
         Assert.Empty(ShellBlocks.CommandsInProse(page));
+        await RunAsync(blocks, addPrograms);
+    }
+
+    private static async Task RunAsync(IReadOnlyList<string> blocks, Func<string, Task>? addPrograms = null)
+    {
         var folder = Directory.CreateTempSubdirectory("flymq-documented-");
         var data = new DirectoryInfo(Path.Combine(SuiteEnvironment.RepositoryRoot, "data"));
         var hadData = data.Exists;
