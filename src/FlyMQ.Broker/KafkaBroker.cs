@@ -137,7 +137,7 @@ public sealed class KafkaBroker : IAsyncDisposable
     /// <summary>The number of concurrent activities: two sides of each connection, each unanswered request, the groups' shards, the loop of the local partitions.</summary>
     public int Activities => (2 * _listeners.ActiveConnections) + _listeners.InFlight + _groups.ShardCount + 1;
 
-    /// <summary>Clients that have authenticated since the start, and failures to.</summary>
+    /// <summary>The numbers of successful and failed logins since the start.</summary>
     public (long Succeeded, long Failed) Authentications => _authenticator.Counts;
 
     /// <summary>Takes a client that has connected to the admin API.</summary>

@@ -1,6 +1,6 @@
 namespace FlyMQ.Security;
 
-/// <summary>The sender of a request, as Kafka writes it: <c>User:alice</c>. Names are compared as they are, upper and lower case apart.</summary>
+/// <summary>The sender of a request, as Kafka writes it: <c>User:alice</c>. Names are case-sensitive.</summary>
 public sealed record Principal(string Type, string Name)
 {
     public const string UserType = "User";
@@ -10,7 +10,7 @@ public sealed record Principal(string Type, string Name)
 
     public static Principal User(string name) => new(UserType, name);
 
-    /// <summary>Reads what <see cref="ToString"/> writes. The type ends at the first colon; a text without one has no type, and is nobody's.</summary>
+    /// <summary>Reads what <see cref="ToString"/> writes. The type ends at the first colon; a text without one has no type, and matches no client.</summary>
     public static Principal Parse(string text)
     {
         var colon = text.IndexOf(':');

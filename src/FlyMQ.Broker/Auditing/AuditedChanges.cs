@@ -6,7 +6,7 @@ using FlyMQ.Security.Audit;
 namespace FlyMQ.Broker.Auditing;
 
 /// <summary>
-/// The way of administrative changes to the cluster. A change is committed, then recorded in the audit trail, and only then returned to the handler that acknowledges it.
+/// Makes administrative changes to the cluster. Each change is committed, then recorded in the audit trail. Only then may its handler acknowledge it.
 /// </summary>
 internal sealed class AuditedChanges(IMetadataQuorum metadata, IAuditTrail audit)
 {

@@ -6,7 +6,7 @@ using FlyMQ.Security.Audit;
 namespace FlyMQ.Broker.Authorization;
 
 /// <summary>
-/// Every request asks here for what it needs. The rules decide, and the audit trail is told in the same call: of each access once per connection, of each refusal always.
+/// Decides by the access rules whether a client may do something. The same call tells the audit trail: of each granted access once per connection, and of every refusal.
 /// Thread-safe.
 /// </summary>
 /// <param name="authorizer">Null when everybody may do everything.</param>

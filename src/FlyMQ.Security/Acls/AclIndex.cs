@@ -50,7 +50,7 @@ public sealed class AclIndex
         return allowed - denied;
     }
 
-    /// <summary>Whether any rule of a client is about the resource, whoever it is for.</summary>
+    /// <summary>Whether clients have created any rule about the resource, for any principal.</summary>
     public bool HasRuleFor(AclResourceType type, string name) => _named[(int)type]?.Of(name).MoveNext() == true;
 
     /// <summary>Whether rules allow a client an operation on any resource of a type. Reads all its rules.</summary>

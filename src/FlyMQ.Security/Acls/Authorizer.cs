@@ -18,7 +18,7 @@ public sealed class Authorizer(AuthorizerOptions options, Func<ClusterImage> ima
     private readonly Lock _compiling = new();
     private AclIndex _index = AclIndex.Compile([], options.OfRoles);
 
-    /// <summary>The compiled rules. It is another object once any rule has changed, so decisions can be kept as long as it is the same.</summary>
+    /// <summary>The compiled rules. Each change of a rule makes a new object, so callers can keep decisions as long as the object is the same.</summary>
     public AclIndex Index
     {
         get

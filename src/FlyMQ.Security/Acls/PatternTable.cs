@@ -39,7 +39,7 @@ internal sealed class PatternTable<T>
         }
     }
 
-    /// <summary>A name that each pattern matches. For a beginning it is one that no other rule names.</summary>
+    /// <summary>One sample name for each pattern. The sample of a prefix is a name that no other rule has.</summary>
     public IEnumerable<string> Examples => _literals.Keys.Concat(_prefixes.Select(p => p + '\0'));
 
     /// <summary>The values of all patterns that a name matches.</summary>

@@ -12,7 +12,7 @@ public sealed record AuditOptions
     /// <summary>What happens to administrative changes while the trail cannot be written.</summary>
     public AuditFailureMode OnFailure { get; init; } = AuditFailureMode.Block;
 
-    /// <summary>The size from which on <c>audit.log</c> is archived. It is archived each day as well.</summary>
+    /// <summary>The size at which <c>audit.log</c> is archived. It is archived each day as well.</summary>
     public long RotateBytes { get; init; } = 64L * 1024 * 1024;
 
     /// <summary>Archives older than this are deleted.</summary>

@@ -21,7 +21,7 @@ public sealed class AuditType
     /// <summary>Written by the trail about itself: its end was torn or its file was taken away, or events could not be written.</summary>
     public static readonly AuditType TrailRepair = new("audit.repair");
 
-    /// <summary>Written by the trail before retention deletes its oldest archives, so that they are not missed.</summary>
+    /// <summary>Written by the trail before retention deletes its oldest archives, so that a verification does not report their lines as removed.</summary>
     public static readonly AuditType TrailRetention = new("audit.retention");
 
     /// <summary>Written by the trail: a signature over all lines before it.</summary>

@@ -5,7 +5,7 @@ namespace FlyMQ.Security.Audit;
 /// <summary>The signed lines of the trail.</summary>
 internal static class Checkpoint
 {
-    /// <summary>The text that a checkpoint signs. It says who vouches when for which line, and through that line's hash for all lines before.</summary>
+    /// <summary>The text that a checkpoint signs: the node, the time, and the number and hash of a line. That hash covers all earlier lines.</summary>
     /// <param name="nodeId">The node whose trail it is.</param>
     /// <param name="time">The timestamp of the checkpoint's line.</param>
     /// <param name="before">The line before the checkpoint.</param>

@@ -33,7 +33,7 @@ public sealed class RecordedAccesses
     /// <param name="resourceType">The number of the resource's type in Kafka's protocol.</param>
     /// <param name="resource">The resource's name.</param>
     /// <param name="operation">The number of the operation in Kafka's protocol.</param>
-    /// <param name="mayRemember">False to count an access that is new among the others, because memory is short.</param>
+    /// <param name="mayRemember">False while memory is short. A new access is then recorded as <see cref="Others"/>.</param>
     /// <returns>The name to record, which is the resource's or <see cref="Others"/>. Null when there is nothing to record.</returns>
     public string? NameToRecord(Principal principal, sbyte resourceType, string resource, sbyte operation, bool mayRemember = true)
     {

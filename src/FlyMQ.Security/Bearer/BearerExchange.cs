@@ -3,7 +3,7 @@ using FlyMQ.Security.Sasl;
 
 namespace FlyMQ.Security.Bearer;
 
-/// <summary>OAUTHBEARER (RFC 7628, KIP-255): the client shows a token. A refusal is told in JSON first, and ends the exchange when the client has confirmed it.</summary>
+/// <summary>OAUTHBEARER (RFC 7628, KIP-255): the client shows a token. The broker answers a bad token with an error in JSON. The exchange fails when the client has confirmed that answer.</summary>
 internal sealed class BearerExchange(BearerTokens tokens) : ISaslExchange
 {
     private const char Separator = '\u0001';

@@ -8,7 +8,7 @@ namespace FlyMQ.Security.Bearer;
 /// <param name="failed">Is told why the keys could not be read.</param>
 public sealed class BearerTokens(BearerOptions options, Func<CancellationToken, Task<string>> readKeys, Action<string> failed, TimeProvider time)
 {
-    /// <summary>Signatures by a private key. With others, whoever can check a token could also make one.</summary>
+    /// <summary>The accepted algorithms, which all sign with a private key. With a shared key, everybody who can check a token could also make one.</summary>
     private static readonly string[] Algorithms = ["RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512"];
 
     private readonly JsonWebTokenHandler _handler = new() { MapInboundClaims = false };

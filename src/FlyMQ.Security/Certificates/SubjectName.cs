@@ -4,7 +4,7 @@ using System.Text;
 
 namespace FlyMQ.Security.Certificates;
 
-/// <summary>The subject of a certificate as Java writes it (RFC 2253), for Kafka's rules are written for that: <c>CN=alice,OU=sales,O=Example</c>.</summary>
+/// <summary>The subject of a certificate as Java writes it (RFC 2253). Kafka's mapping rules expect this form: <c>CN=alice,OU=sales,O=Example</c>.</summary>
 public static class SubjectName
 {
     /// <summary>The attributes that have a name. Others are shown by their numbers.</summary>

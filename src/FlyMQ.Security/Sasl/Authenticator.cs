@@ -22,7 +22,7 @@ public sealed class Authenticator
     /// <param name="image">The newest metadata, with the users.</param>
     /// <param name="observer">Null when nobody wants to know.</param>
     /// <param name="bearer">Checks the tokens of OAUTHBEARER; null where that is not enabled.</param>
-    /// <param name="random">Makes as many random bytes, which nobody can guess.</param>
+    /// <param name="random">Makes the given number of cryptographically random bytes.</param>
     public Authenticator(SaslOptions options, Func<ClusterImage> image, IAuthenticationObserver? observer, Func<int, byte[]> random, TimeProvider time, BearerTokens? bearer = null)
     {
         (Options, _observer, Time, _random, _bearer) = (options, observer, time, random, bearer);
@@ -34,7 +34,7 @@ public sealed class Authenticator
 
     public SaslOptions Options { get; }
 
-    /// <summary>Clients that have authenticated since the start, and failures to.</summary>
+    /// <summary>The numbers of successful and failed logins since the start.</summary>
     public (long Succeeded, long Failed) Counts => (Interlocked.Read(ref _succeeded), Interlocked.Read(ref _failures));
 
     public TimeProvider Time { get; }

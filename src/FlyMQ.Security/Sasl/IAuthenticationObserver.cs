@@ -1,6 +1,6 @@
 namespace FlyMQ.Security.Sasl;
 
-/// <summary>Is told who logs in and out. Called on the thread of the client's connection: it must return at once and not throw.</summary>
+/// <summary>An observer of logins and logouts. Called on the thread of the client's connection: it must return at once and not throw.</summary>
 public interface IAuthenticationObserver
 {
     /// <summary>A client has authenticated, or has done so again (KIP-368).</summary>

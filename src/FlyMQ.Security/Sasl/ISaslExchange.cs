@@ -6,7 +6,7 @@ public interface ISaslExchange
     /// <summary>The name that the client claims, once it has.</summary>
     string? User { get; }
 
-    /// <summary>How long the client may stay with what it has shown; null when the mechanism does not limit it.</summary>
+    /// <summary>The time for which the client's credentials are valid; null when the mechanism does not limit it.</summary>
     TimeSpan? Lifetime => null;
 
     /// <summary>Cancellation abandons the exchange.</summary>

@@ -36,7 +36,7 @@ public sealed class SaslSession(Authenticator authenticator, long connectionId, 
     /// <summary>The time of the session is over, and the client has not authenticated again. Safe to call from any thread.</summary>
     public bool IsOver => Volatile.Read(ref _endsAt) is not 0 and var end && authenticator.Time.GetTimestamp() >= end;
 
-    /// <summary>A client that has authenticated may do so again if its session ends some day, and not more than once a second.</summary>
+    /// <summary>Whether the client may authenticate again. Only a session that has an end can be renewed, at most once a second.</summary>
     public bool MayBegin => Failure is null && (Principal is null || (_endsAt != 0 && authenticator.Time.GetElapsedTime(_renewedAt) >= ShortestBetweenRenewals));
 
     public bool IsExchanging => _exchange is not null || _refusal is not null;

@@ -9,7 +9,7 @@ using FlyMQ.Security.Users;
 namespace FlyMQ.Security.Sasl;
 
 /// <summary>
-/// SCRAM (RFC 5802) as Kafka speaks it: no channel binding, names without SASLprep. The broker computes a few hashes, and the client the thousands. A user who does not exist gets the same steps,
+/// SCRAM (RFC 5802) as Kafka speaks it: no channel binding, names without SASLprep. The client does the expensive hashing, and the broker needs only a few hashes. A user who does not exist gets the same steps,
 /// and the same answer at the end.
 /// </summary>
 /// <param name="serverNonce">Random text.</param>

@@ -6,9 +6,8 @@ using FlyMQ.Security.Sasl;
 namespace FlyMQ.Security.Users;
 
 /// <summary>
-/// Slows down whoever guesses passwords. Only failures count, and the same wrong password of PLAIN only once. An address may fail for one user about once a second after the first few times. If the
-/// user has logged in from there before, it may fail five times as often, so programs with an old password do not keep others at their address out. One that fails for many users is bounded as well, and so is one that has failed for a user whom many addresses try. An address from which a user has logged in
-/// before answers for its failures with that user alone, so nobody can lock others out. Safe to call from any thread.
+/// Slows down clients that guess passwords. Failures are counted three times: for the pair of address and user, for the address, and for the user. Once a user has logged in from an address,
+/// only the count of that pair limits further logins, so guessers elsewhere cannot lock the user out. docs/security.md has the limits. Safe to call from any thread.
 /// </summary>
 public sealed class FailedLogins(TimeProvider time)
 {
@@ -42,7 +41,7 @@ public sealed class FailedLogins(TimeProvider time)
         }
     }
 
-    /// <summary>Refuses an attempt. Where the user has logged in before, programs with an old password may be the reason, and one with the right password has to come again.</summary>
+    /// <summary>Refuses an attempt. The refusal is silent if the user has logged in from this address before: the client may have the right password, and an error would make it give up.</summary>
     internal SaslStep TooMany(TimeSpan wait, IPAddress address, string user)
     {
         lock (_lock)
@@ -53,7 +52,7 @@ public sealed class FailedLogins(TimeProvider time)
     }
 
     /// <summary>Whether the address has just tried the same wrong password for this user.</summary>
-    /// <param name="mark">Tells the password from others.</param>
+    /// <param name="mark">A keyed hash of the password, by which a repetition is recognised.</param>
     public bool HasFailed(IPAddress address, string user, long mark)
     {
         lock (_lock)
@@ -62,7 +61,7 @@ public sealed class FailedLogins(TimeProvider time)
         }
     }
 
-    /// <param name="mark">Tells the password from others.</param>
+    /// <param name="mark">A keyed hash of the password, by which a repetition is recognised.</param>
     public void Failed(IPAddress address, string user, long mark)
     {
         var now = time.GetTimestamp();
@@ -123,7 +122,7 @@ public sealed class FailedLogins(TimeProvider time)
         }
     }
 
-    /// <summary>The addresses that one client may have: a machine with IPv6 has a whole network of them.</summary>
+    /// <summary>The address under which a client is counted. For IPv6 it is the /64 network, because one machine can use all of its addresses.</summary>
     public static IPAddress NetworkOf(IPAddress address)
     {
         if (address.IsIPv4MappedToIPv6)
@@ -141,15 +140,15 @@ public sealed class FailedLogins(TimeProvider time)
         return new IPAddress(bytes);
     }
 
-    /// <param name="Spent">Failures that the time since has not made up for.</param>
-    /// <param name="Marks">Those of the last wrong passwords, the newest first.</param>
+    /// <param name="Spent">The failures that still counted at the time <paramref name="Last"/>. They expire at the rate of the allowance.</param>
+    /// <param name="Marks">The hashes of the last wrong passwords, the newest first.</param>
     private sealed record Tally(double Spent, long Last, bool HasLoggedIn, ImmutableArray<long> Marks);
 
-    /// <param name="Most">Failures that are free.</param>
-    /// <param name="PerSecond">Failures that are free again after each second.</param>
+    /// <param name="Most">The failures that are allowed without a wait.</param>
+    /// <param name="PerSecond">The failures that expire each second.</param>
     private sealed record Allowance(int Most, double PerSecond)
     {
-        /// <summary>Seconds until the next failure is free.</summary>
+        /// <summary>Seconds until the next attempt is allowed.</summary>
         public double WaitAfter(double spent) => Math.Max(0, (spent + 1 - Most) / PerSecond);
     }
 }

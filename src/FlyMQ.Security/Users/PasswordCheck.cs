@@ -8,17 +8,17 @@ namespace FlyMQ.Security.Users;
 
 /// <summary>
 /// Checks plain passwords against SCRAM credentials, on the thread pool and a few at a time, because one check takes thousands of hashes. A password that was right needs only one hash until
-/// the user's credentials change. Whoever has failed too often is refused before anything is hashed. Safe to call from any thread.
+/// the user's credentials change. A client that has failed too often is refused before the expensive hashing. Safe to call from any thread.
 /// </summary>
 /// <param name="key">Random bytes of this process.</param>
-/// <param name="places">As many checks run at once.</param>
+/// <param name="places">The most checks that run at once.</param>
 public sealed class PasswordCheck(UserCredentials users, FailedLogins failed, byte[] key, int places)
 {
     private const int MostVerified = 10_000;
 
     private readonly SemaphoreSlim _places = new(places);
 
-    // By user. Those who were removed since stay in it until it is full.
+    // The last right password of each user. Removed users stay in it until it is full.
     private readonly ConcurrentDictionary<string, (ScramCredential Credential, byte[] Mark)> _verified = new(StringComparer.Ordinal);
 
     /// <summary>Cancellation abandons the check while it waits for its place.</summary>

@@ -5,7 +5,7 @@ using FlyMQ.Metadata;
 namespace FlyMQ.Security.Users;
 
 /// <summary>
-/// Finds the credential of a user. One who does not exist has a credential, too: no password fits it, and it looks the same whenever somebody asks. So a client cannot find out who exists.
+/// Finds the credential of a user. An unknown user gets an invented one, which is always the same and which no password fits. So a client cannot find out which users exist.
 /// </summary>
 /// <param name="image">The newest metadata.</param>
 public sealed class UserCredentials(Func<ClusterImage> image)

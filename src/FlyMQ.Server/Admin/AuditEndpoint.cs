@@ -14,8 +14,8 @@ internal abstract class AuditEndpoint(IFiles files, string? folder, TrailReaders
     public abstract string Path { get; }
 
     /// <summary>
-    /// The trail has the addresses of all clients, and whatever somebody typed as a user's name. So it takes more than to describe the cluster, which is a right of guests. Who has this one reads the broker's
-    /// configuration, too, and changes nothing.
+    /// The trail has the addresses of all clients, and whatever somebody typed as a user's name. So the right to describe the cluster, which guests have, is not enough. DescribeConfigs also
+    /// shows the broker's configuration, and allows no change.
     /// </summary>
     public AclOperation Needs => AclOperation.DescribeConfigs;
 

@@ -5,7 +5,7 @@ namespace FlyMQ.Compatibility.Documentation;
 /// <summary>The commands of a page in Markdown: its blocks that are marked <c>bash</c>.</summary>
 internal static partial class ShellBlocks
 {
-    private static readonly string[] Programs = ["curl ", "kcat ", "./", "prometheus ", "promtool ", "dotnet-counters ", "dotnet ", "kafka-"];
+    private static readonly string[] Programs = ["curl ", "kcat ", "./", "prometheus ", "promtool ", "dotnet-counters ", "dotnet ", "kafka-", "flymq-cli "];
 
     public static IReadOnlyList<string> Of(string markdown) => [.. Block().Matches(markdown).Select(m => Unindented(m.Groups["text"].Value))];
 

@@ -1,6 +1,6 @@
 namespace FlyMQ.Security.Audit.Reading;
 
-/// <summary>The events that somebody asks for. What is null does not matter.</summary>
+/// <summary>The events that somebody asks for. A property that is null matches every event.</summary>
 public sealed record AuditQuery
 {
     /// <summary>A type, <c>auth.failure</c>, or a whole category, <c>auth</c>. Without it, all events but the trail's checkpoints.</summary>

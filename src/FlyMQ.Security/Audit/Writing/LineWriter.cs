@@ -14,7 +14,7 @@ internal sealed class LineWriter(int nodeId, CheckpointSigner signer) : IDisposa
     /// <summary>The most bytes of a line. Readers rely on it.</summary>
     public const int MostBytes = 64 * 1024;
 
-    /// <summary>The bytes of a line above which further changes are only counted. The rest of the line, with one change that is as long as it may be, still fits then.</summary>
+    /// <summary>Once a line has this many bytes, further changes are only counted. That leaves room for the longest possible change and the rest of the line.</summary>
     private const int MostBytesBeforeChange = 48 * 1024;
 
     // No line ends up in a web page as it is, so only what JSON itself requires is escaped.

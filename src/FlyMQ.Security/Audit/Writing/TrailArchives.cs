@@ -95,7 +95,7 @@ internal sealed class TrailArchives(IFiles files, AuditOptions options, TimeProv
         return (expired, last);
     }
 
-    /// <summary>The event to write before <see cref="Delete"/>, so that a verification does not miss the lines.</summary>
+    /// <summary>The event to write before <see cref="Delete"/>, so that a verification does not report the lines as removed.</summary>
     public static AuditEvent RetentionEvent(IReadOnlyList<string> names, long lastSeq) =>
         new(AuditType.TrailRetention, AuditOrigin.Broker, "AuditTrail:" + TrailNames.Current, "Delete")
         {

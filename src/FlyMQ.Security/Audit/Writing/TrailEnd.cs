@@ -7,7 +7,7 @@ namespace FlyMQ.Security.Audit.Writing;
 /// <param name="Head">The last line; null when there is none.</param>
 /// <param name="LastDay">The UTC date of the last line, as it is written there.</param>
 /// <param name="IsSigned">The last line is a checkpoint.</param>
-/// <param name="IsUnreadable">The disk cannot read some of it. The length is the whole file's then, and the last line is known only if it lies behind that.</param>
+/// <param name="IsUnreadable">The disk cannot read a part of the file's end. The length is then the whole file's, and the last line is known only if it comes after that part.</param>
 internal sealed record TrailEnd(long Length, ChainHead? Head, string LastDay = "", bool IsSigned = false, bool IsUnreadable = false)
 {
     /// <summary>Bytes at the end of a file that one write may have written: no more than these can be torn.</summary>

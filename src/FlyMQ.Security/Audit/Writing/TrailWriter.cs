@@ -9,7 +9,7 @@ namespace FlyMQ.Security.Audit.Writing;
 /// <remarks>Methods throw an <see cref="IOException"/> when the disk fails. The events do not count as written then, and the caller tries again with the same ones.</remarks>
 internal sealed class TrailWriter : IDisposable
 {
-    /// <summary>The size of a write from which on it takes no more lines.</summary>
+    /// <summary>A write takes no more lines once it has this size.</summary>
     public const int MostBytesOfBatch = 1024 * 1024;
 
     private readonly IFiles _files;
@@ -61,7 +61,7 @@ internal sealed class TrailWriter : IDisposable
     /// <summary>The last checkpoint on disk.</summary>
     public ChainHead Signed { get; private set; } = ChainHead.Start;
 
-    /// <summary>The trail has something to say about itself, which <see cref="Append"/> writes.</summary>
+    /// <summary>Whether the file still has to be recovered, or events about repairs wait. <see cref="Append"/> does both.</summary>
     public bool HasRepairs => !_recovered || _repairs.Count > 0;
 
     /// <summary>Counts the files that were archived.</summary>
