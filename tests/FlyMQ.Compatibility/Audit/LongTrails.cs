@@ -1,5 +1,7 @@
+using System.Diagnostics;
 using System.Text.Json;
 using FlyMQ.Compatibility.Brokers;
+using FlyMQ.Compatibility.Processes;
 
 namespace FlyMQ.Compatibility.Audit;
 
@@ -36,14 +38,17 @@ public sealed class LongTrails : IAsyncLifetime
         ProcessFacts.ForgetPeak(_broker.Pid);
         var before = ProcessFacts.ResidentBytes(_broker.Pid);
 
-        var csv = await AdminRequests.CurlAsync(_broker, $"{AdminRequests.Export}?format=csv&type=topic.create");
+        var csv = await TimedAsync("all events as CSV", $"{AdminRequests.Export}?format=csv&type=topic.create");
         Assert.Equal(Events + 1, csv.Output.Split("\r\n", StringSplitOptions.RemoveEmptyEntries).Length);
-        var lines = (await AdminRequests.CurlAsync(_broker, $"{AdminRequests.Export}?format=jsonl&type=topic.create")).Lines;
+        var lines = (await TimedAsync("all events as JSON Lines", $"{AdminRequests.Export}?format=jsonl&type=topic.create")).Lines;
         Assert.Equal(Enumerable.Range(1, Events), lines.Select(SeqOf));
 
         // One curl asks for all pages over the same connection. Each has the first page's order and begins where the one before ends.
-        var pages = await AdminRequests.CurlAsync(_broker, $"{AdminRequests.Events}?type=topic.create&limit={PerPage}&order=asc&cursor=[0-{Events - PerPage}:{PerPage}]");
+        var pages = await TimedAsync("all events in pages", $"{AdminRequests.Events}?type=topic.create&limit={PerPage}&order=asc&cursor=[0-{Events - PerPage}:{PerPage}]");
         Assert.Equal(Enumerable.Range(1, Events), pages.Lines.Where(l => l.StartsWith("{\"id\"", StringComparison.Ordinal)).Select(l => SeqOf(l.TrimEnd(','))));
+
+        Assert.Contains("\"Topic:orders-1\"", (await TimedAsync("one event among all", $"{AdminRequests.Events}?resource=orders-1")).Output, StringComparison.Ordinal);
+        Assert.Contains($"\"Topic:orders-{Events}\"", (await TimedAsync("the newest 100 events", AdminRequests.Events)).Output, StringComparison.Ordinal);
 
         var grown = ProcessFacts.PeakResidentBytes(_broker.Pid) - before;
         TestContext.Current.TestOutputHelper?.WriteLine($"The broker took {grown:N0} bytes more to read {_bytes:N0}.");
@@ -71,6 +76,15 @@ public sealed class LongTrails : IAsyncLifetime
         {
             slow.ForEach(s => s.Dispose());
         }
+    }
+
+    /// <summary>Prints how long curl takes, for docs/benchmarks.md.</summary>
+    private async Task<ProgramRun> TimedAsync(string what, string path)
+    {
+        var clock = Stopwatch.StartNew();
+        var run = await AdminRequests.CurlAsync(_broker, path);
+        TestContext.Current.TestOutputHelper?.WriteLine($"{what}: {clock.Elapsed.TotalSeconds:N2} s");
+        return run;
     }
 
     private static int SeqOf(string line)
