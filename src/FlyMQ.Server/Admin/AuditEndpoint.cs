@@ -9,11 +9,13 @@ namespace FlyMQ.Server.Admin;
 /// <summary>Events of the audit trail: <c>/api/v1/audit/events</c> has pages of them, <c>/api/v1/audit/export</c> all that match.</summary>
 internal abstract class AuditEndpoint(IFiles files, string? folder, TrailReaders readers) : IAdminEndpoint
 {
+    public static HttpProblem NoTrail { get; } = new(StatusCodes.Status404NotFound, "This broker keeps no audit trail (audit.enabled).");
+
     public abstract string Path { get; }
 
     /// <summary>
-    /// The trail has the addresses of all clients, and whatever somebody typed as a user's name. So it takes more than to describe the cluster, which is a right of guests. Who has this one reads the broker's
-    /// configuration, too, and changes nothing.
+    /// The trail has the addresses of all clients, and whatever somebody typed as a user's name. So the right to describe the cluster, which guests have, is not enough. DescribeConfigs also
+    /// shows the broker's configuration, and allows no change.
     /// </summary>
     public AclOperation Needs => AclOperation.DescribeConfigs;
 
@@ -29,7 +31,7 @@ internal abstract class AuditEndpoint(IFiles files, string? folder, TrailReaders
     {
         if (folder is null)
         {
-            return Task.FromResult<HttpProblem?>(new HttpProblem(StatusCodes.Status404NotFound, "This broker keeps no audit trail (audit.enabled)."));
+            return Task.FromResult<HttpProblem?>(NoTrail);
         }
 
         var values = new Dictionary<string, string>();
