@@ -10,11 +10,13 @@ namespace FlyMQ.Server.Admin;
 /// <summary>Answers requests: checks the password, finds the endpoint, asks for the right that it needs, and lets it answer.</summary>
 /// <param name="newClient">Makes the client of a new connection.</param>
 /// <param name="endpoints">Everything that clients can ask.</param>
-internal sealed class AdminApi(Func<IPEndPoint, AdminClient> newClient, IReadOnlyList<IAdminEndpoint> endpoints, ILoggerFactory loggers)
+internal sealed class AdminApi(Func<IPEndPoint, AdminClient> newClient, IReadOnlyList<IAdminEndpoint> endpoints, AdminCounts counts, ILoggerFactory loggers)
 {
     private const string Methods = "GET, HEAD";
 
     private readonly AdminEvents _events = new(loggers.CreateLogger("FlyMQ.Admin"));
+
+    public AdminCounts Counts => counts;
 
     public AdminClient NewClient(IPEndPoint remote) => newClient(remote);
 
@@ -27,7 +29,12 @@ internal sealed class AdminApi(Func<IPEndPoint, AdminClient> newClient, IReadOnl
             SetHeaders(context.Response);
             if (await FindProblemAsync(context, connection).ConfigureAwait(false) is { } problem)
             {
+                counts.CountRefused();
                 await problem.WriteAsync(context.Response).ConfigureAwait(false);
+            }
+            else
+            {
+                counts.CountAnswered();
             }
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
@@ -36,6 +43,7 @@ internal sealed class AdminApi(Func<IPEndPoint, AdminClient> newClient, IReadOnl
         }
         catch (Exception error)
         {
+            counts.CountRefused();
             await TellAsync(context, error).ConfigureAwait(false);
         }
         finally

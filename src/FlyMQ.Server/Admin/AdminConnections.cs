@@ -8,7 +8,7 @@ namespace FlyMQ.Server.Admin;
 /// <summary>
 /// The open connections to the admin API. A new connection always gets a place, and the least useful one is closed if there are too many. Safe to call from any thread.
 /// </summary>
-internal sealed class AdminConnections
+internal sealed class AdminConnections(AdminCounts counts)
 {
     /// <summary>The most connections.</summary>
     public const int Most = 64;
@@ -29,6 +29,7 @@ internal sealed class AdminConnections
             {
                 surplus = LeastUseful();
                 _open.Remove(surplus);
+                counts.CountDisplaced();
             }
 
             _open.AddLast(added);

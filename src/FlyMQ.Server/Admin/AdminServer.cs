@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -30,7 +31,7 @@ internal sealed class AdminServer : IAsyncDisposable
     public static async Task<AdminServer> StartAsync(
         IPEndPoint address, ChannelReader<Socket> sockets, AdminApi api, Func<SslServerAuthenticationOptions>? tls, ILoggerFactory loggers)
     {
-        var connections = new AdminConnections();
+        var connections = new AdminConnections(api.Counts);
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton(loggers);
         builder.Services.AddSingleton(typeof(ILogger<>), typeof(Logger<>));
@@ -59,6 +60,7 @@ internal sealed class AdminServer : IAsyncDisposable
             });
         });
         var host = builder.Build();
+        new RejectedRequests(api.Counts).Observe(host.Services.GetRequiredService<DiagnosticListener>());
         host.Run(api.AnswerAsync);
         await host.StartAsync().ConfigureAwait(false);
         return new AdminServer(host);

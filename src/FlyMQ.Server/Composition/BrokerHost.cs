@@ -39,6 +39,7 @@ internal sealed class BrokerHost : IRunningBroker
 
     private readonly Action<string> _failed;
     private int _nodeId;
+    private readonly AdminCounts _adminCounts = new();
     private IReadOnlyList<string> _anonymous = [];
     private RaftMetadataQuorum _metadata = null!;
     private AuditTrail? _audit;
@@ -223,7 +224,7 @@ internal sealed class BrokerHost : IRunningBroker
         var (folder, readers) = (options.Audit.Enabled ? options.Audit.Folder : null, new TrailReaders());
         var api = new AdminApi(
             remote => _broker.NewAdminClient(AdminKeys.Section.Name, remote),
-            [new AuditEventsEndpoint(OsFiles.Instance, folder, readers), new AuditExportEndpoint(OsFiles.Instance, folder, readers), new AuditHeadEndpoint(_audit)], loggers);
+            [new AuditEventsEndpoint(OsFiles.Instance, folder, readers), new AuditExportEndpoint(OsFiles.Instance, folder, readers), new AuditHeadEndpoint(_audit)], _adminCounts, loggers);
         return new AdminListener(options.Admin.Listen, api, options.Admin.Tls ? () => _broker.AdminTls : null, loggers);
     }
 
@@ -309,6 +310,7 @@ internal sealed class BrokerHost : IRunningBroker
         new PartitionsSection(_nodeId, _broker.Partitions),
         new ClientMetricsSection(_broker.Telemetry, _clientMetrics),
         .. _audit is null ? [] : new IMetricsSection[] { new AuditSection(_audit) },
+        .. options.Admin.Enabled ? [new AdminSection(_adminCounts)] : Array.Empty<IMetricsSection>(),
         .. _tracing is null ? [] : new IMetricsSection[] { new TracesSection(_tracing) },
         .. options.OtlpMetrics.Enabled ? [new MetricExportsSection(exports)] : Array.Empty<IMetricsSection>(),
         // The last one, for it tells how much there was before it.

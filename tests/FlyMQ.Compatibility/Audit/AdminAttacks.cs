@@ -2,6 +2,8 @@ using System.Net.Sockets;
 using System.Text;
 using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Hostile;
+using FlyMQ.Compatibility.Metrics;
+using FlyMQ.Compatibility.Scenarios;
 
 namespace FlyMQ.Compatibility.Audit;
 
@@ -49,6 +51,10 @@ public sealed class AdminAttacks : IAsyncLifetime
 
         await AdminRequests.CurlAsync(_broker, AdminRequests.Events);
         await healthy.WorksOnAsync();
+        // The two requests that announce a body are refused, and count as malformed too if their bodies then break off.
+        await Until.TrueAsync("the requests are counted", async () => await Scrape.OfAsync(_broker.MetricsPort) is var page
+            && page["flymq_admin_requests_total", ("result", "malformed")] is >= 9 and <= 11
+            && page["flymq_admin_requests_total", ("result", "refused")] == 2 && page["flymq_admin_requests_total", ("result", "answered")] == 1);
     });
 
     // Each client stays until the end of the test.
@@ -71,6 +77,8 @@ public sealed class AdminAttacks : IAsyncLifetime
             }
 
             await healthy.WorksOnAsync();
+            // Not all that are too many: on a slow machine the first ones run out of time.
+            Assert.InRange((await Scrape.OfAsync(_broker.MetricsPort))["flymq_admin_connections_displaced_total"], 1, 300);
         }
         finally
         {
