@@ -59,6 +59,7 @@ internal sealed class PartitionOwners : IConsumptionAttribution
 
     public void Fetches(string topic, TopicIdPartition id, string? clientId, string clientHost, FetchingClient client, Offset from)
     {
+        client.Fetches();
         if (!_owners.TryGetValue((topic, id.Partition), out var owners))
         {
             return;
@@ -131,15 +132,22 @@ internal sealed class PartitionOwners : IConsumptionAttribution
             if (owner.Is(clientId, clientHost))
             {
                 (possible, last.Possible) = (possible + 1, owner);
-                (free, last.Free) = owner.HasReader ? (free, last.Free) : (free + 1, owner);
+                (free, last.Free) = owner.Reader is not null ? (free, last.Free) : (free + 1, owner);
             }
         }
 
-        if ((possible == 1 ? last.Possible : free == 1 && client.Group is null ? last.Free : null) is { } only)
+        if (possible == 1)
         {
-            client.Conclude(only.Group);
+            client.Conclude(last.Possible!.Group);
+        }
+        else if (free == 1 && client.IsUnknown)
+        {
+            client.Conclude(last.Free!.Group, ReadersOf(owners, clientId, clientHost));
         }
     }
+
+    private static IEnumerable<FetchingClient> ReadersOf(Owners owners, string? clientId, string clientHost) =>
+        owners.Known.Where(owner => owner.Is(clientId, clientHost)).Select(owner => owner.Reader).OfType<FetchingClient>();
 
     private static Owner? OwnerFor(Owners owners, string? clientId, string clientHost, FetchingClient client)
     {
@@ -215,8 +223,8 @@ internal sealed class PartitionOwners : IConsumptionAttribution
             set => _hasFetched = value;
         }
 
-        /// <summary>True while the member's own connection is known and open.</summary>
-        public bool HasReader => Volatile.Read(ref _reader) is { IsGone: false, Group: not null };
+        /// <summary>The member's own connection, while it is known and open.</summary>
+        public FetchingClient? Reader => Volatile.Read(ref _reader) is { IsGone: false, Group: not null } reader ? reader : null;
 
         public void IsReadBy(FetchingClient client)
         {

@@ -56,6 +56,23 @@ public sealed class SameClientIdTests
     }
 
     [Fact]
+    public void Groups_are_not_exchanged_because_of_a_connection_that_was_dead_and_still_open()
+    {
+        Assign("billing", 0);
+        Fetch(_first, 0);
+        Assign("shipping", 0);
+        Fetch(_second, 0);
+        Fetch(_first, 0);
+        // Both connect again, and the broker notices the end of shipping's old connection late.
+        var (billing, shipping) = (new FetchingClient(), new FetchingClient());
+        _first.Leave();
+        Fetch(shipping, 0);
+        Fetch(billing, 0);
+        _second.Leave();
+        Assert.Equal([Open, Open], [Fetch(billing, 0), Fetch(shipping, 0)]);
+    }
+
+    [Fact]
     public void A_connection_that_reads_for_two_groups_is_believed_for_neither()
     {
         Assign("billing", 0, 1);
