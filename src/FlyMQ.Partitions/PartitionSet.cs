@@ -21,6 +21,9 @@ public sealed class PartitionSet(MeasuringLimits? measuring = null)
     /// <summary>The partitions whose oldest records were deleted.</summary>
     public DeletedRecords Deleted { get; } = new();
 
+    /// <summary>Walks the partitions without the copy and the locks that <see cref="All"/> takes. One that comes or goes meanwhile may be left out.</summary>
+    public IEnumerable<Partition> Each() => _byId.Select(static entry => entry.Value);
+
     public Partition? Find(TopicIdPartition id) => _byId.GetValueOrDefault(id);
 
     public Partition? Find(string topic, int partition) => _byName.GetValueOrDefault((topic, partition));

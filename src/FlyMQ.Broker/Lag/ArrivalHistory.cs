@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace FlyMQ.Broker.Lag;
 
 /// <summary>
-/// The times at which the records of one partition arrived, as a few spans of offsets. Within a span the records count as evenly spread. When there are too many spans, the two are joined
-/// whose joining changes ages least, in proportion. So pauses and bursts keep their edges, and young records are known best. Not safe for threads.
+/// The times at which the records of one partition arrived, as a few spans of offsets. Within a span the records count as evenly spread. When there are too many spans, the history joins the two
+/// neighbours that give the smallest error relative to their age. So pauses and bursts keep their edges, and young records are known best. Not safe for threads.
 /// </summary>
 internal sealed class ArrivalHistory
 {
@@ -21,19 +21,30 @@ internal sealed class ArrivalHistory
     /// <summary>The offset after the last record that is noted.</summary>
     public long End => _spans.Count == 0 ? Start : _spans[^1].End;
 
+    /// <summary>When the newest record arrived. 0 if there is none.</summary>
+    public long LastMs => _spans.Count == 0 ? 0 : _spans[^1].LastMs;
+
     public IReadOnlyList<ArrivalSpan> Spans => _spans;
 
     /// <summary>Notes the records after <see cref="End"/>.</summary>
     public void Add(ArrivalSpan span)
     {
-        // The clock may be set back.
-        var firstMs = _spans.Count == 0 ? span.FirstMs : Math.Max(span.FirstMs, _spans[^1].LastMs);
+        SetBackTo(span.FirstMs);
         if (_spans.Count == MostSpans)
         {
-            JoinTwo(Math.Max(firstMs, span.LastMs));
+            JoinTwo(span.LastMs);
         }
 
-        _spans.Add(new ArrivalSpan(span.End, firstMs, Math.Max(firstMs, span.LastMs)));
+        _spans.Add(span);
+    }
+
+    /// <summary>Moves times of the future to now. They come from a clock that was ahead, and their records would have no age until it is that late.</summary>
+    public void SetBackTo(long nowMs)
+    {
+        for (var i = _spans.Count - 1; i >= 0 && _spans[i].LastMs > nowMs; i--)
+        {
+            _spans[i] = new ArrivalSpan(_spans[i].End, Math.Min(_spans[i].FirstMs, nowMs), nowMs);
+        }
     }
 
     /// <summary>Forgets the spans of records that the log does not have: retention takes old ones, and a power failure may take the newest.</summary>

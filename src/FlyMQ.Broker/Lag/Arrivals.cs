@@ -7,7 +7,7 @@ namespace FlyMQ.Broker.Lag;
 
 /// <summary>
 /// The times at which records arrived at the broker, whatever their own timestamps say. A task looks at all high watermarks once a second, so the message path does nothing for it.
-/// It writes them to a file once a minute and at the end.
+/// It writes them to a file once a minute while records come, and at the end.
 /// </summary>
 /// <remarks>Only that task changes the histories, under the lock. Scrapes read them under the lock.</remarks>
 internal sealed class Arrivals(PartitionSet partitions, Func<ClusterImage> image, IFiles files, string dataDir, TimeProvider time, LagEvents events) : IAsyncDisposable
@@ -23,6 +23,7 @@ internal sealed class Arrivals(PartitionSet partitions, Func<ClusterImage> image
     private Dictionary<TopicIdPartition, ArrivalHistory> _histories = [];
     private volatile bool _isLoaded;
     private Task _running = Task.CompletedTask;
+    private volatile bool _hasChanged;
     private bool _isFailureTold;
 
     /// <summary>Call it once the partitions are open.</summary>
@@ -52,7 +53,8 @@ internal sealed class Arrivals(PartitionSet partitions, Func<ClusterImage> image
     /// <summary>Reads the file, and notes the records that it does not tell of.</summary>
     internal void Load()
     {
-        var (firstMs, lastMs) = (NowMs, NowMs);
+        var firstMs = NowMs;
+        var lastMs = firstMs;
         try
         {
             if (files.FileExists(_path))
@@ -72,11 +74,16 @@ internal sealed class Arrivals(PartitionSet partitions, Func<ClusterImage> image
     }
 
     /// <summary>Notes the records that have come since the last look.</summary>
-    internal void Look() => Note(NowMs, NowMs);
+    internal void Look()
+    {
+        var nowMs = NowMs;
+        Note(nowMs, nowMs);
+    }
 
     /// <summary>Forgets the topics that are gone, and returns the file's content.</summary>
     internal byte[] Encode()
     {
+        _hasChanged = false;
         var topics = image();
         foreach (var id in _histories.Keys.Where(id => topics.TopicOrNull(id.TopicId) is null).ToList())
         {
@@ -99,6 +106,7 @@ internal sealed class Arrivals(PartitionSet partitions, Func<ClusterImage> image
         }
         catch (IOException error)
         {
+            _hasChanged = true;
             if (!_isFailureTold)
             {
                 _isFailureTold = true;
@@ -112,32 +120,36 @@ internal sealed class Arrivals(PartitionSet partitions, Func<ClusterImage> image
     private async Task RunAsync()
     {
         Load();
-        // The first look is saved at once, because the next crash may come within a minute.
-        var (saving, savedAt, isDue) = (Task.CompletedTask, time.GetTimestamp(), _histories.Count > 0);
+        var saving = Task.CompletedTask;
+        long? savedAt = null;
         while (!_stopping.IsCancellationRequested)
         {
             await Task.Delay(LookInterval, time, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             Look();
-            if (saving.IsCompleted && (isDue || time.GetElapsedTime(savedAt) >= SaveInterval))
+            // The first records after a start or a pause are saved at once. So records beyond the file came within a minute of it.
+            if (_hasChanged && saving.IsCompleted && (savedAt is null || time.GetElapsedTime(savedAt.Value) >= SaveInterval))
             {
                 // The looks go on while the disk is slow.
                 var content = Encode();
-                (saving, savedAt, isDue) = (Task.Run(() => Save(content)), time.GetTimestamp(), false);
+                (saving, savedAt) = (Task.Run(() => Save(content)), time.GetTimestamp());
             }
         }
 
         await saving.ConfigureAwait(false);
-        Save(Encode());
+        if (_hasChanged)
+        {
+            Save(Encode());
+        }
     }
 
     private void Note(long firstMs, long lastMs)
     {
-        foreach (var partition in partitions.All)
+        foreach (var partition in partitions.Each())
         {
             var view = partition.View;
             var (start, end) = (view.LogStartOffset.Value, view.HighWatermark.Value);
             var history = _histories.GetValueOrDefault(partition.Id);
-            if (!view.IsLeader || end == (history?.End ?? start))
+            if (!view.IsLeader || (history is null ? end == start : end == history.End && history.LastMs <= lastMs))
             {
                 continue;
             }
@@ -145,6 +157,8 @@ internal sealed class Arrivals(PartitionSet partitions, Func<ClusterImage> image
             lock (_gate)
             {
                 history ??= _histories[partition.Id] = new ArrivalHistory();
+                _hasChanged = true;
+                history.SetBackTo(lastMs);
                 history.Keep(start, end);
                 if (end > history.End)
                 {

@@ -128,7 +128,8 @@ internal sealed class GroupLags : IAsyncDisposable
                     {
                         var position = records == 0 ? null : PositionOf(group.GroupId, partition, next, unknown);
                         position?.Pace.Look(seconds, place.Offset, next.Value, next.Value + records);
-                        behind.Add(new Behind(partition, records - beyondEnd, next, position, place.IsCommitted ? place.Offset : null, position?.Pace.Trend));
+                        behind.Add(new Behind(
+                            partition, records - beyondEnd, next, position, place.IsCommitted ? place.Offset : null, position?.Pace.Trend, position?.Pace.KeepsUpSeconds));
                         continue;
                     }
 
@@ -277,11 +278,11 @@ internal sealed class GroupLags : IAsyncDisposable
     {
         var nowMs = _time.GetUtcNow().ToUnixTimeMilliseconds();
         var partitions = new List<PartitionLag>(behind.Count);
-        foreach (var (partition, records, next, position, committed, trend) in behind)
+        foreach (var (partition, records, next, position, committed, trend, keepsUpSeconds) in behind)
         {
             if (records <= 0)
             {
-                partitions.Add(new PartitionLag(partition, records, committed, seconds: 0, arrivalSeconds: 0, headroomSeconds: null, trend: 0));
+                partitions.Add(new PartitionLag(partition, records, committed, seconds: 0, arrivalSeconds: 0, headroomSeconds: null, trend: 0, keepsUp: true));
                 continue;
             }
 
@@ -289,21 +290,23 @@ internal sealed class GroupLags : IAsyncDisposable
             pending += place?.Holds(next) == true ? 0 : 1;
             // The last answer is about an older record, so the lag is at most too large. For a group that went back it would be too small.
             place = place?.BaseOffset <= next ? place : null;
+            var arrivalSeconds = _arrivals.AgeOf(partition.Id, next);
             partitions.Add(new PartitionLag(
                 partition,
                 records,
                 committed,
                 place?.TimestampMs >= 0 ? Math.Max(0, nowMs - place.TimestampMs) / 1000.0 : null,
-                _arrivals.AgeOf(partition.Id, next),
+                arrivalSeconds,
                 place is null ? null : partition.Log.RetentionHeadroomSeconds(next, place),
-                trend));
+                trend,
+                keepsUp: arrivalSeconds <= (keepsUpSeconds ?? ReadingPace.TwoCommitsSeconds)));
         }
 
         return partitions;
     }
 
     /// <param name="Records">Negative where the committed offset lies beyond the end, by so many records.</param>
-    private readonly record struct Behind(Partition Partition, long Records, Offset Next, Position? Position, long? Committed = null, double? Trend = null);
+    private readonly record struct Behind(Partition Partition, long Records, Offset Next, Position? Position, long? Committed = null, double? Trend = null, double? KeepsUpSeconds = null);
 
     /// <summary>A group's position in a partition that it lags behind in. Written under the lock, except for the place, which the thread that reads files writes as well.</summary>
     private sealed class Position

@@ -4,7 +4,9 @@ namespace FlyMQ.Broker.Lag;
 
 /// <summary>The lag of a group in one partition. There may be millions, so a missing value is a number and takes no room of its own.</summary>
 /// <param name="records">Negative where the committed offset lies beyond the end, by so many records.</param>
-public readonly struct PartitionLag(Partition partition, long records, long? committed, double? seconds, double? arrivalSeconds, double? headroomSeconds, double? trend)
+/// <param name="keepsUp">True if the lag is only the wait for the group's next commit.</param>
+public readonly struct PartitionLag(
+    Partition partition, long records, long? committed, double? seconds, double? arrivalSeconds, double? headroomSeconds, double? trend, bool keepsUp)
 {
     private readonly long _committed = committed ?? long.MinValue;
     private readonly double _seconds = seconds ?? double.NaN;
@@ -36,7 +38,7 @@ public readonly struct PartitionLag(Partition partition, long records, long? com
     public double? Trend => Known(_trend);
 
     /// <summary>The time until the lag is read at this pace. 0 for a group that keeps up, infinite if the lag does not fall, null if that is not known yet.</summary>
-    public double? CatchUpSeconds => ArrivalSeconds <= ReadingPace.TwoCommitsSeconds ? 0 : Trend switch
+    public double? CatchUpSeconds => keepsUp ? 0 : Trend switch
     {
         null => null,
         < 0 and var falling => Records / -falling,

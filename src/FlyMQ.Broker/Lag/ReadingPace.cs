@@ -6,17 +6,23 @@ namespace FlyMQ.Broker.Lag;
 /// </summary>
 internal struct ReadingPace
 {
-    /// <summary>Consumers commit every five seconds by default. A shorter time may hold no commit, and a lag that is no older is only the wait for the next one.</summary>
+    /// <summary>Consumers commit every five seconds by default. A shorter time may hold no commit. A lag younger than this only means that the next commit is due.</summary>
     public const double TwoCommitsSeconds = 10;
+
+    /// <summary>The same for consumers that commit seldom: Kafka Streams does every 30 seconds, and Connect every 60.</summary>
+    private const double RareCommitSeconds = 90;
 
     private const double HalfWindowSeconds = 150;
 
     private Mark _older, _newer, _last;
     private long _offset, _next;
-    private bool _hasLooked;
+    private bool _hasLooked, _hasReachedEnd;
 
     /// <summary>The records that the lag grows by in a second; negative while it falls. Null until the looks are far enough apart.</summary>
     public readonly double? Trend => _last.Seconds - _older.Seconds is >= TwoCommitsSeconds and var seconds ? (_last.End - _older.End - (_last.Read - _older.Read)) / seconds : null;
+
+    /// <summary>The age of a lag up to which the group counts as keeping up. It is longer if the last commit reached the end that the look before had seen.</summary>
+    public readonly double KeepsUpSeconds => _hasReachedEnd ? RareCommitSeconds : TwoCommitsSeconds;
 
     /// <param name="seconds">A clock that never goes back.</param>
     /// <param name="offset">The group's offset, which may lie below the log's start.</param>
@@ -24,8 +30,9 @@ internal struct ReadingPace
     /// <param name="end">The high watermark.</param>
     public void Look(double seconds, long offset, long next, long end)
     {
-        // A group that was set back begins a new way.
+        // If the offset has moved backwards, measure afresh.
         var goesOn = _hasLooked && offset >= _offset;
+        _hasReachedEnd = goesOn && (offset == _offset ? _hasReachedEnd : offset >= _last.End);
         _last = new Mark(seconds, goesOn ? _last.Read + Math.Max(0, offset - _next) : 0, end);
         (_offset, _next, _hasLooked) = (offset, next, true);
         if (!goesOn)

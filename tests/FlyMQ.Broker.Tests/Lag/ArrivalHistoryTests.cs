@@ -58,11 +58,11 @@ public sealed class ArrivalHistoryTests
     }
 
     [Fact]
-    public void A_clock_that_is_set_back_makes_no_record_older_than_the_one_before()
+    public void A_clock_that_was_ahead_keeps_no_record_young()
     {
         var history = new ArrivalHistory();
         history.Add(new ArrivalSpan(1, 5000, 5000));
         history.Add(new ArrivalSpan(2, 1000, 1000));
-        Assert.Equal(5000, history.TimeOf(1));
+        Assert.Equal((1000, 1000), (history.TimeOf(0), history.TimeOf(1)));
     }
 }

@@ -419,6 +419,19 @@ public sealed class GroupLagsTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_group_that_commits_everything_once_a_minute_keeps_up_until_its_commits_stay_away()
+    {
+        var orders = await CreateAsync("orders");
+        Arrive(orders, 10, secondsBefore: 0);
+        await LagAsync(orders, 0);
+        Arrive(orders, 10, secondsBefore: 15);
+        _time.Advance(TimeSpan.FromSeconds(60));
+        Assert.Equal(0, (await LagAsync(orders, 10)).CatchUpSeconds);
+        Arrive(orders, 10, secondsBefore: 31);
+        Assert.Equal(double.PositiveInfinity, (await LagAsync(orders, 10)).CatchUpSeconds);
+    }
+
+    [Fact]
     public async Task Records_that_are_deleted_unread_are_no_progress()
     {
         var orders = await CreateAsync("orders");
