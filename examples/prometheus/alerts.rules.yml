@@ -54,10 +54,16 @@ groups:
           description: "A quorum at rest elects nobody. Runbook: look for restarts, slow flushes (FlyMQSyncLatencyHigh) and a network that loses packets between the voters."
           runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqleaderelections"
 
+      # The second half is for a broker that is ready and not ready by turns.
       - alert: FlyMQNotReady
         expr: |
-          flymq_health_ok{job="flymq", endpoint="ready"} == 0
-            unless on (job, instance) flymq_health_problem{job="flymq", reason=~"starting|recovering|draining"} == 1
+          (
+            flymq_health_ok{job="flymq", endpoint="ready"} == 0
+              unless on (job, instance) flymq_health_problem{job="flymq", reason=~"starting|recovering|draining|no_leader"} == 1
+          ) or (
+            changes(flymq_health_ok{job="flymq", endpoint="ready"}[15m]) >= 4
+              unless on (job, instance) resets(flymq_server_uptime_seconds{job="flymq"}[20m]) > 0
+          )
         for: 2m
         labels:
           severity: critical
@@ -65,6 +71,16 @@ groups:
           summary: "FlyMQ at {{ $labels.instance }} is not ready for clients"
           description: "It runs, and does not serve as it should. Runbook: flymq_health_problem == 1 names the reason, and GET /health on the port of the health checks says it in a sentence; a start and a stop are no reason for this alert."
           runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqnotready"
+
+      - alert: FlyMQStartTakesLong
+        expr: max by (job, instance) (flymq_health_problem{job="flymq", reason=~"starting|recovering"}) == 1
+        for: 30m
+        labels:
+          severity: critical
+        annotations:
+          summary: "FlyMQ at {{ $labels.instance }} is still starting"
+          description: "It has not served its clients for half an hour. Runbook: GET /health on the port of the health checks says how far the recovery is; a restart would begin it again."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqstarttakeslong"
 
       - alert: FlyMQUnhealthy
         expr: |
@@ -187,7 +203,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $value | humanize }} topics and groups of FlyMQ at {{ $labels.instance }} have no series of their own"
-          description: "They are counted together as <other>, and alerts see the sum or the worst of them. Runbook: raise observability.metrics.max_topics or max_groups and restart; many groups with made-up names are a client that makes a new one at each start."
+          description: "They are counted together as <other>, and most alerts about groups do not see them. Runbook: raise observability.metrics.max_topics or max_groups and restart; many groups with made-up names are a client that makes a new one at each start."
           runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqseriesrolledup"
 
   - name: flymq-consumer-alerts
@@ -197,8 +213,8 @@ groups:
       - alert: FlyMQConsumerLagSecondsHigh
         expr: |
           group_topic:flymq_consumer_group_arrival_lag_seconds:max{job="flymq"} > 10 * 60
-            and flymq_consumer_group_catch_up_seconds{job="flymq"} > 60 * 60
-            and on (job, instance, group) flymq_consumer_group_last_commit_age_seconds{job="flymq"} < 10 * 60
+            and on (job, instance, group) flymq_consumer_group_last_commit_age_seconds{job="flymq"} < 20 * 60
+            unless on (job, instance, group, topic) flymq_consumer_group_catch_up_seconds{job="flymq"} <= 60 * 60
         for: 15m
         labels:
           severity: warning
@@ -207,11 +223,13 @@ groups:
           description: "It commits, but its next record arrived over ten minutes ago, and it will not catch up within an hour. Runbook: see in the dashboard whether all partitions wait (add members, or make processing faster) or one (a hot key, or a record the consumer fails on)."
           runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqconsumerlagsecondshigh"
 
+      # A group that rested at this time yesterday is a nightly job.
       - alert: FlyMQGroupStopped
         expr: |
           group:flymq_consumer_group_arrival_lag_seconds:max{job="flymq"} > 10 * 60
-            and max_over_time(group:flymq_consumer_group_steady:bool{job="flymq"}[1d])
-            unless group:flymq_consumer_group_active:bool{job="flymq"}
+            and on (job, instance, group) max_over_time(group:flymq_consumer_group_steady:bool{job="flymq"}[1d])
+            unless on (job, instance, group) group:flymq_consumer_group_active:bool{job="flymq"}
+            unless on (job, instance, group) (flymq_consumer_group_members{job="flymq"} offset 1d unless group:flymq_consumer_group_active:bool{job="flymq"} offset 1d)
             unless on (job, instance) flymq_health_ok{job="flymq", endpoint="ready"} == 0
         for: 10m
         labels:
@@ -236,6 +254,7 @@ groups:
         expr: |
           max_over_time(topic:flymq_messages_produced:rate5m{job="flymq"}[10m]) == 0
             and max_over_time(topic:flymq_messages_produced_steady:bool{job="flymq"}[1d])
+            unless topic:flymq_messages_produced:rate5m{job="flymq"} offset 1d == 0
             unless on (job, instance) flymq_health_ok{job="flymq", endpoint="health"} == 0
         for: 5m
         labels:
@@ -262,11 +281,12 @@ groups:
           description: "Retention deletes the first record that the group has not read within the hour, and more than half of the time there was for it is over. Runbook: raise retention.ms or retention.bytes of the topic at once, then see why the group is behind."
           runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqretentionrisk"
 
+      # A consumer that crashes on a record and is restarted is a member only now and then.
       - alert: FlyMQGroupStuck
         expr: |
-          flymq_consumer_group_last_commit_age_seconds{job="flymq"} > 15 * 60
+          max by (job, instance, group) (flymq_consumer_group_last_commit_age_seconds{job="flymq"}) > 15 * 60
             and group:flymq_consumer_group_arrival_lag_seconds:max{job="flymq"} > 10 * 60
-            and flymq_consumer_group_members{job="flymq"} > 0
+            and on (job, instance, group) max_over_time(flymq_consumer_group_members{job="flymq"}[10m]) > 0
             unless on (job, instance) flymq_health_ok{job="flymq", endpoint="ready"} == 0
         for: 5m
         labels:
@@ -279,7 +299,7 @@ groups:
       - alert: FlyMQGroupNeverCommitted
         expr: |
           flymq_consumer_group_uncommitted_partitions{job="flymq"} > 0
-            and group:flymq_consumer_group_lag:sum{job="flymq"} > 0
+            and on (job, instance, group) group:flymq_consumer_group_lag:sum{job="flymq"} > 0
             unless flymq_consumer_group_last_commit_age_seconds{job="flymq"}
         for: 15m
         labels:
@@ -319,7 +339,7 @@ groups:
         expr: |
           flymq_consumer_group_offsets_expire_seconds{job="flymq"} < 24 * 60 * 60
             and flymq_consumer_group_offsets_expire_seconds{job="flymq"} < flymq_consumer_group_last_commit_age_seconds{job="flymq"}
-            and group:flymq_consumer_group_lag:sum{job="flymq"} > 0
+            and on (job, instance, group) group:flymq_consumer_group_lag:sum{job="flymq"} > 0
             and on (job, instance, group) group:flymq_consumer_group_used:bool{job="flymq"}
         for: 10m
         labels:

@@ -159,6 +159,48 @@ tests:
               description: "It runs, and does not serve as it should. Runbook: flymq_health_problem == 1 names the reason, and GET /health on the port of the health checks says it in a sentence; a start and a stop are no reason for this alert."
               runbook_url: "/user/runbooks.md#flymqnotready"
 
+  # FlyMQNotReady: a disk that hangs for one minute in four; a broker that was restarted twice.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_health_ok{job="flymq", instance="a:9094", endpoint="ready"}'
+        values: '1 1 1 0 1 1 1 0 1 1 1 0 1 1 1 0 1 1 1 0 1 1 1 0 1'
+      - series: 'flymq_health_ok{job="flymq", instance="b:9094", endpoint="ready"}'
+        values: '1x5 0 1x5 0 1x12'
+      - series: 'flymq_server_uptime_seconds{job="flymq", instance="b:9094"}'
+        values: '0+60x5 0+60x6 0+60x13'
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: FlyMQNotReady
+        exp_alerts: []
+      - eval_time: 17m
+        alertname: FlyMQNotReady
+        exp_alerts:
+          - exp_labels: { severity: critical, job: flymq, instance: "a:9094", endpoint: ready }
+            exp_annotations:
+              summary: "FlyMQ at a:9094 is not ready for clients"
+              description: "It runs, and does not serve as it should. Runbook: flymq_health_problem == 1 names the reason, and GET /health on the port of the health checks says it in a sentence; a start and a stop are no reason for this alert."
+              runbook_url: "/user/runbooks.md#flymqnotready"
+
+  # FlyMQStartTakesLong: a recovery that does not end; one of ten minutes.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_health_problem{job="flymq", instance="a:9094", check="recovery", reason="recovering"}'
+        values: '1x35'
+      - series: 'flymq_health_problem{job="flymq", instance="b:9094", check="recovery", reason="recovering"}'
+        values: '1x10 0x25'
+    alert_rule_test:
+      - eval_time: 9m
+        alertname: FlyMQStartTakesLong
+        exp_alerts: []
+      - eval_time: 31m
+        alertname: FlyMQStartTakesLong
+        exp_alerts:
+          - exp_labels: { severity: critical, job: flymq, instance: "a:9094" }
+            exp_annotations:
+              summary: "FlyMQ at a:9094 is still starting"
+              description: "It has not served its clients for half an hour. Runbook: GET /health on the port of the health checks says how far the recovery is; a restart would begin it again."
+              runbook_url: "/user/runbooks.md#flymqstarttakeslong"
+
   # FlyMQUnhealthy: groups that cannot be loaded; a disk that is only slow; a full disk, which has an alert of its own.
   - interval: 1m
     input_series:
@@ -446,7 +488,7 @@ tests:
           - exp_labels: { severity: warning, job: flymq, instance: "a:9094" }
             exp_annotations:
               summary: "5 topics and groups of FlyMQ at a:9094 have no series of their own"
-              description: "They are counted together as <other>, and alerts see the sum or the worst of them. Runbook: raise observability.metrics.max_topics or max_groups and restart; many groups with made-up names are a client that makes a new one at each start."
+              description: "They are counted together as <other>, and most alerts about groups do not see them. Runbook: raise observability.metrics.max_topics or max_groups and restart; many groups with made-up names are a client that makes a new one at each start."
               runbook_url: "/user/runbooks.md#flymqseriesrolledup"
 
   # FlyMQConsumerLagSecondsHigh: a group that falls behind; a replay that will soon be done; old timestamps that are read at once; an hourly job between two runs.
@@ -478,6 +520,26 @@ tests:
         values: 'Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf'
       - series: 'flymq_consumer_group_last_commit_age_seconds{job="flymq", instance="a:9094", group="hourly"}'
         values: '0+60x55 0x4 0+60x30'
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: FlyMQConsumerLagSecondsHigh
+        exp_alerts: []
+      - eval_time: 50m
+        alertname: FlyMQConsumerLagSecondsHigh
+        exp_alerts:
+          - exp_labels: { severity: warning, job: flymq, instance: "a:9094", group: readers, topic: orders }
+            exp_annotations:
+              summary: "Group readers is 25m 0s behind on orders"
+              description: "It commits, but its next record arrived over ten minutes ago, and it will not catch up within an hour. Runbook: see in the dashboard whether all partitions wait (add members, or make processing faster) or one (a hot key, or a record the consumer fails on)."
+              runbook_url: "/user/runbooks.md#flymqconsumerlagsecondshigh"
+
+  # FlyMQConsumerLagSecondsHigh: a slow group that commits every 12 minutes, and whose pace is not known, at a target with a further label.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_consumer_group_arrival_lag_seconds{job="flymq", instance="a:9094", group="readers", env="prod", topic="orders", partition="0"}'
+        values: '0+30x50'
+      - series: 'flymq_consumer_group_last_commit_age_seconds{job="flymq", instance="a:9094", group="readers", env="prod"}'
+        values: '0+60x11 0+60x11 0+60x11 0+60x11 0+60x2'
     alert_rule_test:
       - eval_time: 30m
         alertname: FlyMQConsumerLagSecondsHigh
@@ -684,6 +746,28 @@ tests:
           - exp_labels: { severity: warning, job: flymq, instance: "a:9094", group: readers }
             exp_annotations:
               summary: "Group readers has members and records to read, and has not committed for 30m 0s"
+              description: "Its members send heartbeats and get nowhere. Runbook: look for one that hangs in processing or fails on the same record again and again; the worst partition is at the top of flymq_consumer_group_arrival_lag_seconds."
+              runbook_url: "/user/runbooks.md#flymqgroupstuck"
+
+  # FlyMQGroupStuck: a consumer that crashes on a record, and is a member for one minute in six.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_consumer_group_members{job="flymq", instance="a:9094", group="readers", env="prod"}'
+        values: '1 0x4 1 0x4 1 0x4 1 0x4 1 0x4 1'
+      - series: 'flymq_consumer_group_last_commit_age_seconds{job="flymq", instance="a:9094", group="readers", env="prod"}'
+        values: '0+60x30'
+      - series: 'flymq_consumer_group_arrival_lag_seconds{job="flymq", instance="a:9094", group="readers", env="prod", topic="orders", partition="0"}'
+        values: '0+60x30'
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: FlyMQGroupStuck
+        exp_alerts: []
+      - eval_time: 28m
+        alertname: FlyMQGroupStuck
+        exp_alerts:
+          - exp_labels: { severity: warning, job: flymq, instance: "a:9094", group: readers }
+            exp_annotations:
+              summary: "Group readers has members and records to read, and has not committed for 28m 0s"
               description: "Its members send heartbeats and get nowhere. Runbook: look for one that hangs in processing or fails on the same record again and again; the worst partition is at the top of flymq_consumer_group_arrival_lag_seconds."
               runbook_url: "/user/runbooks.md#flymqgroupstuck"
 

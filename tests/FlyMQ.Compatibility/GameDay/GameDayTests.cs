@@ -126,7 +126,7 @@ public sealed class GameDayTests : IAsyncDisposable
         var told = (await PanelAsync("Verdict")).Single().Last;
         Require(told == verdict, stage, $"the verdict is {told}, not {verdict}");
         var alerts = string.Join(", ", (await PanelAsync("Alerts")).Select(alert => alert.Labels["alertname"]));
-        Require(alerts == (stage.Situation.Alert ?? ""), stage, $"the dashboard shows the alerts [{alerts}]");
+        Require(alerts == (stage.Situation.Alert ?? "none"), stage, $"the dashboard shows the alerts [{alerts}]");
         if ((verdict == Well ? ("Worst group", 0, 10) : stage.Situation.Shows) is var (panel, least, most))
         {
             var values = (await PanelAsync(panel)).Select(series => series.Last).ToList();

@@ -22,7 +22,7 @@ public sealed class AlertRules
     }
 
     [Theory]
-    [InlineData("catch_up_seconds{job=\"flymq\"} > 60 * 60", "catch_up_seconds{job=\"flymq\"} >= 0")]
+    [InlineData("catch_up_seconds{job=\"flymq\"} <= 60 * 60", "catch_up_seconds{job=\"flymq\"} < 0")]
     [InlineData("flymq_consumer_group_steady:bool{job=\"flymq\"}[1d]", "flymq_consumer_group_active:bool{job=\"flymq\"}[1d]")]
     [InlineData("up{job=\"flymq\"} == 0", "up == 0")]
     [InlineData("(flymq_cluster_leader{job=\"flymq\"}) == 0", "(flymq_cluster_leader{job=\"flymq\"}) == 1")]

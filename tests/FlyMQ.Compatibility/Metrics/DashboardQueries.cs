@@ -34,7 +34,9 @@ public sealed partial class DashboardQueries
         // A quorum of one, and partitions that are all there.
         "flymq_raft_term", "flymq_raft_elections_total", "flymq_partitions_offline", "flymq_storage_stray_logs", "flymq_partitions_under_replicated", "flymq_partitions_under_min_isr",
         // Nothing is wrong.
-        "flymq_health_problem", "resets(",
+        "flymq_health_problem", "resets(", "ALERTS",
+        // Nobody asks the admin API.
+        "flymq_admin_",
         // Every event reaches the audit trail.
         "flymq_audit_failures_total",
         // Room for all.
@@ -65,8 +67,7 @@ public sealed partial class DashboardQueries
 
     private static async Task CheckPanelsAsync(PrometheusServer prometheus, IReadOnlyDictionary<string, string> choice)
     {
-        // No alert fires here. The game day tries that panel.
-        var queries = Dashboard.Read().Queries.Where(q => q.Panel != "Alerts").ToList();
+        var queries = Dashboard.Read().Queries.ToList();
         Assert.True(queries.Count > 150, "queries are missing");
         List<string> complaints = [];
         await Until.TrueAsync(

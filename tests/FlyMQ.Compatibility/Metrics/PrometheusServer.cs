@@ -13,6 +13,9 @@ namespace FlyMQ.Compatibility.Metrics;
 /// </summary>
 internal sealed class PrometheusServer : IAsyncDisposable
 {
+    /// <summary>Service discovery gives targets labels of its own, and rules must join series all the same.</summary>
+    private const string FurtherLabel = "labels: { env: test }";
+
     public static readonly string Examples = Path.Combine(SuiteEnvironment.RepositoryRoot, "examples/prometheus");
     private readonly string _folder = Directory.CreateTempSubdirectory("flymq-prometheus-").FullName;
     private readonly HttpClient _http;
@@ -24,7 +27,7 @@ internal sealed class PrometheusServer : IAsyncDisposable
         var example = File.ReadAllText(Path.Combine(Examples, "prometheus.yml"));
         File.WriteAllText(
             Path.Combine(_folder, "prometheus.yml"),
-            Replaced(Replaced(example, "localhost:9094", string.Join("\", \"", targets)), "_interval: 15s", $"_interval: {intervalSeconds}s"));
+            Replaced(Replaced(example, "[\"localhost:9094\"]", $"[\"{string.Join("\", \"", targets)}\"]\n        {FurtherLabel}"), "_interval: 15s", $"_interval: {intervalSeconds}s"));
         foreach (var rules in Directory.GetFiles(Examples, "*.rules.yml"))
         {
             File.WriteAllText(Path.Combine(_folder, Path.GetFileName(rules)), changeRules(File.ReadAllText(rules)));
