@@ -38,6 +38,9 @@ internal sealed record HealthFacts
     /// <summary>The runtime has collected something since the last look: the broker is at work, and uses the memory again.</summary>
     public bool Collects { get; init; }
 
+    /// <summary>The process has taken less than a twentieth of a core since the last look.</summary>
+    public bool IsIdle { get; init; }
+
     public TimeSpan Uptime { get; init; }
 
     public string Version { get; init; } = "";

@@ -6,6 +6,8 @@ namespace FlyMQ.Server.Health;
 /// <summary>Looks at the broker twice a second, on a thread of its own, and publishes what it saw. Nothing it reads takes a lock or waits.</summary>
 internal sealed class HealthMonitor : IDisposable
 {
+    private const int IdlePartOfCore = 20;
+
     private readonly BrokerWatch _watch;
     private readonly StorageProbe _probe;
     private readonly HealthLimits _limits;
@@ -19,6 +21,7 @@ internal sealed class HealthMonitor : IDisposable
     private readonly MemoryRelief _relief;
     private ServingFacts? _serving;
     private int _collections;
+    private (long AtMs, TimeSpan Taken) _cpu;
     private PublishedFacts _published;
     private bool _live = true;
     private bool _ready = true;
@@ -95,12 +98,20 @@ internal sealed class HealthMonitor : IDisposable
             UsedMb = Environment.WorkingSet >> 20,
             HeapMb = objects >> 20,
             Collects = collections != before,
+            IsIdle = WasIdle(nowMs),
             SpareMb = (GC.GetGCMemoryInfo(GCKind.Any).TotalCommittedBytes - objects) >> 20,
             LimitMb = (_memoryLimitBytes > 0 ? _memoryLimitBytes : MemoryLimit.Bytes(MemoryLimit.ReadFile)) >> 20,
             Uptime = Stopwatch.GetElapsedTime(_startedAt),
             Version = ProductVersion.Text,
         };
         return WithLife(facts, life);
+    }
+
+    private bool WasIdle(long nowMs)
+    {
+        var before = _cpu;
+        _cpu = (nowMs, Environment.CpuUsage.TotalTime);
+        return (_cpu.Taken - before.Taken).TotalMilliseconds * IdlePartOfCore < nowMs - before.AtMs;
     }
 
     /// <summary>The bytes of the objects that were alive at the last collection of the whole heap. Later ones do not tell garbage from what is needed.</summary>

@@ -1,18 +1,24 @@
 using System.Diagnostics;
-using System.Runtime.InteropServices;
+using FlyMQ.Server.Running;
 
 namespace FlyMQ.Server.Health;
 
 /// <summary>
-/// Gives memory back to the system while it is high, or while the heap is mostly empty. The runtime collects when something is allocated, so a broker that has become quiet would stay where its
+/// Gives memory back to the system while it is high, while the heap is mostly empty, or while an idle broker has much more than it had before. The runtime collects when something is allocated, so a broker that has become quiet would stay where its
 /// peak was: unhealthy for memory that nobody uses, until it is killed for the next small rise. Touched by the monitor's thread only, but for what the
 /// work says at its end.
 /// </summary>
-internal sealed partial class MemoryRelief(HealthLimits limits, HealthEvents events)
+internal sealed class MemoryRelief(HealthLimits limits, HealthEvents events)
 {
     /// <summary>Less than this part of what is used, or of the limit, is little: what is used is what is needed, and the next time gives no more.</summary>
     private const int LittlePart = 20;
 
+    /// <summary>Memory that stays after so many tries in a row is needed. One try is not enough, because clients that wait may let go of it a little later.</summary>
+    private const int MostVainTries = 3;
+
+    // The least resident memory since the broker last turned out to need more.
+    private long _neededMb = long.MaxValue;
+    private int _vainTries;
     private long _highSinceMs = -1;
     private long _lastAtMs = -limits.MostReliefIntervalMs;
     private volatile int _intervalMs = limits.ReliefIntervalMs;
@@ -23,12 +29,27 @@ internal sealed partial class MemoryRelief(HealthLimits limits, HealthEvents eve
     public void Look(HealthFacts facts, Action? broker, long nowMs)
     {
         // While it is at work nothing is due: what was noted as done would not be.
-        if (_atWork is not { IsAlive: true } && IsDue(HealthRules.IsMemoryHigh(facts, limits) || HealthRules.IsMuchSpare(facts, limits), nowMs))
+        if (_atWork is not { IsAlive: true } && IsDue(HealthRules.IsMemoryHigh(facts, limits) || HealthRules.IsMuchSpare(facts, limits) || HasGrown(facts), nowMs))
         {
             // The pools have locks, and a collection waits for all threads: the monitor goes on looking.
             _atWork = new Thread(() => GiveBack(facts, broker)) { Name = "flymq-memory", IsBackground = true };
             _atWork.Start();
         }
+    }
+
+    /// <summary>
+    /// True when an idle broker has much more resident memory than it needed before. The heap's own figures miss that if pools or the C library have the memory, or if the last collection came in the
+    /// middle of a peak.
+    /// </summary>
+    internal bool HasGrown(HealthFacts facts)
+    {
+        if (facts.Phase != HealthPhase.Serving)
+        {
+            return false;
+        }
+
+        _neededMb = Math.Min(_neededMb, facts.UsedMb);
+        return facts.IsIdle && facts.UsedMb - _neededMb >= limits.MuchSpareMb && facts.HeapMb <= limits.QuicklyCompactedMb;
     }
 
     /// <summary>Not at once, for a moment's load passes; nor often, for every thread stands still while the heap is compacted.</summary>
@@ -52,8 +73,16 @@ internal sealed partial class MemoryRelief(HealthLimits limits, HealthEvents eve
     }
 
     /// <summary>Sets the next interval by the memory that was given back: longer when it was little.</summary>
-    internal void Gave(long usedMb, long leftMb, long limitMb) =>
-        _intervalMs = usedMb - leftMb < Math.Min(usedMb, limitMb) / LittlePart ? Math.Min(2 * _intervalMs, limits.MostReliefIntervalMs) : limits.ReliefIntervalMs;
+    internal void Gave(long usedMb, long leftMb, long limitMb)
+    {
+        var isLittle = usedMb - leftMb < Math.Min(usedMb, limitMb) / LittlePart;
+        _intervalMs = isLittle ? Math.Min(2 * _intervalMs, limits.MostReliefIntervalMs) : limits.ReliefIntervalMs;
+        _vainTries = isLittle ? _vainTries + 1 : 0;
+        if (_vainTries == MostVainTries)
+        {
+            (_neededMb, _vainTries) = (leftMb, 0);
+        }
+    }
 
     // On a thread of its own, where an exception would end the process.
     private void GiveBack(HealthFacts facts, Action? broker)
@@ -63,7 +92,7 @@ internal sealed partial class MemoryRelief(HealthLimits limits, HealthEvents eve
         {
             broker?.Invoke();
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-            TrimHeap();
+            NativeHeap.Trim();
             var leftMb = Environment.WorkingSet >> 20;
             Gave(facts.UsedMb, leftMb, facts.LimitMb);
             events.GaveBackMemory(facts.UsedMb, facts.LimitMb, leftMb, (long)Stopwatch.GetElapsedTime(began).TotalMilliseconds);
@@ -74,19 +103,4 @@ internal sealed partial class MemoryRelief(HealthLimits limits, HealthEvents eve
             events.ReliefFailed(error);
         }
     }
-
-    private static void TrimHeap()
-    {
-        try
-        {
-            _ = TrimHeap(0);
-        }
-        catch (Exception error) when (error is EntryPointNotFoundException or DllNotFoundException)
-        {
-            // Another C library than glibc.
-        }
-    }
-
-    [LibraryImport("libc", EntryPoint = "malloc_trim")]
-    private static partial int TrimHeap(nuint left);
 }

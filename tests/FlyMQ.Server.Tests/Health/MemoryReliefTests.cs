@@ -93,6 +93,46 @@ public sealed class MemoryReliefTests
         Assert.True(asked.Wait(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken));
     }
 
+    [Fact]
+    public void An_idle_broker_gives_back_memory_that_the_figures_of_the_heap_do_not_show()
+    {
+        using var asked = new ManualResetEventSlim();
+        var grown = Well with { UsedMb = Well.UsedMb + 50, HeapMb = 30, SpareMb = 10, IsIdle = true };
+        _relief.Look(Well, asked.Set, 0);
+        _relief.Look(grown, asked.Set, 1000);
+        _relief.Look(grown, asked.Set, 6000);
+        Assert.True(asked.Wait(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken));
+    }
+
+    [Theory]
+    [InlineData(32, 30, true, true)]
+    // Little to give.
+    [InlineData(31, 30, true, false)]
+    // Clients would notice the pause.
+    [InlineData(100, 30, false, false)]
+    // To move so many objects would take too long.
+    [InlineData(1000, 900, true, false)]
+    public void Growth_counts_when_it_is_large_and_the_broker_is_idle(int grownMb, int heapMb, bool isIdle, bool counts)
+    {
+        Assert.False(_relief.HasGrown(Well));
+        Assert.Equal(counts, _relief.HasGrown(Well with { UsedMb = Well.UsedMb + grownMb, HeapMb = heapMb, IsIdle = isIdle }));
+    }
+
+    [Fact]
+    public void Growth_that_stays_after_three_tries_is_left_alone()
+    {
+        var grown = Well with { UsedMb = Well.UsedMb + 100, IsIdle = true };
+        Assert.False(_relief.HasGrown(Well));
+        for (var i = 0; i < 3; i++)
+        {
+            Assert.True(_relief.HasGrown(grown));
+            _relief.Gave(grown.UsedMb, grown.UsedMb, grown.LimitMb);
+        }
+
+        Assert.False(_relief.HasGrown(grown));
+        Assert.True(_relief.HasGrown(grown with { UsedMb = grown.UsedMb + 32 }));
+    }
+
     [Theory]
     [InlineData(30, 200, true)]
     // Little to give.
