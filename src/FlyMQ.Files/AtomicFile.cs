@@ -46,6 +46,9 @@ public static class AtomicFile
     /// <summary>The second half: the flushed file takes the place of the old one.</summary>
     public static void TakePlace(IFiles files, string path) => files.Rename(path + Suffix, path);
 
+    /// <summary>Deletes what a failed write has left beside a file.</summary>
+    public static void Discard(IFiles files, string path) => files.Delete(path + Suffix);
+
     /// <returns>Null when the disk cannot read the file.</returns>
     /// <exception cref="StorageShortageException">No file can be opened now.</exception>
     public static byte[]? TryRead(IFiles files, string path)

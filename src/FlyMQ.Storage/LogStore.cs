@@ -30,6 +30,8 @@ public sealed class LogStore : ILogStore
     private readonly SettleQueue _queue;
     private readonly Checkpointer _checkpointer;
     private readonly Checkpoints _checkpoints;
+    private readonly StartsFile _startsFile;
+    private readonly RoomMaker _roomMaker;
     private readonly Settler _settler;
     private readonly Lock _closing = new();
     private bool _closed;
@@ -54,7 +56,9 @@ public sealed class LogStore : ILogStore
         Removals = new FileRemovals(Files, Events, options.Threads ? OnOwnThreadAsync : null);
         _checkpointer = new Checkpointer(Files, options, _logs, Stepped);
         _queue = new SettleQueue(this, _logs, _checkpointer);
-        _checkpoints = new Checkpoints(this, _logs, _queue, _checkpointer);
+        _startsFile = new StartsFile(Files, options.DataDir);
+        _roomMaker = new RoomMaker(this, _logs, _queue, _checkpointer, _startsFile, options.Sync);
+        _checkpoints = new Checkpoints(this, _logs, _queue, _checkpointer, _roomMaker);
         _settler = new Settler(this, _logs, _queue, _checkpoints, _checkpointer, _chunks, _space, TimeSpan.FromMilliseconds(Math.Min(options.RetentionCheckIntervalMs, int.MaxValue)));
         Journal = null!;
     }
@@ -357,6 +361,20 @@ public sealed class LogStore : ILogStore
         return expired;
     }
 
+    /// <summary>Raises the start of a log to what it has given up, without the journal. The start stays where it is if that cannot be written either.</summary>
+    internal Task RaiseStartWithoutRoomAsync(PartitionLog log) => OnSettlerAsync(() =>
+    {
+        _checkpoints.EndOnce();
+        _roomMaker.RaiseStartOf(log);
+    });
+
+    /// <summary>Deletes a segment that its log has dropped.</summary>
+    internal void DeleteSegment(PartitionLog log, Segment segment)
+    {
+        Events.SegmentDeleted(log.Topic, log.Id.Partition, segment.BaseOffset.Value, segment.Size, "retention");
+        segment.Delete();
+    }
+
     /// <summary>A log has something to settle. Any thread.</summary>
     internal void QueueToSettle(PartitionLog log)
     {
@@ -407,11 +425,17 @@ public sealed class LogStore : ILogStore
 
     private void Recover(Func<TopicIdPartition, LogConfig> configOf, RecoveryProgress? progress, CancellationToken cancellation)
     {
-        var recovery = new StoreRecovery(this, _options, _logs, _strays, _folders, Removals, _chunks, _queue, _checkpoints, _checkpointer);
+        var recovery = new StoreRecovery(this, _options, _logs, _strays, _folders, Removals, _chunks, _queue, _checkpoints, _checkpointer, _startsFile);
         Journal = recovery.OpenLogs(configOf, progress, cancellation);
         Journal.Failed = reason => Fail(new IOException(reason), reason);
         recovery.End();
         _checkpoints.MayDropSegments = true;
+        _roomMaker.Checkpointed();
+        if (Failure is { } failure)
+        {
+            throw new IOException(failure);
+        }
+
         _space.LookOnce();
     }
 

@@ -169,6 +169,12 @@ internal sealed class PartitionLog : IPartitionLog
             return;
         }
 
+        if (FenceReason is null && _store.Journal.LacksRoom && !Config.MayUseReserve)
+        {
+            await AdvanceStartWithoutRoomAsync(startOffset).ConfigureAwait(false);
+            return;
+        }
+
         RequireWritable();
         // Set this before the journal record is written. A checkpoint may cover that record, and then no replay reads it. So the checkpoint must already have the new start offset.
         lock (State.Gate)
@@ -395,6 +401,21 @@ internal sealed class PartitionLog : IPartitionLog
         {
             // Refuse instead of waiting: the caller, and everybody who waits for it, would wait until the disk has room.
             throw new StorageFullException("The journal has no room: nothing is written until there is some.");
+        }
+    }
+
+    // A client may delete records in order to make room, so this must not need any.
+    private async ValueTask AdvanceStartWithoutRoomAsync(Offset startOffset)
+    {
+        lock (State.Gate)
+        {
+            State.GiveUpBelow(startOffset);
+        }
+
+        await _store.RaiseStartWithoutRoomAsync(this).ConfigureAwait(false);
+        if (StartOffset < startOffset)
+        {
+            throw new StorageFullException("The disk has no room for the new start offset. The records are deleted when there is some.");
         }
     }
 

@@ -156,11 +156,47 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
             }
         }
 
+        // The checkpoint names the segment that was the last when it began. The next start needs its file, even if the settler has begun another segment since.
+        return Drop(start, mayDrop ? Offset.Min(flush.Superfluous, flush.Checkpoint.SegmentBase) : Offset.Zero);
+    }
+
+    /// <summary>The start that the log can have without a new checkpoint. A segment stays if the next start would need it to know the producers.</summary>
+    /// <param name="recoveryPoint">The end of the log in the checkpoint on disk.</param>
+    public RaisedStart StartWithoutCheckpoint(Offset recoveryPoint)
+    {
+        var start = state.NextStart;
+        for (var below = state.SegmentsBelow(start); below > 0; below--)
+        {
+            var first = state.Segments[below].BaseOffset;
+            if (snapshots.NoneBelow >= first)
+            {
+                return new RaisedStart(start, first, NoProducersBelow: first);
+            }
+
+            // The next start deletes the snapshots after the end that it knows. That end is the checkpoint's, or the first segment's base if this is greater.
+            if (snapshots.HasBetween(first, Offset.Max(first, recoveryPoint)))
+            {
+                return new RaisedStart(start, first, NoProducersBelow: Offset.Zero);
+            }
+        }
+
+        return new RaisedStart(start, Offset.Zero, Offset.Zero);
+    }
+
+    /// <summary>Called when the result of <see cref="StartWithoutCheckpoint"/> is on disk.</summary>
+    /// <returns>Segments that are out of sight; their files may go.</returns>
+    public Segment[] StartAt(RaisedStart start)
+    {
+        log.RaiseStart(start.StartOffset);
+        return Drop(start.StartOffset, start.FirstSegment);
+    }
+
+    private Segment[] Drop(Offset start, Offset superfluous)
+    {
         lock (state.Gate)
         {
             state.Epochs.TrimTo(start);
-            // The checkpoint names the segment that was the last when it began. The next start needs its file, even if the settler has begun another segment since.
-            var below = mayDrop ? state.SegmentsBelow(Offset.Min(flush.Superfluous, flush.Checkpoint.SegmentBase)) : 0;
+            var below = state.SegmentsBelow(superfluous);
             if (below == 0)
             {
                 return [];

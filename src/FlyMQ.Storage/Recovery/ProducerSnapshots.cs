@@ -112,6 +112,15 @@ internal sealed class ProducerSnapshots(SegmentFiles files)
         }
     }
 
+    /// <summary>True when a snapshot was written whose offset is between two others, both included.</summary>
+    public bool HasBetween(Offset from, Offset upTo)
+    {
+        lock (_lock)
+        {
+            return _onDisk.Exists(offset => offset >= from && offset <= upTo);
+        }
+    }
+
     /// <summary>Every snapshot written before is on disk when it returns. One thread at a time, beside the settler.</summary>
     public void Flush()
     {

@@ -25,6 +25,7 @@ internal sealed class StoreRecovery
     private readonly SettleQueue _queue;
     private readonly Checkpoints _checkpoints;
     private readonly Checkpointer _checkpointer;
+    private readonly StartsFile _startsFile;
     private readonly IFiles _files;
     private readonly string _topicsPath;
     private readonly string _journalPath;
@@ -43,12 +44,13 @@ internal sealed class StoreRecovery
     /// <param name="queue">Settles what the journal has.</param>
     /// <param name="checkpoints">The store's checkpoints.</param>
     /// <param name="checkpointer">Gets the checkpoint that is found.</param>
+    /// <param name="startsFile">Has the start offsets that were raised after that checkpoint.</param>
     public StoreRecovery(
         LogStore store, LogStoreOptions options, ConcurrentDictionary<TopicIdPartition, PartitionLog> logs, StrayLogs strays, LogFolders folders, FileRemovals removals, ChunkPool chunks,
-        SettleQueue queue, Checkpoints checkpoints, Checkpointer checkpointer)
+        SettleQueue queue, Checkpoints checkpoints, Checkpointer checkpointer, StartsFile startsFile)
     {
         (_store, _options, _logs, _strays, _folders, _removals) = (store, options, logs, strays, folders, removals);
-        (_chunks, _queue, _checkpoints, _checkpointer) = (chunks, queue, checkpoints, checkpointer);
+        (_chunks, _queue, _checkpoints, _checkpointer, _startsFile) = (chunks, queue, checkpoints, checkpointer, startsFile);
         _files = store.Files;
         _topicsPath = store.TopicsPath;
         _journalPath = Path.Combine(options.DataDir, "journal");
@@ -79,8 +81,10 @@ internal sealed class StoreRecovery
 
         var reader = new JournalReader(_files, _journalPath, _clean);
         reader.RequireContinuation(checkpoint.Generation, checkpoint.CoveredSequence);
-        FindLogs(checkpoint, configOf, cancellation);
-        _checkpointer.Restore(checkpoint);
+        var starts = _clean ? [] : _startsFile.Recover();
+        FindLogs(checkpoint, starts, configOf, cancellation);
+        // Later checkpoints repeat the line of a damaged log, so it has to have the raised start.
+        _checkpointer.Restore(checkpoint with { Logs = checkpoint.Logs.ToDictionary(l => l.Key, l => starts.GetValueOrDefault(l.Key).Over(l.Value)) });
         foreach (var log in _clean ? [] : _logs.Values)
         {
             _checkpointer.Add(log);
@@ -122,7 +126,7 @@ internal sealed class StoreRecovery
         return Math.Min(_options.JournalBytes, Math.Max(2L * _options.JournalFileBytes, share));
     }
 
-    private void FindLogs(StoreCheckpoint checkpoint, Func<TopicIdPartition, LogConfig> configOf, CancellationToken cancellation)
+    private void FindLogs(StoreCheckpoint checkpoint, Dictionary<TopicIdPartition, RaisedStart> starts, Func<TopicIdPartition, LogConfig> configOf, CancellationToken cancellation)
     {
         foreach (var entry in _files.List(_topicsPath).Where(e => e.IsFolder))
         {
@@ -160,7 +164,7 @@ internal sealed class StoreRecovery
             }
 
             var (saved, fence) = known ? (logCheckpoint, checkpoint.Fences.GetValueOrDefault(id)) : _strays.CheckpointIn(folder, id);
-            LogRecovery.Open(log, saved, fence, _clean && known);
+            LogRecovery.Open(log, starts.GetValueOrDefault(id).Over(saved), fence, _clean && known);
             _logs[id] = log;
         }
 

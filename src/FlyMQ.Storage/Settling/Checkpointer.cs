@@ -62,17 +62,19 @@ internal sealed class Checkpointer(IFiles files, LogStoreOptions options, Concur
             // Log files come first: a flushed one can be closed if the other files lack a handle.
             FlushLogFiles(round.Logs);
             FlushOtherFiles(round.Logs);
+            var lines = new Dictionary<TopicIdPartition, LogCheckpoint>(_written);
             foreach (var flush in round.Logs)
             {
-                _written[flush.Log.Id] = flush.Done();
+                lines[flush.Log.Id] = flush.Done();
             }
 
-            foreach (var id in _written.Keys.Where(id => !logs.ContainsKey(id)).ToList())
+            foreach (var id in lines.Keys.Where(id => !logs.ContainsKey(id)).ToList())
             {
-                _written.Remove(id);
+                lines.Remove(id);
             }
 
-            StoreCheckpoint.Write(files, options.DataDir, new StoreCheckpoint(round.CoveredSequence, round.Generation, _written, round.Fences));
+            StoreCheckpoint.Write(files, options.DataDir, new StoreCheckpoint(round.CoveredSequence, round.Generation, lines, round.Fences));
+            _written = lines;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -12,7 +12,8 @@ namespace FlyMQ.Storage.Settling;
 /// <param name="logs">The logs of the store.</param>
 /// <param name="queue">What has to be settled first.</param>
 /// <param name="checkpointer">Writes the checkpoint.</param>
-internal sealed class Checkpoints(LogStore store, ConcurrentDictionary<TopicIdPartition, PartitionLog> logs, SettleQueue queue, Checkpointer checkpointer)
+/// <param name="roomMaker">Deletes segments when the disk has no room for the checkpoint.</param>
+internal sealed class Checkpoints(LogStore store, ConcurrentDictionary<TopicIdPartition, PartitionLog> logs, SettleQueue queue, Checkpointer checkpointer, RoomMaker roomMaker)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1), RetryInterval = TimeSpan.FromMilliseconds(500);
 
@@ -147,8 +148,16 @@ internal sealed class Checkpoints(LogStore store, ConcurrentDictionary<TopicIdPa
     {
         foreach (var (log, segment) in checkpointer.End(round, MayDropSegments))
         {
-            store.Events.SegmentDeleted(log.Topic, log.Id.Partition, segment.BaseOffset.Value, segment.Size, "retention");
-            segment.Delete();
+            store.DeleteSegment(log, segment);
+        }
+
+        if (MayDropSegments && round.Failure is null)
+        {
+            roomMaker.Checkpointed();
+        }
+        else if (MayDropSegments && round.Failure is StorageFullException)
+        {
+            roomMaker.DeleteSegments();
         }
 
         switch (round.Failure)

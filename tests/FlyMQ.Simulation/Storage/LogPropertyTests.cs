@@ -10,16 +10,17 @@ public class LogPropertyTests(ITestOutputHelper output)
     [Theory, InlineData(SyncMode.Commit, 600), InlineData(SyncMode.Interval, 200), InlineData(SyncMode.None, 200)]
     public void Nothing_acknowledged_is_lost_and_nothing_appears(SyncMode sync, int seeds)
     {
-        int acknowledged = 0, powerLosses = 0;
+        int acknowledged = 0, powerLosses = 0, deletions = 0;
         var count = Seeds.Run(seeds, (seed, story) =>
         {
             var run = new LogRun(seed, story, sync);
             run.Go(Steps);
             Interlocked.Add(ref acknowledged, run.Acknowledged);
             Interlocked.Add(ref powerLosses, run.PowerLosses);
+            Interlocked.Add(ref deletions, run.DeletionsWithoutRoom);
         });
-        output.WriteLine($"{count} seeds: {acknowledged} acknowledgements, {powerLosses} power losses.");
-        Assert.True(count < 100 || (acknowledged > count && powerLosses > count));
+        output.WriteLine($"{count} seeds: {acknowledged} acknowledgements, {powerLosses} power losses, {deletions} deletions without room.");
+        Assert.True(count < 100 || (acknowledged > count && powerLosses > count && deletions > count / 10));
     }
 
     [Fact]

@@ -54,6 +54,8 @@ internal sealed class LogRun
 
     public int PowerLosses { get; private set; }
 
+    public int DeletionsWithoutRoom { get; private set; }
+
     public void Go(int steps)
     {
         Restart();
@@ -114,7 +116,7 @@ internal sealed class LogRun
 
     private void Step()
     {
-        switch (_random.Next(103))
+        switch (_random.Next(105))
         {
             case < 30:
                 Append();
@@ -193,9 +195,38 @@ internal sealed class LogRun
             case < 102:
                 _disk.MaxHandles = int.MaxValue;
                 break;
+            case < 104:
+                DeleteWithoutRoom();
+                break;
             default:
                 _disk.Capacity = long.MaxValue;
                 break;
+        }
+    }
+
+    // Another program takes all room, also that of deleted segments. No checkpoint can be written meanwhile.
+    private void DeleteWithoutRoom()
+    {
+        Tell("No room at all.");
+        _store!.SettleOnce();
+        _disk.Capacity = 0;
+        for (var steps = _random.Next(1, 5); steps > 0; steps--)
+        {
+            RaiseHighWatermark();
+            _time.Advance(TimeSpan.FromMinutes(_random.Next(60)));
+            var before = _disk.UsedBytes;
+            ApplyRetention();
+            DeletionsWithoutRoom += _disk.Capacity == 0 && _disk.UsedBytes < before ? 1 : 0;
+            WriterGoesOn();
+            AdvanceStart();
+        }
+
+        _disk.Capacity = long.MaxValue;
+        if (_random.Next(2) == 0)
+        {
+            // The process ends before its next checkpoint, or in it.
+            _disk.LosePowerAfter(_random.Next(10));
+            Tell("The power will go.");
         }
     }
 

@@ -1,0 +1,132 @@
+using System.Buffers.Binary;
+using FlyMQ.Records;
+using FlyMQ.Files;
+
+namespace FlyMQ.Storage.Recovery;
+
+/// <summary>
+/// The file <c>log-starts</c>: start offsets that were raised while the disk had no room for a checkpoint. The file has its blocks in advance and is overwritten in place. Its two halves are written in
+/// turn, each with all entries, so a torn write leaves the entries that were on disk before. Used by the thread that opens the store, then by the settler.
+/// </summary>
+/// <remarks>A half has a checksum of its rest, the number of entries, and the entries: topic id, partition, and the offsets of a <see cref="RaisedStart"/>.</remarks>
+internal sealed class StartsFile(IFiles files, string dataDir)
+{
+    public const string FileName = "log-starts";
+    public const int MostEntries = (HalfBytes - HeaderBytes) / EntryBytes;
+    private const int HalfBytes = 32 << 10, HeaderBytes = 8, EntryBytes = 44;
+
+    private readonly string _path = Path.Combine(dataDir, FileName);
+    private int _nextHalf;
+
+    /// <summary>True when the file and its name are on disk.</summary>
+    public bool IsReserved { get; private set; }
+
+    /// <summary>Creates the file if there is none.</summary>
+    /// <exception cref="IOException"/>
+    public void Reserve()
+    {
+        if (IsReserved)
+        {
+            return;
+        }
+
+        if (!files.FileExists(_path))
+        {
+            Create();
+        }
+
+        files.SyncFolder(dataDir);
+        IsReserved = true;
+    }
+
+    /// <summary>Called at a start after a crash. The entries of both halves, which are on disk when it returns.</summary>
+    /// <exception cref="IOException"/>
+    public Dictionary<TopicIdPartition, RaisedStart> Recover()
+    {
+        var starts = new Dictionary<TopicIdPartition, RaisedStart>();
+        // Without the file, the segments that were deleted by it count as lost, and their logs are fenced.
+        if (!files.FileExists(_path) || AtomicFile.TryRead(files, _path) is not { Length: 2 * HalfBytes } bytes)
+        {
+            return starts;
+        }
+
+        Decode(bytes.AsSpan(0, HalfBytes), starts);
+        Decode(bytes.AsSpan(HalfBytes), starts);
+        if (starts.Count > 0)
+        {
+            // The recovery deletes segments by these entries. The process that wrote them may have ended before its flush, or the flush may have failed.
+            WriteInPlace(bytes, 0);
+        }
+
+        return starts;
+    }
+
+    /// <summary>Durable when it returns.</summary>
+    /// <param name="starts">All entries that the checkpoint on disk does not cover; <see cref="MostEntries"/> at most.</param>
+    /// <exception cref="IOException"/>
+    public void Write(IReadOnlyDictionary<TopicIdPartition, RaisedStart> starts)
+    {
+        WriteInPlace(Encode(starts), _nextHalf * HalfBytes);
+        _nextHalf = 1 - _nextHalf;
+    }
+
+    private void Create()
+    {
+        try
+        {
+            // The zeros are written, because some file systems need room to convert blocks that are only allocated.
+            AtomicFile.Replace(files, _path, new byte[2 * HalfBytes]);
+        }
+        catch (StorageFullException)
+        {
+            // The next checkpoint needs the room.
+            AtomicFile.Discard(files, _path);
+            throw;
+        }
+    }
+
+    private void WriteInPlace(byte[] bytes, long position)
+    {
+        using var file = files.Open(_path, FileOpenMode.Existing);
+        file.Write(bytes, position);
+        file.Flush();
+    }
+
+    private static byte[] Encode(IReadOnlyDictionary<TopicIdPartition, RaisedStart> starts)
+    {
+        var half = new byte[HalfBytes];
+        BinaryPrimitives.WriteInt32BigEndian(half.AsSpan(4), starts.Count);
+        var entry = half.AsSpan(HeaderBytes);
+        foreach (var (id, start) in starts)
+        {
+            id.TopicId.ToByteArray(bigEndian: true).CopyTo(entry);
+            BinaryPrimitives.WriteInt32BigEndian(entry[16..], id.Partition);
+            BinaryPrimitives.WriteInt64BigEndian(entry[20..], start.StartOffset.Value);
+            BinaryPrimitives.WriteInt64BigEndian(entry[28..], start.FirstSegment.Value);
+            BinaryPrimitives.WriteInt64BigEndian(entry[36..], start.NoProducersBelow.Value);
+            entry = entry[EntryBytes..];
+        }
+
+        BinaryPrimitives.WriteUInt32BigEndian(half, Crc32C.Compute(half.AsSpan(4)));
+        return half;
+    }
+
+    private static void Decode(ReadOnlySpan<byte> half, Dictionary<TopicIdPartition, RaisedStart> starts)
+    {
+        if (BinaryPrimitives.ReadUInt32BigEndian(half) != Crc32C.Compute(half[4..]))
+        {
+            // This half was never written, or its write was torn.
+            return;
+        }
+
+        var entry = half[HeaderBytes..];
+        for (var left = BinaryPrimitives.ReadInt32BigEndian(half[4..]); left > 0; left--)
+        {
+            var id = new TopicIdPartition(new Guid(entry[..16], bigEndian: true), BinaryPrimitives.ReadInt32BigEndian(entry[16..]));
+            starts[id] = new RaisedStart(OffsetIn(entry[20..]), OffsetIn(entry[28..]), OffsetIn(entry[36..])).With(starts.GetValueOrDefault(id));
+            entry = entry[EntryBytes..];
+        }
+    }
+
+    private static Offset OffsetIn(ReadOnlySpan<byte> bytes) => new(BinaryPrimitives.ReadInt64BigEndian(bytes));
+}
