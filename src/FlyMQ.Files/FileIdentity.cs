@@ -16,6 +16,9 @@ internal readonly struct FileIdentity : IEquatable<FileIdentity>
     [FieldOffset(136)]
     private readonly ulong _device;
 
+    /// <summary>The number of the file's file system.</summary>
+    public ulong Device => _device;
+
     public static bool operator ==(FileIdentity left, FileIdentity right) => left.Equals(right);
 
     public static bool operator !=(FileIdentity left, FileIdentity right) => !left.Equals(right);

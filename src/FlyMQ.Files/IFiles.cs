@@ -45,6 +45,9 @@ public interface IFiles
     /// <exception cref="IOException">Something could not be written. It may be a file of another program.</exception>
     void SyncAll(string path);
 
+    /// <summary>A number for the file system that holds <paramref name="path"/>. One <see cref="SyncAll"/> serves all paths with the same number.</summary>
+    ulong FileSystemOf(string path);
+
     /// <summary>Bytes that may still be written to the file system that holds <paramref name="path"/>.</summary>
     long FreeBytes(string path);
 

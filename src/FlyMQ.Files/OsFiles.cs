@@ -125,6 +125,8 @@ public sealed class OsFiles : IFiles
         }
     }
 
+    public ulong FileSystemOf(string path) => LibC.IdentityOf(path)?.Device ?? throw new DirectoryNotFoundException($"statx {path}: no such file or folder");
+
     public long FreeBytes(string path) => new DriveInfo(path).AvailableFreeSpace;
 
     public IDisposable? TryLock(string path)

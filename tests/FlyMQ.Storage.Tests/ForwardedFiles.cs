@@ -29,6 +29,8 @@ internal abstract class ForwardedFiles : IFiles
 
     public virtual void SyncAll(string path) => OsFiles.Instance.SyncAll(path);
 
+    public virtual ulong FileSystemOf(string path) => OsFiles.Instance.FileSystemOf(path);
+
     public long FreeBytes(string path) => OsFiles.Instance.FreeBytes(path);
 
     public IDisposable? TryLock(string path) => OsFiles.Instance.TryLock(path);

@@ -276,6 +276,8 @@ public sealed class OpenFilesTests : IDisposable
 
         public void SyncAll(string path) => OsFiles.Instance.SyncAll(path);
 
+        public ulong FileSystemOf(string path) => OsFiles.Instance.FileSystemOf(path);
+
         public long FreeBytes(string path) => OsFiles.Instance.FreeBytes(path);
 
         public IDisposable? TryLock(string path) => OsFiles.Instance.TryLock(path);

@@ -55,6 +55,8 @@ internal sealed class HandleSparingFiles(IFiles files, Func<bool> closeOne) : IF
 
     public void SyncAll(string path) => Try(() => files.SyncAll(path));
 
+    public ulong FileSystemOf(string path) => files.FileSystemOf(path);
+
     public long FreeBytes(string path) => files.FreeBytes(path);
 
     public IDisposable? TryLock(string path) => Try(() => files.TryLock(path));

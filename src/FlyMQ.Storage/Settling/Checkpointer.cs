@@ -154,7 +154,7 @@ internal sealed class Checkpointer(IFiles files, LogStoreOptions options, Concur
                 segment.Segment.BeginSync();
             }
 
-            together = TrySyncAll();
+            together = TrySyncAll([options.DataDir]);
         }
 
         foreach (var flush in flushes)
@@ -172,11 +172,15 @@ internal sealed class Checkpointer(IFiles files, LogStoreOptions options, Concur
     }
 
     // Since Linux 5.8 this also fails when a file of another program could not be written. So the caller flushes each of its files, which tells whether one of them is concerned.
-    private bool TrySyncAll()
+    private bool TrySyncAll(IEnumerable<string> folders)
     {
         try
         {
-            files.SyncAll(options.DataDir);
+            foreach (var folder in folders.DistinctBy(files.FileSystemOf))
+            {
+                files.SyncAll(folder);
+            }
+
             return true;
         }
         catch (IOException)
@@ -207,7 +211,7 @@ internal sealed class Checkpointer(IFiles files, LogStoreOptions options, Concur
         }
     }
 
-    // Writes the files of all logs and flushes them with one call. Then renames files, and flushes all names with a second call. False when one of the two fails: the files have to be written again.
+    // Writes the files of all logs and flushes them with one call for each file system. Then renames files, and flushes all names in the same way. False when a flush fails: the files have to be written again.
     private bool TryFlushOtherFilesTogether(IReadOnlyList<LogFlush> flushes)
     {
         var epochs = new Queue<PartitionLog>();
@@ -225,7 +229,7 @@ internal sealed class Checkpointer(IFiles files, LogStoreOptions options, Concur
                 }
             }
 
-            if (!TrySyncAll())
+            if (!TrySyncAll(flushes.Where(l => l.HasIndexes).Select(l => l.Log).Concat(epochs).Select(log => log.Folder)))
             {
                 return false;
             }
@@ -246,7 +250,7 @@ internal sealed class Checkpointer(IFiles files, LogStoreOptions options, Concur
                 }
             }
 
-            isDone = TrySyncAll();
+            isDone = TrySyncAll(folders.Select(log => log.Folder));
             return isDone;
         }
         finally

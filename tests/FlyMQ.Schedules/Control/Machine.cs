@@ -54,6 +54,8 @@ internal sealed class Machine(SimulatedDisk disk) : IFiles
         Do(() => disk.SyncAll(path));
     }
 
+    public ulong FileSystemOf(string path) => disk.FileSystemOf(path);
+
     public long FreeBytes(string path) => Do(() => disk.FreeBytes(path));
 
     public IDisposable? TryLock(string path) => disk.TryLock(path);

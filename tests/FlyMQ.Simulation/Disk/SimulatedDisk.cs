@@ -282,6 +282,8 @@ internal sealed class SimulatedDisk(Random random) : IFiles
         }
     }
 
+    public ulong FileSystemOf(string path) => 0;
+
     public long FreeBytes(string path)
     {
         CheckPower();
