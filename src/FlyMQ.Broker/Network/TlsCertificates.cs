@@ -94,22 +94,10 @@ internal sealed class TlsCertificates : IDisposable
                     ClientCertificateRequired = true,
                     // A resumed session does not show the certificate again.
                     AllowTlsResume = false,
-                    CertificateChainPolicy = Policy(authorities),
+                    CertificateChainPolicy = OfflineChains.Policy(authorities),
                     RemoteCertificateValidationCallback = (_, shown, _, errors) =>
                         shown is null ? _options.ClientCertificates == ClientCertificates.Requested : errors == SslPolicyErrors.None,
                 });
-    }
-
-    private static X509ChainPolicy Policy(X509Certificate2Collection? authorities)
-    {
-        var policy = new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck };
-        if (authorities is not null)
-        {
-            policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-            policy.CustomTrustStore.AddRange(authorities);
-        }
-
-        return policy;
     }
 
     private static X509Certificate2Collection Certificates(string path)

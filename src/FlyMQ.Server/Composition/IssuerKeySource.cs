@@ -1,3 +1,5 @@
+using FlyMQ.Security.Certificates;
+
 namespace FlyMQ.Server.Composition;
 
 /// <summary>Reads the keys of the issuer of OAuth tokens, from a file or from an address.</summary>
@@ -14,8 +16,9 @@ internal static class IssuerKeySource
             return cancellation => File.ReadAllTextAsync(location, cancellation);
         }
 
+        var handler = new SocketsHttpHandler { PooledConnectionLifetime = TimeSpan.FromMinutes(5), SslOptions = { CertificateChainPolicy = OfflineChains.Policy(authorities: null) } };
         // It lives as long as the process.
-        var client = new HttpClient(new SocketsHttpHandler { PooledConnectionLifetime = TimeSpan.FromMinutes(5) }) { Timeout = Limit, MaxResponseContentBufferSize = MostBytes };
+        var client = new HttpClient(handler) { Timeout = Limit, MaxResponseContentBufferSize = MostBytes };
         return cancellation => client.GetStringAsync(new Uri(location), cancellation);
     }
 

@@ -34,13 +34,16 @@ internal sealed class Client : IAsyncDisposable
     /// <summary>Connects to a listener with TLS.</summary>
     /// <param name="authority">Signed the broker's certificate.</param>
     /// <param name="certificate">The client's own; null for none.</param>
-    public static async Task<Client> ConnectTlsAsync(IPEndPoint broker, X509Certificate2 authority, X509Certificate2? certificate)
+    /// <param name="issuers">The certificates that the client shows with its own.</param>
+    public static async Task<Client> ConnectTlsAsync(IPEndPoint broker, X509Certificate2 authority, X509Certificate2? certificate, params X509Certificate2[] issuers)
     {
         var plain = await ConnectAsync(broker);
         var tls = new SslStream(plain._stream);
         var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
         policy.CustomTrustStore.Add(authority);
-        var options = new SslClientAuthenticationOptions { TargetHost = "localhost", CertificateChainPolicy = policy, ClientCertificates = certificate is null ? null : [certificate] };
+        var options = new SslClientAuthenticationOptions { TargetHost = "localhost", CertificateChainPolicy = policy };
+        // Offline, so that only the broker could contact an address in the certificate.
+        options.ClientCertificateContext = certificate is null ? null : SslStreamCertificateContext.Create(certificate, [.. issuers], offline: true);
         await tls.AuthenticateAsClientAsync(options).WaitAsync(Patience);
         return new Client(tls);
     }

@@ -10,10 +10,10 @@ internal sealed class TestCertificates : IDisposable
     private readonly ECDsa _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
     private readonly X509Certificate2 _authority;
 
-    public TestCertificates()
+    public TestCertificates(string name = "CN=Test Authority")
     {
         Folder = Directory.CreateTempSubdirectory("flymq-certificates-").FullName;
-        var request = new CertificateRequest("CN=Test Authority", _key, HashAlgorithmName.SHA256);
+        var request = new CertificateRequest(name, _key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
         _authority = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddYears(1));
         File.WriteAllText(AuthorityFile, _authority.ExportCertificatePem());
@@ -28,7 +28,7 @@ internal sealed class TestCertificates : IDisposable
     public static string KeyOf(string certificateFile) => Path.ChangeExtension(certificateFile, "key");
 
     /// <returns>The certificate's file. The key is beside it.</returns>
-    public string Issue(string file, string subject, TimeSpan lifetime, bool isClient = false, X509KeyUsageFlags? use = null)
+    public string Issue(string file, string subject, TimeSpan lifetime, bool isClient = false, X509KeyUsageFlags? use = null, string? issuerUrl = null)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest(subject, key, HashAlgorithmName.SHA256);
@@ -36,6 +36,12 @@ internal sealed class TestCertificates : IDisposable
         if (use is { } flags)
         {
             request.CertificateExtensions.Add(new X509KeyUsageExtension(flags, critical: true));
+        }
+
+        if (issuerUrl is not null)
+        {
+            request.CertificateExtensions.Add(new X509AuthorityInformationAccessExtension(ocspUris: [issuerUrl], caIssuersUris: [issuerUrl]));
+            request.CertificateExtensions.Add(CertificateRevocationListBuilder.BuildCrlDistributionPointExtension([issuerUrl]));
         }
 
         var names = new SubjectAlternativeNameBuilder();

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Tests.Running;
@@ -39,6 +40,25 @@ public sealed class TlsTests(TlsTests.Broker broker) : IClassFixture<TlsTests.Br
                 await client.AskAsync(new ApiVersionsRequest(), 0);
             });
         }
+    }
+
+    [Fact]
+    public async Task The_broker_contacts_no_address_that_a_certificate_names()
+    {
+        using var named = new TcpListener(IPAddress.Loopback, 0);
+        named.Start();
+        var url = $"http://{named.LocalEndpoint}/issuer";
+        using var others = new TestCertificates("CN=Other Authority");
+        async Task AskAsync(TestCertificates authority)
+        {
+            var file = authority.Issue("ben.pem", "CN=Ben,OU=sales", TimeSpan.FromDays(1), isClient: true, issuerUrl: url);
+            await using var client = await ConnectAsync(broker.Mutual, X509Certificate2.CreateFromPemFile(file, TestCertificates.KeyOf(file)));
+            await client.AskAsync(new ApiVersionsRequest(), 0);
+        }
+
+        await AskAsync(broker.Certificates);
+        await Assert.ThrowsAnyAsync<Exception>(() => AskAsync(others));
+        Assert.False(named.Pending());
     }
 
     [Fact]

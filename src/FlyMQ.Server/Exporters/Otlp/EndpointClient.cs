@@ -2,6 +2,7 @@ using System.Net.Http.Headers;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using FlyMQ.Security.Certificates;
 using FlyMQ.Server.Options;
 
 namespace FlyMQ.Server.Exporters.Otlp;
@@ -36,7 +37,7 @@ internal static class EndpointClient
 
     private static SslClientAuthenticationOptions Tls(OtlpConnection connection)
     {
-        var tls = new SslClientAuthenticationOptions();
+        var tls = new SslClientAuthenticationOptions { CertificateChainPolicy = OfflineChains.Policy(authorities: null) };
         if (connection.Certificate is { } path)
         {
             var trusted = Read(connection.Keys.Certificate, path, () =>
@@ -45,8 +46,7 @@ internal static class EndpointClient
                 certificates.ImportFromPemFile(path);
                 return certificates.Count > 0 ? certificates : throw new CryptographicException("there is no certificate in it");
             });
-            tls.CertificateChainPolicy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
-            tls.CertificateChainPolicy.CustomTrustStore.AddRange(trusted);
+            tls.CertificateChainPolicy = OfflineChains.Policy(trusted);
         }
 
         if (connection is { ClientCertificate: { } certificate, ClientKey: { } key })
