@@ -6,6 +6,7 @@ using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Quotas;
 using FlyMQ.Security;
+using FlyMQ.Security.Users;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
@@ -42,6 +43,8 @@ internal sealed class ClientListeners : IAsyncDisposable
     private readonly ConcurrentDictionary<long, (ClientConnection Connection, Task Running)> _connections = new();
     private readonly ConcurrentDictionary<IPAddress, int> _perAddress = new();
     private readonly TaskCompletionSource _open = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    // Half of the cores: the others serve clients that are connected.
+    private readonly FairPlaces _handshakes = new(Math.Max(1, Environment.ProcessorCount / 2));
     private readonly TlsOptions _tls;
     private readonly ClientQuotas _quotas;
     private TlsCertificates? _certificates;
@@ -162,7 +165,7 @@ internal sealed class ClientListeners : IAsyncDisposable
                         listen.Use(next => connection => AdmitAsync(connection, binding.Protocol.IsEncrypted, next));
                         if (binding.Protocol.IsEncrypted)
                         {
-                            listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => ValueTask.FromResult(_certificates!.ForListener(binding.Protocol.HasSasl)) });
+                            UseTls(listen, binding.Protocol.HasSasl);
                         }
 
                         listen.Run(connection => ServeAsync(connection, NewClient(binding, connection)));
@@ -211,6 +214,23 @@ internal sealed class ClientListeners : IAsyncDisposable
 
         _certificates?.Dispose();
         _stopping.Dispose();
+    }
+
+    private void UseTls(ListenOptions listen, bool hasSasl)
+    {
+        listen.Use(next => connection =>
+        {
+            var transport = new HandshakeTransport(connection.Transport, _handshakes, FailedLogins.NetworkOf(RemoteOf(connection).Address));
+            connection.Transport = transport;
+            connection.Features.Set(transport);
+            return next(connection);
+        });
+        listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => ValueTask.FromResult(_certificates!.ForListener(hasSasl)) });
+        listen.Use(next => connection =>
+        {
+            connection.Features.Get<HandshakeTransport>()!.EndHandshake();
+            return next(connection);
+        });
     }
 
     /// <summary>Lets a connection go on if there are not too many, once the broker is open.</summary>

@@ -1,0 +1,61 @@
+using System.IO.Pipelines;
+using System.Net;
+using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Network;
+
+namespace FlyMQ.Broker.Tests.Security;
+
+public sealed class HandshakeTransportTests
+{
+    private readonly Pipe _received = new(new PipeOptions(readerScheduler: PipeScheduler.Inline, useSynchronizationContext: false));
+    private readonly FairPlaces _places = new(1);
+    private readonly HandshakeTransport _transport;
+
+    public HandshakeTransportTests() => _transport = new HandshakeTransport(new Duplex(_received.Reader, new Pipe().Writer), _places, IPAddress.Loopback);
+
+    [Fact]
+    public async Task The_handshake_computes_in_a_place_on_the_pool_and_later_reads_stay_on_the_socket_s_thread()
+    {
+        async Task<(bool OnPool, Task Other)> ReadAsync()
+        {
+            var result = await _transport.ReadAsync(CancellationToken.None).ConfigureAwait(false);
+            _transport.AdvanceTo(result.Buffer.End);
+            var other = _places.WaitAsync(IPAddress.Any, CancellationToken.None).AsTask();
+            return (Thread.CurrentThread.IsThreadPoolThread, other.IsCompleted ? Task.CompletedTask : other);
+        }
+
+        var reading = ReadAsync();
+        Receive();
+        var (onPool, other) = await reading;
+        Assert.True(onPool);
+        Assert.NotSame(Task.CompletedTask, other);
+        await other;
+
+        // The other handshake keeps the only place.
+        _transport.EndHandshake();
+        reading = ReadAsync();
+        Receive();
+        Assert.True(reading.IsCompleted);
+        Assert.False((await reading).OnPool);
+    }
+
+    [Fact]
+    public async Task A_handshake_that_waits_for_its_client_has_no_place_and_one_that_waits_for_a_place_can_end()
+    {
+        using var limit = new CancellationTokenSource();
+        var reading = _transport.ReadAsync(limit.Token).AsTask();
+        Assert.True(_places.WaitAsync(IPAddress.Any, CancellationToken.None).AsTask().IsCompleted);
+        Receive();
+        await limit.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reading);
+    }
+
+    private void Receive()
+    {
+        var socketThread = new Thread(() => _received.Writer.WriteAsync(new byte[1]).AsTask().Wait());
+        socketThread.Start();
+        socketThread.Join();
+    }
+
+    private sealed record Duplex(PipeReader Input, PipeWriter Output) : IDuplexPipe;
+}
