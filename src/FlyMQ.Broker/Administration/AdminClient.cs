@@ -46,8 +46,18 @@ public sealed class AdminClient
     /// <param name="software">The name that the client gives itself.</param>
     public async ValueTask<PasswordAnswer> LogInAsync(string user, ReadOnlyMemory<byte> password, string? software, CancellationToken cancellation)
     {
-        var answer = await _authenticator.CheckAsync(_client.Address, user, password, cancellation).ConfigureAwait(false);
         _client.ClientId = software;
+        PasswordAnswer answer;
+        try
+        {
+            answer = await _authenticator.CheckAsync(_client.Address, user, password, cancellation).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            _authenticator.Failed(LoginOf(user), Authenticator.Abandoned);
+            throw;
+        }
+
         if (!answer.IsRight)
         {
             _client.Principal = Principal.Anonymous;

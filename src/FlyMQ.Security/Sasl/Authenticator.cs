@@ -8,6 +8,9 @@ namespace FlyMQ.Security.Sasl;
 /// <summary>The parts of authentication that all connections share. Safe to use from any thread.</summary>
 public sealed class Authenticator
 {
+    /// <summary>The reason of a failure whose client did not wait for the answer. The audit trail has these, too, or a guesser could stay out of it.</summary>
+    public const string Abandoned = "Authentication abandoned: the connection ended before the credentials were checked";
+
     private const int NonceBytes = 17, KeyBytes = 32;
 
     private readonly UserCredentials _users;

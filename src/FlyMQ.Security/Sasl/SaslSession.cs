@@ -71,7 +71,17 @@ public sealed class SaslSession(Authenticator authenticator, long connectionId, 
     public async ValueTask<(SaslStep Step, long LifetimeMs)> NextAsync(ReadOnlyMemory<byte> token, string? clientId, CancellationToken cancellation)
     {
         var exchange = _exchange!;
-        var step = _refusal is null ? await exchange.NextAsync(token, cancellation).ConfigureAwait(false) : SaslStep.Fail(_refusal);
+        SaslStep step;
+        try
+        {
+            step = _refusal is null ? await exchange.NextAsync(token, cancellation).ConfigureAwait(false) : SaslStep.Fail(_refusal);
+        }
+        catch (OperationCanceledException)
+        {
+            Fail(_mechanism, exchange.User, clientId, Authenticator.Abandoned);
+            throw;
+        }
+
         if (step.IsComplete && Principal is { } before && before.Name != exchange.User)
         {
             step = SaslStep.Fail($"Cannot change principals during re-authentication from {before.Type}.{before.Name}: {Principal.UserType}.{exchange.User}");

@@ -41,6 +41,15 @@ public sealed class FailedLogins(TimeProvider time)
         }
     }
 
+    /// <summary>Whether failures of other addresses for this user make the address wait, too. That is so when it has failed for the user and has never logged in.</summary>
+    internal bool SharesAllowance(IPAddress address, string user)
+    {
+        lock (_lock)
+        {
+            return _tallies.GetValueOrDefault((NetworkOf(address), user)) is { HasLoggedIn: false };
+        }
+    }
+
     /// <summary>Refuses an attempt. The refusal is silent if the user has logged in from this address before: the client may have the right password, and an error would make it give up.</summary>
     internal SaslStep TooMany(TimeSpan wait, IPAddress address, string user)
     {
@@ -61,14 +70,14 @@ public sealed class FailedLogins(TimeProvider time)
         }
     }
 
-    /// <param name="mark">A keyed hash of the password, by which a repetition is recognised.</param>
-    public void Failed(IPAddress address, string user, long mark)
+    /// <param name="mark">A keyed hash of the password, by which a repetition is recognised. Null if the password is not known to be wrong.</param>
+    public void Failed(IPAddress address, string user, long? mark)
     {
         var now = time.GetTimestamp();
         var network = NetworkOf(address);
         lock (_lock)
         {
-            if (_tallies.GetValueOrDefault((network, user))?.Marks.Contains(mark) ?? false)
+            if (mark is { } known && (_tallies.GetValueOrDefault((network, user))?.Marks.Contains(known) ?? false))
             {
                 return;
             }
@@ -95,7 +104,7 @@ public sealed class FailedLogins(TimeProvider time)
     private void Count((IPAddress?, string?) key, Allowance allowance, long now, long? mark)
     {
         var before = _tallies.GetValueOrDefault(key);
-        ImmutableArray<long> marks = mark is { } newest ? [newest, .. (before?.Marks ?? []).Take(MostMarks - 1)] : [];
+        ImmutableArray<long> marks = mark is { } newest ? [newest, .. (before?.Marks ?? []).Take(MostMarks - 1)] : before?.Marks ?? [];
         Keep(key, new Tally(Math.Min(allowance.Most, Spent(before, allowance, now) + 1), now, before?.HasLoggedIn ?? false, marks));
     }
 

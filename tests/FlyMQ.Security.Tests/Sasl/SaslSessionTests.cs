@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using FlyMQ.Metadata;
+using FlyMQ.Security.Bearer;
 using FlyMQ.Security.Sasl;
 using Microsoft.Extensions.Time.Testing;
 
@@ -67,5 +68,19 @@ public sealed class SaslSessionTests
         Assert.Equal("0", await LogInAsync(session, "anna"));
         _time.Advance(TimeSpan.FromDays(1000));
         Assert.Equal((false, false), (session.IsOver, session.MayBegin));
+    }
+
+    [Fact]
+    public async Task A_login_that_its_client_abandons_is_a_failure()
+    {
+        var tokens = new BearerTokens(new BearerOptions(), cancellation => new TaskCompletionSource<string>().Task.WaitAsync(cancellation), _ => { }, _time);
+        var authenticator = new Authenticator(new SaslOptions { Mechanisms = [SaslOptions.Bearer] }, () => Some.Image(), null, length => new byte[length], _time, tokens);
+        var session = new SaslSession(authenticator, 1, "clients", new IPEndPoint(IPAddress.Loopback, 1));
+        Assert.True(session.TryBegin(SaslOptions.Bearer, null));
+        using var leaving = new CancellationTokenSource();
+        var login = session.NextAsync("n,,\u0001auth=Bearer eyJhbGciOiJSUzI1NiJ9.e30.AAAA\u0001\u0001"u8.ToArray(), null, leaving.Token).AsTask();
+        await leaving.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => login);
+        Assert.Equal((0, 1), authenticator.Counts);
     }
 }
