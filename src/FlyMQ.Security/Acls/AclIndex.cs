@@ -82,7 +82,7 @@ public sealed class AclIndex
         {
             foreach (var effect in effects)
             {
-                if (effect.Host is null || effect.Host.Equals(host))
+                if (effect.Host.Matches(host))
                 {
                     allowed |= effect.Allowed;
                     denied |= effect.Denied;
@@ -106,18 +106,12 @@ public sealed class AclIndex
     private static RuleEffect[] Effects(IEnumerable<AclRule> rules) =>
     [
         .. from rule in rules
-           let host = HostOf(rule)
-           where host.IsAddress
-           group rule by host.Address into ofHost
+           let host = AclHost.Parse(rule.Host)
+           where host.HasValue
+           group rule by host.GetValueOrDefault() into ofHost
            select new RuleEffect(ofHost.Key, Union(ofHost, AclPermission.Allow), Union(ofHost, AclPermission.Deny)),
     ];
 
     private static OperationSet Union(IEnumerable<AclRule> rules, AclPermission permission) =>
         rules.Where(r => r.Permission == permission).Aggregate(OperationSet.None, static (all, rule) => all | RuleEffect.Of(rule));
-
-    // Null is every address. A host that is no address, such as a name, never matches a client, as in Kafka.
-    private static (bool IsAddress, IPAddress? Address) HostOf(AclRule rule) =>
-        rule.Host == AclRule.Wildcard ? (true, null)
-        : IPAddress.TryParse(rule.Host, out var address) && (rule.Host.Contains(':') || address.ToString() == rule.Host) ? (true, address)
-        : (false, null);
 }

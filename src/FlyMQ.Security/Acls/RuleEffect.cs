@@ -1,11 +1,9 @@
-using System.Net;
 using FlyMQ.Metadata.Acls;
 
 namespace FlyMQ.Security.Acls;
 
-/// <summary>The operations that the rules of one principal allow and deny on one resource pattern, to clients at one address.</summary>
-/// <param name="Host">Null for every address.</param>
-internal readonly record struct RuleEffect(IPAddress? Host, OperationSet Allowed, OperationSet Denied)
+/// <summary>The operations that the rules of one principal allow and deny on one resource pattern, to clients of one host.</summary>
+internal readonly record struct RuleEffect(AclHost Host, OperationSet Allowed, OperationSet Denied)
 {
     // Only what a rule allows implies more. Who may not read may still describe.
     public static OperationSet Of(AclRule rule) => rule.Operation switch

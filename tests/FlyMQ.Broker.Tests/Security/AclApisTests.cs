@@ -40,6 +40,27 @@ public sealed class AclApisTests(GuardedBroker broker) : IClassFixture<GuardedBr
         Assert.DoesNotContain(broker.Metadata.Image.Acls, a => a.ResourceName == "orders");
     }
 
+    [Theory]
+    [InlineData("10.0.0.0/8", ErrorCode.None)]
+    [InlineData("2001:db8::/32", ErrorCode.None)]
+    [InlineData("a-name", ErrorCode.None)]
+    [InlineData("", ErrorCode.InvalidRequest)]
+    [InlineData("10.0.0.0/33", ErrorCode.InvalidRequest)]
+    [InlineData("10.0.0.0/", ErrorCode.InvalidRequest)]
+    [InlineData("10.0.0.0/8/8", ErrorCode.InvalidRequest)]
+    [InlineData("10.0.0.256/8", ErrorCode.InvalidRequest)]
+    [InlineData("10/8", ErrorCode.InvalidRequest)]
+    [InlineData("a-name/8", ErrorCode.InvalidRequest)]
+    [InlineData("::/129", ErrorCode.InvalidRequest)]
+    [InlineData("::ffff:10.0.0.0/104", ErrorCode.InvalidRequest)]
+    public async Task A_host_is_refused_if_it_is_empty_or_a_malformed_network(string host, ErrorCode expected)
+    {
+        await using var client = await broker.ConnectAsync();
+        var rule = Rule("User:anna", "by-host");
+        rule.Host = host;
+        Assert.Equal(expected, (await client.AskAsync(new CreateAclsRequest { Creations = [rule] })).Results[0].ErrorCode);
+    }
+
     [Fact]
     public async Task A_rule_with_an_unknown_element_ends_the_connection_as_in_Kafka()
     {

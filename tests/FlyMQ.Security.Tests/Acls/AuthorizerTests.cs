@@ -97,6 +97,33 @@ public class AuthorizerTests
         Assert.Equal(matches, index.Allowed(Principal.Anonymous, IPAddress.IPv6Loopback, AclResourceType.Topic, "orders").Contains(AclOperation.Read));
     }
 
+    [Theory]
+    [InlineData("10.0.0.0/8", "10.0.0.0", true)]
+    [InlineData("10.0.0.0/8", "10.255.255.255", true)]
+    [InlineData("10.0.0.0/8", "11.0.0.0", false)]
+    [InlineData("10.1.2.200/25", "10.1.2.128", true)]
+    [InlineData("10.1.2.200/25", "10.1.2.127", false)]
+    [InlineData("010.1.2.3/32", "10.1.2.3", true)]
+    [InlineData("0.0.0.0/0", "192.0.2.1", true)]
+    [InlineData("0.0.0.0/0", "::1", false)]
+    [InlineData("2001:db8::5/33", "2001:db8:7fff::1", true)]
+    [InlineData("2001:db8::5/33", "2001:db8:8000::1", false)]
+    [InlineData("fe80::/10", "fe80::1%2", true)]
+    [InlineData("::1/128", "::1", true)]
+    [InlineData("::/0", "2001:db8::1", true)]
+    [InlineData("::/0", "10.0.0.1", false)]
+    [InlineData("10.0.0.0/99", "10.0.0.0", false)]
+    public void A_rule_for_a_network_allows_or_denies_all_its_addresses(string network, string address, bool matches)
+    {
+        var allow = new AclRule(AclResourceType.Topic, "*", AclPatternType.Literal, "User:*", network, AclOperation.Read, AclPermission.Allow);
+        var (allowing, denying) = (AclIndex.Compile([allow]), AclIndex.Compile([allow with { Host = "*" }, allow with { Permission = AclPermission.Deny }]));
+        var client = IPAddress.Parse(address);
+        bool MayRead(AclIndex index) => index.Allowed(Principal.Anonymous, client, AclResourceType.Topic, "orders").Contains(AclOperation.Read);
+
+        Assert.Equal((matches, !matches), (MayRead(allowing), MayRead(denying)));
+        Assert.Equal(0, Allocations.Of(() => MayRead(denying)));
+    }
+
     [Fact]
     public void A_decision_allocates_nothing()
     {

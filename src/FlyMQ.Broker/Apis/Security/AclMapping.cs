@@ -36,6 +36,9 @@ internal static class AclMapping
             $"Could not parse principal from `{rule.Principal}` (no colon is present separating the principal type from the principal name)",
         _ when new[] { rule.ResourceName, rule.Principal, rule.Host }.Any(t => System.Text.Encoding.UTF8.GetByteCount(t) > AclLimits.TextBytes) =>
             $"A name in the rule has more than {AclLimits.TextBytes} bytes.",
+        { Host: "" } => "Host pattern cannot be null or empty",
+        _ when rule.Host.Contains('/', StringComparison.Ordinal) && AclHost.Parse(rule.Host) is null =>
+            $"Invalid CIDR notation '{rule.Host}'; accepted: a network such as 10.0.0.0/8 or 2001:db8::/32.",
         _ => null,
     };
 
