@@ -7,6 +7,8 @@ namespace FlyMQ.Security.Certificates;
 /// <summary>The subject of a certificate as Java writes it (RFC 2253). Kafka's mapping rules expect this form: <c>CN=alice,OU=sales,O=Example</c>.</summary>
 public static class SubjectName
 {
+    private const string Blanks = " \r";
+
     /// <summary>The attributes that have a name. Others are shown by their numbers.</summary>
     private static readonly Dictionary<string, string> Names = new(StringComparer.Ordinal)
     {
@@ -52,10 +54,17 @@ public static class SubjectName
     private static string Escaped(string value)
     {
         var text = new StringBuilder(value.Length);
+        var (first, end) = (value.Length - value.AsSpan().TrimStart(Blanks).Length, value.AsSpan().TrimEnd(Blanks).Length);
         for (var i = 0; i < value.Length; i++)
         {
-            var isAtEdge = i == 0 ? value[i] is ' ' or '#' : i == value.Length - 1 && value[i] == ' ';
-            if (isAtEdge || value[i] is ',' or '+' or '"' or '\\' or '<' or '>' or ';')
+            if (value[i] == '\0')
+            {
+                text.Append(@"\00");
+                continue;
+            }
+
+            // Java escapes more than RFC 2253 asks for: = and # anywhere, and all blanks at both ends.
+            if (i < first || i >= end || value[i] is ',' or '=' or '+' or '<' or '>' or '#' or ';' or '"' or '\\')
             {
                 text.Append('\\');
             }

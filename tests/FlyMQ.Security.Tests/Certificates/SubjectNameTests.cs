@@ -18,6 +18,19 @@ public sealed class SubjectNameTests
         Assert.Equal(@"CN=Anna Blume,1.2.840.113549.1.9.1=#16056140622e63,OU=\ sales,O=Example\, \""Inc\"",C=DE", SubjectName.Of(subject.Build()));
     }
 
+    [Theory]
+    [InlineData("svc=a#1", @"CN=svc\=a\#1")]
+    [InlineData("#a+<b>;\\", @"CN=\#a\+\<b\>\;\\")]
+    [InlineData("  a b  ", @"CN=\ \ a b\ \ ")]
+    [InlineData("\ra\r", "CN=\\\ra\\\r")]
+    [InlineData("a\0b", @"CN=a\00b")]
+    public void A_value_is_escaped_as_Java_escapes_it(string value, string expected)
+    {
+        var subject = new X500DistinguishedNameBuilder();
+        subject.AddCommonName(value);
+        Assert.Equal(expected, SubjectName.Of(subject.Build()));
+    }
+
     [Fact]
     public void A_certificate_without_a_subject_has_an_empty_one() => Assert.Equal("", SubjectName.Of(new X500DistinguishedName("")));
 }
