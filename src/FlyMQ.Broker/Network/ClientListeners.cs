@@ -225,7 +225,7 @@ internal sealed class ClientListeners : IAsyncDisposable
             connection.Features.Set(transport);
             return next(connection);
         });
-        listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => ValueTask.FromResult(_certificates!.ForListener(hasSasl)) });
+        listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = hello => ValueTask.FromResult(_certificates!.ForClient(RemoteOf(hello.Connection), hasSasl)) });
         listen.Use(next => connection =>
         {
             connection.Features.Get<HandshakeTransport>()!.EndHandshake();

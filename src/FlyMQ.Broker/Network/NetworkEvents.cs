@@ -36,6 +36,9 @@ internal sealed partial class NetworkEvents(ILogger logger)
     [LoggerMessage(1010, LogLevel.Warning, "{Reason} The old certificate stays in use, which is valid until {Expiry}.")]
     public partial void CertificatesRefused(string reason, DateTimeOffset expiry);
 
+    [LoggerMessage(1011, LogLevel.Warning, "Refusing the certificate of {Remote}, for '{Subject}' from '{Issuer}': {Faults}. It has to be valid, for clients, and from an authority of security.tls.client_authorities_file.")]
+    public partial void ClientCertificateRefused(IPEndPoint remote, string subject, string issuer, string faults);
+
     [LoggerMessage(1005, LogLevel.Debug, "Closing connection {ConnectionId} from {Remote}: no request for {IdleMs} ms.")]
     public partial void Idle(long connectionId, IPEndPoint remote, long idleMs);
 }

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
@@ -10,8 +11,12 @@ namespace FlyMQ.Broker.Network;
 /// </summary>
 internal sealed class TlsCertificates : IDisposable
 {
+    /// <summary>The most characters of a name in the log. A stranger chooses the names of a certificate.</summary>
+    private const int MostNameCharacters = 256;
+
     private readonly TlsOptions _options;
     private readonly NetworkEvents _events;
+    private readonly TimeProvider _time;
     private readonly ITimer _timer;
     private volatile Loaded _now;
     private byte[]? _refused;
@@ -19,7 +24,7 @@ internal sealed class TlsCertificates : IDisposable
     /// <exception cref="InvalidDataException">A file cannot be read or used; the message names it.</exception>
     public TlsCertificates(TlsOptions options, NetworkEvents events, TimeProvider time)
     {
-        (_options, _events) = (options, events);
+        (_options, _events, _time) = (options, events, time);
         _now = Load(Contents());
         _timer = time.CreateTimer(_ => Reload(), null, options.ReloadInterval, options.ReloadInterval);
     }
@@ -30,12 +35,50 @@ internal sealed class TlsCertificates : IDisposable
     public PrincipalRules PrincipalRules => _options.PrincipalRules;
 
     /// <param name="hasSasl">Whether clients of the listener show who they are by a password, and not by a certificate.</param>
-    public SslServerAuthenticationOptions ForListener(bool hasSasl) => hasSasl ? _now.WithoutClients : _now.WithClients;
+    public SslServerAuthenticationOptions ForClient(IPEndPoint remote, bool hasSasl)
+    {
+        var now = _now;
+        return hasSasl || _options.ClientCertificates == ClientCertificates.None
+            ? new SslServerAuthenticationOptions { ServerCertificateContext = now.Context }
+            : new SslServerAuthenticationOptions
+            {
+                ServerCertificateContext = now.Context,
+                ClientCertificateRequired = true,
+                // A resumed session does not show the certificate again.
+                AllowTlsResume = false,
+                CertificateChainPolicy = now.Authorities.Policy,
+                RemoteCertificateValidationCallback = (_, shown, chain, errors) => Accepts(remote, now.Authorities, shown, chain, errors),
+            };
+    }
 
     /// <summary>For HTTP/1.1. Kestrel writes the protocols of a listener into its options, so these are not shared with the other listeners.</summary>
     public SslServerAuthenticationOptions ForHttp => _now.ForHttp;
 
     public void Dispose() => _timer.Dispose();
+
+    private bool Accepts(IPEndPoint remote, ClientAuthorities authorities, X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors)
+    {
+        if (shown is null)
+        {
+            if (_options.ClientCertificates == ClientCertificates.Requested)
+            {
+                return true;
+            }
+
+            _events.Refused(remote, "the client has shown no certificate (security.tls.client_auth).");
+            return false;
+        }
+
+        var faults = errors == SslPolicyErrors.RemoteCertificateChainErrors ? authorities.FaultsOf(chain!) : (X509ChainStatusFlags?)null;
+        if (errors == SslPolicyErrors.None || faults == X509ChainStatusFlags.NoError)
+        {
+            return true;
+        }
+
+        static string Cut(string name) => name[..Math.Min(name.Length, MostNameCharacters)];
+        _events.ClientCertificateRefused(remote, Cut(shown.Subject), Cut(shown.Issuer), faults?.ToString() ?? errors.ToString());
+        return false;
+    }
 
     private void Reload()
     {
@@ -85,19 +128,8 @@ internal sealed class TlsCertificates : IDisposable
             contents,
             chain.Min(c => new DateTimeOffset(c.NotAfter)),
             new SslServerAuthenticationOptions { ServerCertificateContext = context, ApplicationProtocols = [SslApplicationProtocol.Http11] },
-            new SslServerAuthenticationOptions { ServerCertificateContext = context },
-            _options.ClientCertificates == ClientCertificates.None
-                ? new SslServerAuthenticationOptions { ServerCertificateContext = context }
-                : new SslServerAuthenticationOptions
-                {
-                    ServerCertificateContext = context,
-                    ClientCertificateRequired = true,
-                    // A resumed session does not show the certificate again.
-                    AllowTlsResume = false,
-                    CertificateChainPolicy = OfflineChains.Policy(authorities),
-                    RemoteCertificateValidationCallback = (_, shown, _, errors) =>
-                        shown is null ? _options.ClientCertificates == ClientCertificates.Requested : errors == SslPolicyErrors.None,
-                });
+            context,
+            new ClientAuthorities(authorities, _time));
     }
 
     private static X509Certificate2Collection Certificates(string path)
@@ -120,5 +152,5 @@ internal sealed class TlsCertificates : IDisposable
     }
 
     private sealed record Loaded(
-        byte[] Contents, DateTimeOffset Expiry, SslServerAuthenticationOptions ForHttp, SslServerAuthenticationOptions WithoutClients, SslServerAuthenticationOptions WithClients);
+        byte[] Contents, DateTimeOffset Expiry, SslServerAuthenticationOptions ForHttp, SslStreamCertificateContext Context, ClientAuthorities Authorities);
 }
