@@ -78,27 +78,16 @@ internal sealed class ClientQuotas
     /// <returns>False when the client is refused.</returns>
     public bool MayChange(RequestContext context, int partitions, bool knowsError)
     {
-        if (Quotas is not { } quotas)
-        {
-            return true;
-        }
+        Pause(context, QuotaKind.Mutation, Spend(context, partitions, knowsError, out var isTaken));
+        return isTaken;
+    }
 
-        while (true)
-        {
-            ref var allowance = ref AllowanceOf(quotas, QuotaKind.Mutation, context);
-            if (allowance.Meter is null)
-            {
-                return true;
-            }
-
-            if (allowance.Meter.Spend(partitions, allowance.Limit, NowMs, knowsError, out var isTaken) is { } pauseMs)
-            {
-                Pause(context, QuotaKind.Mutation, pauseMs);
-                return isTaken;
-            }
-
-            allowance = default;
-        }
+    /// <summary>Counts the partitions of a topic that a metadata request is about to create. The connection does not pause, because it also carries the client's records.</summary>
+    /// <returns>False when the client is refused.</returns>
+    public bool MayAutoCreate(RequestContext context, int partitions)
+    {
+        Spend(context, partitions, isRefusable: true, out var isTaken);
+        return isTaken;
     }
 
     /// <summary>The most bytes that a client can fetch at once without having to pause. It would ask for more in vain.</summary>
@@ -147,6 +136,31 @@ internal sealed class ClientQuotas
             pauseMs = Math.Min(pauseMs, LongestPauseMs);
             context.PauseMs = Math.Max(context.PauseMs, pauseMs);
             Interlocked.Add(ref _pausedMs[(int)kind], pauseMs);
+        }
+    }
+
+    private int Spend(RequestContext context, int partitions, bool isRefusable, out bool isTaken)
+    {
+        isTaken = true;
+        if (Quotas is not { } quotas)
+        {
+            return 0;
+        }
+
+        while (true)
+        {
+            ref var allowance = ref AllowanceOf(quotas, QuotaKind.Mutation, context);
+            if (allowance.Meter is null)
+            {
+                return 0;
+            }
+
+            if (allowance.Meter.Spend(partitions, allowance.Limit, NowMs, isRefusable, out isTaken) is { } pauseMs)
+            {
+                return pauseMs;
+            }
+
+            allowance = default;
         }
     }
 

@@ -12,6 +12,9 @@ internal sealed class TopicCreation(IMetadataQuorum metadata, TopicProposals pro
 {
     private readonly ConcurrentDictionary<string, Lazy<Task<ErrorCode>>> _underWay = new(StringComparer.Ordinal);
 
+    public int NewPartitionsOf(string topic) =>
+        _underWay.ContainsKey(topic) || metadata.Image.TopicOrNull(topic) is not null || !MayBeAskedFor(topic) || topic == TopicNames.ConsumerOffsets ? 0 : defaults.NumPartitions;
+
     public async ValueTask<ErrorCode> EnsureAsync(string topic, AuditOrigin by, CancellationToken cancellation)
     {
         // The image shows a topic before its partitions are there: a caller that comes in between waits for the creation that is under way.
@@ -22,6 +25,8 @@ internal sealed class TopicCreation(IMetadataQuorum metadata, TopicProposals pro
 
         return await _underWay.GetOrAdd(topic, name => new Lazy<Task<ErrorCode>>(() => CreateOnceAsync(name, by))).Value.WaitAsync(cancellation).ConfigureAwait(false);
     }
+
+    private static bool MayBeAskedFor(string topic) => TopicNames.IsValid(topic) && !InternalTopics.IsMadeByBrokersOnly(topic);
 
     // The creation itself says when it is over: its callers may have left by then.
     private async Task<ErrorCode> CreateOnceAsync(string topic, AuditOrigin by)
@@ -38,7 +43,7 @@ internal sealed class TopicCreation(IMetadataQuorum metadata, TopicProposals pro
 
     private async Task<ErrorCode> CreateAsync(string topic, AuditOrigin by)
     {
-        if (!TopicNames.IsValid(topic) || InternalTopics.IsMadeByBrokersOnly(topic))
+        if (!MayBeAskedFor(topic))
         {
             return ErrorCode.InvalidTopicException;
         }

@@ -117,6 +117,27 @@ public sealed class PausedClientTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Metadata_creates_no_topics_beyond_the_quota_and_does_not_pause_its_client()
+    {
+        await using var client = await _broker.ConnectAsync();
+        await client.CreateAsync("there");
+        await SetAsync(QuotaKeys.ControllerMutationRate, 0.001);
+        async Task<(ErrorCode, int)> AskAsync(string topic)
+        {
+            var answer = await client.AskAsync(new MetadataRequest { Topics = [new() { Name = topic }], AllowAutoTopicCreation = true });
+            return (answer.Topics[0].ErrorCode, answer.ThrottleTimeMs);
+        }
+
+        // Requests that create nothing cost nothing.
+        Assert.Equal((ErrorCode.None, 0), await AskAsync("there"));
+        Assert.Equal((ErrorCode.InvalidTopicException, 0), await AskAsync("no name"));
+        Assert.Equal((ErrorCode.None, 0), await AskAsync("last"));
+        Assert.Equal((ErrorCode.LeaderNotAvailable, 0), await AskAsync("more"));
+        Assert.Equal((ErrorCode.None, 0), await AskAsync("last"));
+        Assert.Equal(["last", "there"], _broker.Metadata.Image.Topics.Keys.Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
     public async Task An_address_that_connects_too_often_is_refused_for_a_while()
     {
         Assert.True((await _broker.Metadata.ProposeAsync(new AlterClientQuotas(Guid.NewGuid(), [new QuotaChange(new(null, null, "127.0.0.9"), [(QuotaKeys.ConnectionCreationRate, 1)])]))).IsOk);

@@ -71,6 +71,7 @@ internal sealed class MetadataHandler(IMetadataQuorum metadata, NamedLeaders lea
             var error = isNew && !context.MayList(AclOperation.Create, Resource.Cluster) && !context.May(AclOperation.Create, Resource.Topic(name)) ? ErrorCode.TopicAuthorizationFailed
                 : tooMany && isNew ? ErrorCode.PolicyViolation
                 : context.Clock.GetElapsedTime(began) > MaxCreationTime ? ErrorCode.LeaderNotAvailable
+                : isNew && creation.NewPartitionsOf(name) is > 0 and var partitions && !context.Quotas.MayAutoCreate(context, partitions) ? ErrorCode.LeaderNotAvailable
                 : await creation.EnsureAsync(name, context.Origin, context.Aborted).ConfigureAwait(false);
             if (error != ErrorCode.None)
             {
