@@ -29,13 +29,19 @@ internal sealed class BearerExchange(BearerTokens tokens) : ISaslExchange
             return SaslStep.Fail("Invalid OAUTHBEARER client first message");
         }
 
-        if (await tokens.CheckAsync(bearer[scheme.Length..].Trim(), cancellation).ConfigureAwait(false) is not { } accepted)
+        var answer = await tokens.CheckAsync(bearer[scheme.Length..].Trim(), cancellation).ConfigureAwait(false);
+        if (answer.LacksKeys)
+        {
+            return SaslStep.Fail("Authentication is not possible yet: the keys of the issuer could not be read (security.oauth.keys).") with { IsSilent = true };
+        }
+
+        if (answer.User is null)
         {
             _isRefused = true;
             return SaslStep.Next("""{"status":"invalid_token"}"""u8.ToArray());
         }
 
-        (User, Lifetime) = accepted;
+        (User, Lifetime) = (answer.User, answer.Lifetime);
         return authorization.Length == 0 || authorization == $"a={User}"
             ? SaslStep.Complete([])
             : SaslStep.Fail($"Authentication failed: Client requested an authorization id that is different from the token's principal name");

@@ -14,8 +14,7 @@ public sealed class BearerTokens(BearerOptions options, Func<CancellationToken, 
     private readonly JsonWebTokenHandler _handler = new() { MapInboundClaims = false };
     private readonly IssuerKeys _keys = new(readKeys, failed, time);
 
-    /// <returns>The user and how long the token is good for; null if it is not.</returns>
-    public async ValueTask<(string User, TimeSpan Lifetime)?> CheckAsync(string text, CancellationToken cancellation)
+    public async ValueTask<TokenAnswer> CheckAsync(string text, CancellationToken cancellation)
     {
         JsonWebToken token;
         try
@@ -24,12 +23,17 @@ public sealed class BearerTokens(BearerOptions options, Func<CancellationToken, 
         }
         catch (Exception e) when (e is ArgumentException or SecurityTokenException)
         {
-            return null;
+            return default;
         }
 
         var skew = TimeSpan.FromMilliseconds(options.ClockSkewMs);
         var now = time.GetUtcNow().UtcDateTime;
         var keys = await _keys.FindAsync(token.Kid is { Length: > 0 } kid ? kid : null, cancellation).ConfigureAwait(false);
+        if (keys is null)
+        {
+            return new TokenAnswer(null, TimeSpan.Zero, LacksKeys: true);
+        }
+
         var result = await _handler.ValidateTokenAsync(token, new TokenValidationParameters
         {
             ValidIssuer = options.Issuer,
@@ -38,6 +42,6 @@ public sealed class BearerTokens(BearerOptions options, Func<CancellationToken, 
             IssuerSigningKeys = keys,
             LifetimeValidator = (begins, expires, _, _) => expires is { } end && now < end + skew && (begins is not { } start || now >= start - skew),
         }).ConfigureAwait(false);
-        return result.IsValid && token.Subject is { Length: > 0 } user ? (user, token.ValidTo - now + skew) : null;
+        return result.IsValid && token.Subject is { Length: > 0 } user ? new TokenAnswer(user, token.ValidTo - now + skew) : default;
     }
 }

@@ -13,11 +13,12 @@ internal sealed class IssuerKeys(Func<CancellationToken, Task<string>> read, Act
     private static readonly TimeSpan GoodFor = TimeSpan.FromMinutes(10), BetweenReads = TimeSpan.FromSeconds(10);
 
     private readonly SemaphoreSlim _reading = new(1);
-    private IReadOnlyList<SecurityKey> _keys = [];
+    private IReadOnlyList<SecurityKey>? _keys;
     private long? _readAt;
 
     /// <param name="keyId">The key that the token names; null when it names none.</param>
-    public async ValueTask<IReadOnlyList<SecurityKey>> FindAsync(string? keyId, CancellationToken cancellation)
+    /// <returns>Null while the keys have never been read.</returns>
+    public async ValueTask<IReadOnlyList<SecurityKey>?> FindAsync(string? keyId, CancellationToken cancellation)
     {
         if (!IsDue(keyId))
         {
@@ -44,7 +45,7 @@ internal sealed class IssuerKeys(Func<CancellationToken, Task<string>> read, Act
     {
         var age when age >= GoodFor => true,
         var age when age < BetweenReads => false,
-        _ => !_keys.Any(k => keyId is null || k.KeyId == keyId),
+        _ => _keys is null || !_keys.Any(k => keyId is null || k.KeyId == keyId),
     };
 
     private async Task ReadAsync(CancellationToken cancellation)

@@ -50,12 +50,12 @@ public sealed class BearerTokensTests : IDisposable
         });
     }
 
-    private async Task<string?> UserOfAsync(string token) => (await _tokens.CheckAsync(token, CancellationToken.None))?.User;
+    private async Task<string?> UserOfAsync(string token) => (await _tokens.CheckAsync(token, CancellationToken.None)).User;
 
     [Fact]
     public async Task A_good_token_names_its_user_for_as_long_as_it_is_good()
     {
-        Assert.Equal(("anna", TimeSpan.FromMinutes(10.5)), await _tokens.CheckAsync(Token(), CancellationToken.None));
+        Assert.Equal(new TokenAnswer("anna", TimeSpan.FromMinutes(10.5)), await _tokens.CheckAsync(Token(), CancellationToken.None));
         _time.Advance(TimeSpan.FromMinutes(10.4));
         Assert.Equal("anna", await UserOfAsync(Token()));
         _time.Advance(TimeSpan.FromMinutes(0.2));
@@ -102,6 +102,25 @@ public sealed class BearerTokensTests : IDisposable
         Assert.Null(await UserOfAsync(Token(later, "three")));
         Assert.Equal(["no keys today"], _failures);
         Assert.Equal("anna", await UserOfAsync(Token()));
+    }
+
+    // Clients take a refusal for final.
+    [Fact]
+    public async Task A_token_gets_no_answer_until_the_keys_have_been_read_once()
+    {
+        async Task<(bool IsComplete, bool IsSilent, string Answer)> LogInAsync(string token)
+        {
+            var step = await new BearerExchange(_tokens).NextAsync(Encoding.UTF8.GetBytes($"n,,\u0001auth=Bearer {token}\u0001\u0001"), CancellationToken.None);
+            return (step.IsComplete, step is { IsSilent: true, Failure: not null }, Encoding.UTF8.GetString(step.Token));
+        }
+
+        _keys = "";
+        Assert.Equal((false, true, ""), await LogInAsync(Token()));
+        _keys = KeySet(("one", _key));
+        Assert.Equal((false, true, ""), await LogInAsync(Token()));
+        _time.Advance(TimeSpan.FromSeconds(10));
+        Assert.Equal((true, false, ""), await LogInAsync(Token()));
+        Assert.Equal((false, false, """{"status":"invalid_token"}"""), await LogInAsync(Token(audience: "other")));
     }
 
     public void Dispose() => _key.Dispose();
