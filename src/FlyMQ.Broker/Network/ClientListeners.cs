@@ -220,7 +220,8 @@ internal sealed class ClientListeners : IAsyncDisposable
     {
         listen.Use(next => connection =>
         {
-            var transport = new HandshakeTransport(connection.Transport, _handshakes, FailedLogins.NetworkOf(RemoteOf(connection).Address));
+            var remote = RemoteOf(connection);
+            var transport = new HandshakeTransport(connection.Transport, _handshakes, FailedLogins.NetworkOf(remote.Address), reason => _events.Refused(remote, reason));
             connection.Transport = transport;
             connection.Features.Set(transport);
             return next(connection);

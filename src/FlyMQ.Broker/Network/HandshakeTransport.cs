@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
 using FlyMQ.Broker.Dispatch;
@@ -9,26 +10,44 @@ namespace FlyMQ.Broker.Network;
 /// complete on the thread pool, a few at a time, and networks take turns. Later reads pass straight through.
 /// </summary>
 /// <param name="places">Shared by all connections. A handshake has one while it computes, and never while it waits for its client.</param>
-internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces places, IPAddress network) : PipeReader, IDuplexPipe
+/// <param name="refused">Is told why the handshake has to end.</param>
+internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces places, IPAddress network, Action<string> refused) : PipeReader, IDuplexPipe
 {
+    /// <summary>Java's limit for a message of the handshake. The work grows with the number of certificates, and OpenSSL would take three times as many.</summary>
+    private const int MostBytes = 32 << 10;
+
     [ThreadStatic]
     private static HandshakeTransport? _inPlace;
 
     private readonly PipeReader _input = transport.Input;
+    private ReadOnlySequence<byte> _lastRead;
+    private long _taken;
     private bool _isOver;
 
     public PipeReader Input => this;
 
     public PipeWriter Output => transport.Output;
 
-    public void EndHandshake() => _isOver = true;
+    public void EndHandshake() => (_isOver, _lastRead) = (true, default);
 
     public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
     {
-        var reading = _input.ReadAsync(cancellationToken);
-        if (_isOver || (_inPlace == this && reading.IsCompleted))
+        if (_isOver)
         {
-            return reading;
+            return _input.ReadAsync(cancellationToken);
+        }
+
+        if (_taken > MostBytes)
+        {
+            var reason = $"the client has sent more than {MostBytes} bytes in its TLS handshake.";
+            refused(reason);
+            return ValueTask.FromException<ReadResult>(new IOException(reason));
+        }
+
+        var reading = _input.ReadAsync(cancellationToken);
+        if (_inPlace == this && reading.IsCompletedSuccessfully)
+        {
+            return ValueTask.FromResult(Remember(reading.Result));
         }
 
         var read = new TaskCompletionSource<ReadResult>();
@@ -36,22 +55,41 @@ internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces place
         return new ValueTask<ReadResult>(read.Task);
     }
 
-    public override bool TryRead(out ReadResult result) => _input.TryRead(out result);
+    public override bool TryRead(out ReadResult result)
+    {
+        // Reads of the handshake have to wait for a place.
+        result = default;
+        return _isOver && _input.TryRead(out result);
+    }
 
-    public override void AdvanceTo(SequencePosition consumed) => _input.AdvanceTo(consumed);
+    public override void AdvanceTo(SequencePosition consumed) => AdvanceTo(consumed, consumed);
 
-    public override void AdvanceTo(SequencePosition consumed, SequencePosition examined) => _input.AdvanceTo(consumed, examined);
+    public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
+    {
+        if (!_isOver)
+        {
+            _taken += _lastRead.Slice(_lastRead.Start, consumed).Length;
+        }
+
+        _input.AdvanceTo(consumed, examined);
+    }
 
     public override void CancelPendingRead() => _input.CancelPendingRead();
 
     public override void Complete(Exception? exception = null) => _input.Complete(exception);
+
+    private ReadResult Remember(ReadResult result)
+    {
+        _lastRead = result.Buffer;
+        return result;
+    }
 
     private async Task CompleteInPlaceAsync(ValueTask<ReadResult> reading, TaskCompletionSource<ReadResult> read, CancellationToken cancellation)
     {
         ReadResult result;
         try
         {
-            result = await reading.ConfigureAwait(false);
+            result = Remember(await reading.ConfigureAwait(false));
             await places.WaitAsync(network, cancellation).AsTask().ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         }
         catch (Exception e)

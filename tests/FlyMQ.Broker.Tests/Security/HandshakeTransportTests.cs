@@ -11,7 +11,7 @@ public sealed class HandshakeTransportTests
     private readonly FairPlaces _places = new(1);
     private readonly HandshakeTransport _transport;
 
-    public HandshakeTransportTests() => _transport = new HandshakeTransport(new Duplex(_received.Reader, new Pipe().Writer), _places, IPAddress.Loopback);
+    public HandshakeTransportTests() => _transport = new HandshakeTransport(new Duplex(_received.Reader, new Pipe().Writer), _places, IPAddress.Loopback, Assert.Fail);
 
     [Fact]
     public async Task The_handshake_computes_in_a_place_on_the_pool_and_later_reads_stay_on_the_socket_s_thread()

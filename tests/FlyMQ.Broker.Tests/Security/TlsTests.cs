@@ -62,6 +62,21 @@ public sealed class TlsTests(TlsTests.Broker broker) : IClassFixture<TlsTests.Br
     }
 
     [Fact]
+    public async Task A_handshake_of_more_than_32_KiB_is_refused()
+    {
+        async Task AskAsync(int certificateBytes)
+        {
+            // The certificate has the address three times.
+            var file = broker.Certificates.Issue("carl.pem", "CN=Carl,OU=sales", TimeSpan.FromDays(1), isClient: true, issuerUrl: "http://issuer.test/" + new string('a', certificateBytes / 3));
+            await using var client = await ConnectAsync(broker.Mutual, X509Certificate2.CreateFromPemFile(file, TestCertificates.KeyOf(file)));
+            await client.AskAsync(new ApiVersionsRequest(), 0);
+        }
+
+        await AskAsync(25_000);
+        await Assert.ThrowsAnyAsync<IOException>(() => AskAsync(75_000));
+    }
+
+    [Fact]
     public async Task A_subject_that_no_rule_applies_to_is_refused()
     {
         var file = broker.Certificates.Issue("stranger.pem", "CN=stranger", TimeSpan.FromDays(1), isClient: true);
