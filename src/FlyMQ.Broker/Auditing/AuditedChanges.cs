@@ -16,42 +16,54 @@ internal sealed class AuditedChanges(IMetadataQuorum metadata, IAuditTrail audit
     /// <param name="cancellation">The client is gone, or its time is over.</param>
     /// <returns>
     /// The cluster's answer. <see cref="ErrorCode.PolicyViolation"/> stands for a change that was refused, or must not be acknowledged, because the trail cannot be written. Clients do
-    /// not repeat it, and show its message. The broker's own changes are never refused.
+    /// not repeat it, and show its message. <see cref="ErrorCode.RequestTimedOut"/> also stands for a change whose events find no room. The broker's own changes are never refused.
     /// </returns>
     public async ValueTask<CommandResult> ProposeAsync(MetadataCommand command, IReadOnlyList<AuditEvent?> events, CancellationToken cancellation) =>
-        audit.Refusal is { } refusal && events.Any(e => e is not null && e.Origin != AuditOrigin.Broker)
-            ? new CommandResult(ErrorCode.PolicyViolation, refusal)
-            : await MakeAsync(command, events).WaitAsync(cancellation).ConfigureAwait(false);
+        await MakeAsync(events, () => metadata.ProposeAsync(command, CancellationToken.None)).WaitAsync(cancellation).ConfigureAwait(false);
 
-    private async Task<CommandResult> MakeAsync(MetadataCommand command, IReadOnlyList<AuditEvent?> events)
+    private async Task<CommandResult> MakeAsync(IReadOnlyList<AuditEvent?> events, Func<ValueTask<CommandResult>> change)
     {
-        var result = await metadata.ProposeAsync(command, CancellationToken.None).ConfigureAwait(false);
-        // All lines are queued before the first is awaited, so that they share a flush.
-        var written = events.Select((e, i) => e is null ? Task.FromResult<string?>(null) : RecordAsync(e, ItemOf(result, i))).ToArray();
-        for (var i = 0; i < written.Length; i++)
+        if (audit.Refusal is { } refusal && events.Any(e => e is not null && e.Origin != AuditOrigin.Broker))
         {
-            if (await written[i].ConfigureAwait(false) is { } unwritten)
+            return new CommandResult(ErrorCode.PolicyViolation, refusal);
+        }
+
+        using var room = audit.TakeRoom([.. events.OfType<AuditEvent>()]);
+        if (room is null)
+        {
+            return new CommandResult(ErrorCode.RequestTimedOut, "The audit trail has no room for the events of this change. Nothing was changed; try again later.");
+        }
+
+        var result = await change().ConfigureAwait(false);
+        var made = new List<AuditEvent>();
+        for (var i = 0; i < events.Count; i++)
+        {
+            if (events[i] is not { } happened)
             {
-                result = result.Items.IsEmpty
-                    ? new CommandResult(ErrorCode.PolicyViolation, unwritten)
-                    : result with { Items = result.Items.SetItem(i, result.Items[i] with { Error = ErrorCode.PolicyViolation, Message = unwritten }) };
+                continue;
+            }
+
+            var (error, message) = ItemOf(result, i);
+            happened = error == ErrorCode.None ? happened : happened with { Result = AuditResult.Failure, Error = message ?? error.ToString() };
+
+            // A command that timed out may still take effect. So its events are not folded like other failures.
+            if (error is ErrorCode.None or ErrorCode.RequestTimedOut)
+            {
+                made.Add(happened);
+            }
+            else
+            {
+                audit.Record(happened);
             }
         }
 
-        return result;
+        return await room.RecordOnDiskAsync(made).ConfigureAwait(false) is { } unwritten && result.IsOk ? Unacknowledged(result, unwritten) : result;
     }
+
+    private static CommandResult Unacknowledged(CommandResult result, string reason) => result.Items.IsEmpty
+        ? new CommandResult(ErrorCode.PolicyViolation, reason)
+        : result with { Items = [.. result.Items.Select(item => item.Error == ErrorCode.None ? item with { Error = ErrorCode.PolicyViolation, Message = reason } : item)] };
 
     private static (ErrorCode Error, string? Message) ItemOf(CommandResult result, int item) =>
         result.IsOk && !result.Items.IsEmpty ? (result.Items[item].Error, result.Items[item].Message) : (result.Error, result.Message);
-
-    private Task<string?> RecordAsync(AuditEvent happened, (ErrorCode Error, string? Message) outcome)
-    {
-        if (outcome.Error == ErrorCode.None)
-        {
-            return audit.RecordOnDiskAsync(happened).AsTask();
-        }
-
-        audit.Record(happened with { Result = AuditResult.Failure, Error = outcome.Message ?? outcome.Error.ToString() });
-        return Task.FromResult<string?>(null);
-    }
 }

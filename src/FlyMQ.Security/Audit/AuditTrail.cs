@@ -11,8 +11,11 @@ namespace FlyMQ.Security.Audit;
 /// </summary>
 public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
 {
-    /// <summary>Events that may wait to be written. Further ones are lost, and the trail says how many.</summary>
+    /// <summary>Events that may wait to be written. Further ones are lost, and the trail says how many. Events of administrative changes have their own room.</summary>
     public const int MostQueued = 10_000;
+
+    /// <summary>The lines that the writer takes from the queue at a time.</summary>
+    private const int MostOfBatch = 2048;
 
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RetentionInterval = TimeSpan.FromHours(1);
@@ -32,9 +35,16 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
     private readonly SemaphoreSlim _archiving = new(0);
     private readonly Thread _archiver;
     private readonly Action<ChainHead> _onSigned;
-    private readonly List<Queued> _queue = [];
+    private readonly Queue<Queued> _queue = [];
+    private readonly ChangeMemory _memory = new();
+
+    /// <summary>The changes whose callers wait for the disk.</summary>
+    private readonly HashSet<Room> _waiting = [];
     private ChainHead _signed = ChainHead.Start;
     private long _lost;
+
+    /// <summary>The events that <see cref="MostQueued"/> bounds, in the queue and in the writer's batch.</summary>
+    private int _ordinary;
 
     /// <summary>The number of archives that the second thread was told of. The first write tells it of those that an earlier process left.</summary>
     private long _archived = -1;
@@ -99,32 +109,19 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
             var single = isFolded ? _repeated.Add(happened, now) : happened;
             if (single is not null)
             {
-                Enqueue(new TrailEntry(single, now), written: null);
+                Enqueue(single, now);
             }
         }
     }
 
     /// <inheritdoc/>
-    public ValueTask<string?> RecordOnDiskAsync(AuditEvent happened)
+    public IAuditRoom? TakeRoom(IReadOnlyList<AuditEvent> events) => TakeRoom(events, isOwn: events.All(e => e.Origin == AuditOrigin.Broker));
+
+    /// <inheritdoc/>
+    public async ValueTask<string?> RecordOnDiskAsync(AuditEvent happened)
     {
-        happened = happened.WithShortTexts();
-        var written = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        lock (_gate)
-        {
-            if (_failure is not null && _options.OnFailure == AuditFailureMode.Continue)
-            {
-                // The trail is tried again once a second. Changes do not wait for that.
-                Enqueue(new TrailEntry(happened, _time.GetUtcNow()), written: null);
-                return new ValueTask<string?>((string?)null);
-            }
-
-            if (!Enqueue(new TrailEntry(happened, _time.GetUtcNow()), written))
-            {
-                return new ValueTask<string?>(AnswerTo(_failure ?? (_stopping ? "The broker stops." : "Too many events wait to be written.")));
-            }
-        }
-
-        return new ValueTask<string?>(written.Task);
+        using var room = TakeRoom([happened], isOwn: true)!;
+        return await room.RecordOnDiskAsync([happened]).ConfigureAwait(false);
     }
 
     /// <summary>Writes what is queued, signs the trail and closes it. A trail that cannot be written is given up.</summary>
@@ -144,28 +141,105 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
         await _ended.Task.ConfigureAwait(false);
     }
 
-    private bool Enqueue(TrailEntry entry, TaskCompletionSource<string?>? written)
+    private Room? TakeRoom(IReadOnlyList<AuditEvent> events, bool isOwn)
     {
-        // Room is left for changes that administrators make: other clients can fill the queue.
-        if (_stopping || _queue.Count >= (written is null ? MostQueued : 2 * MostQueued))
+        var bytes = ChangeMemory.BytesOf(events);
+        var goesOn = _options.OnFailure == AuditFailureMode.Continue;
+        lock (_gate)
         {
-            _lost++;
-            LostEvents++;
-            return false;
-        }
+            var fits = _memory.Fits(bytes);
+            var isAllowed = !_stopping && (fits || (goesOn && _failure is not null));
+            if (!isAllowed && !isOwn)
+            {
+                return null;
+            }
 
-        _queue.Add(new Queued(entry, written));
-        Monitor.Pulse(_gate);
-        return true;
+            _memory.Take(bytes);
+            return new Room(this, bytes, fits, goesOn);
+        }
     }
 
-    /// <summary>The answer to an administrator whose event is not on disk.</summary>
-    private string? AnswerTo(string failure) =>
-        _options.OnFailure == AuditFailureMode.Block ? $"The change was made, but the audit trail could not be written (audit.on_failure=block). {failure}" : null;
+    private void GiveBack(Room room)
+    {
+        lock (_gate)
+        {
+            _memory.GiveBack(room.Bytes);
+        }
+    }
+
+    /// <returns>Null once all lines are on disk. Else the reason why they are not.</returns>
+    private Task<string?> WriteAsync(Room room, IReadOnlyList<AuditEvent> events)
+    {
+        List<AuditEvent> lines = [.. events.Select(e => e.WithShortTexts())];
+        lock (_gate)
+        {
+            var failure = _failure;
+            if (_stopping)
+            {
+                Lose(events.Count);
+                return Task.FromResult<string?>(failure ?? "The broker stops.");
+            }
+
+            if (failure is not null && !room.Fits)
+            {
+                Lose(events.Count);
+                _memory.GiveBack(room.Bytes);
+                return Task.FromResult<string?>(failure);
+            }
+
+            _queue.Enqueue(new Queued(lines, _time.GetUtcNow(), Repeats: null, room));
+            Monitor.Pulse(_gate);
+            if (failure is not null && room.GoesOn)
+            {
+                // The trail is tried again once a second. The change does not wait for that.
+                return Task.FromResult<string?>(failure);
+            }
+
+            _waiting.Add(room);
+            return room.Written.Task;
+        }
+    }
+
+    private void Enqueue(AuditEvent happened, DateTimeOffset now)
+    {
+        if (_stopping || _ordinary >= MostQueued)
+        {
+            Lose(1);
+            return;
+        }
+
+        Add(new TrailEntry(happened, now));
+        Monitor.Pulse(_gate);
+    }
+
+    private void Add(TrailEntry entry)
+    {
+        _ordinary++;
+        _queue.Enqueue(new Queued([entry.Event], entry.Time, entry.Repeats, Room: null));
+    }
+
+    private void Lose(int events)
+    {
+        _lost += events;
+        LostEvents += events;
+    }
+
+    private void AnswerWaiting(string reason)
+    {
+        lock (_gate)
+        {
+            foreach (var room in _waiting)
+            {
+                room.Written.TrySetResult(reason);
+            }
+
+            _waiting.Clear();
+        }
+    }
 
     private void Run()
     {
-        var batch = new List<Queued>();
+        var batch = new List<Line>();
         try
         {
             while (TakeBatch(batch))
@@ -188,9 +262,9 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
             lock (_gate)
             {
                 _stopping = true;
-                batch.Concat(_queue).ToList().ForEach(q => q.Written?.TrySetResult(AnswerTo(_failure ?? "The broker stops.")));
             }
 
+            AnswerWaiting(_failure ?? "The broker stops.");
             _archiving.Release();
             _archiver.Join();
             _writer.Dispose();
@@ -200,7 +274,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
 
     /// <summary>Waits for events. Those of a batch that could not be written come first.</summary>
     /// <returns>False when the trail ends and nothing is left to write.</returns>
-    private bool TakeBatch(List<Queued> batch)
+    private bool TakeBatch(List<Line> batch)
     {
         lock (_gate)
         {
@@ -208,17 +282,16 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
             {
                 foreach (var entry in _repeated.End(_time.GetUtcNow(), all: _stopping))
                 {
-                    _queue.Add(new Queued(entry, Written: null));
+                    Add(entry);
                 }
 
                 if (_lost > 0 && _failure is null)
                 {
-                    _queue.Add(new Queued(new TrailEntry(LossEvent(_lost), _time.GetUtcNow()), Written: null));
+                    Add(new TrailEntry(LossEvent(_lost), _time.GetUtcNow()));
                     _lost = 0;
                 }
 
-                batch.AddRange(_queue);
-                _queue.Clear();
+                Fill(batch);
                 if (batch.Count > 0 || _writer.HasRepairs)
                 {
                     return true;
@@ -234,13 +307,22 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
         }
     }
 
-    private bool TryWrite(List<Queued> batch)
+    private void Fill(List<Line> batch)
+    {
+        while (batch.Count < MostOfBatch && _queue.TryPeek(out var next))
+        {
+            var entry = new TrailEntry(next.Events[next.Taken++], next.Time, next.Repeats);
+            batch.Add(new Line(entry, Ends: next.Taken == next.Events.Count ? _queue.Dequeue() : null));
+        }
+    }
+
+    private bool TryWrite(List<Line> batch)
     {
         try
         {
             do
             {
-                var written = _writer.Append([.. batch.Select(q => q.Entry)]);
+                var written = _writer.Append([.. batch.Select(line => line.Entry)]);
                 Publish();
                 if (_failure is not null)
                 {
@@ -248,7 +330,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
                     _events.WrittenAgain();
                 }
 
-                batch.GetRange(0, written).ForEach(q => q.Written?.TrySetResult(null));
+                Release(batch.Take(written));
                 batch.RemoveRange(0, written);
                 if (_writer.Archived > _archived)
                 {
@@ -261,8 +343,30 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
         }
         catch (IOException error)
         {
-            Fail(batch, error.Message);
+            Fail(error.Message);
+            Pause();
             return false;
+        }
+    }
+
+    /// <summary>Frees the room of lines that are on disk, and answers the callers that wait for them.</summary>
+    private void Release(IEnumerable<Line> written)
+    {
+        lock (_gate)
+        {
+            foreach (var line in written)
+            {
+                if (line.Ends?.Room is { } room)
+                {
+                    _memory.GiveBack(room.Bytes);
+                    _waiting.Remove(room);
+                    room.Written.TrySetResult(null);
+                }
+                else if (line.Ends is not null)
+                {
+                    _ordinary--;
+                }
+            }
         }
     }
 
@@ -276,8 +380,8 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
         }
     }
 
-    /// <summary>Answers those who wait, keeps the events, and waits a moment before the next attempt.</summary>
-    private void Fail(List<Queued> batch, string reason)
+    /// <summary>Answers the callers that wait. Their events stay for the next attempt.</summary>
+    private void Fail(string reason)
     {
         if (_failure is null)
         {
@@ -286,19 +390,11 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
 
         _failure = reason;
         FailedWrites++;
-        for (var i = 0; i < batch.Count; i++)
-        {
-            batch[i].Written?.TrySetResult(AnswerTo(reason));
-            batch[i] = batch[i] with { Written = null };
-        }
+        AnswerWaiting(reason);
+    }
 
-        lock (_gate)
-        {
-            // The queue holds them again, so that its bound counts them.
-            _queue.InsertRange(0, batch);
-            batch.Clear();
-        }
-
+    private void Pause()
+    {
         lock (_pause)
         {
             if (!_stopping)
@@ -366,5 +462,50 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
         Notes = [new("lost_events", events.ToString(CultureInfo.InvariantCulture))],
     };
 
-    private sealed record Queued(TrailEntry Entry, TaskCompletionSource<string?>? Written);
+    /// <summary>An entry of the queue: an ordinary event, or all lines of a change with their room.</summary>
+    private sealed record Queued(IReadOnlyList<AuditEvent> Events, DateTimeOffset Time, Repeats? Repeats, Room? Room)
+    {
+        /// <summary>The number of events that the writer has taken.</summary>
+        public int Taken { get; set; }
+    }
+
+    /// <summary>A line of the writer's batch. <paramref name="Ends"/> is the queue's entry if this is its last line.</summary>
+    private readonly record struct Line(TrailEntry Entry, Queued? Ends);
+
+    private sealed class Room(AuditTrail trail, long bytes, bool fits, bool goesOn) : IAuditRoom
+    {
+        private bool _isUsed;
+
+        public long Bytes => bytes;
+
+        /// <summary>False for a change beyond the bound. Its events are only counted if the trail cannot be written.</summary>
+        public bool Fits => fits;
+
+        /// <summary>Whether the change is acknowledged although the trail cannot be written.</summary>
+        public bool GoesOn => goesOn;
+
+        public TaskCompletionSource<string?> Written { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public async ValueTask<string?> RecordOnDiskAsync(IReadOnlyList<AuditEvent> events) =>
+            events.Count > 0 && await WriteAsync(events).ConfigureAwait(false) is { } failure && !goesOn
+                ? $"The change was made, but the audit trail could not be written (audit.on_failure=block). {failure}"
+                : null;
+
+        /// <returns>Null once all lines are on disk. Else the reason why they are not, whatever <c>audit.on_failure</c> is.</returns>
+        public Task<string?> WriteAsync(IReadOnlyList<AuditEvent> events)
+        {
+            ObjectDisposedException.ThrowIf(_isUsed, this);
+            _isUsed = true;
+            return trail.WriteAsync(this, events);
+        }
+
+        public void Dispose()
+        {
+            if (!_isUsed)
+            {
+                _isUsed = true;
+                trail.GiveBack(this);
+            }
+        }
+    }
 }

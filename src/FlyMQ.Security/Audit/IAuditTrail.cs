@@ -12,7 +12,11 @@ public interface IAuditTrail
     /// <summary>Records an event that nobody waits for. Repeated failures and denials become one line with a count.</summary>
     void Record(AuditEvent happened);
 
-    /// <summary>Records an administrative change. Acknowledge the change after this completes.</summary>
+    /// <summary>Takes room for all events of an administrative change. Take it before the change is made, so that the trail need not drop any of them.</summary>
+    /// <returns>Null when too many events wait, or the broker stops. The change must not be made then. The broker's own changes always get room.</returns>
+    IAuditRoom? TakeRoom(IReadOnlyList<AuditEvent> events);
+
+    /// <summary>Records one of the broker's own few changes, which are never refused. A client's change needs <see cref="TakeRoom"/>.</summary>
     /// <returns>
     /// Null once the event's line is on disk, or as soon as it cannot be written if <c>audit.on_failure</c> is <c>continue</c>. Else the reason why it could not be
     /// written: the change is made, but must not be acknowledged. The trail keeps the event and tries again.

@@ -1,7 +1,7 @@
 namespace FlyMQ.Security.Audit;
 
 /// <summary>The trail of a broker with <c>audit.enabled=false</c>.</summary>
-public sealed class NoAuditTrail : IAuditTrail
+public sealed class NoAuditTrail : IAuditTrail, IAuditRoom
 {
     public static readonly NoAuditTrail Instance = new();
 
@@ -16,4 +16,12 @@ public sealed class NoAuditTrail : IAuditTrail
     }
 
     public ValueTask<string?> RecordOnDiskAsync(AuditEvent happened) => default;
+
+    public IAuditRoom? TakeRoom(IReadOnlyList<AuditEvent> events) => this;
+
+    ValueTask<string?> IAuditRoom.RecordOnDiskAsync(IReadOnlyList<AuditEvent> events) => default;
+
+    void IDisposable.Dispose()
+    {
+    }
 }

@@ -100,6 +100,18 @@ public sealed class AuditedChangesTests : IAsyncLifetime
         Assert.Equal((ErrorCode.PolicyViolation, "The change was made, but not recorded."), (creation.ErrorCode, creation.ErrorMessage));
     }
 
+    [Fact]
+    public async Task A_change_whose_events_find_no_room_is_not_made()
+    {
+        await using var client = await _broker.ConnectAsync();
+        await client.CreateAsync("there");
+        Trail.HasRoom = false;
+        var deletion = (await client.AskAsync(new DeleteTopicsRequest { Topics = [new() { Name = "there" }], TimeoutMs = 10_000 })).Responses[0];
+        Assert.Equal(ErrorCode.RequestTimedOut, deletion.ErrorCode);
+        Assert.Contains("Nothing was changed", deletion.ErrorMessage, StringComparison.Ordinal);
+        Assert.NotNull(_broker.Metadata.Image.TopicOrNull("there"));
+    }
+
     private sealed class AuditedBroker : TestBroker
     {
         public HeldTrail Trail { get; } = new();

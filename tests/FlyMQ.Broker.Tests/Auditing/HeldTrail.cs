@@ -13,6 +13,11 @@ internal sealed class HeldTrail : IAuditTrail
     /// <summary>The answer to those who wait for their event. Completed: it is on disk at once.</summary>
     public Task<string?> Written { get; set; } = Task.FromResult<string?>(null);
 
+    /// <summary>False: too many events wait.</summary>
+    public bool HasRoom { get; set; } = true;
+
+    public IAuditRoom? TakeRoom(IReadOnlyList<AuditEvent> events) => HasRoom ? new Room(this) : null;
+
     public void Record(AuditEvent happened) => _events.Enqueue(happened);
 
     public ValueTask<string?> RecordOnDiskAsync(AuditEvent happened)
@@ -27,4 +32,17 @@ internal sealed class HeldTrail : IAuditTrail
         .. _events.Where(e => e.Resource == resource && e.Type != AuditType.AccessGranted).Select(e =>
             $"{e.Type} {e.Action} by {e.Origin.User}@{e.Origin.ClientIp} {e.Origin.Api}: {e.Result}{string.Concat(e.Changes.Select(c => $" {c.Key} {c.Old ?? "-"}>{c.New ?? "-"}"))}{(e.Error is null ? "" : " " + e.Error)}"),
     ];
+
+    private sealed class Room(HeldTrail trail) : IAuditRoom
+    {
+        public ValueTask<string?> RecordOnDiskAsync(IReadOnlyList<AuditEvent> events)
+        {
+            events.ToList().ForEach(trail.Record);
+            return events.Count == 0 ? default : new ValueTask<string?>(trail.Written);
+        }
+
+        public void Dispose()
+        {
+        }
+    }
 }

@@ -146,6 +146,8 @@ public sealed class DoorTests : IAuditTrail
 
     ValueTask<string?> IAuditTrail.RecordOnDiskAsync(AuditEvent happened) => throw new NotSupportedException();
 
+    IAuditRoom? IAuditTrail.TakeRoom(IReadOnlyList<AuditEvent> events) => throw new NotSupportedException();
+
     private static AclRule Rule(AclOperation operation) => GuardedBroker.Allow(IPAddress.Parse("10.0.0.1"), operation, AclResourceType.Topic, "orders");
 
     private RequestContext Request() => new(_client, 9, "client", CancellationToken.None) { Door = _door };

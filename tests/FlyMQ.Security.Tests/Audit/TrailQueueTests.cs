@@ -1,0 +1,102 @@
+using FlyMQ.Security.Audit;
+using FlyMQ.Security.Audit.Writing;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+
+namespace FlyMQ.Security.Tests.Audit;
+
+/// <summary>The trail while events come faster than its disk takes them.</summary>
+public sealed class TrailQueueTests : IAsyncDisposable
+{
+    private readonly TrailFolder _folder = new();
+    private readonly HeldDisk _disk = new();
+    private readonly FakeTimeProvider _time = new(new DateTimeOffset(2026, 3, 1, 12, 0, 0, TimeSpan.Zero));
+    private AuditTrail? _trail;
+
+    private AuditTrail Trail => _trail ??= AuditTrail.Start(_disk, _folder.Options, nodeId: 1, _time, NullLogger.Instance, ChainHead.Start, _ => { });
+
+    public async ValueTask DisposeAsync()
+    {
+        await StopAsync();
+        _folder.Dispose();
+    }
+
+    [Fact]
+    public async Task A_change_with_very_many_events_loses_none_and_pushes_no_others_out()
+    {
+        List<AuditEvent> events = [.. Enumerable.Range(0, 3 * AuditTrail.MostQueued).Select(i => TrailFolder.Event($"t{i}"))];
+        using var room = Trail.TakeRoom(events)!;
+        var written = room.RecordOnDiskAsync(events);
+        Trail.Record(TrailFolder.Event("meanwhile"));
+        _disk.Release();
+        Assert.Null(await written);
+        await StopAsync();
+        Assert.Equal(0, Trail.LostEvents);
+        Assert.Equal([.. events.Select(e => e.Resource), "Topic:meanwhile"], Topics());
+        Assert.Null(_folder.Verify().Problem);
+    }
+
+    [Fact]
+    public void A_large_change_gets_no_room_while_another_one_has_it_and_small_ones_do()
+    {
+        using (var first = Trail.TakeRoom(Huge()))
+        {
+            Assert.NotNull(first);
+            Assert.Null(Trail.TakeRoom(Huge()));
+            using var small = Trail.TakeRoom([TrailFolder.Event("small")]);
+            Assert.NotNull(small);
+        }
+
+        using var next = Trail.TakeRoom(Huge());
+        Assert.NotNull(next);
+    }
+
+    [Fact]
+    public async Task The_room_of_a_change_is_free_again_when_its_lines_are_on_disk()
+    {
+        using var room = Trail.TakeRoom(Huge())!;
+        var written = room.RecordOnDiskAsync([TrailFolder.Event("one")]);
+        Assert.Null(Trail.TakeRoom(Huge()));
+        _disk.Release();
+        Assert.Null(await written);
+        using var next = Trail.TakeRoom(Huge());
+        Assert.NotNull(next);
+    }
+
+    [Fact]
+    public async Task Changes_beyond_the_room_go_on_and_are_counted_while_the_disk_is_full_if_the_operator_wants_that()
+    {
+        _folder.Options = _folder.Options with { OnFailure = AuditFailureMode.Continue };
+        await FailAsync();
+        using var first = Trail.TakeRoom(Huge());
+        using var second = Trail.TakeRoom(Huge())!;
+        Assert.Null(await second.RecordOnDiskAsync([TrailFolder.Event("one"), TrailFolder.Event("two")]));
+        Assert.Equal(2, Trail.LostEvents);
+    }
+
+    /// <summary>Events that count for more than all room. They share one text.</summary>
+    private static List<AuditEvent> Huge() => [.. Enumerable.Repeat(TrailFolder.Event(new string('x', 32 << 10)), (int)(ChangeMemory.Limit >> 16))];
+
+    private static async Task UntilAsync(Func<bool> condition)
+    {
+        while (!condition())
+        {
+            await Task.Delay(20);
+        }
+    }
+
+    private Task FailAsync()
+    {
+        _disk.IsFull = true;
+        _disk.Release();
+        return UntilAsync(() => Trail.Failure is not null);
+    }
+
+    private async Task StopAsync()
+    {
+        _disk.Release();
+        await Trail.DisposeAsync();
+    }
+
+    private IEnumerable<string> Topics() => _folder.Lines().Where(l => l.Contains("topic.create", StringComparison.Ordinal)).Select(l => l.Split("\"resource\":\"")[1].Split('"')[0]);
+}
