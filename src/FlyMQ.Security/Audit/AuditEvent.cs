@@ -1,6 +1,6 @@
 namespace FlyMQ.Security.Audit;
 
-/// <summary>Something that happened. The trail adds time, id and place in the chain. It cuts long texts.</summary>
+/// <summary>Something that happened. The trail adds time, id and place in the chain. It cuts long texts, but writes an administrative change whole.</summary>
 /// <param name="Type">The type in the guide's table.</param>
 /// <param name="Origin">The client that caused it.</param>
 /// <param name="Resource">Type and name as Kafka writes them: <c>Topic:orders</c>, <c>User:alice</c>, <c>Cluster:kafka-cluster</c>.</param>
@@ -22,10 +22,13 @@ public sealed record AuditEvent(AuditType Type, AuditOrigin Origin, string Resou
     /// <summary>Further details of the trail's own events, in order.</summary>
     internal IReadOnlyList<KeyValuePair<string, string>> Notes { get; init; } = [];
 
+    /// <summary>The place of this line among those of its event, from 1. Null for an event that has one line.</summary>
+    internal (int Number, int Of)? Part { get; init; }
+
     /// <summary>The same event with the texts that the trail will have. Thousands may wait, and clients choose their texts.</summary>
     internal AuditEvent WithShortTexts() => new(
         Type,
-        new AuditOrigin(ShortText.Of(Origin.User), ShortText.Of(Origin.ClientIp), ShortText.Of(Origin.ClientId), ShortText.Of(Origin.Listener)) { Api = ShortText.Of(Origin.Api) },
+        Origin.WithShortTexts(),
         ShortText.Of(Resource),
         ShortText.Of(Action),
         Result)

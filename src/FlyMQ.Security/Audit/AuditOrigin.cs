@@ -12,4 +12,6 @@ public sealed record AuditOrigin(string? User, string? ClientIp, string? ClientI
 
     /// <summary>The broker itself.</summary>
     public static readonly AuditOrigin Broker = new(User: null, ClientIp: null);
+
+    internal AuditOrigin WithShortTexts() => new(ShortText.Of(User), ShortText.Of(ClientIp), ShortText.Of(ClientId), ShortText.Of(Listener)) { Api = ShortText.Of(Api) };
 }

@@ -170,7 +170,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
     /// <returns>Null once all lines are on disk. Else the reason why they are not.</returns>
     private Task<string?> WriteAsync(Room room, IReadOnlyList<AuditEvent> events)
     {
-        List<AuditEvent> lines = [.. events.Select(e => e.WithShortTexts())];
+        var lines = EventLines.Of(events);
         lock (_gate)
         {
             var failure = _failure;
@@ -215,7 +215,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
     private void Add(TrailEntry entry)
     {
         _ordinary++;
-        _queue.Enqueue(new Queued([entry.Event], entry.Time, entry.Repeats, Room: null));
+        _queue.Enqueue(new Queued(entry.Event.Changes.Count == 0 ? [entry.Event] : EventLines.Of([entry.Event]), entry.Time, entry.Repeats, Room: null));
     }
 
     private void Lose(int events)

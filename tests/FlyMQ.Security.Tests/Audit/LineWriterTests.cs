@@ -55,15 +55,40 @@ public sealed class LineWriterTests : IDisposable
     public void A_line_stays_below_its_bound_whatever_clients_send()
     {
         var hostile = new string('\u0001', 40_000);
-        var line = Line(new AuditEvent(AuditType.TopicModify, new AuditOrigin(hostile, hostile, hostile, hostile) { Api = hostile }, hostile, hostile)
+        var lines = Lines(new AuditEvent(AuditType.TopicModify, new AuditOrigin(hostile, hostile, hostile, hostile) { Api = hostile }, hostile, hostile)
         {
-            Error = hostile, Mechanism = hostile, Changes = [.. Enumerable.Repeat(new AuditChange(hostile, hostile, hostile), 100)],
+            Error = hostile, Mechanism = hostile, Changes = [.. Enumerable.Repeat(new AuditChange(hostile, hostile, hostile), 2)],
         });
-        AuditSchema.Check(line);
-        Assert.InRange(Encoding.UTF8.GetByteCount(line), 32 * 1024, LineWriter.MostBytes);
-        using var json = JsonDocument.Parse(line);
-        var details = json.RootElement.GetProperty("details");
-        Assert.Equal(100, details.GetProperty("changes").GetArrayLength() + details.GetProperty("changes_left_out").GetInt32());
+        Assert.All(lines, AuditSchema.Check);
+        Assert.All(lines, line => Assert.InRange(Encoding.UTF8.GetByteCount(line), 24 * 1024, LineWriter.MostBytes));
+    }
+
+    [Fact]
+    public void Many_changes_go_on_in_further_lines()
+    {
+        List<AuditChange> changes = [.. Enumerable.Range(0, 200).Select(i => new AuditChange($"User:{i}{new string('x', 500)}", null, "Allow")), new("User:mallory", null, "Allow")];
+        var lines = Lines(TrailFolder.Event("orders") with { Changes = changes });
+        Assert.Equal(changes, ChangesOf(lines));
+        Assert.All(lines, (line, i) => Assert.Contains($"\"part\":{i + 1},\"parts\":{lines.Count}}}", line, StringComparison.Ordinal));
+        Assert.All(lines, line => Assert.InRange(Encoding.UTF8.GetByteCount(line), 1, LineWriter.MostBytes));
+    }
+
+    [Fact]
+    public void Long_texts_of_a_change_go_on_in_further_pieces()
+    {
+        var (name, faces) = (new string('n', 600), "a" + string.Concat(Enumerable.Repeat("\U0001F600", 9000)));
+        List<AuditChange> changes = [new(new string('k', 513), null, faces), new("short", new string('o', 1024), "")];
+        var lines = Lines(TrailFolder.Event(name) with { Changes = changes });
+        Assert.All(lines, AuditSchema.Check);
+        Assert.Equal([new("resource", "Topic:" + name, "Topic:" + name), .. changes], ChangesOf(lines));
+    }
+
+    [Fact]
+    public void A_name_that_is_cut_ends_with_the_hash_of_the_whole_name()
+    {
+        var name = new string('u', 600) + "mallory";
+        using var json = JsonDocument.Parse(Line(TrailFolder.Event("orders") with { Origin = new AuditOrigin(name, "::1") }));
+        Assert.Equal($"{name[..447]}…{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)))}", json.RootElement.GetProperty("user").GetString());
     }
 
     [Theory]
@@ -95,6 +120,28 @@ public sealed class LineWriterTests : IDisposable
         Assert.Equal(5, ids.Distinct().Count());
         Assert.Equal(ids.Order(StringComparer.Ordinal), ids);
     }
+
+    /// <summary>The changes of an event's lines, put together as the schema says.</summary>
+    private static List<AuditChange> ChangesOf(IEnumerable<string> lines)
+    {
+        var changes = new List<AuditChange>();
+        foreach (var piece in lines.SelectMany(l => JsonElement.Parse(l).GetProperty("details").GetProperty("changes").EnumerateArray()))
+        {
+            var (key, old, now) = (piece.GetProperty("key").GetString()!, piece.GetProperty("old").GetString(), piece.GetProperty("new").GetString());
+            if (piece.TryGetProperty("continues", out _))
+            {
+                changes[^1] = new(changes[^1].Key + key, old is null ? null : changes[^1].Old + old, now is null ? null : changes[^1].New + now);
+            }
+            else
+            {
+                changes.Add(new(key, old, now));
+            }
+        }
+
+        return changes;
+    }
+
+    private List<string> Lines(AuditEvent happened) => EventLines.Of([happened]).ConvertAll(Line);
 
     private string Line(AuditEvent happened)
     {

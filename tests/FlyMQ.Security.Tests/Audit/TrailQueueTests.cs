@@ -74,6 +74,17 @@ public sealed class TrailQueueTests : IAsyncDisposable
         Assert.Equal(2, Trail.LostEvents);
     }
 
+    [Fact]
+    public async Task A_change_is_acknowledged_when_the_last_of_its_lines_is_on_disk()
+    {
+        var padded = TrailFolder.Event("orders") with { Changes = [.. Enumerable.Repeat(new AuditChange(new string('x', 500), null, "Allow"), 5000), new("User:mallory", null, "Allow")] };
+        _disk.Release();
+        using var room = Trail.TakeRoom([padded])!;
+        Assert.Null(await room.RecordOnDiskAsync([padded]));
+        Assert.Contains("User:mallory", _folder.Lines()[^1], StringComparison.Ordinal);
+        Assert.Null(_folder.Verify().Problem);
+    }
+
     /// <summary>Events that count for more than all room. They share one text.</summary>
     private static List<AuditEvent> Huge() => [.. Enumerable.Repeat(TrailFolder.Event(new string('x', 32 << 10)), (int)(ChangeMemory.Limit >> 16))];
 

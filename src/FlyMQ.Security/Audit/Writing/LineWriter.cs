@@ -11,11 +11,8 @@ namespace FlyMQ.Security.Audit.Writing;
 /// <summary>Writes events as lines of the trail. <c>docs/audit-event.schema.json</c> describes them. One thread at a time.</summary>
 internal sealed class LineWriter(int nodeId, CheckpointSigner signer) : IDisposable
 {
-    /// <summary>The most bytes of a line. Readers rely on it.</summary>
+    /// <summary>The most bytes of a line. Readers rely on it. <see cref="EventLines"/> divides events that would take more.</summary>
     public const int MostBytes = 64 * 1024;
-
-    /// <summary>The bytes of a line above which further changes are only counted. The rest of the line, with one change that is as long as it may be, still fits then.</summary>
-    private const int MostBytesBeforeChange = 48 * 1024;
 
     // No line ends up in a web page as it is, so only what JSON itself requires is escaped.
     private readonly Utf8JsonWriter _json = new(Stream.Null, new JsonWriterOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true });
@@ -37,7 +34,7 @@ internal sealed class LineWriter(int nodeId, CheckpointSigner signer) : IDisposa
         WriteText("action", happened.Action);
         _json.WriteString("result", ResultText(happened.Result));
         _json.WriteStartObject("details");
-        WriteDetails(happened, output, start);
+        WriteDetails(happened);
         WriteRepeats(entry.Repeats);
         if (happened.Type == AuditType.TrailCheckpoint)
         {
@@ -78,7 +75,7 @@ internal sealed class LineWriter(int nodeId, CheckpointSigner signer) : IDisposa
         return new Guid(id, bigEndian: true);
     }
 
-    private void WriteDetails(AuditEvent happened, ArrayBufferWriter<byte> output, int start)
+    private void WriteDetails(AuditEvent happened)
     {
         WriteTextIfAny("client_id", happened.Origin.ClientId);
         WriteTextIfAny("listener", happened.Origin.Listener);
@@ -95,22 +92,26 @@ internal sealed class LineWriter(int nodeId, CheckpointSigner signer) : IDisposa
             return;
         }
 
-        var written = 0;
         _json.WriteStartArray("changes");
-        for (; written < happened.Changes.Count && output.WrittenCount + _json.BytesPending - start < MostBytesBeforeChange; written++)
+        foreach (var change in happened.Changes)
         {
-            var change = happened.Changes[written];
             _json.WriteStartObject();
             WriteText("key", change.Key);
             WriteText("old", change.Old);
             WriteText("new", change.New);
+            if (change.Continues)
+            {
+                _json.WriteBoolean("continues", true);
+            }
+
             _json.WriteEndObject();
         }
 
         _json.WriteEndArray();
-        if (written < happened.Changes.Count)
+        if (happened.Part is var (part, parts))
         {
-            _json.WriteNumber("changes_left_out", happened.Changes.Count - written);
+            _json.WriteNumber("part", part);
+            _json.WriteNumber("parts", parts);
         }
     }
 
