@@ -21,6 +21,13 @@ internal sealed class AuditedChanges(IMetadataQuorum metadata, IAuditTrail audit
     public async ValueTask<CommandResult> ProposeAsync(MetadataCommand command, IReadOnlyList<AuditEvent?> events, CancellationToken cancellation) =>
         await MakeAsync(events, () => metadata.ProposeAsync(command, CancellationToken.None)).WaitAsync(cancellation).ConfigureAwait(false);
 
+    /// <summary>
+    /// Records a request that finds everything as it asks for. Its client may be repeating a change whose line a crash has lost, so it is acknowledged like any change: after its own line.
+    /// </summary>
+    /// <returns>The answer for all events together, as of <see cref="ProposeAsync"/>.</returns>
+    public async ValueTask<CommandResult> RecordUnchangedAsync(IReadOnlyList<AuditEvent> events, CancellationToken cancellation) =>
+        events.Count == 0 ? CommandResult.Ok : await MakeAsync(events, () => new(CommandResult.Ok)).WaitAsync(cancellation).ConfigureAwait(false);
+
     private async Task<CommandResult> MakeAsync(IReadOnlyList<AuditEvent?> events, Func<ValueTask<CommandResult>> change)
     {
         if (audit.Refusal is { } refusal && events.Any(e => e is not null && e.Origin != AuditOrigin.Broker))

@@ -18,7 +18,7 @@ internal static class TopicAuditEvents
         [
             new("partitions", null, Text(topic.Assignments.Length)),
             new("replication.factor", null, Text(topic.Assignments[0].Length)),
-            .. Differences(ImmutableDictionary<string, string>.Empty, topic.Configs),
+            .. Differences(ImmutableDictionary<string, string>.Empty, topic.Configs, named: []),
         ],
     };
 
@@ -36,17 +36,18 @@ internal static class TopicAuditEvents
         }
 
         var before = image.ConfigsOf(change.Resource);
-        return new(AuditType.TopicModify, by, ResourceOf(change.Resource.Name), "AlterConfigs") { Changes = [.. Differences(before, change.ApplyTo(before))] };
+        return new(AuditType.TopicModify, by, ResourceOf(change.Resource.Name), "AlterConfigs") { Changes = [.. Differences(before, change.ApplyTo(before), [.. change.Entries.Select(e => e.Key)])] };
     }
 
     private static string ResourceOf(string topic) => "Topic:" + topic;
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
 
-    private static IEnumerable<AuditChange> Differences(IReadOnlyDictionary<string, string> before, IReadOnlyDictionary<string, string> after) =>
-        from key in before.Keys.Union(after.Keys).Order(StringComparer.Ordinal)
+    /// <param name="named">The keys of the request. They are listed also if their value stays.</param>
+    private static IEnumerable<AuditChange> Differences(IReadOnlyDictionary<string, string> before, IReadOnlyDictionary<string, string> after, HashSet<string> named) =>
+        from key in before.Keys.Union(after.Keys).Union(named).Order(StringComparer.Ordinal)
         let old = before.GetValueOrDefault(key)
         let now = after.GetValueOrDefault(key)
-        where old != now
+        where old != now || named.Contains(key)
         select TopicConfigs.Table.Find(key) is { Sensitive: true } ? new AuditChange(key, old is null ? null : Hidden, now is null ? null : Hidden) : new AuditChange(key, old, now);
 }

@@ -29,6 +29,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
     private readonly AuditTrailEvents _events;
     private readonly TrailWriter _writer;
     private readonly TrailArchives _archives;
+    private readonly RunningMark _mark;
     private readonly RepeatedEvents _repeated = new();
     private readonly GrantedAccesses _granted = new();
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -59,6 +60,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
         _events = new AuditTrailEvents(logger);
         _writer = new TrailWriter(files, options, nodeId, time, known);
         _archives = new TrailArchives(files, options, time);
+        _mark = new RunningMark(files, options.Folder);
         _archiver = new Thread(KeepArchives) { Name = "flymq-audit-archives", IsBackground = true };
     }
 
@@ -92,6 +94,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
     public static AuditTrail Start(IFiles files, AuditOptions options, int nodeId, TimeProvider time, ILogger logger, ChainHead known, Action<ChainHead> signed)
     {
         var trail = new AuditTrail(files, options, nodeId, time, logger, known, signed);
+        trail.Begin();
         new Thread(trail.Run) { Name = "flymq-audit", IsBackground = true }.Start();
         trail._archiver.Start();
         return trail;
@@ -141,6 +144,24 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
         await _ended.Task.ConfigureAwait(false);
     }
 
+    /// <summary>Sets the mark before any change can be made.</summary>
+    private void Begin()
+    {
+        if (_mark.Exists)
+        {
+            Add(new TrailEntry(RunningMark.UncleanEvent, _time.GetUtcNow()));
+        }
+
+        try
+        {
+            _mark.Set();
+        }
+        catch (IOException error)
+        {
+            Fail(error.Message);
+        }
+    }
+
     private Room? TakeRoom(IReadOnlyList<AuditEvent> events, bool isOwn)
     {
         var bytes = ChangeMemory.BytesOf(events);
@@ -176,6 +197,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
             var failure = _failure;
             if (_stopping)
             {
+                // The room stays taken, so that the end does not count as clean.
                 Lose(events.Count);
                 return Task.FromResult<string?>(failure ?? "The broker stops.");
             }
@@ -320,6 +342,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
     {
         try
         {
+            _mark.Set();
             do
             {
                 var written = _writer.Append([.. batch.Select(line => line.Entry)]);
@@ -412,11 +435,24 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
             {
                 _writer.Sign();
                 Publish();
+                if (HasEveryChange())
+                {
+                    _mark.Remove();
+                }
             }
             catch (IOException error)
             {
                 _events.Behind(error.Message);
             }
+        }
+    }
+
+    // A change whose client has left may still be under way.
+    private bool HasEveryChange()
+    {
+        lock (_gate)
+        {
+            return _memory.IsUnused;
         }
     }
 

@@ -18,7 +18,7 @@ public sealed class AuditType
     public static readonly AuditType ClusterJoin = new("cluster.join");
     public static readonly AuditType ClusterLeave = new("cluster.leave");
 
-    /// <summary>Written by the trail about itself: its end was torn or its file was taken away, or events could not be written.</summary>
+    /// <summary>Written by the trail about itself: its end was torn or its file was taken away, events could not be written, or the broker did not stop cleanly.</summary>
     public static readonly AuditType TrailRepair = new("audit.repair");
 
     /// <summary>Written by the trail before retention deletes its oldest archives, so that they are not missed.</summary>

@@ -5,7 +5,7 @@ namespace FlyMQ.Security.Audit;
 /// <summary>The names of the trail's files.</summary>
 internal static class TrailNames
 {
-    public const string Current = "audit.log", Compressed = ".gz";
+    public const string Current = "audit.log", Compressed = ".gz", Running = "running";
 
     private const string Prefix = "audit-", Plain = ".log", TimeFormat = "yyyyMMdd'T'HHmmss'Z'", Torn = "torn-";
 

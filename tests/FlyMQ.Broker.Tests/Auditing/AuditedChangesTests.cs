@@ -3,7 +3,10 @@ using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Cluster;
+using FlyMQ.Protocol.Messages.Security;
 using FlyMQ.Protocol.Messages.Topics;
+using FlyMQ.Security;
+using FlyMQ.Security.Acls;
 
 namespace FlyMQ.Broker.Tests.Auditing;
 
@@ -112,10 +115,53 @@ public sealed class AuditedChangesTests : IAsyncLifetime
         Assert.NotNull(_broker.Metadata.Image.TopicOrNull("there"));
     }
 
+    [Fact]
+    public async Task A_repeated_change_of_a_configuration_is_acknowledged_only_with_an_event_of_its_own()
+    {
+        await using var client = await _broker.ConnectAsync();
+        await client.CreateAsync("orders");
+        await AlterConfigsTests.AlterAsync(client, Topic, "orders", ("flush.ms", Set, "5"));
+        var version = _broker.Metadata.Image.Version;
+        Assert.Equal(ErrorCode.None, await AlterConfigsTests.AlterAsync(client, Topic, "orders", ("flush.ms", Set, "5"), ("retention.ms", Delete, null)));
+        Assert.Equal($"topic.modify AlterConfigs by {Client} IncrementalAlterConfigs: Success flush.ms 5>5 retention.ms ->-", Trail.About("Topic:orders")[^1]);
+        Assert.Equal(version, _broker.Metadata.Image.Version);
+        Trail.Written = Task.FromResult<string?>("Not recorded.");
+        Assert.Equal(ErrorCode.PolicyViolation, await AlterConfigsTests.AlterAsync(client, Topic, "orders", ("flush.ms", Set, "5")));
+    }
+
+    [Fact]
+    public async Task A_repeated_change_of_a_rule_is_acknowledged_only_with_an_event_of_its_own()
+    {
+        await using var client = await _broker.ConnectAsync();
+        Assert.Equal([ErrorCode.None, ErrorCode.None, ErrorCode.None, ErrorCode.None], [await CreateAsync(), await CreateAsync(), await DeleteAsync(), await DeleteAsync()]);
+        const string rule = "Allow Read from *, Literal";
+        Assert.Equal(
+            [
+                $"acl.change Create by {Client} CreateAcls: Success User:anna ->{rule}",
+                $"acl.change Create by {Client} CreateAcls: Success User:anna {rule}>{rule}",
+                $"acl.change Delete by {Client} DeleteAcls: Success User:anna {rule}>-",
+                $"acl.change Delete by {Client} DeleteAcls: Success User:anna: Any Read from <any>, Literal ->-",
+            ],
+            Trail.About("Topic:secret"));
+
+        Trail.Written = Task.FromResult<string?>("Not recorded.");
+        Assert.All([await DeleteAsync(), await CreateAsync(), await CreateAsync()], error => Assert.Equal(ErrorCode.PolicyViolation, error));
+
+        async Task<ErrorCode> CreateAsync() => (await client.AskAsync(new CreateAclsRequest
+        {
+            Creations = [new() { ResourceType = Topic, ResourceName = "secret", Principal = "User:anna", Host = "*", Operation = 3, PermissionType = 3 }],
+        })).Results[0].ErrorCode;
+
+        async Task<ErrorCode> DeleteAsync() => (await client.AskAsync(new DeleteAclsRequest
+        {
+            Filters = [new() { ResourceTypeFilter = Topic, ResourceNameFilter = "secret", PrincipalFilter = "User:anna", Operation = 3, PermissionType = 1 }],
+        })).FilterResults[0].ErrorCode;
+    }
+
     private sealed class AuditedBroker : TestBroker
     {
         public HeldTrail Trail { get; } = new();
 
-        protected override BrokerParts Change(BrokerParts parts) => parts with { Audit = Trail };
+        protected override BrokerParts Change(BrokerParts parts) => parts with { Audit = Trail, Authorizer = new Authorizer(new AuthorizerOptions([Principal.Anonymous]), () => Metadata.Image) };
     }
 }

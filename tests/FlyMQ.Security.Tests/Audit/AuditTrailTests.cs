@@ -116,6 +116,43 @@ public sealed class AuditTrailTests : IDisposable
         Assert.All(lines, AuditSchema.Check);
     }
 
+    [Fact]
+    public async Task A_start_after_a_kill_tells_that_a_change_may_lack_its_line()
+    {
+        await using (var first = Start())
+        {
+            Assert.Null(await first.RecordOnDiskAsync(TrailFolder.Event("one")));
+        }
+
+        // The second process has written nothing when its files are copied, as a kill would leave them.
+        using var killed = new TrailFolder();
+        killed.Options = killed.Options with { KeyFile = _folder.Options.KeyFile };
+        await using (Start())
+        {
+            Directory.CreateDirectory(killed.Options.Folder);
+            Array.ForEach(Directory.GetFiles(_folder.Options.Folder), file => File.Copy(file, Path.Combine(killed.Options.Folder, Path.GetFileName(file))));
+        }
+
+        await Start(killed).DisposeAsync();
+        await Start(killed).DisposeAsync();
+        Assert.Contains("may lack its line", Assert.Single(killed.Lines(), l => l.Contains("audit.repair", StringComparison.Ordinal)), StringComparison.Ordinal);
+        Assert.All(killed.Lines(), AuditSchema.Check);
+        Assert.Null(killed.Verify().Problem);
+        Assert.Equal(0, _folder.Verify().Repairs);
+    }
+
+    [Fact]
+    public async Task A_stop_during_a_change_is_told_by_the_next_start()
+    {
+        var trail = Start();
+        using var room = trail.TakeRoom([TrailFolder.Event("late")])!;
+        await trail.DisposeAsync();
+        Assert.NotNull(await room.RecordOnDiskAsync([TrailFolder.Event("late")]));
+        Assert.Null(trail.TakeRoom([TrailFolder.Event("later")]));
+        await Start().DisposeAsync();
+        Assert.Equal(1, _folder.Verify().Repairs);
+    }
+
     // Ten thousand events may wait, and each of their texts may have 32,767 characters.
     [Fact]
     public async Task Events_that_wait_have_short_texts()
@@ -153,7 +190,7 @@ public sealed class AuditTrailTests : IDisposable
         }
     }
 
-    private AuditTrail Start() => AuditTrail.Start(OsFiles.Instance, _folder.Options, nodeId: 1, TimeProvider.System, new Warnings(_warnings), ChainHead.Start, _signed.Add);
+    private AuditTrail Start(TrailFolder? folder = null) => AuditTrail.Start(OsFiles.Instance, (folder ?? _folder).Options, nodeId: 1, TimeProvider.System, new Warnings(_warnings), ChainHead.Start, _signed.Add);
 
     /// <summary>Keeps what an operator would be warned of.</summary>
     private sealed class Warnings(ConcurrentQueue<string> lines) : ILogger

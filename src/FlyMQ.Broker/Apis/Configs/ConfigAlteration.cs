@@ -28,6 +28,7 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
         var outcomes = new (ErrorCode Error, string? Message)[changes.Count];
         var twice = changes.GroupBy(c => c.Resource).Where(g => g.Count() > 1).Select(g => g.Key).ToHashSet();
         var wanted = new List<int>();
+        var unchanged = new List<int>();
         var subscriptions = changes.Exists(c => c.Resource.Type == ConfigResourceType.ClientMetrics) ? SubscriptionSizes.Of(image) : default;
         for (var i = 0; i < changes.Count; i++)
         {
@@ -43,13 +44,15 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
             {
                 outcomes[i] = logLevels.Alter(changes[i], validateOnly);
             }
-            else if (ChangesAnything(image, changes[i]))
+            else if (!validateOnly)
             {
-                wanted.Add(i);
+                (ChangesAnything(image, changes[i]) ? wanted : unchanged).Add(i);
             }
         }
 
-        if (validateOnly || wanted.Count == 0)
+        var recorded = await audited.RecordUnchangedAsync([.. unchanged.Select(i => TopicAuditEvents.Altered(image, changes[i], context.Origin)).OfType<AuditEvent>()], context.Aborted).ConfigureAwait(false);
+        unchanged.ForEach(i => outcomes[i] = (recorded.Error, recorded.Message));
+        if (wanted.Count == 0)
         {
             return outcomes;
         }

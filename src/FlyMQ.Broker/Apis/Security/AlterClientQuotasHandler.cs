@@ -25,21 +25,22 @@ internal sealed class AlterClientQuotasHandler(IMetadataQuorum metadata, Audited
 
         var entries = new Entry[request.Entries.Count];
         var changes = new List<(int Entry, QuotaChange Change)>();
+        var unchanged = new List<(int Entry, QuotaChange Change)>();
+        var image = metadata.Image;
         var seen = new HashSet<QuotaEntity>();
         for (var i = 0; i < entries.Length; i++)
         {
             var (change, refusal) = Judge(request.Entries[i]);
             refusal ??= seen.Add(change!.Entity) ? null : $"Ignoring duplicate entity {change.Entity}";
             entries[i] = EntryOf(request.Entries[i], refusal is null ? ErrorCode.None : ErrorCode.InvalidRequest, refusal);
-            if (refusal is null && ChangesAnything(metadata.Image, change!))
+            if (refusal is null && !request.ValidateOnly)
             {
-                changes.Add((i, change!));
+                (ChangesAnything(image, change!) ? changes : unchanged).Add((i, change!));
             }
         }
 
-        if (!request.ValidateOnly && changes.Count > 0)
+        if (changes.Count > 0)
         {
-            var image = metadata.Image;
             var result = await audited.ProposeAsync(
                 new AlterClientQuotas(newId(), [.. changes.Select(c => c.Change)]), [.. changes.Select(c => QuotaAuditEvents.Altered(image, c.Change, context.Origin))], context.Aborted).ConfigureAwait(false);
             for (var i = 0; i < changes.Count; i++)
@@ -49,6 +50,8 @@ internal sealed class AlterClientQuotasHandler(IMetadataQuorum metadata, Audited
             }
         }
 
+        var recorded = await audited.RecordUnchangedAsync([.. unchanged.Select(c => QuotaAuditEvents.Altered(image, c.Change, context.Origin))], context.Aborted).ConfigureAwait(false);
+        unchanged.ForEach(c => (entries[c.Entry].ErrorCode, entries[c.Entry].ErrorMessage) = (recorded.Error, recorded.Message));
         return new AlterClientQuotasResponse { Entries = [.. entries] };
     }
 

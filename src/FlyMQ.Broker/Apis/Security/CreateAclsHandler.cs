@@ -41,17 +41,26 @@ internal sealed class CreateAclsHandler(IMetadataQuorum metadata, AclChanges cha
 
         List<(AclRule Rule, Result Result)> asks = [.. request.Creations.Select(c => Judge(AclMapping.RuleOf(c)))];
         var existing = metadata.Image.Acls;
-        List<AclRule> created = [.. asks.Where(a => a.Result.ErrorCode == ErrorCode.None && !existing.Contains(a.Rule)).Select(a => a.Rule).Distinct()];
+        var valid = asks.Where(a => a.Result.ErrorCode == ErrorCode.None).ToLookup(a => existing.Contains(a.Rule));
+        var (missing, present) = (valid[false], valid[true]);
+        List<AclRule> created = [.. missing.Select(a => a.Rule).Distinct()];
         if (created.Count > 0)
         {
             var (error, message) = await changes.MakeAsync(new CreateAcls(newId(), [.. created]), AclOperation.Create, created, context).ConfigureAwait(false);
-            foreach (var (_, result) in asks.Where(a => error != ErrorCode.None && created.Contains(a.Rule)))
-            {
-                (result.ErrorCode, result.ErrorMessage) = (error, message);
-            }
+            Answer(missing, error, message);
         }
 
+        var recorded = await changes.RecordExistingAsync(present.Select(a => a.Rule).Distinct(), context).ConfigureAwait(false);
+        Answer(present, recorded.Error, recorded.Message);
         return new CreateAclsResponse { Results = [.. asks.Select(a => a.Result)] };
+    }
+
+    private static void Answer(IEnumerable<(AclRule Rule, Result Result)> asks, ErrorCode error, string? message)
+    {
+        foreach (var (_, result) in asks)
+        {
+            (result.ErrorCode, result.ErrorMessage) = (error, message);
+        }
     }
 
     private static (AclRule Rule, Result Result) Judge(AclRule rule)

@@ -53,6 +53,12 @@ internal sealed class DeleteAclsHandler(IMetadataQuorum metadata, AclChanges cha
             results.Add(new FilterResult { MatchingAcls = rules.ConvertAll(Show) });
         }
 
+        var recorded = await changes.RecordUnmatchedAsync(filters.Where((_, i) => results[i].MatchingAcls.Count == 0), context).ConfigureAwait(false);
+        if (!recorded.IsOk)
+        {
+            return All(recorded.Error, recorded.Message);
+        }
+
         if (deleted.Count == 0)
         {
             return new DeleteAclsResponse { FilterResults = results };

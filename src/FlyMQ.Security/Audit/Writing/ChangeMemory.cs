@@ -12,6 +12,9 @@ internal sealed class ChangeMemory
     private long _small;
     private long _large;
 
+    /// <summary>Whether every change that has taken room has its lines on disk, or was not made.</summary>
+    public bool IsUnused => _small == 0 && _large == 0;
+
     /// <summary>The memory that events take, about. They share their origin.</summary>
     public static long BytesOf(IReadOnlyList<AuditEvent> events) => events.Sum(e =>
         EventOverhead + (sizeof(char) * (long)e.Resource.Length) + e.Changes.Sum(c => ChangeOverhead + (sizeof(char) * ((long)c.Key.Length + (c.Old?.Length ?? 0) + (c.New?.Length ?? 0)))));
