@@ -266,7 +266,7 @@ public sealed class KafkaBroker : IAsyncDisposable
             .Add(new ProduceHandler(new ProduceServices(lookup, parts.Logs, _heavy, new HeavyMemory(parts.Network.RequestMemoryBytes / HeavyPart), parts.Time, parts.Tracing)))
             .Add(new FetchHandler(new FetchServices(lookup, _groups.Metrics.Owners, parts.Fetch, new WaitingPartitions(_memory), parts.Time), sessions, parts.Tracing))
             .Add(new ListOffsetsHandler(_partitions, _heavy))
-            .Add(new DeleteRecordsHandler(_partitions, parts.Metadata))
+            .Add(new DeleteRecordsHandler(_partitions, parts.Metadata, parts.Audit))
             .Add(new InitProducerIdHandler(new ProducerIds(parts.Metadata, parts.NodeId, Guid.NewGuid)))
             .Add(new ApiVersionsHandler(apis, parts.Metadata, parts.NodeId))
             .Add(new MetadataHandler(parts.Metadata, _local.Leaders, creation, () => parts.Topics.AutoCreate))

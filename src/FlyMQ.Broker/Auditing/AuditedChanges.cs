@@ -12,13 +12,13 @@ internal sealed class AuditedChanges(IMetadataQuorum metadata, IAuditTrail audit
 {
     /// <summary>Commits a command and records what it did. Cancellation abandons the wait, never the change or its record.</summary>
     /// <param name="command">The command.</param>
-    /// <param name="events">An event for each item of the command. A command without items can have any number of events. Null for an item that has none. The cluster's answer becomes their result.</param>
+    /// <param name="events">An event for each item of the command. A command without items can have any number of events. The cluster's answer becomes their result.</param>
     /// <param name="cancellation">The client is gone, or its time is over.</param>
     /// <returns>
     /// The cluster's answer. <see cref="ErrorCode.PolicyViolation"/> stands for a change that was refused, or must not be acknowledged, because the trail cannot be written. Clients do
     /// not repeat it, and show its message. <see cref="ErrorCode.RequestTimedOut"/> also stands for a change whose events find no room. The broker's own changes are never refused.
     /// </returns>
-    public async ValueTask<CommandResult> ProposeAsync(MetadataCommand command, IReadOnlyList<AuditEvent?> events, CancellationToken cancellation) =>
+    public async ValueTask<CommandResult> ProposeAsync(MetadataCommand command, IReadOnlyList<AuditEvent> events, CancellationToken cancellation) =>
         await MakeAsync(events, () => metadata.ProposeAsync(command, CancellationToken.None)).WaitAsync(cancellation).ConfigureAwait(false);
 
     /// <summary>
@@ -28,14 +28,27 @@ internal sealed class AuditedChanges(IMetadataQuorum metadata, IAuditTrail audit
     public async ValueTask<CommandResult> RecordUnchangedAsync(IReadOnlyList<AuditEvent> events, CancellationToken cancellation) =>
         events.Count == 0 ? CommandResult.Ok : await MakeAsync(events, () => new(CommandResult.Ok)).WaitAsync(cancellation).ConfigureAwait(false);
 
-    private async Task<CommandResult> MakeAsync(IReadOnlyList<AuditEvent?> events, Func<ValueTask<CommandResult>> change)
+    /// <summary>Makes and records a change of this process alone, which is not in the metadata log.</summary>
+    /// <returns>The answer, as of <see cref="ProposeAsync"/>.</returns>
+    public async ValueTask<CommandResult> MakeHereAsync(AuditEvent happened, Action change, CancellationToken cancellation)
     {
-        if (audit.Refusal is { } refusal && events.Any(e => e is not null && e.Origin != AuditOrigin.Broker))
+        return await MakeAsync([happened], Make).WaitAsync(cancellation).ConfigureAwait(false);
+
+        ValueTask<CommandResult> Make()
+        {
+            change();
+            return new(CommandResult.Ok);
+        }
+    }
+
+    private async Task<CommandResult> MakeAsync(IReadOnlyList<AuditEvent> events, Func<ValueTask<CommandResult>> change)
+    {
+        if (audit.Refusal is { } refusal && events.Any(e => e.Origin != AuditOrigin.Broker))
         {
             return new CommandResult(ErrorCode.PolicyViolation, refusal);
         }
 
-        using var room = audit.TakeRoom([.. events.OfType<AuditEvent>()]);
+        using var room = audit.TakeRoom(events);
         if (room is null)
         {
             return new CommandResult(ErrorCode.RequestTimedOut, "The audit trail has no room for the events of this change. Nothing was changed; try again later.");
@@ -45,13 +58,8 @@ internal sealed class AuditedChanges(IMetadataQuorum metadata, IAuditTrail audit
         var made = new List<AuditEvent>();
         for (var i = 0; i < events.Count; i++)
         {
-            if (events[i] is not { } happened)
-            {
-                continue;
-            }
-
             var (error, message) = ItemOf(result, i);
-            happened = error == ErrorCode.None ? happened : happened with { Result = AuditResult.Failure, Error = message ?? error.ToString() };
+            var happened = error == ErrorCode.None ? events[i] : events[i] with { Result = AuditResult.Failure, Error = message ?? error.ToString() };
 
             // A command that timed out may still take effect. So its events are not folded like other failures.
             if (error is ErrorCode.None or ErrorCode.RequestTimedOut)

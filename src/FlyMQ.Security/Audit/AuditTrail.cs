@@ -118,12 +118,12 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public IAuditRoom? TakeRoom(IReadOnlyList<AuditEvent> events) => TakeRoom(events, isOwn: events.All(e => e.Origin == AuditOrigin.Broker));
+    public IAuditRoom? TakeRoom(IReadOnlyList<AuditEvent> events, bool freesDisk = false) => TakeRoom(events, freesDisk, isOwn: events.All(e => e.Origin == AuditOrigin.Broker));
 
     /// <inheritdoc/>
     public async ValueTask<string?> RecordOnDiskAsync(AuditEvent happened)
     {
-        using var room = TakeRoom([happened], isOwn: true)!;
+        using var room = TakeRoom([happened], freesDisk: false, isOwn: true)!;
         return await room.RecordOnDiskAsync([happened]).ConfigureAwait(false);
     }
 
@@ -162,10 +162,10 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
         }
     }
 
-    private Room? TakeRoom(IReadOnlyList<AuditEvent> events, bool isOwn)
+    private Room? TakeRoom(IReadOnlyList<AuditEvent> events, bool freesDisk, bool isOwn)
     {
         var bytes = ChangeMemory.BytesOf(events);
-        var goesOn = _options.OnFailure == AuditFailureMode.Continue;
+        var goesOn = freesDisk || _options.OnFailure == AuditFailureMode.Continue;
         lock (_gate)
         {
             var fits = _memory.Fits(bytes);

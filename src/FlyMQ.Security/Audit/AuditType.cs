@@ -18,6 +18,9 @@ public sealed class AuditType
     public static readonly AuditType ClusterJoin = new("cluster.join");
     public static readonly AuditType ClusterLeave = new("cluster.leave");
 
+    /// <summary>A change of a configuration that is no topic's: of brokers, loggers, a group or a subscription to client metrics.</summary>
+    public static readonly AuditType ConfigChange = new("config.change");
+
     /// <summary>Written by the trail about itself: its end was torn or its file was taken away, events could not be written, or the broker did not stop cleanly.</summary>
     public static readonly AuditType TrailRepair = new("audit.repair");
 
@@ -33,7 +36,7 @@ public sealed class AuditType
     public static IReadOnlyList<AuditType> All { get; } =
     [
         AuthSuccess, AuthFailure, AuthLogout, AccessGranted, AccessDenied, TopicCreate, TopicDelete, TopicModify, UserCreate, UserDelete, UserModify, AclChange, ClusterJoin,
-        ClusterLeave, TrailRepair, TrailRetention, TrailCheckpoint,
+        ClusterLeave, ConfigChange, TrailRepair, TrailRetention, TrailCheckpoint,
     ];
 
     public string Name { get; }

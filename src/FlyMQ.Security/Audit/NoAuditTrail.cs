@@ -17,7 +17,7 @@ public sealed class NoAuditTrail : IAuditTrail, IAuditRoom
 
     public ValueTask<string?> RecordOnDiskAsync(AuditEvent happened) => default;
 
-    public IAuditRoom? TakeRoom(IReadOnlyList<AuditEvent> events) => this;
+    public IAuditRoom? TakeRoom(IReadOnlyList<AuditEvent> events, bool freesDisk = false) => this;
 
     ValueTask<string?> IAuditRoom.RecordOnDiskAsync(IReadOnlyList<AuditEvent> events) => default;
 

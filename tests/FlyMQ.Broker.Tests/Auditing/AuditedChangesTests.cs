@@ -3,6 +3,7 @@ using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Cluster;
+using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Protocol.Messages.Security;
 using FlyMQ.Protocol.Messages.Topics;
 using FlyMQ.Security;
@@ -13,7 +14,7 @@ namespace FlyMQ.Broker.Tests.Auditing;
 /// <summary>Administrative changes by a client on a socket, and their events.</summary>
 public sealed class AuditedChangesTests : IAsyncLifetime
 {
-    private const sbyte Topic = 2, Set = 0, Delete = 1;
+    private const sbyte Topic = 2, Broker = 4, Logger = 8, ClientMetrics = 16, Group = 32, Set = 0, Delete = 1;
     private const string Client = "ANONYMOUS@127.0.0.1";
 
     private readonly AuditedBroker _broker = new();
@@ -156,6 +157,46 @@ public sealed class AuditedChangesTests : IAsyncLifetime
         {
             Filters = [new() { ResourceTypeFilter = Topic, ResourceNameFilter = "secret", PrincipalFilter = "User:anna", Operation = 3, PermissionType = 1 }],
         })).FilterResults[0].ErrorCode;
+    }
+
+    [Theory]
+    [InlineData(Broker, "", "Broker:<default>", "log.retention.ms", "-", "1")]
+    [InlineData(Broker, "7", "Broker:7", "log.retention.ms", "-", "1")]
+    [InlineData(Logger, "7", "BrokerLogger:7", "root", "INFO", "FATAL")]
+    [InlineData(ClientMetrics, "all", "ClientMetrics:all", "interval.ms", "-", "1000")]
+    [InlineData(Group, "billing", "Group:billing", "consumer.session.timeout.ms", "-", "50000")]
+    public async Task Each_kind_of_configuration_is_changed_only_with_an_event(sbyte type, string name, string resource, string key, string old, string value)
+    {
+        await using var client = await _broker.ConnectAsync();
+        Trail.Refusal = "Refused: the disk is full.";
+        Assert.Equal(ErrorCode.PolicyViolation, await AlterConfigsTests.AlterAsync(client, type, name, (key, Set, value)));
+        Trail.Refusal = null;
+        Assert.Equal(ErrorCode.None, await AlterConfigsTests.AlterAsync(client, type, name, (key, Set, value)));
+        Assert.Equal($"config.change AlterConfigs by {Client} IncrementalAlterConfigs: Success {key} {old}>{value}", Trail.About(resource)[^1]);
+    }
+
+    [Fact]
+    public async Task A_deletion_of_records_has_an_event_and_goes_on_while_the_trail_cannot_be_written()
+    {
+        await using var client = await _broker.ConnectAsync();
+        await client.CreateAsync("orders");
+        await client.AppendAsync("orders", Batches.Of("a", "b", "c"));
+        Trail.HasRoom = false;
+        Assert.Equal((ErrorCode.RequestTimedOut, -1), await DeleteAsync(2));
+        Trail.HasRoom = true;
+        Assert.Equal((ErrorCode.None, 1), await DeleteAsync(1));
+        Assert.Equal((ErrorCode.OffsetOutOfRange, -1), await DeleteAsync(9));
+        Trail.Refusal = "Refused: the disk is full.";
+        Trail.Written = new TaskCompletionSource<string?>().Task;
+        Assert.Equal((ErrorCode.None, 3), await DeleteAsync(-1));
+        const string deleted = $"topic.modify DeleteRecords by {Client} DeleteRecords: Success partition.0.start.offset";
+        Assert.Equal([$"{deleted} 0>1", $"{deleted} 1>3"], Trail.About("Topic:orders").Skip(1));
+
+        async Task<(ErrorCode, long)> DeleteAsync(long offset)
+        {
+            var answer = (await client.AskAsync(new DeleteRecordsRequest { Topics = [new() { Name = "orders", Partitions = [new() { Offset = offset }] }] })).Topics[0].Partitions[0];
+            return (answer.ErrorCode, answer.LowWatermark);
+        }
     }
 
     private sealed class AuditedBroker : TestBroker

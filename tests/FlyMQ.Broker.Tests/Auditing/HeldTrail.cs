@@ -16,7 +16,7 @@ internal sealed class HeldTrail : IAuditTrail
     /// <summary>False: too many events wait.</summary>
     public bool HasRoom { get; set; } = true;
 
-    public IAuditRoom? TakeRoom(IReadOnlyList<AuditEvent> events) => HasRoom ? new Room(this) : null;
+    public IAuditRoom? TakeRoom(IReadOnlyList<AuditEvent> events, bool freesDisk = false) => HasRoom ? new Room(this, freesDisk) : null;
 
     public void Record(AuditEvent happened) => _events.Enqueue(happened);
 
@@ -33,12 +33,12 @@ internal sealed class HeldTrail : IAuditTrail
             $"{e.Type} {e.Action} by {e.Origin.User}@{e.Origin.ClientIp} {e.Origin.Api}: {e.Result}{string.Concat(e.Changes.Select(c => $" {c.Key} {c.Old ?? "-"}>{c.New ?? "-"}"))}{(e.Error is null ? "" : " " + e.Error)}"),
     ];
 
-    private sealed class Room(HeldTrail trail) : IAuditRoom
+    private sealed class Room(HeldTrail trail, bool freesDisk) : IAuditRoom
     {
         public ValueTask<string?> RecordOnDiskAsync(IReadOnlyList<AuditEvent> events)
         {
             events.ToList().ForEach(trail.Record);
-            return events.Count == 0 ? default : new ValueTask<string?>(trail.Written);
+            return events.Count == 0 || (freesDisk && trail.Refusal is not null) ? default : new ValueTask<string?>(trail.Written);
         }
 
         public void Dispose()

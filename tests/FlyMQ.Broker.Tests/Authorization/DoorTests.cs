@@ -146,7 +146,7 @@ public sealed class DoorTests : IAuditTrail
 
     ValueTask<string?> IAuditTrail.RecordOnDiskAsync(AuditEvent happened) => throw new NotSupportedException();
 
-    IAuditRoom? IAuditTrail.TakeRoom(IReadOnlyList<AuditEvent> events) => throw new NotSupportedException();
+    IAuditRoom? IAuditTrail.TakeRoom(IReadOnlyList<AuditEvent> events, bool freesDisk) => throw new NotSupportedException();
 
     private static AclRule Rule(AclOperation operation) => GuardedBroker.Allow(IPAddress.Parse("10.0.0.1"), operation, AclResourceType.Topic, "orders");
 

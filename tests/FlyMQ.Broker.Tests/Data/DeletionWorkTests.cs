@@ -7,6 +7,7 @@ using FlyMQ.Partitions.Tests;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Records;
+using FlyMQ.Security.Audit;
 using Microsoft.Extensions.Time.Testing;
 
 namespace FlyMQ.Broker.Tests.Data;
@@ -73,7 +74,7 @@ public sealed class DeletionWorkTests
             Topics = [new() { Name = "orders", Partitions = [.. Enumerable.Range(first, count).Select(i => new DeleteRecordsRequest.DeleteRecordsPartition { PartitionIndex = i, Offset = 1 })] }],
         };
         var context = new RequestContext(new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), 2, "client", CancellationToken.None) { Clock = _time };
-        var response = await new DeleteRecordsHandler(_partitions, new InMemoryMetadataQuorum()).HandleAsync(request, context).AsTask().WaitAsync(TimeSpan.FromSeconds(10));
+        var response = await new DeleteRecordsHandler(_partitions, new InMemoryMetadataQuorum(), NoAuditTrail.Instance).HandleAsync(request, context).AsTask().WaitAsync(TimeSpan.FromSeconds(10));
         return Assert.Single(response.Topics).Partitions.Select(p => (p.PartitionIndex, p.ErrorCode, p.LowWatermark));
     }
 }

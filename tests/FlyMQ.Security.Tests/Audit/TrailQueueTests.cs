@@ -85,6 +85,19 @@ public sealed class TrailQueueTests : IAsyncDisposable
         Assert.Null(_folder.Verify().Problem);
     }
 
+    [Fact]
+    public async Task A_change_that_frees_the_disk_goes_on_while_the_disk_is_full_and_is_written_later()
+    {
+        await FailAsync();
+        Assert.NotNull(Trail.Refusal);
+        using var room = Trail.TakeRoom([TrailFolder.Event("cut")], freesDisk: true)!;
+        Assert.Null(await room.RecordOnDiskAsync([TrailFolder.Event("cut")]));
+        _disk.IsFull = false;
+        await UntilAsync(() => Trail.Failure is null);
+        await StopAsync();
+        Assert.Equal(["Topic:cut"], Topics());
+    }
+
     /// <summary>Events that count for more than all room. They share one text.</summary>
     private static List<AuditEvent> Huge() => [.. Enumerable.Repeat(TrailFolder.Event(new string('x', 32 << 10)), (int)(ChangeMemory.Limit >> 16))];
 

@@ -7,7 +7,6 @@ using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Protocol;
-using FlyMQ.Security.Audit;
 using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Broker.Apis.Configs;
@@ -42,7 +41,7 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
 
             if (changes[i].Resource.Type == ConfigResourceType.BrokerLogger)
             {
-                outcomes[i] = logLevels.Alter(changes[i], validateOnly);
+                outcomes[i] = await AlterLevelsAsync(changes[i], validateOnly, context).ConfigureAwait(false);
             }
             else if (!validateOnly)
             {
@@ -50,7 +49,7 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
             }
         }
 
-        var recorded = await audited.RecordUnchangedAsync([.. unchanged.Select(i => TopicAuditEvents.Altered(image, changes[i], context.Origin)).OfType<AuditEvent>()], context.Aborted).ConfigureAwait(false);
+        var recorded = await audited.RecordUnchangedAsync([.. unchanged.Select(i => ConfigAuditEvents.Altered(image, changes[i], context.Origin))], context.Aborted).ConfigureAwait(false);
         unchanged.ForEach(i => outcomes[i] = (recorded.Error, recorded.Message));
         if (wanted.Count == 0)
         {
@@ -58,7 +57,7 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
         }
 
         var result = await audited.ProposeAsync(
-            new AlterConfigs(newId(), [.. wanted.Select(i => changes[i])]), [.. wanted.Select(i => TopicAuditEvents.Altered(image, changes[i], context.Origin))], context.Aborted).ConfigureAwait(false);
+            new AlterConfigs(newId(), [.. wanted.Select(i => changes[i])]), [.. wanted.Select(i => ConfigAuditEvents.Altered(image, changes[i], context.Origin))], context.Aborted).ConfigureAwait(false);
         for (var i = 0; i < wanted.Count; i++)
         {
             outcomes[wanted[i]] = result.IsOk ? (result.Items[i].Error, result.Items[i].Message) : (result.Error, result.Message);
@@ -75,6 +74,19 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
 
     /// <summary>The list that append and subtract start from while nothing is set.</summary>
     public static string? ListDefaultOf(ConfigResourceType type, string key) => ConfigTable.Of(type)?.Find(key)?.Default;
+
+    private async ValueTask<(ErrorCode Error, string? Message)> AlterLevelsAsync(ConfigChange change, bool validateOnly, RequestContext context)
+    {
+        var verdict = logLevels.Judge(change);
+        if (validateOnly || verdict.Error != ErrorCode.None)
+        {
+            return verdict;
+        }
+
+        var happened = ConfigAuditEvents.Altered(change.Resource, logLevels.Differences(change), context.Origin);
+        var result = await audited.MakeHereAsync(happened, () => logLevels.Apply(change), context.Aborted).ConfigureAwait(false);
+        return (result.Error, result.Message);
+    }
 
     private static ConfigChange Canonical(ConfigChange change) => ConfigTable.Of(change.Resource.Type) is { } table
         ? change with { Entries = [.. change.Entries.Select(e => e is { Operation: ConfigOperation.Set, Value: { } value } ? e with { Value = table.Canonical(e.Key, value) } : e)] }

@@ -3,6 +3,7 @@ using FlyMQ.Broker.Logging;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Protocol;
+using FlyMQ.Security.Audit;
 using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Broker.Apis.Configs;
@@ -23,8 +24,8 @@ internal sealed class LoggerConfigs(LogLevels levels)
 
     public IEnumerable<ConfigEntry> Describe() => levels.Categories.Select(c => Entry(c.Name, c.Value)).Prepend(Entry(Root, levels.Root));
 
-    /// <summary>Changes all levels that are named, or none when one of them cannot be changed as asked.</summary>
-    public (ErrorCode Error, string? Message) Alter(ConfigChange change, bool validateOnly)
+    /// <summary>The error for the first level that cannot be changed as asked. None may be changed then.</summary>
+    public (ErrorCode Error, string? Message) Judge(ConfigChange change)
     {
         if (change.ReplaceAll)
         {
@@ -40,15 +41,20 @@ internal sealed class LoggerConfigs(LogLevels levels)
             }
         }
 
-        if (!validateOnly)
-        {
-            foreach (var entry in change.Entries)
-            {
-                Apply(entry);
-            }
-        }
-
         return (ErrorCode.None, null);
+    }
+
+    /// <summary>The levels that hold now, and those that a judged change asks for. The new level is null where it is deleted.</summary>
+    public IReadOnlyList<AuditChange> Differences(ConfigChange change) =>
+        [.. change.Entries.Select(e => new AuditChange(e.Key, NameOf(e.Key == Root ? levels.Root : levels.Find(e.Key)!.Value), e.Operation == ConfigOperation.Set ? e.Value : null))];
+
+    /// <summary>Makes a change that <see cref="Judge(ConfigChange)"/> has accepted.</summary>
+    public void Apply(ConfigChange change)
+    {
+        foreach (var entry in change.Entries)
+        {
+            Apply(entry);
+        }
     }
 
     private (ErrorCode Error, string? Message) Judge(ConfigEntryChange entry) => entry.Operation switch
@@ -80,9 +86,11 @@ internal sealed class LoggerConfigs(LogLevels levels)
 
     private static ConfigEntry Entry(string logger, LogLevel level) => new(
         new ConfigKey(logger, ConfigType.Unknown, null, ConfigRule.Any, "The least serious lines that this logger writes."),
-        Names.Where(n => n.Level == level).Select(n => n.Name).FirstOrDefault("OFF"),
+        NameOf(level),
         ConfigSource.DynamicBrokerLogger,
         []);
+
+    private static string NameOf(LogLevel level) => Names.Where(n => n.Level == level).Select(n => n.Name).FirstOrDefault("OFF");
 
     private static LogLevel? LevelOf(string name)
     {

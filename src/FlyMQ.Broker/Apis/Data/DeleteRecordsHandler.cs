@@ -1,3 +1,4 @@
+using FlyMQ.Broker.Auditing;
 using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Metadata;
@@ -6,12 +7,14 @@ using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Records;
+using FlyMQ.Security.Audit;
 using PartitionResult = FlyMQ.Protocol.Messages.Data.DeleteRecordsResponse.DeleteRecordsPartitionResult;
 
 namespace FlyMQ.Broker.Apis.Data;
 
 /// <summary>DeleteRecords (KIP-107): logs start later from now on, durably. Topics that only compact, and the broker's own, refuse.</summary>
-internal sealed class DeleteRecordsHandler(PartitionSet partitions, IMetadataQuorum metadata) : IApiHandler<DeleteRecordsRequest, DeleteRecordsResponse>
+/// <remarks>A deletion is answered after its line is in the audit trail. It goes on while the trail cannot be written, because it makes room on a full disk.</remarks>
+internal sealed class DeleteRecordsHandler(PartitionSet partitions, IMetadataQuorum metadata, IAuditTrail audit) : IApiHandler<DeleteRecordsRequest, DeleteRecordsResponse>
 {
     /// <summary>The deletions that are started together. Each waits for the disk, and they share its flushes.</summary>
     private const int Together = 1000;
@@ -24,7 +27,7 @@ internal sealed class DeleteRecordsHandler(PartitionSet partitions, IMetadataQuo
     public async ValueTask<DeleteRecordsResponse> HandleAsync(DeleteRecordsRequest request, RequestContext context)
     {
         var response = new DeleteRecordsResponse();
-        var deletions = new List<(string Topic, long Offset, PartitionResult Answer)>();
+        var deletions = new List<Deletion>();
         foreach (var topic in request.Topics.GroupBy(t => t.Name, StringComparer.Ordinal).Select(t => (Name: t.Key, Partitions: t.SelectMany(p => p.Partitions))))
         {
             var result = new DeleteRecordsResponse.DeleteRecordsTopicResult { Name = topic.Name };
@@ -35,13 +38,21 @@ internal sealed class DeleteRecordsHandler(PartitionSet partitions, IMetadataQuo
             {
                 var answer = new PartitionResult { PartitionIndex = asked.PartitionIndex, ErrorCode = ErrorCode.RequestTimedOut, LowWatermark = -1 };
                 result.Partitions.Add(answer);
-                if (mayDelete)
+                if (!mayDelete)
                 {
-                    deletions.Add((topic.Name, asked.Offset, answer));
+                    answer.ErrorCode = ErrorCode.TopicAuthorizationFailed;
+                }
+                else if (partitions.Find(topic.Name, asked.PartitionIndex) is not { } partition)
+                {
+                    answer.ErrorCode = ErrorCode.UnknownTopicOrPartition;
+                }
+                else if (metadata.Image.TopicOrNull(partition.Id.TopicId) is { IsInternal: true })
+                {
+                    answer.ErrorCode = ErrorCode.InvalidTopicException;
                 }
                 else
                 {
-                    answer.ErrorCode = ErrorCode.TopicAuthorizationFailed;
+                    deletions.Add(new Deletion(topic.Name, partition, partition.View.LogStartOffset, new Offset(asked.Offset), answer));
                 }
             }
         }
@@ -49,30 +60,47 @@ internal sealed class DeleteRecordsHandler(PartitionSet partitions, IMetadataQuo
         var began = context.Clock.GetTimestamp();
         foreach (var together in deletions.Chunk(Together).TakeWhile(_ => context.Clock.GetElapsedTime(began) <= MostDeleting))
         {
-            await Task.WhenAll(together.Select(async deletion =>
-            {
-                var outcome = await DeleteAsync(deletion.Topic, deletion.Answer.PartitionIndex, new Offset(deletion.Offset), request.TimeoutMs, context).ConfigureAwait(false);
-                (deletion.Answer.ErrorCode, deletion.Answer.LowWatermark) = (outcome.Error, outcome.LowWatermark.Value);
-            })).ConfigureAwait(false);
+            await DeleteAndRecordAsync(together, request.TimeoutMs, context).ConfigureAwait(false);
         }
 
         return response;
     }
 
-    private async ValueTask<DeleteRecordsOutcome> DeleteAsync(string topic, int index, Offset before, int timeoutMs, RequestContext context)
+    private static IEnumerable<AuditEvent> EventsOf(IEnumerable<Deletion> deletions, Func<Deletion, Offset> after, AuditOrigin by) =>
+        deletions.GroupBy(d => d.Topic, StringComparer.Ordinal).Select(topic => TopicAuditEvents.Cut(topic.Key, topic.Select(d => (d.Answer.PartitionIndex, d.Start, after(d))), by));
+
+    private static async Task DeleteAsync(Deletion deletion, int timeoutMs, RequestContext context)
     {
-        if (partitions.Find(topic, index) is not { } partition)
-        {
-            return new DeleteRecordsOutcome(ErrorCode.UnknownTopicOrPartition, new Offset(-1));
-        }
-
-        if (metadata.Image.TopicOrNull(partition.Id.TopicId) is { IsInternal: true })
-        {
-            return new DeleteRecordsOutcome(ErrorCode.InvalidTopicException, new Offset(-1));
-        }
-
         // Records that the client was told of count, also when their flush is still under way (acks=1).
-        await partition.WhenCommittedAsync(timeoutMs > 0 ? timeoutMs : int.MaxValue, context.Aborted).ConfigureAwait(false);
-        return await partition.DeleteRecordsAsync(before).ConfigureAwait(false);
+        await deletion.Partition.WhenCommittedAsync(timeoutMs > 0 ? timeoutMs : int.MaxValue, context.Aborted).ConfigureAwait(false);
+        var outcome = await deletion.Partition.DeleteRecordsAsync(deletion.Asked).ConfigureAwait(false);
+        (deletion.Answer.ErrorCode, deletion.Answer.LowWatermark) = (outcome.Error, outcome.LowWatermark.Value);
     }
+
+    private async Task DeleteAndRecordAsync(Deletion[] deletions, int timeoutMs, RequestContext context)
+    {
+        var by = context.Origin;
+        using var room = audit.TakeRoom([.. EventsOf(deletions, d => d.Asked, by)], freesDisk: true);
+        if (room is null)
+        {
+            // The answers stay REQUEST_TIMED_OUT, and the client asks again.
+            return;
+        }
+
+        try
+        {
+            await Task.WhenAll(deletions.Select(d => DeleteAsync(d, timeoutMs, context))).ConfigureAwait(false);
+        }
+        finally
+        {
+            // Some deletions may be made although the client has left. One that the disk has failed may have taken effect, too.
+            var made = EventsOf(deletions.Where(d => d.Answer.ErrorCode == ErrorCode.None), d => new Offset(d.Answer.LowWatermark), by);
+            var failed = EventsOf(deletions.Where(d => d.Answer.ErrorCode == ErrorCode.KafkaStorageError), d => d.Asked, by)
+                .Select(e => e with { Result = AuditResult.Failure, Error = nameof(ErrorCode.KafkaStorageError) });
+            await room.RecordOnDiskAsync([.. made, .. failed]).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>The deletion in one partition. <paramref name="Start"/> is the log's start before it.</summary>
+    private sealed record Deletion(string Topic, Partition Partition, Offset Start, Offset Asked, PartitionResult Answer);
 }

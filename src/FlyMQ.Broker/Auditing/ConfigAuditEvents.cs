@@ -1,0 +1,32 @@
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Commands;
+using FlyMQ.Metadata.Configs;
+using FlyMQ.Security.Audit;
+
+namespace FlyMQ.Broker.Auditing;
+
+/// <summary>The audit trail's events about configurations.</summary>
+internal static class ConfigAuditEvents
+{
+    private const string Hidden = "********";
+
+    public static AuditEvent Altered(ClusterImage image, ConfigChange change, AuditOrigin by)
+    {
+        var before = image.ConfigsOf(change.Resource);
+        return Altered(change.Resource, [.. Differences(change.Resource.Type, before, change.ApplyTo(before), [.. change.Entries.Select(e => e.Key)])], by);
+    }
+
+    public static AuditEvent Altered(ConfigResource resource, IReadOnlyList<AuditChange> changes, AuditOrigin by) => new(
+        resource.Type == ConfigResourceType.Topic ? AuditType.TopicModify : AuditType.ConfigChange, by, $"{resource.Type}:{(resource == ConfigResource.AllBrokers ? "<default>" : resource.Name)}", "AlterConfigs")
+    {
+        Changes = changes,
+    };
+
+    /// <param name="named">The keys of the request. They are listed also if their value stays.</param>
+    public static IEnumerable<AuditChange> Differences(ConfigResourceType type, IReadOnlyDictionary<string, string> before, IReadOnlyDictionary<string, string> after, HashSet<string> named) =>
+        from key in before.Keys.Union(after.Keys).Union(named).Order(StringComparer.Ordinal)
+        let old = before.GetValueOrDefault(key)
+        let now = after.GetValueOrDefault(key)
+        where old != now || named.Contains(key)
+        select ConfigTable.Of(type)?.Find(key) is { Sensitive: true } ? new AuditChange(key, old is null ? null : Hidden, now is null ? null : Hidden) : new AuditChange(key, old, now);
+}
