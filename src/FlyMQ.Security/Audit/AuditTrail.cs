@@ -31,7 +31,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
     private readonly TrailArchives _archives;
     private readonly RunningMark _mark;
     private readonly RepeatedEvents _repeated = new();
-    private readonly GrantedAccesses _granted = new();
+    private readonly Dictionary<AuditType, FrequentEvents> _frequent = new() { [AuditType.AccessGranted] = new(), [AuditType.AuthSuccess] = new(), [AuditType.AuthLogout] = new() };
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly SemaphoreSlim _archiving = new(0);
     private readonly Thread _archiver;
@@ -108,7 +108,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
         {
             var now = _time.GetUtcNow();
             var isFolded = happened.Result != AuditResult.Success;
-            happened = happened.Type == AuditType.AccessGranted ? _granted.Bound(happened, now, out isFolded) : happened;
+            happened = _frequent.TryGetValue(happened.Type, out var frequent) ? frequent.Bound(happened, now, out isFolded) : happened;
             var single = isFolded ? _repeated.Add(happened, now) : happened;
             if (single is not null)
             {

@@ -98,6 +98,25 @@ public sealed class TrailQueueTests : IAsyncDisposable
         Assert.Equal(["Topic:cut"], Topics());
     }
 
+    [Fact]
+    public async Task A_user_who_logs_in_again_and_again_cannot_fill_the_trail()
+    {
+        AuditType[] types = [AuditType.AuthSuccess, AuditType.AuthLogout];
+        foreach (var user in Enumerable.Repeat("alice", FrequentEvents.MostEach + 500).Append("bob"))
+        {
+            Array.ForEach(types, type => Trail.Record(new AuditEvent(type, new AuditOrigin(user, "10.0.0.7"), "User:" + user, "Authenticate")));
+        }
+
+        await StopAsync();
+        Assert.All(types, type =>
+        {
+            var lines = _folder.Lines().Where(l => l.Contains(type.Name, StringComparison.Ordinal)).ToList();
+            Assert.Equal(FrequentEvents.MostEach + 2, lines.Count(l => l.Contains("\"user\":\"alice\",\"client_ip\":\"10.0.0.7\"", StringComparison.Ordinal)));
+            Assert.Contains("\"count\":499,", lines[^1], StringComparison.Ordinal);
+            Assert.Single(lines, l => l.Contains("User:bob", StringComparison.Ordinal));
+        });
+    }
+
     /// <summary>Events that count for more than all room. They share one text.</summary>
     private static List<AuditEvent> Huge() => [.. Enumerable.Repeat(TrailFolder.Event(new string('x', 32 << 10)), (int)(ChangeMemory.Limit >> 16))];
 

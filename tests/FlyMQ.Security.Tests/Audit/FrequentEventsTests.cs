@@ -3,16 +3,16 @@ using FlyMQ.Security.Audit.Writing;
 
 namespace FlyMQ.Security.Tests.Audit;
 
-public class GrantedAccessesTests
+public class FrequentEventsTests
 {
     private static readonly DateTimeOffset Start = new(2026, 3, 1, 0, 0, 0, TimeSpan.Zero);
 
-    private readonly GrantedAccesses _granted = new();
+    private readonly FrequentEvents _granted = new();
 
     [Fact]
     public void A_client_that_connects_again_and_again_cannot_fill_the_trail()
     {
-        for (var i = 0; i < GrantedAccesses.MostEach; i++)
+        for (var i = 0; i < FrequentEvents.MostEach; i++)
         {
             Assert.Equal($"Topic:t{i}", Bound("alice", $"t{i}", Start, isFolded: false));
         }
