@@ -302,7 +302,8 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
         {
             while (true)
             {
-                foreach (var entry in _repeated.End(_time.GetUtcNow(), all: _stopping))
+                // Repeated events stay where they are counted until the queue has room for their lines.
+                foreach (var entry in _repeated.End(_time.GetUtcNow(), all: _stopping).Take(MostQueued - _ordinary))
                 {
                     Add(entry);
                 }

@@ -117,6 +117,31 @@ public sealed class TrailQueueTests : IAsyncDisposable
         });
     }
 
+    [Fact]
+    public async Task Repeated_events_go_on_being_counted_while_the_queue_is_full()
+    {
+        await FailAsync();
+        var denied = TrailFolder.Event("secret", AuditResult.Denied);
+        Trail.Record(denied);
+        for (var i = 1; i < AuditTrail.MostQueued; i++)
+        {
+            Trail.Record(TrailFolder.Event("t"));
+        }
+
+        Trail.Record(denied);
+        _time.Advance(RepeatedEvents.Window);
+
+        // The second attempt from now has begun after the window's end.
+        var attempts = Trail.FailedWrites;
+        await UntilAsync(() => Trail.FailedWrites >= attempts + 2);
+        Trail.Record(denied);
+        _disk.IsFull = false;
+        await UntilAsync(() => Trail.Failure is null);
+        await StopAsync();
+        Assert.Equal(0, Trail.LostEvents);
+        Assert.Contains("\"count\":2,", Assert.Single(_folder.Lines(), l => l.Contains("\"count\"", StringComparison.Ordinal)), StringComparison.Ordinal);
+    }
+
     /// <summary>Events that count for more than all room. They share one text.</summary>
     private static List<AuditEvent> Huge() => [.. Enumerable.Repeat(TrailFolder.Event(new string('x', 32 << 10)), (int)(ChangeMemory.Limit >> 16))];
 

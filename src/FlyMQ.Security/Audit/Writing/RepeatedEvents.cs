@@ -44,7 +44,7 @@ internal sealed class RepeatedEvents
         return happened;
     }
 
-    /// <summary>Ends windows, and returns the lines of those that counted something.</summary>
+    /// <summary>Ends windows, and returns the lines of those that counted something. Windows whose lines the caller does not take go on counting.</summary>
     /// <param name="now">The time of the lines.</param>
     /// <param name="all">Ends also those that are not over yet.</param>
     public IEnumerable<TrailEntry> End(DateTimeOffset now, bool all)
