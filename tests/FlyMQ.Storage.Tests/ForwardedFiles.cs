@@ -23,7 +23,7 @@ internal abstract class ForwardedFiles : IFiles
 
     public virtual void DeleteFolder(string path) => OsFiles.Instance.DeleteFolder(path);
 
-    public IReadOnlyList<FolderEntry> List(string path) => OsFiles.Instance.List(path);
+    public virtual IReadOnlyList<FolderEntry> List(string path) => OsFiles.Instance.List(path);
 
     public virtual void SyncFolder(string path) => OsFiles.Instance.SyncFolder(path);
 

@@ -487,7 +487,15 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
     {
         _archives.DeleteTornBytes();
         var (names, lastSeq) = _archives.Expired();
-        if (names.Count > 0 && RecordOnDiskAsync(TrailArchives.RetentionEvent(names, lastSeq)).AsTask().GetAwaiter().GetResult() is null && _failure is null)
+        if (names.Count == 0 || _failure is not null)
+        {
+            return;
+        }
+
+        // The line must be on disk, whatever audit.on_failure allows for changes. Else a verification reports the archives' lines as removed.
+        AuditEvent[] retention = [TrailArchives.RetentionEvent(names, lastSeq)];
+        using var room = TakeRoom(retention, freesDisk: false, isOwn: false);
+        if (room is not null && room.WriteAsync(retention).GetAwaiter().GetResult() is null)
         {
             _archives.Delete(names);
         }
