@@ -9,11 +9,15 @@ metadata:
 spec:
   # Headless: the name is the pod's own address.
   clusterIP: None
+  # Clients are told the pod's name, and no other broker has its partitions. So the name stays while the broker is not ready, for its clients and for whoever mends it.
+  publishNotReadyAddresses: true
   selector:
     app.kubernetes.io/name: flymq
   ports:
     - name: kafka
       port: 9092
+    - name: metrics
+      port: 9094
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -32,6 +36,11 @@ spec:
     metadata:
       labels:
         app.kubernetes.io/name: flymq
+      # For a Prometheus that finds pods by these annotations. A PodMonitor names the port "metrics" instead.
+      annotations:
+        prometheus.io/scrape: "true"
+        prometheus.io/port: "9094"
+        prometheus.io/path: /metrics
     spec:
       # Else a service called "flymq" puts variables such as FLYMQ_PORT into the container, which are no keys of the broker's.
       enableServiceLinks: false
@@ -59,6 +68,9 @@ spec:
             # The kubelet asks from outside the pod.
             - name: FLYMQ_HEALTH_LISTEN
               value: "*:9095"
+            # So does Prometheus. The page names topics and groups, and has no authentication either.
+            - name: FLYMQ_OBSERVABILITY_METRICS_LISTEN
+              value: "*:9094"
             - name: FLYMQ_LOGGING_FORMAT
               value: json
           ports:
@@ -66,6 +78,8 @@ spec:
               containerPort: 9092
             - name: health
               containerPort: 9095
+            - name: metrics
+              containerPort: 9094
           livenessProbe:
             httpGet:
               path: /live

@@ -17,18 +17,21 @@ using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Fetching;
 using FlyMQ.Broker.Lag;
 using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Probing;
 using FlyMQ.Broker.Producing;
 using FlyMQ.Broker.Quotas;
 using FlyMQ.Broker.Telemetry;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Broker.Tracing;
 using FlyMQ.Coordination.Groups;
+using FlyMQ.Files;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Records;
+using FlyMQ.Security;
 using FlyMQ.Security.Audit;
 using FlyMQ.Security.Sasl;
 
@@ -52,6 +55,7 @@ public sealed class KafkaBroker : IAsyncDisposable
     private readonly PartitionSet _partitions;
     private readonly LocalPartitions _local;
     private readonly GroupCoordinator _groups;
+    private readonly Arrivals _arrivals;
     private readonly GroupLags _lags;
     private readonly LostRecords _lost;
     private readonly ApiRegistry _apis;
@@ -60,6 +64,10 @@ public sealed class KafkaBroker : IAsyncDisposable
     private readonly ConnectionMemory _memory;
     private readonly ClientListeners _listeners;
     private readonly HeavyWork _heavy = new();
+    private readonly ProduceServices _producing;
+    private readonly FetchServices _fetching;
+    private readonly FetchSessions _sessions;
+    private readonly Canary? _canary;
     private volatile IReadOnlyList<GroupFigures>? _groupsAtStop;
     private bool _stopped;
 
@@ -71,12 +79,17 @@ public sealed class KafkaBroker : IAsyncDisposable
             parts.NodeId, parts.Metadata, parts.Logs, _partitions, parts.Configs, parts.Producers, parts.Time, parts.Loggers, parts.Failed);
         _groups = new GroupCoordinator(parts.Metadata, parts.Logs, parts.Groups, new GroupMetrics(_partitions.Traffic), parts.Time, parts.Loggers);
         var lagEvents = new LagEvents(parts.Loggers.CreateLogger("FlyMQ.Lag"));
-        _lags = new GroupLags(_partitions, _groups.Metrics.Owners.Starts, parts.Time, lagEvents, others: OtherGroups);
+        _arrivals = new Arrivals(_partitions, () => parts.Metadata.Image, OsFiles.Instance, parts.DataDir, parts.Time, lagEvents);
+        _lags = new GroupLags(_partitions, _groups.Metrics.Owners.Starts, _arrivals, parts.Time, lagEvents, others: OtherGroups);
         _lost = new LostRecords(_partitions, _groups.Metrics, _groups.FiguresAsync, () => parts.Metadata.Image, parts.Time, lagEvents);
         _local.LeadershipChanged += _groups.OnLeadershipChanged;
         _local.TopicDeleted += _groups.OnTopicDeleted;
         Telemetry = new ClientTelemetry(parts.Metadata, parts.Telemetry, parts.NodeId, parts.ClientMetrics, _heavy, parts.Time, Guid.NewGuid, parts.Loggers);
         _memory = new ConnectionMemory(parts.Network);
+        var lookup = new PartitionLookup(_partitions, parts.Metadata);
+        _producing = new ProduceServices(lookup, parts.Logs, _heavy, new HeavyMemory(parts.Network.RequestMemoryBytes / HeavyPart), parts.Time, parts.Tracing);
+        _fetching = new FetchServices(lookup, _groups.Metrics.Owners, parts.Fetch, new WaitingPartitions(_memory), parts.Time);
+        _sessions = new FetchSessions(parts.Fetch.MaxSessions, parts.Time, Random.Shared);
         _apis = Apis(parts);
         SlowRequests = new SlowRequests(parts.Time);
         Quotas = new ClientQuotas(() => parts.Metadata.Image, parts.Quotas, parts.Time);
@@ -84,6 +97,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         _authenticator = new Authenticator(parts.Sasl, () => parts.Metadata.Image, parts.Authentication, RandomNumberGenerator.GetBytes, parts.Time, parts.Bearer);
         var gate = new AuthenticationGate(_authenticator, new RequestDispatcher(_apis.Only(ApiKey.ApiVersions, ApiKey.SaslHandshake, ApiKey.SaslAuthenticate), _door, parts.Time));
         _listeners = new ClientListeners(new RequestDispatcher(_apis, _door, parts.Time, Quotas), SlowRequests, Limits, _memory, parts.Time, parts.Loggers, gate, parts.Tls, Quotas);
+        _canary = parts.Canary.Enabled ? NewCanary(parts) : null;
     }
 
     /// <summary>The addresses of each listener once it is started, in the order of the parts.</summary>
@@ -98,8 +112,14 @@ public sealed class KafkaBroker : IAsyncDisposable
     /// <summary>The partitions of this node, with their counters.</summary>
     public PartitionSet Partitions => _partitions;
 
+    /// <summary>Partitions of <c>__consumer_offsets</c> that this node leads.</summary>
+    public int GroupShards => _groups.ShardCount;
+
     /// <summary>Partitions of <c>__consumer_offsets</c> whose groups are unavailable because they cannot be loaded or written.</summary>
     public int FailedGroupShards => _groups.FailedShards;
+
+    /// <summary>The state of the broker's writes to itself; null when they are turned off. No lock.</summary>
+    public CanaryFacts? Canary => _canary?.Facts;
 
     /// <summary>Clients' own metrics.</summary>
     public ClientTelemetry Telemetry { get; }
@@ -112,6 +132,9 @@ public sealed class KafkaBroker : IAsyncDisposable
 
     /// <summary>Clients that are connected.</summary>
     public int ActiveConnections => _listeners.ActiveConnections;
+
+    /// <summary>True while no listener has memory for one more connection. No lock.</summary>
+    public bool ConnectionsLackMemory => !_memory.HasRoomForConnection(isEncrypted: _parts.Listeners.All(l => l.Protocol.IsEncrypted));
 
     /// <summary>Lets go of memory that is only kept for the next request.</summary>
     public void GiveBackMemory() => _listeners.GiveBackMemory();
@@ -137,7 +160,7 @@ public sealed class KafkaBroker : IAsyncDisposable
     /// <summary>The number of concurrent activities: two sides of each connection, each unanswered request, the groups' shards, the loop of the local partitions.</summary>
     public int Activities => (2 * _listeners.ActiveConnections) + _listeners.InFlight + _groups.ShardCount + 1;
 
-    /// <summary>Clients that have authenticated since the start, and failures to.</summary>
+    /// <summary>The numbers of successful and failed logins since the start.</summary>
     public (long Succeeded, long Failed) Authentications => _authenticator.Counts;
 
     /// <summary>Takes a client that has connected to the admin API.</summary>
@@ -206,34 +229,55 @@ public sealed class KafkaBroker : IAsyncDisposable
         }
 
         await _local.StartAsync(cancellation).ConfigureAwait(false);
+        _arrivals.Start();
         _listeners.Open();
+        _canary?.Start(Bound[0][0]);
     }
 
     /// <summary>Answers the requests in flight, then closes the partitions. Cancellation ends the wait for clients.</summary>
     public async Task StopAsync(CancellationToken cancellation)
     {
         _stopped = true;
+        var canaryEnded = EndCanaryAsync();
         var drained = _listeners.DrainAsync(cancellation);
         await KeepGroupsAsync().ConfigureAwait(false);
         // Members that wait for a rebalance could wait for minutes, and fetches as long as they ask to. Both are answered now.
         await _groups.DisposeAsync().ConfigureAwait(false);
         await Task.WhenAny(drained, Task.Delay(AppendsInFlight, _parts.Time, cancellation)).ConfigureAwait(false);
+        await _arrivals.DisposeAsync().ConfigureAwait(false);
         await _local.DisposeAsync().ConfigureAwait(false);
+        await canaryEnded.ConfigureAwait(false);
         await drained.ConfigureAwait(false);
         _parts.Audit.Record(new AuditEvent(AuditType.ClusterLeave, AuditOrigin.Broker, $"Broker:{_parts.NodeId}", "Shutdown"));
     }
 
     public async ValueTask DisposeAsync()
     {
+        await EndCanaryAsync().ConfigureAwait(false);
         await _lost.DisposeAsync().ConfigureAwait(false);
         await _lags.DisposeAsync().ConfigureAwait(false);
         if (!_stopped)
         {
             await _groups.DisposeAsync().ConfigureAwait(false);
+            await _arrivals.DisposeAsync().ConfigureAwait(false);
             await _local.DisposeAsync().ConfigureAwait(false);
         }
 
         await _listeners.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private Task EndCanaryAsync() => _canary?.DisposeAsync().AsTask() ?? Task.CompletedTask;
+
+    // The canary's handlers share everything with those of clients but partitions, counters, rights, quotas and traces.
+    private Canary NewCanary(BrokerParts parts)
+    {
+        var logger = parts.Loggers.CreateLogger("FlyMQ.Canary");
+        var topic = new CanaryTopic(parts.Logs, parts.Canary.SegmentBytes, parts.Time, logger);
+        var lookup = new PartitionLookup(topic.Partitions, parts.Metadata);
+        var apis = new ApiRegistry(parts.Time, parts.Measuring.Buckets)
+            .Add(new ProduceHandler(_producing with { Lookup = lookup, Tracing = null }))
+            .Add(new FetchHandler(_fetching with { Lookup = lookup }, _sessions, tracing: null));
+        return new Canary(parts.Canary, topic, new RequestDispatcher(apis, Door.Open, parts.Time), _listeners, parts.Logs, parts.Time, new CanaryEvents(logger));
     }
 
     // Metrics are read until the very end, and groups are gone before it. A shard that does not answer is not worth a late stop.
@@ -259,12 +303,10 @@ public sealed class KafkaBroker : IAsyncDisposable
         var creation = new TopicCreation(parts.Metadata, proposals, parts.Topics, Guid.NewGuid);
         var logLevels = new LoggerConfigs(parts.LogLevels);
         var alteration = new ConfigAlteration(parts.Metadata, changes, _local, parts.Configs, logLevels, parts.Loggers, Guid.NewGuid);
-        var lookup = new PartitionLookup(_partitions, parts.Metadata);
         var aclChanges = new AclChanges(changes);
-        var sessions = new FetchSessions(parts.Fetch.MaxSessions, parts.Time, Random.Shared);
         return apis
-            .Add(new ProduceHandler(new ProduceServices(lookup, parts.Logs, _heavy, new HeavyMemory(parts.Network.RequestMemoryBytes / HeavyPart), parts.Time, parts.Tracing)))
-            .Add(new FetchHandler(new FetchServices(lookup, _groups.Metrics.Owners, parts.Fetch, new WaitingPartitions(_memory), parts.Time), sessions, parts.Tracing))
+            .Add(new ProduceHandler(_producing))
+            .Add(new FetchHandler(_fetching, _sessions, parts.Tracing))
             .Add(new ListOffsetsHandler(_partitions, _heavy))
             .Add(new DeleteRecordsHandler(_partitions, parts.Metadata, parts.Audit))
             .Add(new InitProducerIdHandler(new ProducerIds(parts.Metadata, parts.NodeId, Guid.NewGuid)))

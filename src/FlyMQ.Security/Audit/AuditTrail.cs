@@ -42,6 +42,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
     /// <summary>The changes whose callers wait for the disk.</summary>
     private readonly HashSet<Room> _waiting = [];
     private ChainHead _signed = ChainHead.Start;
+    private ChainHead _head;
     private long _lost;
 
     /// <summary>The events that <see cref="MostQueued"/> bounds, in the queue and in the writer's batch.</summary>
@@ -55,6 +56,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
     private AuditTrail(IFiles files, AuditOptions options, int nodeId, TimeProvider time, ILogger logger, ChainHead known, Action<ChainHead> signed)
     {
         _onSigned = signed;
+        _head = known;
         _options = options;
         _time = time;
         _events = new AuditTrailEvents(logger);
@@ -80,6 +82,18 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
 
     /// <summary>Lines and bytes that this process has written.</summary>
     public (long Lines, long Bytes) Written { get; private set; }
+
+    /// <summary>The last line that this process knows to be on disk. It comes from memory, so a change of the files does not change it.</summary>
+    public ChainHead Head
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _head;
+            }
+        }
+    }
 
     /// <summary>Starts the threads. A trail that cannot be written yet is a <see cref="Failure"/>, not an exception.</summary>
     /// <param name="files">The file system.</param>
@@ -397,6 +411,11 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
     private void Publish()
     {
         Written = _writer.Written;
+        lock (_gate)
+        {
+            _head = _writer.Head;
+        }
+
         if (_writer.Signed != _signed)
         {
             _signed = _writer.Signed;

@@ -39,6 +39,7 @@ internal sealed class BrokerHost : IRunningBroker
 
     private readonly Action<string> _failed;
     private int _nodeId;
+    private readonly AdminCounts _adminCounts = new();
     private IReadOnlyList<string> _anonymous = [];
     private RaftMetadataQuorum _metadata = null!;
     private AuditTrail? _audit;
@@ -95,7 +96,9 @@ internal sealed class BrokerHost : IRunningBroker
             StorageFull = _logs.IsFull || _logs.LacksRoom,
             StorageLacksRoom = _logs.LacksRoom,
             FencedLogs = _logs.FencedLogs,
+            GroupShards = _broker.GroupShards,
             FailedGroupShards = _broker.FailedGroupShards,
+            Canary = _broker.Canary,
             Storage = _logs.Progress,
             Metadata = _metadata.Progress,
             LeaderId = _metadata.LeaderId,
@@ -103,6 +106,7 @@ internal sealed class BrokerHost : IRunningBroker
             Connections = _broker.ActiveConnections,
             ConnectionLimit = limits.MostConnections,
             IsConnectionLimitOfFiles = limits.IsBoundByHandles,
+            ConnectionsLackMemory = _broker.ConnectionsLackMemory,
             Anonymous = _anonymous,
         };
     }
@@ -223,7 +227,7 @@ internal sealed class BrokerHost : IRunningBroker
         var (folder, readers) = (options.Audit.Enabled ? options.Audit.Folder : null, new TrailReaders());
         var api = new AdminApi(
             remote => _broker.NewAdminClient(AdminKeys.Section.Name, remote),
-            [new AuditEventsEndpoint(OsFiles.Instance, folder, readers), new AuditExportEndpoint(OsFiles.Instance, folder, readers)], loggers);
+            [new AuditEventsEndpoint(OsFiles.Instance, folder, readers), new AuditExportEndpoint(OsFiles.Instance, folder, readers), new AuditHeadEndpoint(_audit)], _adminCounts, loggers);
         return new AdminListener(options.Admin.Listen, api, options.Admin.Tls ? () => _broker.AdminTls : null, loggers);
     }
 
@@ -274,6 +278,7 @@ internal sealed class BrokerHost : IRunningBroker
         Telemetry = options.ClientMetrics.Limits,
         ClientMetrics = _clientMetrics,
         Tracing = _tracing?.Requests,
+        Canary = options.Health.Canary,
         Authentication = _audit is null ? null : new AuditedLogins(_audit),
         Audit = _audit ?? (IAuditTrail)NoAuditTrail.Instance,
         Time = time,
@@ -293,6 +298,7 @@ internal sealed class BrokerHost : IRunningBroker
         .. ofStart,
         new ServerSection(_broker, _logs),
         new NetworkSection(_broker),
+        new CanarySection(_broker),
         new SecuritySection(_broker),
         new QuotasSection(_broker),
         new MessagesSection(),
@@ -309,6 +315,7 @@ internal sealed class BrokerHost : IRunningBroker
         new PartitionsSection(_nodeId, _broker.Partitions),
         new ClientMetricsSection(_broker.Telemetry, _clientMetrics),
         .. _audit is null ? [] : new IMetricsSection[] { new AuditSection(_audit) },
+        .. options.Admin.Enabled ? [new AdminSection(_adminCounts)] : Array.Empty<IMetricsSection>(),
         .. _tracing is null ? [] : new IMetricsSection[] { new TracesSection(_tracing) },
         .. options.OtlpMetrics.Enabled ? [new MetricExportsSection(exports)] : Array.Empty<IMetricsSection>(),
         // The last one, for it tells how much there was before it.

@@ -4,7 +4,7 @@ namespace FlyMQ.Server.Health;
 
 /// <summary>
 /// The verdict: facts in, answers out. <c>/live</c> fails only where a restart would help, so neither for a full disk nor for a slow one;
-/// <c>/ready</c> fails where a client would not be served; <c>/health</c> says everything.
+/// <c>/ready</c> fails only for what a client cannot do anywhere on this broker, and never for a full disk (decision 0018); <c>/health</c> says everything.
 /// </summary>
 internal static class HealthRules
 {
@@ -23,10 +23,12 @@ internal static class HealthRules
         var groups = GroupsProblem(facts);
         var connections = ConnectionsProblem(facts);
         var pool = PoolProblem(facts, limits);
-        Problem?[] all = [process, recovery, journal, settler, metadata, storage, cluster, memory, logs, groups, connections, pool];
+        var canary = CanaryProblem(facts, limits);
+        Problem?[] all = [process, recovery, journal, settler, metadata, storage, cluster, memory, logs, groups, connections, pool, canary];
 
         var helpedByRestart = facts.Phase == HealthPhase.Failed || ageMs > limits.StaleAfterMs ? process : HelpedByRestart(journal, facts) ?? settler ?? metadata;
-        var unready = Array.Find([process, recovery, journal, settler, metadata, storage, cluster, groups], p => p is { Severe: true });
+        var unready = process ?? recovery ?? HelpedByRestart(journal, facts) ?? settler ?? metadata ?? SilentDiskProblem(facts, limits) ?? cluster
+            ?? OfAllGroups(groups, facts) ?? connections ?? canary;
         return new HealthVerdict(
             helpedByRestart,
             unready,
@@ -45,6 +47,7 @@ internal static class HealthRules
                     new HealthCheck(groups),
                     new ConnectionsCheck(connections, facts.Serving?.Connections ?? 0, facts.Serving?.ConnectionLimit ?? 0),
                     new ThreadPoolCheck(pool, facts.Pool),
+                    new CanaryCheck(canary, facts.Serving?.Canary?.Last is { } last ? (long)Math.Round(last.TotalMilliseconds) : null),
                     // Somebody has decided on it, so it is no problem, but nobody should have to guess it.
                     new SecurityCheck(null, facts.Serving?.Anonymous ?? [])),
                 UptimeText.Of(facts.Uptime),
@@ -79,11 +82,15 @@ internal static class HealthRules
         { Serving.StorageFull: true } => new Problem("storage_full", "The disk has too little room (storage.min_free_bytes): produces are refused until there is more."),
         { Probe.Full: true } => new Problem("storage_full", $"The data folder cannot be written for want of room: {OneLine(facts.Probe.Error ?? "")}"),
         { Probe.Error: { } error } => new Problem("storage_failed", $"The data folder cannot be written: {OneLine(error)}"),
-        _ when facts.Probe.PendingMs >= limits.SilentDiskMs => new Problem("storage_silent", $"A small write to the data folder has taken {Seconds(facts.Probe.PendingMs)} and is not done."),
+        _ when SilentDiskProblem(facts, limits) is { } silent => silent,
         _ when IsDiskSlow(facts, limits) => new Problem(
             "storage_slow", $"A small write to the data folder took {Seconds(Math.Max(facts.Probe.PendingMs, facts.Probe.LatencyMs ?? 0))}.", Severe: false),
         _ => null,
     };
+
+    private static Problem? SilentDiskProblem(HealthFacts facts, HealthLimits limits) => facts.Probe.PendingMs >= limits.SilentDiskMs
+        ? new Problem("storage_silent", $"A small write to the data folder has taken {Seconds(facts.Probe.PendingMs)} and is not done.")
+        : null;
 
     private static Problem? ClusterProblem(HealthFacts facts) => facts.Serving switch
     {
@@ -140,12 +147,19 @@ internal static class HealthRules
             string.Create(CultureInfo.InvariantCulture, $"The groups of {failed} partition(s) of __consumer_offsets cannot be loaded or written; the broker's log says why."))
         : null;
 
-    private static Problem? ConnectionsProblem(HealthFacts facts) => facts.Serving is { } serving && serving.Connections >= serving.ConnectionLimit
-        ? new Problem(
+    // While one partition of __consumer_offsets works, its groups need the broker. A full disk may be why none does.
+    private static Problem? OfAllGroups(Problem? groups, HealthFacts facts) =>
+        facts.Serving is { StorageFull: false } serving && serving.FailedGroupShards >= serving.GroupShards ? groups : null;
+
+    private static Problem? ConnectionsProblem(HealthFacts facts) => facts.Serving switch
+    {
+        { } serving when serving.Connections >= serving.ConnectionLimit => new Problem(
             "connections_at_limit",
-            string.Create(CultureInfo.InvariantCulture, $"{serving.Connections} connections are open and {serving.ConnectionLimit} are allowed ({(serving.IsConnectionLimitOfFiles ? "the limit of open files, LimitNOFILE or ulimit -n" : "network.max_connections")})."),
-            Severe: false)
-        : null;
+            string.Create(CultureInfo.InvariantCulture, $"{serving.Connections} connections are open and {serving.ConnectionLimit} are allowed ({(serving.IsConnectionLimitOfFiles ? "the limit of open files, LimitNOFILE or ulimit -n" : "network.max_connections")}).")),
+        { ConnectionsLackMemory: true } serving => new Problem(
+            "connections_at_limit", string.Create(CultureInfo.InvariantCulture, $"{serving.Connections} connections are open and leave no memory for another (network.connection_memory_bytes).")),
+        _ => null,
+    };
 
     private static Problem? PoolProblem(HealthFacts facts, HealthLimits limits) => facts.Pool.WaitedMs >= limits.StarvedPoolMs
         ? new Problem(
@@ -155,6 +169,12 @@ internal static class HealthRules
                 $"An item of the thread pool has waited {Seconds(facts.Pool.WaitedMs)} for a thread; {facts.Pool.Queued} wait and {facts.Pool.Threads} threads are busy."),
             Severe: false)
         : null;
+
+    // The canary itself leaves out the time that it waits for room on the disk.
+    private static Problem? CanaryProblem(HealthFacts facts, HealthLimits limits) =>
+        facts is { Phase: HealthPhase.Serving, Serving.Canary: { } canary } && canary.Pending.TotalMilliseconds >= limits.CanaryTimeoutMs
+            ? new Problem("canary_failed", OneLine($"The broker has tried for {Seconds((long)canary.Pending.TotalMilliseconds)} to write a record to itself and read it back. {canary.Failure}"))
+            : null;
 
     private static string Seconds(long ms) => string.Create(CultureInfo.InvariantCulture, $"{ms / 1000.0:0.#} s");
 

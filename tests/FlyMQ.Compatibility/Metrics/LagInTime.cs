@@ -3,6 +3,7 @@ using Confluent.Kafka.Admin;
 using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Clients;
 using FlyMQ.Compatibility.Scenarios;
+using FlyMQ.Compatibility.Wire;
 
 namespace FlyMQ.Compatibility.Metrics;
 
@@ -88,6 +89,67 @@ public sealed class LagInTime
             var lag = (await Scrape.OfAsync(broker.MetricsPort))["flymq_consumer_group_lag_seconds", Labels(group, topic)];
             Assert.InRange(lag, earliest, (NowMs() - timestampMs) / 1000.0);
         }
+    }
+
+    [Fact]
+    public async Task The_lag_since_arrival_is_not_fooled_by_a_record_of_1970_nor_by_a_restart_and_a_group_that_stands_still_never_catches_up()
+    {
+        SuiteEnvironment.OnlyFlyMQ();
+        Librdkafka.EnsureLoaded();
+        await using var broker = await BrokerProcess.StartAsync(new BrokerSettings { FlyMQ = new Dictionary<string, string> { ["offsets.retention_minutes"] = "60" } });
+        using var admin = Admin(broker);
+        await CreateAsync(admin, "orders", new() { ["retention.ms"] = "-1" });
+        var beforeMs = NowMs();
+        await ProduceAsync(broker, "orders", 1000, 2000);
+        Commit(broker, "readers", ("orders", 1));
+        (string, string)[] ofTopic = [("group", "readers"), ("topic", "orders")];
+        Scrape page = null!;
+        await Until.TrueAsync(
+            "the lag does not fall", async () => (page = await Scrape.OfAsync(broker.MetricsPort)).Find("flymq_consumer_group_catch_up_seconds", ofTopic) == double.PositiveInfinity, Patience);
+        var age = page["flymq_consumer_group_arrival_lag_seconds", Labels("readers", "orders")];
+        var most = (NowMs() - beforeMs) / 1000.0;
+        Assert.InRange(age, 10, most);
+        Assert.InRange(page["flymq_consumer_group_offsets_expire_seconds", ("group", "readers")], 3600 - most, 3600 - 9);
+        Assert.InRange(page["flymq_consumer_group_lag_seconds", Labels("readers", "orders")], (beforeMs / 1000) - 2, double.MaxValue);
+        Assert.Equal((1, 0), (page["flymq_consumer_group_committed_offset", Labels("readers", "orders")], page["flymq_consumer_group_lag_trend", ofTopic]));
+
+        Assert.Equal(0, await broker.StopAsync());
+        await broker.StartAgainAsync();
+        double? after = null;
+        await Until.TrueAsync(
+            "the group is loaded", async () => (after = (await Scrape.OfAsync(broker.MetricsPort)).Find("flymq_consumer_group_arrival_lag_seconds", Labels("readers", "orders"))) is not null, Patience);
+        Assert.InRange(after!.Value, age, (NowMs() - beforeMs) / 1000.0);
+        Commit(broker, "readers", ("orders", 2));
+        Assert.Equal(0, (await Scrape.OfAsync(broker.MetricsPort))["flymq_consumer_group_catch_up_seconds", ofTopic]);
+    }
+
+    [Fact]
+    public async Task Groups_with_the_longest_ids_do_not_make_the_page_larger_than_its_bound()
+    {
+        SuiteEnvironment.OnlyFlyMQ();
+        Librdkafka.EnsureLoaded();
+        const int MostBytes = 1 << 20, Groups = 3000;
+        const short OffsetCommit = 8, InvalidGroupId = 24;
+        await using var broker = await BrokerProcess.StartAsync(new BrokerSettings
+        {
+            FlyMQ = new Dictionary<string, string> { ["observability.metrics.max_bytes"] = $"{MostBytes}", ["offsets.topic_num_partitions"] = "1" },
+        });
+        await ProduceAsync(broker, "orders", NowMs());
+        Commit(broker, "readers", ("orders", 0));
+        var cancel = TestContext.Current.CancellationToken;
+        using var raw = await RawConnection.OpenAsync(broker.Port, cancel);
+        for (var i = 0; i <= Groups; i++)
+        {
+            var group = $"{i}".PadLeft(i < Groups ? 255 : 32_000, 'g');
+            await raw.SendAsync(Frames.Header(OffsetCommit, 2, 1).String(group).Int32(-1).String("").Int64(-1).Int32(1).String("orders").Int32(1).Int32(0).Int64(0).String("").ToFrame(), cancel);
+            // The error is the answer's last field.
+            Assert.Equal(i < Groups ? 0 : InvalidGroupId, (await raw.ReceiveAsync(cancel))[^1]);
+        }
+
+        var page = await Scrape.PageAsync(broker.MetricsPort);
+        // Headings, and metrics without labels, are beyond the bound.
+        Assert.InRange(page.Length, MostBytes / 2, MostBytes + (64 << 10));
+        Assert.InRange(Scrape.Parse(page)["flymq_metrics_series_left_out"], Groups, double.MaxValue);
     }
 
     [Fact]

@@ -70,6 +70,10 @@ public sealed class KubernetesExampleTests
         Assert.True(options.Health.Listen.IsEveryAddress);
         Assert.Equal(ports["health"], options.Health.Listen.Port);
         Assert.Equal($"{ports["health"]}", (string)Container["livenessProbe"]["httpGet"]["port"]!);
+        Assert.True(options.Metrics.Listen.IsEveryAddress);
+        Assert.Equal(ports["metrics"], options.Metrics.Listen.Port);
+        Assert.Equal($"{ports["metrics"]}", (string)Set["spec"]["template"]["metadata"]["annotations"]["prometheus.io/port"]!);
+        Assert.All(List(_documents.Single(d => (string?)d["kind"] == "Service")["spec"]["ports"]), p => Assert.Equal($"{ports[(string)p["name"]!]}", (string)p["port"]!));
         Assert.Equal(options.DataDir, (string)List(Container["volumeMounts"]).Single()["mountPath"]!);
     }
 
@@ -93,6 +97,10 @@ public sealed class KubernetesExampleTests
         Assert.StartsWith($"clients={(string)Set["metadata"]["name"]!}-0.{name}.", Variables["FLYMQ_ADVERTISED_LISTENERS"], StringComparison.Ordinal);
         Assert.Equal("1", (string)Set["spec"]["replicas"]!);
     }
+
+    [Fact]
+    public void The_service_publishes_the_name_of_a_broker_that_is_not_ready() =>
+        Assert.Equal("true", (string)_documents.Single(d => (string?)d["kind"] == "Service")["spec"]["publishNotReadyAddresses"]!);
 
     private static IReadOnlyList<YamlNode> Parse(string text)
     {
