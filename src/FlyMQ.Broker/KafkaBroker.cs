@@ -308,7 +308,7 @@ public sealed class KafkaBroker : IAsyncDisposable
             .Add(new ProduceHandler(_producing))
             .Add(new FetchHandler(_fetching, _sessions, parts.Tracing))
             .Add(new ListOffsetsHandler(_partitions, _heavy))
-            .Add(new DeleteRecordsHandler(_partitions, parts.Metadata))
+            .Add(new DeleteRecordsHandler(_partitions, parts.Metadata, parts.Audit))
             .Add(new InitProducerIdHandler(new ProducerIds(parts.Metadata, parts.NodeId, Guid.NewGuid)))
             .Add(new ApiVersionsHandler(apis, parts.Metadata, parts.NodeId))
             .Add(new MetadataHandler(parts.Metadata, _local.Leaders, creation, () => parts.Topics.AutoCreate))

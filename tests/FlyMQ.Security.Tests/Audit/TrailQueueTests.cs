@@ -1,0 +1,170 @@
+using FlyMQ.Security.Audit;
+using FlyMQ.Security.Audit.Writing;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+
+namespace FlyMQ.Security.Tests.Audit;
+
+/// <summary>The trail while events come faster than its disk takes them.</summary>
+public sealed class TrailQueueTests : IAsyncDisposable
+{
+    private readonly TrailFolder _folder = new();
+    private readonly HeldDisk _disk = new();
+    private readonly FakeTimeProvider _time = new(new DateTimeOffset(2026, 3, 1, 12, 0, 0, TimeSpan.Zero));
+    private AuditTrail? _trail;
+
+    private AuditTrail Trail => _trail ??= AuditTrail.Start(_disk, _folder.Options, nodeId: 1, _time, NullLogger.Instance, ChainHead.Start, _ => { });
+
+    public async ValueTask DisposeAsync()
+    {
+        await StopAsync();
+        _folder.Dispose();
+    }
+
+    [Fact]
+    public async Task A_change_with_very_many_events_loses_none_and_pushes_no_others_out()
+    {
+        List<AuditEvent> events = [.. Enumerable.Range(0, 3 * AuditTrail.MostQueued).Select(i => TrailFolder.Event($"t{i}"))];
+        using var room = Trail.TakeRoom(events)!;
+        var written = room.RecordOnDiskAsync(events);
+        Trail.Record(TrailFolder.Event("meanwhile"));
+        _disk.Release();
+        Assert.Null(await written);
+        await StopAsync();
+        Assert.Equal(0, Trail.LostEvents);
+        Assert.Equal([.. events.Select(e => e.Resource), "Topic:meanwhile"], Topics());
+        Assert.Null(_folder.Verify().Problem);
+    }
+
+    [Fact]
+    public void A_large_change_gets_no_room_while_another_one_has_it_and_small_ones_do()
+    {
+        using (var first = Trail.TakeRoom(Huge()))
+        {
+            Assert.NotNull(first);
+            Assert.Null(Trail.TakeRoom(Huge()));
+            using var small = Trail.TakeRoom([TrailFolder.Event("small")]);
+            Assert.NotNull(small);
+        }
+
+        using var next = Trail.TakeRoom(Huge());
+        Assert.NotNull(next);
+    }
+
+    [Fact]
+    public async Task The_room_of_a_change_is_free_again_when_its_lines_are_on_disk()
+    {
+        using var room = Trail.TakeRoom(Huge())!;
+        var written = room.RecordOnDiskAsync([TrailFolder.Event("one")]);
+        Assert.Null(Trail.TakeRoom(Huge()));
+        _disk.Release();
+        Assert.Null(await written);
+        using var next = Trail.TakeRoom(Huge());
+        Assert.NotNull(next);
+    }
+
+    [Fact]
+    public async Task Changes_beyond_the_room_go_on_and_are_counted_while_the_disk_is_full_if_the_operator_wants_that()
+    {
+        _folder.Options = _folder.Options with { OnFailure = AuditFailureMode.Continue };
+        await FailAsync();
+        using var first = Trail.TakeRoom(Huge());
+        using var second = Trail.TakeRoom(Huge())!;
+        Assert.Null(await second.RecordOnDiskAsync([TrailFolder.Event("one"), TrailFolder.Event("two")]));
+        Assert.Equal(2, Trail.LostEvents);
+    }
+
+    [Fact]
+    public async Task A_change_is_acknowledged_when_the_last_of_its_lines_is_on_disk()
+    {
+        var padded = TrailFolder.Event("orders") with { Changes = [.. Enumerable.Repeat(new AuditChange(new string('x', 500), null, "Allow"), 5000), new("User:mallory", null, "Allow")] };
+        _disk.Release();
+        using var room = Trail.TakeRoom([padded])!;
+        Assert.Null(await room.RecordOnDiskAsync([padded]));
+        Assert.Contains("User:mallory", _folder.Lines()[^1], StringComparison.Ordinal);
+        Assert.Null(_folder.Verify().Problem);
+    }
+
+    [Fact]
+    public async Task A_change_that_frees_the_disk_goes_on_while_the_disk_is_full_and_is_written_later()
+    {
+        await FailAsync();
+        Assert.NotNull(Trail.Refusal);
+        using var room = Trail.TakeRoom([TrailFolder.Event("cut")], freesDisk: true)!;
+        Assert.Null(await room.RecordOnDiskAsync([TrailFolder.Event("cut")]));
+        _disk.IsFull = false;
+        await UntilAsync(() => Trail.Failure is null);
+        await StopAsync();
+        Assert.Equal(["Topic:cut"], Topics());
+    }
+
+    [Fact]
+    public async Task A_user_who_logs_in_again_and_again_cannot_fill_the_trail()
+    {
+        AuditType[] types = [AuditType.AuthSuccess, AuditType.AuthLogout];
+        foreach (var user in Enumerable.Repeat("alice", FrequentEvents.MostEach + 500).Append("bob"))
+        {
+            Array.ForEach(types, type => Trail.Record(new AuditEvent(type, new AuditOrigin(user, "10.0.0.7"), "User:" + user, "Authenticate")));
+        }
+
+        await StopAsync();
+        Assert.All(types, type =>
+        {
+            var lines = _folder.Lines().Where(l => l.Contains(type.Name, StringComparison.Ordinal)).ToList();
+            Assert.Equal(FrequentEvents.MostEach + 2, lines.Count(l => l.Contains("\"user\":\"alice\",\"client_ip\":\"10.0.0.7\"", StringComparison.Ordinal)));
+            Assert.Contains("\"count\":499,", lines[^1], StringComparison.Ordinal);
+            Assert.Single(lines, l => l.Contains("User:bob", StringComparison.Ordinal));
+        });
+    }
+
+    [Fact]
+    public async Task Repeated_events_go_on_being_counted_while_the_queue_is_full()
+    {
+        await FailAsync();
+        var denied = TrailFolder.Event("secret", AuditResult.Denied);
+        Trail.Record(denied);
+        for (var i = 1; i < AuditTrail.MostQueued; i++)
+        {
+            Trail.Record(TrailFolder.Event("t"));
+        }
+
+        Trail.Record(denied);
+        _time.Advance(RepeatedEvents.Window);
+
+        // The second attempt from now has begun after the window's end.
+        var attempts = Trail.FailedWrites;
+        await UntilAsync(() => Trail.FailedWrites >= attempts + 2);
+        Trail.Record(denied);
+        _disk.IsFull = false;
+        await UntilAsync(() => Trail.Failure is null);
+        await StopAsync();
+        Assert.Equal(0, Trail.LostEvents);
+        Assert.Contains("\"count\":2,", Assert.Single(_folder.Lines(), l => l.Contains("\"count\"", StringComparison.Ordinal)), StringComparison.Ordinal);
+    }
+
+    /// <summary>Events that count for more than all room. They share one text.</summary>
+    private static List<AuditEvent> Huge() => [.. Enumerable.Repeat(TrailFolder.Event(new string('x', 32 << 10)), (int)(ChangeMemory.Limit >> 16))];
+
+    private static async Task UntilAsync(Func<bool> condition)
+    {
+        while (!condition())
+        {
+            await Task.Delay(20);
+        }
+    }
+
+    private Task FailAsync()
+    {
+        _disk.IsFull = true;
+        _disk.Release();
+        return UntilAsync(() => Trail.Failure is not null);
+    }
+
+    private async Task StopAsync()
+    {
+        _disk.Release();
+        await Trail.DisposeAsync();
+    }
+
+    private IEnumerable<string> Topics() => _folder.Lines().Where(l => l.Contains("topic.create", StringComparison.Ordinal)).Select(l => l.Split("\"resource\":\"")[1].Split('"')[0]);
+}
