@@ -70,13 +70,16 @@ internal sealed class TlsCertificates : IDisposable
         }
 
         var faults = errors == SslPolicyErrors.RemoteCertificateChainErrors ? authorities.FaultsOf(chain!) : (X509ChainStatusFlags?)null;
-        if (errors == SslPolicyErrors.None || faults == X509ChainStatusFlags.NoError)
+        var reason = errors == SslPolicyErrors.None || faults == X509ChainStatusFlags.NoError
+            ? WeakCertificates.WeaknessOf([.. chain!.ChainElements.Select(element => element.Certificate)])
+            : faults?.ToString() ?? errors.ToString();
+        if (reason is null)
         {
             return true;
         }
 
         static string Cut(string name) => name[..Math.Min(name.Length, MostNameCharacters)];
-        _events.ClientCertificateRefused(remote, Cut(shown.Subject), Cut(shown.Issuer), faults?.ToString() ?? errors.ToString());
+        _events.ClientCertificateRefused(remote, Cut(shown.Subject), Cut(shown.Issuer), reason);
         return false;
     }
 

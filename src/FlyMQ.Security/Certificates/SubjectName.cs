@@ -45,7 +45,11 @@ public static class SubjectName
         if (Names.TryGetValue(type, out var name) && tag.TagClass == TagClass.Universal && (UniversalTagNumber)tag.TagValue is
             UniversalTagNumber.UTF8String or UniversalTagNumber.PrintableString or UniversalTagNumber.IA5String or UniversalTagNumber.T61String or UniversalTagNumber.BMPString)
         {
-            return $"{name}={Escaped(value.ReadCharacterString((UniversalTagNumber)tag.TagValue))}";
+            // Some authorities put characters such as _ and * into a PrintableString, and Java accepts that.
+            var text = (UniversalTagNumber)tag.TagValue is UniversalTagNumber.PrintableString or UniversalTagNumber.IA5String
+                ? Encoding.Latin1.GetString(value.PeekContentBytes().Span)
+                : value.ReadCharacterString((UniversalTagNumber)tag.TagValue);
+            return $"{name}={Escaped(text)}";
         }
 
         return $"{name ?? type}=#{Convert.ToHexStringLower(value.ReadEncodedValue().Span)}";

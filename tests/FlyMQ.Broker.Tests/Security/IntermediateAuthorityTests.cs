@@ -34,6 +34,7 @@ public sealed class IntermediateAuthorityTests(IntermediateAuthorityTests.Broker
     [InlineData("of an expired authority")]
     [InlineData("expired")]
     [InlineData("for servers")]
+    [InlineData("not for signing")]
     public async Task Other_certificates_are_refused_and_logged(string what)
     {
         var subject = $"CN={what}";
@@ -50,6 +51,7 @@ public sealed class IntermediateAuthorityTests(IntermediateAuthorityTests.Broker
             "of a client" => Below(Sign("CN=client", trusted)),
             "of an expired authority" => [Sign(subject, broker.Expired)],
             "expired" => [Sign(subject, trusted, days: -1)],
+            "not for signing" => [Sign(subject, trusted, keyUse: X509KeyUsageFlags.NonRepudiation)],
             _ => [Sign(subject, trusted, use: ForServers)],
         };
 
@@ -72,13 +74,18 @@ public sealed class IntermediateAuthorityTests(IntermediateAuthorityTests.Broker
     }
 
     /// <summary>Signs whatever it is asked to, also where an honest authority would not.</summary>
-    private static X509Certificate2 Sign(string subject, X509Certificate2 issuer, bool isAuthority = false, int days = 1, string use = ForClients)
+    private static X509Certificate2 Sign(string subject, X509Certificate2 issuer, bool isAuthority = false, int days = 1, string use = ForClients, X509KeyUsageFlags? keyUse = null)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using var issuerKey = issuer.GetECDsaPrivateKey()!;
         var request = new CertificateRequest(subject, key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(isAuthority, false, 0, true));
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(use)], critical: false));
+        if (keyUse is { } flags)
+        {
+            request.CertificateExtensions.Add(new X509KeyUsageExtension(flags, critical: true));
+        }
+
         using var signed = request.Create(
             issuer.SubjectName, X509SignatureGenerator.CreateForECDsa(issuerKey), DateTimeOffset.UtcNow.AddDays(-2), DateTimeOffset.UtcNow.AddDays(days), RandomNumberGenerator.GetBytes(8));
         return signed.CopyWithPrivateKey(key);

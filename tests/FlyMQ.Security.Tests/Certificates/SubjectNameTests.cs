@@ -32,5 +32,9 @@ public sealed class SubjectNameTests
     }
 
     [Fact]
+    public void A_printable_string_may_have_characters_that_its_standard_forbids() =>
+        Assert.Equal("CN=*.a_b", SubjectName.Of(new X500DistinguishedName(Convert.FromHexString("3010310e300c060355040313052a2e615f62"))));
+
+    [Fact]
     public void A_certificate_without_a_subject_has_an_empty_one() => Assert.Equal("", SubjectName.Of(new X500DistinguishedName("")));
 }
