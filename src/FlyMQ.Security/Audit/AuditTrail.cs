@@ -117,7 +117,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
     /// <inheritdoc/>
     public void Record(AuditEvent happened)
     {
-        happened = happened.WithShortTexts();
+        happened = (happened.Result == AuditResult.Success ? happened : happened.WithFewChanges()).WithShortTexts();
         lock (_gate)
         {
             var now = _time.GetUtcNow();

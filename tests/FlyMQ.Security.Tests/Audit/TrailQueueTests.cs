@@ -37,6 +37,15 @@ public sealed class TrailQueueTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_refused_change_keeps_only_its_first_keys_while_it_waits()
+    {
+        Trail.Record(TrailFolder.Event("refused") with { Result = AuditResult.Failure, Changes = [.. Enumerable.Range(0, 100_000).Select(i => new AuditChange($"k{i}", null, "v"))] });
+        _disk.Release();
+        await StopAsync();
+        Assert.Equal(["Topic:refused"], Topics());
+    }
+
+    [Fact]
     public void A_large_change_gets_no_room_while_another_one_has_it_and_small_ones_do()
     {
         using (var first = Trail.TakeRoom(Huge()))
