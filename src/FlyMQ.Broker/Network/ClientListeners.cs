@@ -43,8 +43,8 @@ internal sealed class ClientListeners : IAsyncDisposable
     private readonly ConcurrentDictionary<long, (ClientConnection Connection, Task Running)> _connections = new();
     private readonly ConcurrentDictionary<IPAddress, int> _perAddress = new();
     private readonly TaskCompletionSource _open = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    // Half of the cores: the others serve clients that are connected.
-    private readonly FairPlaces _handshakes = new(Math.Max(1, Environment.ProcessorCount / 2));
+    // Places for TLS handshakes. The other cores serve clients that are connected.
+    private readonly FairPlaces _firstSteps = new(Math.Max(1, Environment.ProcessorCount / 2)), _laterSteps = new(Math.Max(1, Environment.ProcessorCount / 4));
     private readonly TlsOptions _tls;
     private readonly ClientQuotas _quotas;
     private TlsCertificates? _certificates;
@@ -221,7 +221,7 @@ internal sealed class ClientListeners : IAsyncDisposable
         listen.Use(next => connection =>
         {
             var remote = RemoteOf(connection);
-            var transport = new HandshakeTransport(connection.Transport, _handshakes, FailedLogins.NetworkOf(remote.Address), reason => _events.Refused(remote, reason));
+            var transport = new HandshakeTransport(connection.Transport, _firstSteps, _laterSteps, FailedLogins.NetworkOf(remote.Address), reason => _events.Refused(remote, reason));
             connection.Transport = transport;
             connection.Features.Set(transport);
             return next(connection);

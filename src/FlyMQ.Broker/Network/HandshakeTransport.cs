@@ -9,9 +9,10 @@ namespace FlyMQ.Broker.Network;
 /// The bytes of a connection below TLS. A reader goes on where its read completes, which is a socket's thread. But a stranger's certificates can take a second to check. So reads of the handshake
 /// complete on the thread pool, a few at a time, and networks take turns. Later reads pass straight through.
 /// </summary>
-/// <param name="places">Shared by all connections. A handshake has one while it computes, and never while it waits for its client.</param>
+/// <param name="first">The places for a handshake's first step, shared by all connections. A handshake has one while it computes, and never while it waits for its client.</param>
+/// <param name="later">The places for its other steps. Behind a crowd of new clients, handshakes that are nearly done would time out and begin again.</param>
 /// <param name="refused">Is told why the handshake has to end.</param>
-internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces places, IPAddress network, Action<string> refused) : PipeReader, IDuplexPipe
+internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first, FairPlaces later, IPAddress network, Action<string> refused) : PipeReader, IDuplexPipe
 {
     /// <summary>Java's limit for a message of the handshake. The work grows with the number of certificates, and OpenSSL would take three times as many.</summary>
     private const int MostBytes = 32 << 10;
@@ -22,6 +23,7 @@ internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces place
     private readonly PipeReader _input = transport.Input;
     private ReadOnlySequence<byte> _lastRead;
     private long _taken;
+    private bool _hasBegun;
     private bool _isOver;
 
     public PipeReader Input => this;
@@ -87,6 +89,8 @@ internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces place
     private async Task CompleteInPlaceAsync(ValueTask<ReadResult> reading, TaskCompletionSource<ReadResult> read, CancellationToken cancellation)
     {
         ReadResult result;
+        var places = _hasBegun ? later : first;
+        _hasBegun = true;
         try
         {
             result = Remember(await reading.ConfigureAwait(false));

@@ -11,7 +11,22 @@ public sealed class HandshakeTransportTests
     private readonly FairPlaces _places = new(1);
     private readonly HandshakeTransport _transport;
 
-    public HandshakeTransportTests() => _transport = new HandshakeTransport(new Duplex(_received.Reader, new Pipe().Writer), _places, IPAddress.Loopback, Assert.Fail);
+    public HandshakeTransportTests() => _transport = new HandshakeTransport(new Duplex(_received.Reader, new Pipe().Writer), _places, _places, IPAddress.Loopback, Assert.Fail);
+
+    [Fact]
+    public async Task A_handshake_that_has_begun_does_not_wait_behind_new_ones()
+    {
+        var cancel = TestContext.Current.CancellationToken;
+        var transport = new HandshakeTransport(new Duplex(_received.Reader, new Pipe().Writer), _places, new FairPlaces(1), IPAddress.Loopback, Assert.Fail);
+        await _received.Writer.WriteAsync("hello"u8.ToArray(), cancel);
+        transport.AdvanceTo((await transport.ReadAsync(cancel)).Buffer.End);
+        // A new client takes the only place for first steps, and keeps it.
+        await Task.Run(() => _places.WaitAsync(IPAddress.Loopback, cancel).AsTask(), cancel);
+        await Task.Yield();
+        var reading = transport.ReadAsync(cancel).AsTask();
+        await _received.Writer.WriteAsync("finished"u8.ToArray(), cancel);
+        Assert.Equal(8, (await reading.WaitAsync(TimeSpan.FromSeconds(30), cancel)).Buffer.Length);
+    }
 
     [Fact]
     public async Task The_handshake_computes_in_a_place_on_the_pool_and_later_reads_stay_on_the_socket_s_thread()
