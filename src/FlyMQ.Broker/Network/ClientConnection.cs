@@ -467,6 +467,12 @@ internal sealed class ClientConnection
             // A request with a million names takes a thread for a second. Large requests take turns, so that the other threads serve other clients. Earlier answers do not wait with them.
             await FlushIfOwnerAsync().ConfigureAwait(false);
             using var turn = await _memory.TurnsFor(frame.Length, RequestDispatcher.KeyOf(frame)).TakeAsync(frame.Length, _ending.Token).ConfigureAwait(false);
+            if (Socket is not null)
+            {
+                // A turn that is free comes at once, on the thread that polls other clients' sockets too.
+                await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            }
+
             dispatched = Dispatch(frame, arrivedAt, share);
             if (_memory.WaitsAtNames(dispatched.Api.Key))
             {

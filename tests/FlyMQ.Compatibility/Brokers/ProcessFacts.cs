@@ -26,9 +26,27 @@ internal static class ProcessFacts
         CultureInfo.InvariantCulture);
 
     /// <summary>User and system time in seconds, as the system counts it: in hundredths.</summary>
-    public static double CpuSeconds(int pid)
+    public static double CpuSeconds(int pid) => CpuSeconds($"/proc/{pid}");
+
+    /// <summary>The same of the threads that have a name.</summary>
+    public static double CpuSeconds(int pid, string threads) => Directory.GetDirectories($"/proc/{pid}/task").Where(thread => NameOf(thread) == threads).Sum(CpuSeconds);
+
+    private static string? NameOf(string thread)
     {
-        var fields = File.ReadAllText($"/proc/{pid}/stat") is var stat ? stat[(stat.LastIndexOf(')') + 2)..].Split(' ') : [];
+        try
+        {
+            return File.ReadAllText($"{thread}/comm").TrimEnd();
+        }
+        catch (IOException)
+        {
+            // The thread has ended.
+            return null;
+        }
+    }
+
+    private static double CpuSeconds(string folder)
+    {
+        var fields = File.ReadAllText($"{folder}/stat") is var stat ? stat[(stat.LastIndexOf(')') + 2)..].Split(' ') : [];
         return (double.Parse(fields[11], CultureInfo.InvariantCulture) + double.Parse(fields[12], CultureInfo.InvariantCulture)) / 100;
     }
 

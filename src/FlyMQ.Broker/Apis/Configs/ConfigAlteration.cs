@@ -23,7 +23,7 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
     public async ValueTask<IReadOnlyList<(ErrorCode Error, string? Message)>> AlterAsync(IReadOnlyList<ConfigChange> asked, bool validateOnly, RequestContext context)
     {
         var image = metadata.Image;
-        List<ConfigChange> changes = [.. asked.Select(Canonical)];
+        List<ConfigChange> changes = [.. asked.Select(change => Canonical(change, image))];
         var outcomes = new (ErrorCode Error, string? Message)[changes.Count];
         var twice = changes.GroupBy(c => c.Resource).Where(g => g.Count() > 1).Select(g => g.Key).ToHashSet();
         var wanted = new List<int>();
@@ -63,7 +63,7 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
             outcomes[wanted[i]] = result.IsOk ? (result.Items[i].Error, result.Items[i].Message) : (result.Error, result.Message);
         }
 
-        foreach (var change in wanted.Select(i => changes[i]))
+        foreach (var change in wanted.Where(i => outcomes[i].Error == ErrorCode.None).Select(i => changes[i]))
         {
             WarnOfNoEffect(change);
         }
@@ -88,8 +88,17 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
         return (result.Error, result.Message);
     }
 
-    private static ConfigChange Canonical(ConfigChange change) => ConfigTable.Of(change.Resource.Type) is { } table
-        ? change with { Entries = [.. change.Entries.Select(e => e is { Operation: ConfigOperation.Set, Value: { } value } ? e with { Value = table.Canonical(e.Key, value) } : e)] }
+    // Tools delete keys of other versions to be sure that they are gone. Such entries change nothing, and a request may have a million, so neither the metadata log nor the audit trail gets them.
+    private static ConfigChange Canonical(ConfigChange change, ClusterImage image) => ConfigTable.Of(change.Resource.Type) is { } table
+        ? change with
+        {
+            Entries =
+            [
+                .. change.Entries
+                    .Where(e => e.Operation != ConfigOperation.Delete || table.Find(e.Key) is not null || image.ConfigsOf(change.Resource).ContainsKey(e.Key))
+                    .Select(e => e is { Operation: ConfigOperation.Set, Value: { } value } ? e with { Value = table.Canonical(e.Key, value) } : e),
+            ],
+        }
         : change;
 
     /// <param name="subscriptions">The sizes of all client-metrics subscriptions together, with the changes judged so far.</param>
@@ -113,7 +122,6 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
         }
 
         var table = ConfigTable.Of(resource.Type)!;
-        // Deleting a key that is not set changes nothing, whatever the key. Tools delete keys of other versions to be sure that they are gone.
         foreach (var entry in change.Entries.Where(e => e.Operation != ConfigOperation.Delete))
         {
             if (table.Find(entry.Key) is not { } key)
