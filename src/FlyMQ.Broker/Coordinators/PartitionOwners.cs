@@ -14,6 +14,9 @@ internal sealed class PartitionOwners : IConsumptionAttribution
     /// <summary>The most owners of a partition that are told apart. Each change copies them, and each fetch looks through them.</summary>
     private const int MostOwners = 1000;
 
+    /// <summary>The most groups with one client id that are told apart by their connections. The work of a fetch grows with the square of it.</summary>
+    private const int MostNamesakes = 8;
+
     private readonly Lock _changing = new();
     private readonly ConcurrentDictionary<(string Topic, int Partition), Owners> _owners = new();
     private readonly Dictionary<string, List<(string Topic, int Partition)>> _ofGroup = new(StringComparer.Ordinal);
@@ -132,6 +135,11 @@ internal sealed class PartitionOwners : IConsumptionAttribution
             if (owner.Is(clientId, clientHost))
             {
                 (possible, last.Possible) = (possible + 1, owner);
+                if (possible > MostNamesakes)
+                {
+                    return;
+                }
+
                 (free, last.Free) = owner.Reader is not null ? (free, last.Free) : (free + 1, owner);
             }
         }

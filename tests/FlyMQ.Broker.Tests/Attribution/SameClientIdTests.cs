@@ -73,6 +73,16 @@ public sealed class SameClientIdTests
     }
 
     [Fact]
+    public void Eight_groups_are_told_apart_and_no_more()
+    {
+        for (var i = 1; i <= 9; i++)
+        {
+            Assign($"g{i}", 0);
+            Assert.Equal(i <= 8 ? FetchOwner.To($"g{i}") : Open, Fetch(new FetchingClient(), 0));
+        }
+    }
+
+    [Fact]
     public void A_connection_that_reads_for_two_groups_is_believed_for_neither()
     {
         Assign("billing", 0, 1);
