@@ -16,6 +16,9 @@ internal sealed class CanaryTopic(ILogStore logs, int segmentBytes, TimeProvider
     // It has no part in the disk's reserve, and is refused when clients are.
     private readonly LogConfig _config = new() { SegmentBytes = segmentBytes, RetentionBytes = 0 };
 
+    // The id of the next log that is created. An attempt that has failed may have left its folder, which only the same id can take over.
+    private Guid _nextId = Guid.NewGuid();
+
     /// <summary>The only partitions that the canary's requests find.</summary>
     public PartitionSet Partitions { get; } = new();
 
@@ -36,8 +39,9 @@ internal sealed class CanaryTopic(ILogStore logs, int segmentBytes, TimeProvider
 
         if (Partition is null)
         {
-            // A new id, because the journal may still have records of the log before.
-            log ??= (await logs.CreateAsync(Name, [new TopicIdPartition(Guid.NewGuid(), 0)], _config).ConfigureAwait(false))[0];
+            log ??= (await logs.CreateAsync(Name, [new TopicIdPartition(_nextId, 0)], _config).ConfigureAwait(false))[0];
+            // The journal may still have records of this log when its successor is created.
+            _nextId = Guid.NewGuid();
             log.Config = _config;
             Partition = new Partition(log, new PartitionRules(), new ProducerOptions(), time, logger);
             Partitions.Add(Partition);
