@@ -37,7 +37,7 @@ else
     --authorization.roles User:admin=producer)
   off+=(--audit.enabled false)
 fi
-taskset -c 0 "$flymq" --data_dir "$work/on" --listeners clients=127.0.0.1:19092 --metadata.listen 127.0.0.1:19093 --health.listen 127.0.0.1:19095 "${on[@]}" > "$work/on.log" 2>&1 &
+taskset -c 0 "$flymq" --data_dir "$work/on" --listeners clients=127.0.0.1:19092 --metadata.listen 127.0.0.1:19093 --health.listen 127.0.0.1:19095 --admin.listen 127.0.0.1:19096 "${on[@]}" > "$work/on.log" 2>&1 &
 pids+=($!)
 taskset -c 0 "$baseline" --data_dir "$work/off" --listeners clients=127.0.0.1:19192 --metadata.listen 127.0.0.1:19193 ${off[@]+"${off[@]}"} > "$work/off.log" 2>&1 &
 pids+=($!)

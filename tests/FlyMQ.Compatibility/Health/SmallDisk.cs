@@ -38,7 +38,10 @@ public sealed class SmallDisk
         await HealthAnswer.UntilOkAsync(broker, "/health");
         await producer.ProduceAsync(records: 5);
         await producer.UntilAsync(WordProducer.StorageError);
+        // A checkpoint may give a little room back. Another program takes more than that.
+        await File.AppendAllBytesAsync(ballast, new byte[(MinFreeMb / 2) << 20], TestContext.Current.CancellationToken);
         await HealthAnswer.UntilReasonAsync(broker, "storage", "storage_full");
+        await producer.UntilAsync(WordProducer.StorageError);
         Assert.Equal(new HealthAnswer(200, "OK"), await HealthAnswer.OfAsync(broker, "/ready"));
         Assert.Equal(new HealthAnswer(200, "OK"), await HealthAnswer.OfAsync(broker, "/live"));
         var health = (await HealthAnswer.OfAsync(broker, "/health"))!;

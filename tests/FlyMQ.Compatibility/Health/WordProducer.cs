@@ -10,7 +10,8 @@ internal sealed class WordProducer : IDisposable
 {
     public const string Topic = "words";
     public const short None = 0, StorageError = 56;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(40);
+    // Filling a disk takes a thousand produces, one after the other.
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
     private readonly RawConnection _connection;
     private readonly int _valueBytes;
     private readonly List<(long Offset, string Word)> _acknowledged = [];

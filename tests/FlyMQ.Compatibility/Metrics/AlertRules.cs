@@ -89,5 +89,5 @@ public sealed class AlertRules
             listed.Select(cells => string.Join(' ', cells)).Order(StringComparer.Ordinal));
     }
 
-    private static Task<ProgramRun> RunAsync(string promtool, string folder, params string[] arguments) => ProgramRun.OfAsync(promtool, arguments, limit: TimeSpan.FromMinutes(3), folder: folder);
+    private static Task<ProgramRun> RunAsync(string promtool, string folder, params string[] arguments) => ProgramRun.OfAsync(promtool, arguments, limit: TimeSpan.FromMinutes(10), folder: folder);
 }

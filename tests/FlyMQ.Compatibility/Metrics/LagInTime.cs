@@ -86,7 +86,7 @@ public sealed class LagInTime
         async Task CheckAsync(string group, string topic, long timestampMs)
         {
             var earliest = (NowMs() - timestampMs) / 1000.0;
-            var lag = (await Scrape.OfAsync(broker.MetricsPort))["flymq_consumer_group_lag_seconds", Labels(group, topic)];
+            var lag = (await LookedUpAsync(broker))["flymq_consumer_group_lag_seconds", Labels(group, topic)];
             Assert.InRange(lag, earliest, (NowMs() - timestampMs) / 1000.0);
         }
     }
@@ -163,8 +163,7 @@ public sealed class LagInTime
         await CreateAsync(admin, "orders", new() { ["retention.ms"] = "-1", ["retention.bytes"] = $"{RetentionBytes}", ["segment.bytes"] = $"{SegmentBytes}" });
         await ProduceAsync(broker, "orders", NowMs());
         Commit(broker, "readers", ("orders", 0));
-        var first = await Scrape.OfAsync(broker.MetricsPort);
-        var firstAt = DateTime.UtcNow;
+        var first = await LookedUpAsync(broker);
         Assert.Null(first.Find("flymq_consumer_group_retention_headroom_seconds", Labels("readers", "orders")));
 
         Scrape? second = null;
@@ -181,7 +180,7 @@ public sealed class LagInTime
         (string, string)[] partition = [("topic", "orders"), ("partition", "0")];
         var written = second!["flymq_storage_bytes_written_total", partition];
         Assert.InRange(written, ValueBytes, SegmentBytes);
-        var rate = (written - first["flymq_storage_bytes_written_total", partition]) / (DateTime.UtcNow - firstAt).TotalSeconds;
+        var rate = (written - first["flymq_storage_bytes_written_total", partition]) / (second["flymq_server_uptime_seconds"] - first["flymq_server_uptime_seconds"]);
         var expected = (SegmentBytes - written + RetentionBytes) / rate;
         Assert.InRange(second["flymq_consumer_group_retention_headroom_seconds", Labels("readers", "orders")], expected / 1.5, expected * 1.5);
     }
@@ -282,6 +281,14 @@ public sealed class LagInTime
         Assert.Equal(3, after["flymq_consumer_group_commits_total", other, ("topic", "orders")]);
         Assert.Equal(Records - 6, after["flymq_consumer_group_lag", Labels("<other>", "orders")]);
         Assert.Equal(Records - 5, after["flymq_consumer_group_lag", Labels("fourth", "orders")]);
+    }
+
+    /// <summary>A page for which every record was looked up. A scrape waits only 50 ms for files.</summary>
+    private static async Task<Scrape> LookedUpAsync(BrokerProcess broker)
+    {
+        Scrape page = null!;
+        await Until.TrueAsync("no look-up is pending", async () => (page = await Scrape.OfAsync(broker.MetricsPort))["flymq_consumer_group_lag_pending"] == 0, Patience);
+        return page;
     }
 
     private static string? StateOf(Scrape scrape, string group)
