@@ -210,10 +210,14 @@ groups:
     interval: 1m
     rules:
       # Ages count from the arrival at the broker, so old timestamps fool nobody. A group that replays a topic and will soon be done is left in peace.
+      # A replay may read one partition after the other, so the trend of the whole topic counts too.
       - alert: FlyMQConsumerLagSecondsHigh
         expr: |
           group_topic:flymq_consumer_group_arrival_lag_seconds:max{job="flymq"} > 10 * 60
             and on (job, instance, group) flymq_consumer_group_last_commit_age_seconds{job="flymq"} < 20 * 60
+            and on (job, instance, group) group:flymq_consumer_group_active:bool{job="flymq"}
+            unless on (job, instance, group, topic) group_topic:flymq_consumer_group_lag:sum{job="flymq"}
+              < on (job, instance, group, topic) -flymq_consumer_group_lag_trend{job="flymq"} * (60 * 60)
             unless on (job, instance, group, topic) flymq_consumer_group_catch_up_seconds{job="flymq"} <= 60 * 60
         for: 15m
         labels:

@@ -533,13 +533,31 @@ tests:
               description: "It commits, but its next record arrived over ten minutes ago, and it will not catch up within an hour. Runbook: see in the dashboard whether all partitions wait (add members, or make processing faster) or one (a hot key, or a record the consumer fails on)."
               runbook_url: "/user/runbooks.md#flymqconsumerlagsecondshigh"
 
-  # FlyMQConsumerLagSecondsHigh: a slow group that commits every 12 minutes, and whose pace is not known, at a target with a further label.
+  # FlyMQConsumerLagSecondsHigh: a slow group that commits every 12 minutes, and whose pace is not known, at a target with a further label; one look with kcat at a backlog; a replay that reads its partitions in turn.
   - interval: 1m
     input_series:
       - series: 'flymq_consumer_group_arrival_lag_seconds{job="flymq", instance="a:9094", group="readers", env="prod", topic="orders", partition="0"}'
         values: '0+30x50'
       - series: 'flymq_consumer_group_last_commit_age_seconds{job="flymq", instance="a:9094", group="readers", env="prod"}'
         values: '0+60x11 0+60x11 0+60x11 0+60x11 0+60x2'
+      - series: 'flymq_consumer_group_members{job="flymq", instance="a:9094", group="readers", env="prod"}'
+        values: '1x50'
+      - series: 'flymq_consumer_group_members{job="flymq", instance="a:9094", group="kcat", env="prod"}'
+        values: '_x11 1 0x38'
+      - series: 'flymq_consumer_group_last_commit_age_seconds{job="flymq", instance="a:9094", group="kcat", env="prod"}'
+        values: '_x11 0+60x39'
+      - series: 'flymq_consumer_group_arrival_lag_seconds{job="flymq", instance="a:9094", group="kcat", env="prod", topic="orders", partition="0"}'
+        values: '_x11 900+60x39'
+      - series: 'flymq_consumer_group_members{job="flymq", instance="a:9094", group="replay", env="prod"}'
+        values: '1x50'
+      - series: 'flymq_consumer_group_last_commit_age_seconds{job="flymq", instance="a:9094", group="replay", env="prod"}'
+        values: '5x50'
+      - series: 'flymq_consumer_group_arrival_lag_seconds{job="flymq", instance="a:9094", group="replay", env="prod", topic="orders", partition="0"}'
+        values: '3000+60x50'
+      - series: 'flymq_consumer_group_lag{job="flymq", instance="a:9094", group="replay", env="prod", topic="orders", partition="0"}'
+        values: '9000-150x50'
+      - series: 'flymq_consumer_group_lag_trend{job="flymq", instance="a:9094", group="replay", env="prod", topic="orders"}'
+        values: '-2.5x50'
     alert_rule_test:
       - eval_time: 30m
         alertname: FlyMQConsumerLagSecondsHigh

@@ -74,7 +74,7 @@ internal static class Situations
         new("A job writes once an hour", s => Task.WhenAll(s.WriteAsync(0, 8), s.WriteAsync(60, 68), s.ReadAsync())),
         new("Twelve consumers are restarted one after the other", s => Task.WhenAll(
             Enumerable.Range(40, 12).SelectMany(minute => new[] { s.ReadAsync(until: minute), s.ReadAsync(from: minute + 0.5) }).Append(s.WriteAsync()))),
-        new("One `kcat -G` comes and goes, and retention deletes what it has not read", s => Task.WhenAll(s.WriteAsync(), s.WhenHarmedAsync(() => LookWithKcatAsync(s)))),
+        new("One kcat joins a group and leaves, and retention deletes what it has not read", s => Task.WhenAll(s.WriteAsync(), s.WhenHarmedAsync(() => LookWithKcatAsync(s)))),
         new("A consumer assigns itself and commits every five minutes, as Flink does", s => Task.WhenAll(
             s.WriteAsync(), s.ReadAsync(assignsItself: true, change: config => config.AutoCommitIntervalMs = (int)s.Clock.Real(5).TotalMilliseconds))),
         new("Devices that were offline send records that are six days old", s => Task.WhenAll(s.WriteAsync(age: TimeSpan.FromDays(6)), s.ReadAsync())),
