@@ -4,13 +4,13 @@ using System.Text.RegularExpressions;
 
 namespace FlyMQ.Compatibility.GameDay;
 
-/// <summary>The game's time, in minutes. It runs 30 times as fast as real time, or <c>FLYMQ_GAME_SPEED</c> times. At 1 the rules are those that are shipped, word for word.</summary>
+/// <summary>The game's time, in minutes. It runs 20 times as fast as real time, or <c>FLYMQ_GAME_SPEED</c> times. At 1 the rules are those that are shipped, word for word.</summary>
 internal sealed partial class GameClock
 {
     /// <summary>A start or a scrape takes the same real time at every speed, so an alert waits at least this long, and a rate looks back at least half as far.</summary>
     private const double LeastWaitSeconds = 20;
 
-    private readonly int _speed = int.Parse(Environment.GetEnvironmentVariable("FLYMQ_GAME_SPEED") ?? "30", CultureInfo.InvariantCulture);
+    private readonly int _speed = int.Parse(Environment.GetEnvironmentVariable("FLYMQ_GAME_SPEED") ?? "20", CultureInfo.InvariantCulture);
     private readonly Stopwatch _clock = new();
 
     public double Minute => MinutesOf(_clock.Elapsed);

@@ -16,7 +16,7 @@ internal static class Situations
     public static IReadOnlyList<Situation> All { get; } =
     [
         new("The broker is killed", s => s.InServiceAsync(s.Broker.KillAsync)) { Alert = "FlyMQBrokerDown", Within = 2 },
-        new("The broker crashes and is restarted, again and again", s => s.InServiceAsync(() => CrashAsync(s))) { Alert = "FlyMQBrokerRestarts", Within = 20, Shows = ("Restarts", 3, 3) },
+        new("The broker crashes and is restarted, again and again", s => s.InServiceAsync(() => CrashAsync(s))) { Alert = "FlyMQBrokerRestarts", Within = 20, Shows = ("Restarts", 3, 5) },
 
         new("Another program fills the disk at once", s => s.InServiceAsync(() => s.FillAsync((int)(new DriveInfo(s.Disk.FromOutside).AvailableFreeSpace >> 20) - Stage.ReserveMegabytes + 2)))
         {
@@ -86,11 +86,12 @@ internal static class Situations
 
     private static async Task CrashAsync(Stage stage)
     {
-        for (var i = 0; i < 3; i++)
+        for (var i = 0; i < 5; i++)
         {
-            await stage.AtAsync(stage.Situation.At + (8 * i));
             await stage.Broker.KillAsync();
             await stage.Broker.StartAgainAsync();
+            // Prometheus has to see each life, however long its start took.
+            await stage.AtAsync(stage.Clock.Minute + 5);
         }
     }
 

@@ -46,7 +46,8 @@ internal sealed class Stage(Situation situation, BrokerProcess broker, PrivateDi
         {
             var broker = await BrokerProcess.StartAsync(new BrokerSettings
             {
-                Wrapper = disk.Enter,
+                // Two dozen brokers that compile their code a second time, or spin while they wait, would leave two cores no time for the game.
+                Wrapper = [.. disk.Enter, "env", "DOTNET_TC_CallCounting=0", "DOTNET_TieredPGO=0", "DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0"],
                 FlyMQ = situation.Flags,
                 Flags = port => new Dictionary<string, string>
                 {
