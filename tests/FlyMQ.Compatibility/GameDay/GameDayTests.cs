@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Clients;
 using FlyMQ.Compatibility.Metrics;
@@ -20,7 +21,7 @@ public sealed class GameDayTests : IAsyncDisposable
     private readonly CancellationTokenSource _end = new();
     private readonly List<Stage> _stages = [];
     private readonly Dictionary<string, PanelQuery> _firstRow = Dashboard.Read().Queries.Where(query => query.Row == "Is it well?").ToDictionary(query => query.Panel);
-    private readonly List<string> _complaints = [];
+    private readonly ConcurrentQueue<string> _complaints = [];
     private Task _playing = Task.CompletedTask;
 
     [Fact]
@@ -45,13 +46,13 @@ public sealed class GameDayTests : IAsyncDisposable
 
         await WatchAsync(prometheus);
         await CheckOtherAlertsAsync(prometheus);
-        foreach (var stage in _stages.Where(stage => stage.Situation.Alert is null))
+        await Task.WhenAll(_stages.Where(stage => stage.Situation.Alert is null).Select(stage => CheckFirstRowAsync(prometheus, stage, Well)));
+        foreach (var (stage, play) in plays)
         {
-            await CheckFirstRowAsync(prometheus, stage, Well);
+            Require(!play.IsFaulted, stage, $"{play.Exception}");
         }
 
-        _complaints.AddRange(plays.Where(play => play.Value.IsFaulted).Select(play => $"{play.Key.Situation.Happens}: {play.Value.Exception}"));
-        Assert.True(_complaints.Count == 0, string.Join('\n', _complaints));
+        Assert.True(_complaints.IsEmpty, string.Join('\n', _complaints));
     }
 
     [Fact]
@@ -78,6 +79,7 @@ public sealed class GameDayTests : IAsyncDisposable
     private async Task WatchAsync(PrometheusServer prometheus)
     {
         var waiting = _stages.Where(stage => stage.Situation.Alert is not null).ToList();
+        List<Task> looks = [];
         for (; waiting.Count > 0 || _clock.Minute < Situations.Minutes; await Task.Delay(TimeSpan.FromSeconds(1), TestContext.Current.CancellationToken))
         {
             var firing = await prometheus.QueryAsync("ALERTS{alertstate=\"firing\"}");
@@ -89,7 +91,7 @@ public sealed class GameDayTests : IAsyncDisposable
                     waiting.Remove(stage);
                     TestContext.Current.TestOutputHelper!.WriteLine($"{situation.Happens}: {situation.Alert} after {after:F1} min");
                     Require(after >= 0, stage, $"{situation.Alert} fired before the harm");
-                    await CheckFirstRowAsync(prometheus, stage, situation.Alert == "FlyMQBrokerDown" ? Down : alert.Labels["severity"] == "critical" ? ActNow : LookToday);
+                    looks.Add(CheckFirstRowAsync(prometheus, stage, situation.Alert == "FlyMQBrokerDown" ? Down : alert.Labels["severity"] == "critical" ? ActNow : LookToday));
                     Require((await prometheus.RunbookAsync(situation.Alert!)).Contains($"\n### {situation.Alert}\n", StringComparison.Ordinal), stage, "runbook_url leads to no runbook");
                 }
                 else if (after > situation.Within + _clock.Slack)
@@ -99,6 +101,8 @@ public sealed class GameDayTests : IAsyncDisposable
                 }
             }
         }
+
+        await Task.WhenAll(looks);
     }
 
     private async Task CheckOtherAlertsAsync(PrometheusServer prometheus)
@@ -110,7 +114,21 @@ public sealed class GameDayTests : IAsyncDisposable
         }
     }
 
+    // A single look may see a passing state. A broker that crashes again and again is down, then starting, and only then well enough for the verdict of its alert.
     private async Task CheckFirstRowAsync(PrometheusServer prometheus, Stage stage, int verdict)
+    {
+        var until = _clock.Minute + _clock.Slack;
+        var untruth = await UntruthOfFirstRowAsync(prometheus, stage, verdict);
+        while (untruth is not null && _clock.Minute < until)
+        {
+            await Task.Delay(TimeSpan.FromSeconds(1), TestContext.Current.CancellationToken);
+            untruth = await UntruthOfFirstRowAsync(prometheus, stage, verdict);
+        }
+
+        Require(untruth is null, stage, $"{untruth}");
+    }
+
+    private async Task<string?> UntruthOfFirstRowAsync(PrometheusServer prometheus, Stage stage, int verdict)
     {
         async Task<List<FoundSeries>> PanelAsync(string title)
         {
@@ -124,15 +142,26 @@ public sealed class GameDayTests : IAsyncDisposable
         }
 
         var told = (await PanelAsync("Verdict")).Single().Last;
-        Require(told == verdict, stage, $"the verdict is {told}, not {verdict}");
         var alerts = string.Join(", ", (await PanelAsync("Alerts")).Select(alert => alert.Labels["alertname"]));
-        Require(alerts == (stage.Situation.Alert ?? "none"), stage, $"the dashboard shows the alerts [{alerts}]");
-        if ((verdict == Well ? ("Worst group", 0, 10) : stage.Situation.Shows) is var (panel, least, most))
+        if (told != verdict || alerts != (stage.Situation.Alert ?? "none"))
         {
-            var values = (await PanelAsync(panel)).Select(series => series.Last).ToList();
-            Require((verdict == Well || values.Count > 0) && values.All(value => value >= least && value <= most), stage, $"{panel} shows [{string.Join(", ", values)}], not {least} to {most}");
+            return $"the dashboard shows the alerts [{alerts}] and the verdict {told}; the verdict should be {verdict}";
         }
+
+        if ((verdict == Well ? ("Worst group", 0, 10) : stage.Situation.Shows) is not var (panel, least, most))
+        {
+            return null;
+        }
+
+        var values = (await PanelAsync(panel)).Select(series => series.Last).ToList();
+        return (verdict == Well || values.Count > 0) && values.All(value => value >= least && value <= most) ? null : $"{panel} shows [{string.Join(", ", values)}], not {least} to {most}";
     }
 
-    private void Require(bool holds, Stage stage, string otherwise) => _complaints.AddRange(holds ? [] : [$"{stage.Situation.Happens}: {otherwise}"]);
+    private void Require(bool holds, Stage stage, string otherwise)
+    {
+        if (!holds)
+        {
+            _complaints.Enqueue($"{stage.Situation.Happens}: {otherwise}");
+        }
+    }
 }
