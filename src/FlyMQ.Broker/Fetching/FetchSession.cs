@@ -6,14 +6,15 @@ namespace FlyMQ.Broker.Fetching;
 /// The partitions that one consumer fetches, remembered between its requests so that they name only changes (KIP-227). Used by the requests of one
 /// connection, one after the other, under the session's own lock.
 /// </summary>
-internal sealed class FetchSession(int id, bool usesTopicIds)
+internal sealed class FetchSession(bool usesTopicIds)
 {
     private readonly LinkedList<SessionPartition> _order = new();
     private readonly Dictionary<FetchKey, LinkedListNode<SessionPartition>> _partitions = [];
 
     public Lock Lock { get; } = new();
 
-    public int Id => id;
+    /// <summary>Set once, when the session has found a place.</summary>
+    public int Id { get; set; }
 
     public bool UsesTopicIds => usesTopicIds;
 

@@ -92,15 +92,21 @@ internal sealed class FetchSessions(int places, TimeProvider time, Random ids)
     private FetchContext Begin(FetchRequest request, bool usesTopicIds)
     {
         var all = Named(request);
-        FetchSession? session = null;
+        var wanted = all.Sum(p => (long)p.Key.Places);
+        // Every fetch needs the lock, so the session is filled before it is taken.
+        var session = request.SessionEpoch == InitialEpoch && wanted <= MostPartitions ? new FetchSession(usesTopicIds) { LastUsed = time.GetTimestamp() } : null;
+        session?.Update(request);
         lock (_lock)
         {
             _sessions.Remove(request.SessionId);
-            if (request.SessionEpoch == InitialEpoch && MakePlace(all.Sum(p => (long)p.Key.Places)))
+            if (session is not null && MakePlace(wanted))
             {
-                session = new FetchSession(NewId(), usesTopicIds) { LastUsed = time.GetTimestamp() };
-                session.Update(request);
+                session.Id = NewId();
                 _sessions.Add(session.Id, session);
+            }
+            else
+            {
+                session = null;
             }
         }
 
@@ -155,11 +161,6 @@ internal sealed class FetchSessions(int places, TimeProvider time, Random ids)
 
     private bool MakePlace(long wanted)
     {
-        if (wanted > MostPartitions)
-        {
-            return false;
-        }
-
         while (_sessions.Count >= places || PlacesTaken + wanted > MostPartitions)
         {
             var oldest = _sessions.Values.MinBy(s => s.LastUsed);

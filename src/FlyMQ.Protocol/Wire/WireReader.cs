@@ -24,6 +24,14 @@ public ref struct WireReader
     /// </summary>
     public const int MaxElementsOfRequest = MaxElements + 10_000;
 
+    /// <summary>
+    /// The most characters that the long names of a request may have, each counted once for every element of the array after it. A handler looks a topic's name up for each of its partitions, and no topic has a
+    /// long name. A name of 32,767 characters with a million partitions would take it minutes.
+    /// </summary>
+    public const int MaxRepeatedChars = 4 << 20;
+
+    private const int LongestShortName = 255;
+
     private readonly ReadOnlySequence<byte> frame;
     private readonly StringCache? strings;
     // The rest of the current block, the number of bytes in later blocks, and the next block's position.
@@ -32,10 +40,13 @@ public ref struct WireReader
     private SequencePosition nextBlock;
     private readonly long length;
     private readonly long mostElements;
+    // The length of the last string if that was a long one, otherwise 0.
+    private int longName;
+    private long repeatedChars;
 
     /// <param name="frame">Must outlive the message: <c>records</c> fields are slices of it.</param>
     /// <param name="strings">Gives the same string for the same short text (topic names), so that hot requests allocate none.</param>
-    /// <param name="mostElements">The bound for the elements of all arrays together. Without it only each array has one: what the broker has written itself is always read.</param>
+    /// <param name="mostElements">The bound for the elements of all arrays together. Without it only each array has one, and <see cref="MaxRepeatedChars"/> does not hold: what the broker has written itself is always read.</param>
     public WireReader(scoped in ReadOnlySequence<byte> frame, StringCache? strings = null, long mostElements = long.MaxValue)
     {
         this.frame = frame;
@@ -155,6 +166,7 @@ public ref struct WireReader
     public string? ReadNullableString(bool compact, string field = "string")
     {
         var size = compact ? ReadCompactLength(field) : ReadInt16(field);
+        longName = size > LongestShortName ? size : 0;
         return size switch
         {
             -1 => null,
@@ -225,6 +237,12 @@ public ref struct WireReader
         if (count > MaxElements)
         {
             throw new MalformedMessageException(field, $"a count of {count}; accepted: 0 to {MaxElements}");
+        }
+
+        repeatedChars += (long)longName * Math.Max(0, count - 1);
+        if (repeatedChars > MaxRepeatedChars && mostElements != long.MaxValue)
+        {
+            throw new MalformedMessageException(field, $"a count of {count} for a name of {longName} bytes; accepted: names of up to {LongestShortName} bytes, or few elements");
         }
 
         // An array is an object of its own, also an empty one.

@@ -134,6 +134,25 @@ public sealed class MalformedFramesTests
         Assert.Equal("OffsetFetchRequestTopics.PartitionIndexes: too many elements in all arrays of the message together", e.Message);
     }
 
+    [Theory]
+    [InlineData(32_767, 1, 100, true), InlineData(32_767, 1, 8_000, false), InlineData(32_767, 200, 1, true), InlineData(32_767, 200, 2, false)]
+    [InlineData(249, 1, 100_000, true), InlineData(256, 1, 100_000, false)]
+    public void A_request_may_have_only_a_few_partitions_for_a_name_that_no_topic_has(int nameLength, int topics, int partitions, bool accepted)
+    {
+        var topic = new OffsetFetchRequest.OffsetFetchRequestTopics { Name = new string('n', nameLength), PartitionIndexes = [.. Enumerable.Range(0, partitions)] };
+        var request = new OffsetFetchRequest { Groups = [new() { GroupId = "g", Topics = [.. Enumerable.Repeat(topic, topics)] }] };
+        var frame = new ReadOnlySequence<byte>(MessageCodec.Write(request, 8));
+        var own = new WireReader(frame);
+        Assert.Equal(topic.PartitionIndexes, OffsetFetchRequest.Read(ref own, 8).Groups[0].Topics![^1].PartitionIndexes);
+        var refusal = Record.Exception(() =>
+        {
+            var ofClient = new WireReader(frame, mostElements: WireReader.MaxElementsOfRequest);
+            OffsetFetchRequest.Read(ref ofClient, 8);
+        });
+        Assert.Equal(
+            accepted ? null : $"OffsetFetchRequestTopics.PartitionIndexes: a count of {partitions} for a name of {nameLength} bytes; accepted: names of up to 255 bytes, or few elements", refusal?.Message);
+    }
+
     [Fact]
     public void More_than_ten_thousand_tagged_fields_are_refused()
     {
