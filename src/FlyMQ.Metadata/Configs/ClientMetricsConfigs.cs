@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.RegularExpressions;
 using static FlyMQ.Metadata.Configs.ConfigRule;
 using static FlyMQ.Metadata.Configs.ConfigType;
@@ -5,7 +6,7 @@ using static FlyMQ.Metadata.Configs.ConfigType;
 namespace FlyMQ.Metadata.Configs;
 
 /// <summary>The keys of a client-metrics subscription (KIP-714).</summary>
-public static class ClientMetricsConfigs
+public static partial class ClientMetricsConfigs
 {
     public const string IntervalMs = "interval.ms", Match = "match", Metrics = "metrics";
 
@@ -14,6 +15,9 @@ public static class ClientMetricsConfigs
 
     /// <summary>The most prefixes of metrics' names that all subscriptions may have together. Each client may be sent all of them.</summary>
     public const int MaxPrefixes = 1000;
+
+    /// <summary>The most that a pattern's length times its counts may be. .NET looks at the clock only when a match fails, and a part that matches no character may be repeated for ever.</summary>
+    private const int MostSteps = 20_000;
 
     /// <summary>The time after which a text does not match a pattern. A text of a client has at most 128 characters, for which microseconds are enough.</summary>
     private static readonly TimeSpan MatchTimeout = TimeSpan.FromMilliseconds(1);
@@ -25,7 +29,7 @@ public static class ClientMetricsConfigs
         "client metrics",
         new ConfigKey(IntervalMs, Int, "300000", Between(100, 3_600_000), "How often clients push their metrics, in milliseconds."),
         new ConfigKey(
-            Match, List, "", Form($"[selector]=[pattern],... with a selector of {string.Join(", ", Selectors)} and a regular expression", v => PatternsOf(v) is not null),
+            Match, List, "", Form($"[selector]=[pattern],... with a selector of {string.Join(", ", Selectors)} and a regular expression without large counts", v => PatternsOf(v) is not null),
             "The clients that the subscription is for: every pattern has to match the whole value. Without patterns: all clients."),
         new ConfigKey(Metrics, List, "", Any, "The metrics that clients push, by prefixes of their names; '*' for all."));
 
@@ -56,6 +60,11 @@ public static class ClientMetricsConfigs
     // Clients choose the texts that are matched, and some take a pattern for ever. .NET's linear engine would remember what it has met, which becomes gigabytes. So the time is bounded instead.
     private static Regex? WholeMatch(string pattern)
     {
+        if (LeastCounts().Matches(pattern).Aggregate((double)pattern.Length, (steps, count) => steps * Math.Max(1, double.Parse(count.Groups[1].ValueSpan, CultureInfo.InvariantCulture))) > MostSteps)
+        {
+            return null;
+        }
+
         try
         {
             // Alone first, so that a pattern like "a)(b" does not pass for what it is wrapped in.
@@ -67,4 +76,8 @@ public static class ClientMetricsConfigs
             return null;
         }
     }
+
+    // A class, a dot, \d and \w take a character each time, so the text bounds their counts.
+    [GeneratedRegex(@"(?<![\].dw])\{([0-9]+)")]
+    private static partial Regex LeastCounts();
 }

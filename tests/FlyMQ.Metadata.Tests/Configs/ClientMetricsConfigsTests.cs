@@ -21,6 +21,9 @@ public sealed class ClientMetricsConfigsTests
     [InlineData("match", "client_id=*", false)]
     [InlineData("match", "client_id=(?=a)a", true)]
     [InlineData("match", "client_id=(a)\\1", true)]
+    [InlineData("match", "client_instance_id=[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", true)]
+    [InlineData("match", "client_id=(){2000000000}", false)]
+    [InlineData("match", "client_id=(((a?){1000}){1000}){1000}", false)]
     public void A_value_that_could_not_hold_is_refused(string key, string value, bool accepted) =>
         Assert.Equal(accepted, ClientMetricsConfigs.Table[key].Problem(value) is null);
 
