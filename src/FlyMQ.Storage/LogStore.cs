@@ -160,20 +160,21 @@ public sealed class LogStore : ILogStore
     /// <param name="time">The clock.</param>
     /// <param name="logger">The logger of the store's findings.</param>
     /// <param name="recovery">Told how far it is.</param>
+    /// <param name="topicOf">Returns the topic of a log that the metadata expects on this node. The store does not open if such a log has had records and its folder is missing.</param>
     /// <param name="cancellation">Gives the recovery up. The next start repeats it.</param>
     /// <exception cref="IOException">The folder cannot be read or written, or the journal is damaged (<see cref="JournalDamagedException"/>).</exception>
     /// <exception cref="InvalidDataException">The checkpoint is damaged or of another version.</exception>
     /// <exception cref="OperationCanceledException">The recovery was given up. No file is open.</exception>
     public static LogStore Open(
         IFiles files, LogStoreOptions options, Func<TopicIdPartition, LogConfig> configOf, TimeProvider time, ILogger logger, RecoveryProgress? recovery = null,
-        CancellationToken cancellation = default)
+        Func<TopicIdPartition, string?>? topicOf = null, CancellationToken cancellation = default)
     {
         var store = new LogStore(files, options, time, logger);
         recovery?.Begin();
         var began = time.GetTimestamp();
         try
         {
-            store.Recover(configOf, recovery, cancellation);
+            store.Recover(configOf, topicOf ?? (_ => null), recovery, cancellation);
         }
         catch (OperationCanceledException)
         {
@@ -423,9 +424,9 @@ public sealed class LogStore : ILogStore
     /// <summary>The settler has done a piece of its work, or the thread that flushes for it: the health check looks for that.</summary>
     internal void Stepped() => Interlocked.Increment(ref _steps);
 
-    private void Recover(Func<TopicIdPartition, LogConfig> configOf, RecoveryProgress? progress, CancellationToken cancellation)
+    private void Recover(Func<TopicIdPartition, LogConfig> configOf, Func<TopicIdPartition, string?> topicOf, RecoveryProgress? progress, CancellationToken cancellation)
     {
-        var recovery = new StoreRecovery(this, _options, _logs, _strays, _folders, Removals, _chunks, _queue, _checkpoints, _checkpointer, _startsFile);
+        var recovery = new StoreRecovery(this, _options, _logs, _strays, _folders, Removals, _chunks, _queue, _checkpoints, _checkpointer, _startsFile, topicOf);
         Journal = recovery.OpenLogs(configOf, progress, cancellation);
         Journal.Failed = reason => Fail(new IOException(reason), reason);
         recovery.End();

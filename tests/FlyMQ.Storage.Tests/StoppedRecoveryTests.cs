@@ -45,7 +45,8 @@ public sealed class StoppedRecoveryTests : IDisposable
     }
 
     private LogStore Open(RecoveryProgress? recovery, CancellationToken cancellation) => LogStore.Open(
-        OsFiles.Instance, new LogStoreOptions { DataDir = _folder, Threads = false, MinFreeBytes = 0 }, _ => LogConfig.Default, TimeProvider.System, NullLogger.Instance, recovery, cancellation);
+        OsFiles.Instance, new LogStoreOptions { DataDir = _folder, Threads = false, MinFreeBytes = 0 }, _ => LogConfig.Default, TimeProvider.System, NullLogger.Instance, recovery,
+        cancellation: cancellation);
 
     private sealed class WatchedTime(Action read) : TimeProvider
     {

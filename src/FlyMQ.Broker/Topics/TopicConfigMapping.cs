@@ -1,3 +1,4 @@
+using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Partitions;
 using FlyMQ.Records;
@@ -9,6 +10,11 @@ namespace FlyMQ.Broker.Topics;
 public static class TopicConfigMapping
 {
     private const int LeastIndexInterval = 4096, MostIndexInterval = 64 << 10;
+
+    /// <summary>The configuration of a log that a start finds. Retention deletes nothing of a log that the metadata does not know, because it may be the only copy of a topic that keeps its records for ever.</summary>
+    public static LogConfig OfFoundLog(ConfigResolver configs, ClusterImage image, TopicIdPartition id) => image.TopicOrNull(id.TopicId) is { } topic
+        ? LogConfigOf(configs.TopicConfig(image, topic), topic.IsInternal)
+        : LogConfig.Default with { Delete = false };
 
     public static LogConfig LogConfigOf(TopicConfig config, bool isInternal) => new()
     {

@@ -202,10 +202,12 @@ internal sealed class BrokerHost : IRunningBroker
             }
         }
 
+        // An image that lacks the last deletions would expect logs that are gone.
+        await _metadata.ReadBarrierAsync(cancellation);
         var handles = HandleShares.Of(FileHandles.Limit());
         _logs = LogStore.Open(
-            OsFiles.Instance, options.Storage with { OpenLogFiles = handles.LogFiles }, id => ConfigOf(configs, id), time, loggers.CreateLogger("FlyMQ.Storage"), watch.Recovery,
-            cancellation);
+            OsFiles.Instance, options.Storage with { OpenLogFiles = handles.LogFiles }, id => Broker.Topics.TopicConfigMapping.OfFoundLog(configs, _metadata.Image, id), time,
+            loggers.CreateLogger("FlyMQ.Storage"), watch.Recovery, TopicOf, cancellation);
         _broker = new KafkaBroker(PartsOf(options, configs, handles, time, loggers, levels));
         _page = new MetricsPage(_broker, _metadata, Sections(options, ofStart, time, exports), options.Metrics.MaxSeries, options.Metrics.MaxBytes);
         // It listens before clients of Kafka's protocol are served, so that whoever waits for the broker finds the API, too.
@@ -322,9 +324,6 @@ internal sealed class BrokerHost : IRunningBroker
         new RolledUpSection(),
     ];
 
-    private LogConfig ConfigOf(ConfigResolver configs, TopicIdPartition id)
-    {
-        var image = _metadata.Image;
-        return Broker.Topics.TopicConfigMapping.LogConfigOf(configs.TopicConfig(image, image.TopicOrNull(id.TopicId)), image.TopicOrNull(id.TopicId)?.IsInternal ?? false);
-    }
+    private string? TopicOf(TopicIdPartition id) =>
+        _metadata.Image.TopicOrNull(id.TopicId) is { } topic && topic.PartitionOrNull(id.Partition)?.Replicas.Contains(_nodeId) == true ? topic.Name : null;
 }

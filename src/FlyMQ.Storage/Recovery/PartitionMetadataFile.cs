@@ -44,6 +44,9 @@ internal static class PartitionMetadataFile
         files.SyncAll(logs[0].Folder);
     }
 
+    /// <summary>A line for a shell that makes the folder of a log, without records.</summary>
+    public static string CommandToCreate(string folder, Guid topicId) => $@"mkdir -p '{folder}' && printf 'version: 0\n{IdKey}{Text(topicId)}\n' > '{PathIn(folder)}'";
+
     private static string PathIn(string folder) => Path.Combine(folder, LogFileNames.PartitionMetadata);
 
     private static byte[] Encode(Guid topicId)

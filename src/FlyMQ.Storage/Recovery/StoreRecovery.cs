@@ -31,6 +31,7 @@ internal sealed class StoreRecovery
     private readonly string _journalPath;
     private readonly string _marker;
     private readonly long _started;
+    private readonly Func<TopicIdPartition, string?> _topicOf;
     private bool _clean;
     private long _replayed;
 
@@ -45,12 +46,14 @@ internal sealed class StoreRecovery
     /// <param name="checkpoints">The store's checkpoints.</param>
     /// <param name="checkpointer">Gets the checkpoint that is found.</param>
     /// <param name="startsFile">Has the start offsets that were raised after that checkpoint.</param>
+    /// <param name="topicOf">Returns the topic of a log that the metadata expects on this node; null for any other log.</param>
     public StoreRecovery(
         LogStore store, LogStoreOptions options, ConcurrentDictionary<TopicIdPartition, PartitionLog> logs, StrayLogs strays, LogFolders folders, FileRemovals removals, ChunkPool chunks,
-        SettleQueue queue, Checkpoints checkpoints, Checkpointer checkpointer, StartsFile startsFile)
+        SettleQueue queue, Checkpoints checkpoints, Checkpointer checkpointer, StartsFile startsFile, Func<TopicIdPartition, string?> topicOf)
     {
         (_store, _options, _logs, _strays, _folders, _removals) = (store, options, logs, strays, folders, removals);
         (_chunks, _queue, _checkpoints, _checkpointer, _startsFile) = (chunks, queue, checkpoints, checkpointer, startsFile);
+        _topicOf = topicOf;
         _files = store.Files;
         _topicsPath = store.TopicsPath;
         _journalPath = Path.Combine(options.DataDir, "journal");
@@ -128,6 +131,7 @@ internal sealed class StoreRecovery
 
     private void FindLogs(StoreCheckpoint checkpoint, Dictionary<TopicIdPartition, RaisedStart> starts, Func<TopicIdPartition, LogConfig> configOf, CancellationToken cancellation)
     {
+        List<string> unfinished = [];
         foreach (var entry in _files.List(_topicsPath).Where(e => e.IsFolder))
         {
             cancellation.ThrowIfCancellationRequested();
@@ -151,7 +155,7 @@ internal sealed class StoreRecovery
 
             if (PartitionMetadataFile.Read(_files, folder) is not { } topicId)
             {
-                RemoveUnfinished(folder);
+                unfinished.Add(folder);
                 continue;
             }
 
@@ -164,13 +168,50 @@ internal sealed class StoreRecovery
             }
 
             var (saved, fence) = known ? (logCheckpoint, checkpoint.Fences.GetValueOrDefault(id)) : _strays.CheckpointIn(folder, id);
+            if (_clean && !known && saved.SegmentBytes == 0 && saved.RecoveryPoint == Offset.Zero)
+            {
+                RequireNoRecords(id, folder);
+            }
+
             LogRecovery.Open(log, starts.GetValueOrDefault(id).Over(saved), fence, _clean && known);
             _logs[id] = log;
         }
 
+        foreach (var id in checkpoint.Logs.Where(line => line.Value.RecoveryPoint > Offset.Zero).Select(line => line.Key))
+        {
+            LogOf(id);
+        }
+
+        // Not earlier: an empty folder may be the place of a disk that is not mounted yet.
+        unfinished.ForEach(RemoveUnfinished);
         if (_strays.Count > 0)
         {
             _store.Events.LogsAreAside(_strays.Count, _topicsPath);
+        }
+    }
+
+    /// <summary>Finds a log that has had records. Null if it was deleted or set aside.</summary>
+    /// <exception cref="IOException">Its folder is missing. A start without it would begin the log again at offset 0, and the one after would cut the returned folder to that.</exception>
+    private PartitionLog? LogOf(TopicIdPartition id)
+    {
+        if (_logs.TryGetValue(id, out var log) || _topicOf(id) is not { } topic || _strays.Has(topic, id))
+        {
+            return log;
+        }
+
+        var folder = _folders.PathOf(topic, id.Partition);
+        throw new IOException(
+            $"The log of partition {id.Partition} of {topic} has had records, and it is not in {folder}. No record was deleted. Bring the folder back, or mount its disk. "
+            + $"To start without its records, and with the partition fenced until its topic is deleted: {PartitionMetadataFile.CommandToCreate(folder, id.TopicId)}");
+    }
+
+    // A clean stop names every log in its checkpoint. So this folder came later, and the journal does not have what a recovery would cut off.
+    private void RequireNoRecords(TopicIdPartition id, string folder)
+    {
+        if (_topicOf(id) is not null && _folders.HasRecords(folder))
+        {
+            throw new IOException(
+                $"{folder} has records, and {Path.Combine(_options.DataDir, StoreCheckpoint.FileName)} does not know it. No record was deleted. Restore the whole data folder from one backup, or move this folder away.");
         }
     }
 
@@ -221,7 +262,7 @@ internal sealed class StoreRecovery
         }
 
         using var salvage = new JournalSalvage(_files);
-        using var replay = new JournalReplay(_chunks, id => _logs.GetValueOrDefault(id), _queue.Add, Settle, record => Cover(record, salvage), salvage);
+        using var replay = new JournalReplay(_chunks, LogOf, _queue.Add, Settle, record => Cover(record, salvage), salvage);
         var said = _store.Time.GetTimestamp();
         reader.Replay(checkpoint.Generation, checkpoint.CoveredSequence, replay.Apply, (done, total) =>
         {

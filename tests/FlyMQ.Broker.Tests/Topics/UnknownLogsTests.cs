@@ -58,6 +58,14 @@ public sealed class UnknownLogsTests : IAsyncLifetime
         await Until.TrueAsync(() => Task.FromResult(Directory.GetDirectories(Path.Combine(_folder, "topics")).Length == 0), "the removal of the logs");
     }
 
+    [Fact]
+    public async Task Retention_leaves_a_log_alone_while_the_metadata_does_not_know_it()
+    {
+        var image = (await MetadataAsync(Topic(Bills, "bills", partitions: 1))).Image;
+        var configs = new ConfigResolver(1, new Dictionary<string, string>());
+        Assert.Equal([true, false], new[] { Bills, Orders }.Select(id => TopicConfigMapping.OfFoundLog(configs, image, new TopicIdPartition(id, 0)).Delete));
+    }
+
     private static NewTopic Topic(Guid id, string name, int partitions) => new(id, name, IsInternal: false, [.. Enumerable.Repeat(ImmutableArray.Create(1), partitions)], NoConfigs);
 
     private static async Task<InMemoryMetadataQuorum> MetadataAsync(NewTopic topic)
