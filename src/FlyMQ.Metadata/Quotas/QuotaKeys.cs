@@ -17,4 +17,6 @@ public static class QuotaKeys
 
     /// <summary>New connections of an address in a second.</summary>
     public const string ConnectionCreationRate = "connection_creation_rate";
+
+    public static bool IsKnown(string key) => key is ProducerByteRate or ConsumerByteRate or RequestPercentage or ControllerMutationRate or ConnectionCreationRate;
 }

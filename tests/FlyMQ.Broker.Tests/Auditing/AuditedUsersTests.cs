@@ -48,9 +48,11 @@ public sealed class AuditedUsersTests
         {
             foreach (var value in new double[] { 1000, 1000, 2500 })
             {
+                // The removal of an unknown key is no part of the event.
+                AlterClientQuotasRequest.OpData[] ops = [new() { Key = "producer_byte_rate", Value = value }, new() { Key = "no.such", Remove = true }];
                 var answer = await client.AskAsync(new AlterClientQuotasRequest
                 {
-                    Entries = [new() { Entity = [new() { EntityType = "user", EntityName = "anna" }, new() { EntityType = "client-id" }], Ops = [new() { Key = "producer_byte_rate", Value = value }] }],
+                    Entries = [new() { Entity = [new() { EntityType = "user", EntityName = "anna" }, new() { EntityType = "client-id" }], Ops = [.. ops] }],
                 });
                 Assert.Equal(ErrorCode.None, Assert.Single(answer.Entries).ErrorCode);
             }

@@ -63,11 +63,11 @@ internal sealed class AlterClientQuotasHandler(IMetadataQuorum metadata, Audited
             return (null, refusal);
         }
 
-        // As in Kafka, a key that there is not can be removed.
+        // As in Kafka, an unknown key can be removed. It is left out of the change, because the metadata log and the audit trail would have to hold any number of them.
         refusal = asked.Ops.DistinctBy(o => o.Key).Count() < asked.Ops.Count
             ? "A quota cannot be altered twice in the same entry"
             : asked.Ops.Select(o => o.Remove ? null : QuotaRules.Refusal(entity, o.Key, o.Value)).FirstOrDefault(r => r is not null);
-        return (new QuotaChange(entity, [.. asked.Ops.Select(o => (o.Key, o.Remove ? (double?)null : o.Value))]), refusal);
+        return (new QuotaChange(entity, [.. asked.Ops.Where(o => QuotaKeys.IsKnown(o.Key)).Select(o => (o.Key, o.Remove ? (double?)null : o.Value))]), refusal);
     }
 
     // A change that changes nothing needs no entry in the metadata log.

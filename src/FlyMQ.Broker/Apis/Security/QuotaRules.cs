@@ -51,7 +51,7 @@ internal static class QuotaRules
     {
         var isOfAddress = key == QuotaKeys.ConnectionCreationRate;
         var isWhole = isOfAddress || key is QuotaKeys.ProducerByteRate or QuotaKeys.ConsumerByteRate;
-        if (isOfAddress != entity.Ip is not null || !(isWhole || key is QuotaKeys.RequestPercentage or QuotaKeys.ControllerMutationRate))
+        if (isOfAddress != entity.Ip is not null || !QuotaKeys.IsKnown(key))
         {
             return $"Invalid configuration key {key}";
         }
