@@ -13,7 +13,8 @@ internal static partial class FileHandles
     /// <summary>Below this a broker with some thousand partitions in use meets the limit.</summary>
     private const ulong Comfortable = 16_384;
 
-    private const int NumberOfFiles = 7;
+    private const int NumberOfFiles = 7, SizeOnly = 0x200;
+    private const string OwnHandles = "/proc/self/fd";
 
     /// <summary>Raises the soft limit to the hard one; the limit that then holds, null where it is not known.</summary>
     public static ulong? Raise(ServerEvents events)
@@ -53,10 +54,16 @@ internal static partial class FileHandles
             return null;
         }
 
+        // Since Linux 6.2 the folder's size is the number. A list of ten thousand handles would take a third of a scrape's time.
+        if (Statx(0, OwnHandles, 0, SizeOnly, out var folder) == 0 && folder.Size > 0)
+        {
+            return (int)folder.Size;
+        }
+
         try
         {
             // The handle that lists the folder is in the list as well.
-            return new FileSystemEnumerable<bool>("/proc/self/fd", static (ref FileSystemEntry _) => true).Count() - 1;
+            return new FileSystemEnumerable<bool>(OwnHandles, static (ref FileSystemEntry _) => true).Count() - 1;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -74,6 +81,12 @@ internal static partial class FileHandles
     [LibraryImport("libc", EntryPoint = "setrlimit")]
     private static partial int SetLimit(int resource, in Limits limit);
 
+    [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Statx(int folder, string path, int flags, int wanted, out FileFacts facts);
+
     [StructLayout(LayoutKind.Sequential)]
     private readonly record struct Limits(ulong Soft, ulong Hard);
+
+    [StructLayout(LayoutKind.Explicit, Size = 256)]
+    private readonly record struct FileFacts([field: FieldOffset(40)] long Size);
 }
