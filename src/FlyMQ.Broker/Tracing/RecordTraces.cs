@@ -31,6 +31,8 @@ internal static class RecordTraces
     /// <summary>How many records and headers of a batch are looked at, together. Clients' largest batches have 10,000 records, with a few headers each.</summary>
     public const int MaxSteps = 100_000;
 
+    private const int LargeRecordBytes = 256;
+
     // One more than version 00 has, for that one tells whether a longer value is of a later version.
     private const int ParentBytes = TraceParent.Length + 1;
 
@@ -41,8 +43,8 @@ internal static class RecordTraces
     /// <returns><see cref="ClientTrace.Sampled"/> if any record is; otherwise the kind of context that the first record has.</returns>
     public static ClientTrace Peek(in ReadOnlySequence<byte> records, int count)
     {
-        // Most clients do not trace, and a search of the bytes is much quicker than a walk over small records.
-        if (!MayHaveParent(records))
+        // Most clients do not trace. A search of the bytes is quicker than a walk over small records, and a walk skips most bytes of large ones.
+        if (records.Length < (long)count * LargeRecordBytes && !MayHaveParent(records))
         {
             return ClientTrace.None;
         }
@@ -138,7 +140,18 @@ internal static class RecordTraces
     private static bool TryRead(ref SequenceReader<byte> reader, scoped ref int steps, scoped Span<byte> parent, scoped Span<byte> state, out int parentLength, out int stateLength)
     {
         (parentLength, stateLength) = (0, 0);
-        if (--steps < 0 || !TryReadInt(ref reader, out var bodyLength) || bodyLength < 0 || bodyLength > reader.Remaining)
+        if (--steps < 0)
+        {
+            return false;
+        }
+
+        if (SizeWithoutHeaders(reader.UnreadSpan) is > 0 and var size)
+        {
+            reader.Advance(size);
+            return true;
+        }
+
+        if (!TryReadInt(ref reader, out var bodyLength) || bodyLength < 0 || bodyLength > reader.Remaining)
         {
             return false;
         }
@@ -183,6 +196,29 @@ internal static class RecordTraces
         }
 
         return reader.Consumed == end;
+    }
+
+    /// <summary>The size of the first record if it lies whole in the bytes and has no headers; otherwise 0. Nearly all records are such, and a span is read several times as fast as a sequence.</summary>
+    private static int SizeWithoutHeaders(ReadOnlySpan<byte> bytes)
+    {
+        if (!Varint.TryRead(bytes, out var bodyLength, out var prefix) || bodyLength < 1 || bodyLength > bytes.Length - prefix)
+        {
+            return 0;
+        }
+
+        // After the attributes come two deltas, and key and value with their lengths.
+        var rest = bytes.Slice(prefix + 1, (int)bodyLength - 1);
+        for (var field = 0; field < 4; field++)
+        {
+            if (!Varint.TryRead(rest, out var number, out var read) || (field >= 2 && number > rest.Length - read))
+            {
+                return 0;
+            }
+
+            rest = rest[(read + (field >= 2 ? (int)Math.Max(0, number) : 0))..];
+        }
+
+        return rest is [0] ? prefix + (int)bodyLength : 0;
     }
 
     private static bool TryTake(ref SequenceReader<byte> reader, long end, scoped Span<byte> destination, out int length)

@@ -30,6 +30,21 @@ public sealed class RecordTracesTests
         Assert.Equal(ClientTrace.None, Peek("rubbish"));
     }
 
+    [Theory, InlineData(10), InlineData(5000)]
+    public void The_one_record_with_a_context_is_found_among_small_and_large_ones(int valueBytes)
+    {
+        using var builder = new RecordBatchBuilder();
+        for (var i = 0; i < 50; i++)
+        {
+            builder.Append(i * 1000, i % 2 == 0 ? null : new byte[i], new byte[valueBytes], i == 47 ? [new RecordHeader("traceparent", Encoding.UTF8.GetBytes(Parent())), new RecordHeader("last", Array.Empty<byte>())] : []);
+        }
+
+        var records = InPieces(RecordsOf(builder.Build()), 16_000);
+        Assert.Equal((ClientTrace.None, ClientTrace.Sampled), (RecordTraces.Peek(records, 47), RecordTraces.Peek(records, 50)));
+        RecordTraces.Read(records, 50, out var sampled);
+        Assert.Equal([(47, Trace, Span)], Told(sampled));
+    }
+
     [Fact]
     public void Each_recorded_span_is_told_once_with_its_last_record()
     {
