@@ -49,8 +49,10 @@ internal struct HeaderReader(Segment segment, IFile log, long size) : IDisposabl
         _buffer ??= ArrayPool<byte>.Shared.Rent(BufferBytes);
         if (position < _start || position + RecordBatchHeader.Size > _start + _count)
         {
+            // After a large batch the next one is probably large too, and the buffer would hold only its records.
+            var wanted = _last >= 0 && position - _last >= BufferBytes ? RecordBatchHeader.Size : BufferBytes;
             _start = position;
-            _count = Read((int)Math.Min(BufferBytes, size - position));
+            _count = Read((int)Math.Min(wanted, size - position));
         }
 
         var offset = (int)(position - _start);
