@@ -376,6 +376,30 @@ public sealed class GroupLagsTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_running_broker_saves_the_times_of_arrival_again_and_again()
+    {
+        var orders = await CreateAsync("orders");
+        var path = Path.Combine(_folder, ArrivalsFile.Name);
+        await using var running = new Arrivals(_partitions, () => _metadata.Image, OsFiles.Instance, _folder, _time, new LagEvents(NullLogger.Instance));
+        running.Start();
+        foreach (var end in new[] { 3, 6, 9 })
+        {
+            Append(orders, 3);
+            await Running.Until.TrueAsync(
+                async () =>
+                {
+                    _time.Advance(Arrivals.SaveInterval);
+                    return File.Exists(path) && ArrivalsFile.Decode(await File.ReadAllBytesAsync(path)).Histories.GetValueOrDefault(orders.Id)?.End == end;
+                },
+                $"the file tells of {end} records");
+        }
+
+        // As after a kill: the running one has not saved at its end.
+        var last = new Offset(8);
+        Assert.Equal(running.AgeOf(orders.Id, last), LoadArrivals().AgeOf(orders.Id, last));
+    }
+
+    [Fact]
     public async Task Records_count_as_arrived_at_the_start_whichever_byte_of_the_file_is_damaged()
     {
         var orders = await CreateAsync("orders");
