@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
-# Measures what a part of the broker costs while it is written to, in CPU seconds per GB: pairs of runs of which one has the part on and the other has it off. Prints the median of the pairs' ratios, with
-# its distribution-free interval.
+# Measures what a part of the broker costs while it is written to, in CPU seconds per GB. One broker has the part on and another has it off. Both are loaded at the same time, because the speed of a
+# virtual machine changes from second to second by more than the part costs. Prints the median of the pairs' ratios, with its distribution-free interval.
 #   bench/cost.sh observability [PAIRS] [SECONDS]   a scrape each second, and traces of a tenth of the requests, sent to somebody who takes them
 #   bench/cost.sh security [PAIRS] [SECONDS]        a client that has logged in, access rules, and the audit trail; without TLS
 # FLYMQ_BINARY=… measures another build than dist/flymq. BASELINE_BINARY=… is the one that runs with it off: an older build tells what counting itself costs.
-# Broker on core 0, load on core 1, 1 KiB records, 100 partitions, acks=all. The machine must be quiet.
+# Brokers on core 0, loads on core 1, 1 KiB records, 100 partitions, acks=all. The machine must be quiet.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 part=${1:-}
-[[ $part == observability || $part == security ]] || { sed -n '5,6s/^# *//p' "$0" >&2; exit 2; }
+[[ $part == observability || $part == security ]] || { sed -n '4,5s/^# *//p' "$0" >&2; exit 2; }
 pairs=${2:-11}
 seconds=${3:-6}
 flymq=${FLYMQ_BINARY:-dist/flymq}
@@ -53,7 +53,7 @@ measure() {
   pid=$(broker_pid "$port")
   [ "$port" = 19192 ] || login=$user
   if [ "$port$part" = 19092observability ]; then
-    while :; do curl -s -o /dev/null --compressed http://127.0.0.1:19094/metrics; sleep 1; done &
+    while :; do taskset -c 1 curl -s -o /dev/null --compressed http://127.0.0.1:19094/metrics; sleep 1; done &
     scraper=$!
   fi
   before=$(cpu "$pid")
@@ -65,13 +65,20 @@ measure() {
   awk -v s="$seconds" -v c="$(echo "$after $before" | awk '{ print $1 - $2 }')" '{ printf "%.4f %.0f", c / ($3 * s / 1000), $3 }' <<< "$out"
 }
 
-measure 19092 > /dev/null
-measure 19192 > /dev/null
+measure_both() {
+  measure "$1" > "$work/$1" &
+  local first=$!
+  measure "$2" > "$work/$2"
+  wait $first
+  with=$(< "$work/19092") without=$(< "$work/19192")
+}
+
+measure_both 19092 19192
 for ((pair = 0; pair < pairs; pair++)); do
   # Who is first takes turns.
-  if ((pair % 2)); then on=$(measure 19092); none=$(measure 19192); else none=$(measure 19192); on=$(measure 19092); fi
-  echo "$on $none" | awk -v p=$((pair + 1)) '{ printf "pair %d: on %.3f CPU-s/GB at %d MB/s, off %.3f at %d, ratio %.4f\n", p, $1, $2, $3, $4, $1 / $3 }' >&2
-  echo "$on $none" | awk '{ printf "%.6f\n", $1 / $3 }' >> "$work/ratios"
+  if ((pair % 2)); then measure_both 19092 19192; else measure_both 19192 19092; fi
+  echo "$with $without" | awk -v p=$((pair + 1)) '{ printf "pair %d: on %.3f CPU-s/GB at %d MB/s, off %.3f at %d, ratio %.4f\n", p, $1, $2, $3, $4, $1 / $3 }' >&2
+  echo "$with $without" | awk '{ printf "%.6f\n", $1 / $3 }' >> "$work/ratios"
 done
 if [ "$part" = observability ]; then
   page=$(curl -s http://127.0.0.1:19094/metrics)
