@@ -10,15 +10,15 @@ using FlyMQ.Protocol.Messages.Data;
 namespace FlyMQ.Broker.Apis.Data;
 
 /// <summary>
-/// Handles Fetch: reads the partitions in the order of the request, and waits until there are <c>min_bytes</c> or <c>max_wait_ms</c> is over. The first batch is
-/// always whole (KIP-74). Supports sessions (KIP-227), leader epochs (KIP-320, KIP-595) and topic ids (KIP-516).
+/// Handles Fetch: reads the partitions in the order of the request or of its session. It waits until it has <c>min_bytes</c>, but at most <c>max_wait_ms</c>.
+/// The first batch is sent even if it exceeds the size limits (KIP-74). Supports sessions (KIP-227), leader epochs (KIP-320, KIP-595) and topic ids (KIP-516).
 /// </summary>
 internal sealed class FetchHandler(FetchServices services, FetchSessions sessions, RequestTracing? tracing)
     : IApiHandler<FetchRequest, FetchResponse>
 {
     private const short TopicIdsSince = 13;
 
-    /// <summary>The longest pause of a client whose fetch finds no room to wait.</summary>
+    /// <summary>The longest time that a client is throttled when its fetch may not wait, because other fetches wait for too many partitions.</summary>
     private const int LongestPauseMs = 1000;
 
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Read, AclResourceType.Topic), (AclOperation.ClusterAction, AclResourceType.Cluster));
@@ -32,7 +32,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
             return new FetchResponse { ErrorCode = fetch.Error };
         }
 
-        // The fetch may wait for days. It keeps the partitions that it watches, each once, and not the lists that named them.
+        // The fetch may wait for days, so free the request's lists. `fetch` already holds each partition to read, without duplicates.
         (request.Topics, request.ForgottenTopicsData) = ([], []);
         var round = new FetchRound(services, request, fetch, context, tracing);
         try
@@ -53,7 +53,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
 
             if (mustPause)
             {
-                // Otherwise the client would ask again at once. It pauses for as long as it wanted to wait, up to a second, and its partitions take no memory meanwhile.
+                // The fetch was not allowed to wait, so the client would ask again at once. Throttle it for max_wait_ms, at most a second. Unlike a wait, that holds no memory.
                 context.PauseMs = Math.Max(context.PauseMs, Math.Min(request.MaxWaitMs, LongestPauseMs));
             }
 
@@ -66,7 +66,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
         }
     }
 
-    /// <returns>False when too many partitions are waited for already.</returns>
+    /// <returns>False if the fetch may not wait, because other fetches already wait for too many partitions.</returns>
     private async ValueTask<bool> TryWaitAsync(FetchRound round, IPAddress client, int places)
     {
         using var wait = services.Waiting.TryEnter(client, places);

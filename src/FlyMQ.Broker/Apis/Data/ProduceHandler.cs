@@ -9,8 +9,8 @@ using FlyMQ.Protocol.Wire;
 namespace FlyMQ.Broker.Apis.Data;
 
 /// <summary>
-/// Handles Produce: appends one v2 batch to each partition, and answers when they are as safe as <c>acks</c> asks. With acks=0 there is no answer, so an error
-/// closes the connection. zstd needs version 7 (KIP-110), topic ids need version 13 (KIP-516). The answer names single bad records (KIP-467).
+/// Handles Produce: appends one v2 batch to each partition, and answers when the batches are as durable as <c>acks</c> requires. With acks=0 there is no answer, so an error
+/// closes the connection. zstd needs version 7 (KIP-110), topic ids need version 13 (KIP-516). The answer says which records of a batch are invalid (KIP-467).
 /// </summary>
 internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHandler<ProduceRequest, ProduceResponse>
 {

@@ -16,8 +16,9 @@ using CreatableTopicResult = FlyMQ.Protocol.Messages.Topics.CreateTopicsResponse
 namespace FlyMQ.Broker.Apis.Topics;
 
 /// <summary>
-/// Handles CreateTopics. Each topic succeeds or fails on its own. −1 partitions or replicas stand for the broker's default (KIP-464), and a request may ask only for
-/// validation (KIP-4). The answer is sent once this node has created the topics' logs, or when the request's time is over. It has the configuration of each topic (KIP-525).
+/// Handles CreateTopics. Each topic succeeds or fails on its own. A partition count or replication factor of −1 means the broker's default (KIP-464).
+/// With <c>validate_only</c> nothing is created (KIP-4). The answer is sent once this node has created the topics' logs, or when the request times out.
+/// The answer includes each topic's configuration if the client may describe it (KIP-525).
 /// </summary>
 internal sealed class CreateTopicsHandler(
     IMetadataQuorum metadata, TopicProposals proposals, ConfigResolver configs, TopicDefaults defaults, Func<Guid> newId) : IApiHandler<CreateTopicsRequest, CreateTopicsResponse>
