@@ -262,6 +262,19 @@ public class FiguresTests
         static IEnumerable<(string, int)> Partitions(int topics) => Enumerable.Range(0, topics).SelectMany(t => Enumerable.Range(0, Scene.Partitions).Select(p => ($"{t}", p)));
     }
 
+    /// <summary>Two hundred assignments of a MiB each kept their shard from its clients for half a minute, at every scrape.</summary>
+    [Fact]
+    public void Figures_decode_no_assignment()
+    {
+        var shard = new GroupShard(new GroupOptions(), Guid.NewGuid);
+        (string, int[])[] assigned = [("orders", [3]), .. Enumerable.Range(0, 20_000).Select(i => ($"{i}", Array.Empty<int>()))];
+        shard.Apply(Record("g", "consumer", Assignment(assigned)), Now, new Effects());
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var figures = shard.Figures();
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 64 << 10);
+        Assert.Equal([("orders", 3)], Assert.Single(figures).Uncommitted);
+    }
+
     [Fact]
     public void Figures_have_the_partitions_without_a_commit_and_the_time_of_the_last_commit()
     {

@@ -1,4 +1,3 @@
-using System.Collections;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Coordinator;
 using FlyMQ.Protocol.Messages.Groups;
@@ -13,7 +12,7 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
     private readonly Dictionary<string, int> _offers = new(StringComparer.Ordinal);
 
     private readonly MemberTotals _totals = new();
-    private IReadOnlyList<AssignedPartition>? _assigned;
+    private Assignments? _assignments;
     private ITopicLookup? _topics;
     private long? _rebalanceBeganMs;
     private List<JoinGroupResponse.JoinGroupResponseMember>? _toldToLeader;
@@ -35,7 +34,7 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
     /// </summary>
     public const int MostAttributed = 10_000;
 
-    private const int OverheadBytes = 500, AssignedPartitionBytes = 200;
+    private const int OverheadBytes = 500;
 
     public string Id => id;
 
@@ -132,7 +131,7 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
     /// <summary>The memory that the group takes because it has members, or had some before a rebalance, about.</summary>
     public long Bytes => OldRecordBytes + (Members.Count == 0
         ? 0
-        : OverheadBytes + (sizeof(char) * ((long)id.Length + (ProtocolType?.Length ?? 0))) + _totals.Bytes + ((_assigned?.Count ?? 0) * (long)AssignedPartitionBytes));
+        : OverheadBytes + (sizeof(char) * ((long)id.Length + (ProtocolType?.Length ?? 0))) + _totals.Bytes + (_assignments?.Bytes ?? 0));
 
     /// <summary>
     /// The memory that the last record takes during a rebalance, until the next record replaces it: members may have left since, or say something else. Those of a stable group share their
@@ -277,19 +276,9 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
     /// The partitions that each member reads, as the group's leader assigned them. Those that do not exist are left out, and a member has each of the others once, because a client can name a
     /// quarter of a million in a MiB. Empty if the group is none of consumers, its assignments have an unknown format, or there are more than <see cref="MostAttributed"/>.
     /// </summary>
-    public IReadOnlyList<AssignedPartition> Assigned
-    {
-        get
-        {
-            if (_assigned is null)
-            {
-                List<AssignedPartition> assigned = [.. ReadAssigned().Take(MostAttributed + 1)];
-                _assigned = assigned.Count > MostAttributed ? [] : assigned;
-            }
+    public IReadOnlyList<AssignedPartition> Assigned => Assignments.Attributed;
 
-            return _assigned;
-        }
-    }
+    private Assignments Assignments => _assignments ??= new Assignments(ReadAssigned());
 
     private IEnumerable<AssignedPartition> ReadAssigned()
     {
@@ -389,7 +378,7 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
         }
 
         _rebalanceBeganMs = null;
-        (_assigned, _topics) = (reassigns ? null : _assigned, context.Topics);
+        (_assignments, _topics) = (reassigns ? null : _assignments, context.Topics);
         State = Members.Count == 0 ? GroupState.Empty : GroupState.Stable;
         StateSinceMs = value.CurrentStateTimestamp < 0 ? context.UnixMs : value.CurrentStateTimestamp;
         return reassigns;
@@ -424,43 +413,8 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
             LastCommitMs = lastCommitMs,
             FirstExpiryMs = firstExpiryMs,
             Committed = committed,
-            Uncommitted = [.. ReadPartitions().Where(p => !offsets.ContainsKey(p))],
+            Uncommitted = [.. Assignments.Partitions.Where(p => !offsets.ContainsKey(p))],
         };
-    }
-
-    /// <summary>The partitions that the members read, each once.</summary>
-    private IEnumerable<(string Topic, int Partition)> ReadPartitions()
-    {
-        if (ProtocolType != ConsumerProtocol)
-        {
-            yield break;
-        }
-
-        // Members may name a quarter of a million in a MiB, and every scrape asks: a bit for each partition takes a nanosecond.
-        var assigned = new Dictionary<string, BitArray>(StringComparer.Ordinal);
-        foreach (var (topic, partitions) in Members.Values.SelectMany(AssignmentOf).Select(t => (t.Topic, t.Partitions)))
-        {
-            if (!assigned.TryGetValue(topic, out var named))
-            {
-                assigned.Add(topic, named = new BitArray(_topics?.PartitionsOf(topic) ?? 0));
-            }
-
-            foreach (var partition in partitions.Where(p => p >= 0 && p < named.Length))
-            {
-                named[partition] = true;
-            }
-        }
-
-        foreach (var (topic, named) in assigned)
-        {
-            for (var partition = 0; partition < named.Length; partition++)
-            {
-                if (named[partition])
-                {
-                    yield return (topic, partition);
-                }
-            }
-        }
     }
 
     // An assignment that stays is the same array.

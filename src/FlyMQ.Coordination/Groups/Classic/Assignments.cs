@@ -1,0 +1,36 @@
+namespace FlyMQ.Coordination.Groups.Classic;
+
+/// <summary>
+/// The existing partitions that a group's leader has assigned. They are decoded once, when the assignment changes: it may have a MiB, and each scrape asks for those of all groups.
+/// </summary>
+internal sealed class Assignments
+{
+    // A partition is kept here, and each scrape makes a copy.
+    private const int PartitionBytes = 32, AttributedBytes = 200;
+
+    public Assignments(IEnumerable<AssignedPartition> assigned)
+    {
+        List<AssignedPartition> attributed = [];
+        HashSet<(string Topic, int Partition)> partitions = [];
+        foreach (var one in assigned)
+        {
+            partitions.Add((one.Topic, one.Partition));
+            if (attributed.Count <= ClassicGroup.MostAttributed)
+            {
+                attributed.Add(one);
+            }
+        }
+
+        Attributed = attributed.Count > ClassicGroup.MostAttributed ? [] : attributed;
+        Partitions = [.. partitions];
+    }
+
+    /// <summary>Each member's partitions. Empty if there are more than <see cref="ClassicGroup.MostAttributed"/>.</summary>
+    public IReadOnlyList<AssignedPartition> Attributed { get; }
+
+    /// <summary>The partitions of all members, each once.</summary>
+    public IReadOnlyList<(string Topic, int Partition)> Partitions { get; }
+
+    /// <summary>The memory that they take, about.</summary>
+    public long Bytes => ((long)Attributed.Count * AttributedBytes) + ((long)Partitions.Count * PartitionBytes);
+}
