@@ -543,7 +543,7 @@ public sealed class Partition : ILogListener
     {
         _ when !_view.IsLeader => ErrorCode.NotLeaderOrFollower,
         _ when _fenceReason is not null => ErrorCode.KafkaStorageError,
-        _ when !_rules.Delete && origin == AppendOrigin.Client => ErrorCode.PolicyViolation,
+        _ when _rules is { Compact: true, Delete: false } && origin == AppendOrigin.Client => ErrorCode.PolicyViolation,
         _ when start < Offset.Zero || start > _view.HighWatermark => ErrorCode.OffsetOutOfRange,
         _ => ErrorCode.None,
     };

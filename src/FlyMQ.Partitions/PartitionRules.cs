@@ -27,7 +27,7 @@ public sealed record PartitionRules
     /// <summary>Records need keys (<c>cleanup.policy</c> with <c>compact</c>).</summary>
     public bool Compact { get; init; }
 
-    /// <summary>DeleteRecords is allowed (<c>cleanup.policy</c> with <c>delete</c>).</summary>
+    /// <summary>DeleteRecords is allowed even if the topic is compacted (<c>cleanup.policy</c> with <c>delete</c>).</summary>
     public bool Delete { get; init; } = true;
 
     /// <summary>

@@ -56,6 +56,15 @@ public sealed class DeleteRecordsTests(TestBroker broker) : IClassFixture<TestBr
     }
 
     [Fact]
+    public async Task Records_of_a_topic_without_a_cleanup_policy_can_be_deleted()
+    {
+        await using var client = await broker.ConnectAsync();
+        await client.CreateAsync("untouched", 1, ("cleanup.policy", ""));
+        await client.AppendAsync("untouched", Batches.Of("a", "b"));
+        Assert.Equal((ErrorCode.None, 1L), await DeleteAsync(client, "untouched", 1));
+    }
+
+    [Fact]
     public async Task Records_of_a_topic_that_is_only_compacted_cannot_be_deleted()
     {
         await using var client = await broker.ConnectAsync();
