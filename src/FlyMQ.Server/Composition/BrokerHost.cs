@@ -247,7 +247,7 @@ internal sealed class BrokerHost : IRunningBroker
     private async Task StartMetadataAsync(BrokerOptions options, TimeProvider time, ILoggerFactory loggers, CancellationToken cancellation)
     {
         var identity = FolderIdentity.Check(OsFiles.Instance, options.DataDir, _nodeId);
-        _metadata = await RaftMetadataQuorum.StartAsync(options.Metadata, time, loggers, (reason, error) => _failed($"{reason}: {error.Message}"), cancellation);
+        _metadata = await RaftMetadataQuorum.StartAsync(options.Metadata, time, loggers, (reason, error) => _failed($"{reason}: {error.GetBaseException().Message}"), cancellation);
         identity.Require(_metadata.Image);
         var admin = _metadata.Image.ClusterId == Guid.Empty ? AdminUser.Create(options.DataDir, options.AdminPassword) : null;
         await identity.FoundAsync(_metadata, cancellation, admin?.User);
