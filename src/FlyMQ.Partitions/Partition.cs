@@ -185,9 +185,11 @@ public sealed class Partition : ILogListener
     /// then waited for with <see cref="WaitForAsync"/>.
     /// </summary>
     /// <param name="records">The batch as the client sent it. The partition copies it and keeps no reference.</param>
-    public AppendOutcome Append(in ReadOnlySequence<byte> records, in AppendOptions options)
+    /// <param name="options">How the writer wants it appended.</param>
+    /// <param name="listener">Hears if the batch passes the rules.</param>
+    public AppendOutcome Append(in ReadOnlySequence<byte> records, in AppendOptions options, IAcceptanceListener? listener = null)
     {
-        var outcome = TryAppend(records, options);
+        var outcome = TryAppend(records, options, listener);
         if (outcome.Error != ErrorCode.None && options.Origin == AppendOrigin.Client)
         {
             NoteRefusal(records, outcome.Error);
@@ -196,7 +198,7 @@ public sealed class Partition : ILogListener
         return outcome;
     }
 
-    private AppendOutcome TryAppend(in ReadOnlySequence<byte> records, in AppendOptions options)
+    private AppendOutcome TryAppend(in ReadOnlySequence<byte> records, in AppendOptions options, IAcceptanceListener? listener)
     {
         if (!_view.IsLeader)
         {
@@ -208,6 +210,11 @@ public sealed class Partition : ILogListener
         // Append times are taken before the lock, so that two batches that race may have them a moment out of order; a checksum under the
         // lock would cost every producer of the partition more than that is worth.
         using var verdict = AppendRules.Judge(records, rules, options, _replicas, Log.Config.SegmentBytes, nowMs);
+        if (verdict.Error == ErrorCode.None)
+        {
+            listener?.OnAccepted(this, verdict.HasHeaders);
+        }
+
         return (verdict.Error != ErrorCode.None ? Refused(verdict.Error, verdict.Message, verdict.RecordErrors) : Append(verdict, options, rules, nowMs))
             with { ExcessBytes = verdict.ExcessBytes };
     }

@@ -65,6 +65,9 @@ public ref struct RecordWalker : IDisposable
     /// <summary>Bytes; −1 for a null value.</summary>
     public int ValueLength { get; private set; }
 
+    /// <summary>True if any record so far has a header.</summary>
+    public bool HasHeaders { get; private set; }
+
     /// <summary>Bytes that were decompressed so far; 0 when the batch is not compressed.</summary>
     public readonly long DecompressedBytes => _decompressor?.ReadBytes ?? 0;
 
@@ -127,6 +130,7 @@ public ref struct RecordWalker : IDisposable
             }
         }
 
+        HasHeaders |= headers > 0;
         TimestampDelta = timestampDelta;
         OffsetDelta = offsetDelta;
         KeyLength = keyLength;

@@ -9,6 +9,23 @@ public class AppendRulesTests
 {
     private const long Now = Scene.Start, Hour = 3_600_000;
 
+    [Theory]
+    [InlineData(CompressionType.None, false), InlineData(CompressionType.None, true), InlineData(CompressionType.Gzip, false), InlineData(CompressionType.Gzip, true)]
+    public void A_listener_hears_before_the_append_whether_any_record_has_a_header(CompressionType compression, bool hasHeader)
+    {
+        using var builder = new RecordBatchBuilder { Compression = compression };
+        for (var i = 0; i < 3; i++)
+        {
+            builder.Append(Scene.Start, null, new byte[10], hasHeader && i == 1 ? [new RecordHeader("a", null)] : []);
+        }
+
+        var (scene, listener) = (new Scene(), new Listener());
+        scene.Partition.Append(new(builder.Build()), Scene.All, listener);
+        // A refused batch is not told.
+        scene.Partition.Append(new(new byte[100]), Scene.All, listener);
+        Assert.Equal([(Offset.Zero, hasHeader)], listener.Heard);
+    }
+
     [Fact]
     public void A_batch_is_stored_as_it_was_sent_but_for_offset_and_epoch()
     {
@@ -330,5 +347,12 @@ public class AppendRulesTests
             RunningIndex = after is null ? 0 : after.RunningIndex + after.Memory.Length;
             after?.Next = this;
         }
+    }
+
+    private sealed class Listener : IAcceptanceListener
+    {
+        public List<(Offset End, bool HasHeaders)> Heard { get; } = [];
+
+        public void OnAccepted(Partition partition, bool hasHeaders) => Heard.Add((partition.Log.EndOffset, hasHeaders));
     }
 }

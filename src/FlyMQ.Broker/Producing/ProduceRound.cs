@@ -41,6 +41,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     private static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(2);
 
     private readonly ProduceResponse _response = new() { Responses = new List<ProduceResponse.TopicProduceResponse>(request.TopicData.Count) };
+    private readonly BatchTracing? _tracing = services.Tracing is { } tracing ? new BatchTracing(tracing, context) : null;
     private List<Wait>? _waits;
     private HeavyMemory.Share? _held;
     private long _excessBytes;
@@ -107,15 +108,14 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
 
     private async ValueTask<PartitionProduceResponse> AppendAsync(ProduceRequest.TopicProduceData topic, ProduceRequest.PartitionProduceData data)
     {
-        var trace = services.Tracing?.Produce(data.Records ?? ReadOnlySequence<byte>.Empty, context);
-        trace?.At(topic.Name, data.Index);
-        var answer = Append(topic, data, trace, Math.Max(0, ExcessWithoutPlace - _excessBytes));
+        _tracing?.Begin(topic.Name, data.Index, data.Records ?? ReadOnlySequence<byte>.Empty);
+        var answer = Append(topic, data, Math.Max(0, ExcessWithoutPlace - _excessBytes));
         var sparesWork = _excessBytes >= MaxExcess;
         if (answer.ErrorCode == ErrorCode.RequestTimedOut && _sparedExcessBytes < MaxExcess && (_held ??= services.HeavyMemory.TryHold(context.Bytes)) is not null)
         {
             // Here this error means only that the batch has more excess bytes than allowed. Nothing was appended, so it can be tried again.
             using var place = await WaitForPlaceAndRoomAsync().ConfigureAwait(false);
-            answer = Append(topic, data, trace, long.MaxValue, sparesWork);
+            answer = Append(topic, data, long.MaxValue, sparesWork);
         }
 
         if (answer.ErrorCode != ErrorCode.None && ++_refused > MaxReasons)
@@ -124,7 +124,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
             answer.RecordErrors = [];
         }
 
-        trace?.Error = answer.ErrorCode;
+        _tracing?.Trace?.Error = answer.ErrorCode;
         return answer;
     }
 
@@ -147,7 +147,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         }
     }
 
-    private PartitionProduceResponse Append(ProduceRequest.TopicProduceData topic, ProduceRequest.PartitionProduceData data, ProduceTrace? trace, long maxExcessBytes, bool sparesWork = false)
+    private PartitionProduceResponse Append(ProduceRequest.TopicProduceData topic, ProduceRequest.PartitionProduceData data, long maxExcessBytes, bool sparesWork = false)
     {
         if (request.TransactionalId is not null)
         {
@@ -171,10 +171,10 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         }
 
         context.Topic ??= partition.Topic;
-        trace?.Appending(partition);
-        var outcome = partition.Append(data.Records ?? ReadOnlySequence<byte>.Empty, new AppendOptions(request.Acks, context.Version >= ZstdSince, MaxExcessBytes: maxExcessBytes, SparesWork: sparesWork));
+        var outcome = partition.Append(
+            data.Records ?? ReadOnlySequence<byte>.Empty, new AppendOptions(request.Acks, context.Version >= ZstdSince, MaxExcessBytes: maxExcessBytes, SparesWork: sparesWork), _tracing);
         (sparesWork ? ref _sparedExcessBytes : ref _excessBytes) += outcome.ExcessBytes;
-        trace?.Appended(partition, outcome);
+        _tracing?.Appended(partition, outcome);
         var answer = new PartitionProduceResponse
         {
             Index = data.Index,
@@ -195,7 +195,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         context.Latency.Add(partition.Traffic.ProduceLatency);
         if (request.Acks == -1 && partition.View.HighWatermark < outcome.Required)
         {
-            (_waits ??= []).Add(new Wait(partition, outcome.Required, answer, trace));
+            (_waits ??= []).Add(new Wait(partition, outcome.Required, answer, _tracing?.Trace));
         }
 
         return answer;

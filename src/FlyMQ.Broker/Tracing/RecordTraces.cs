@@ -140,18 +140,7 @@ internal static class RecordTraces
     private static bool TryRead(ref SequenceReader<byte> reader, scoped ref int steps, scoped Span<byte> parent, scoped Span<byte> state, out int parentLength, out int stateLength)
     {
         (parentLength, stateLength) = (0, 0);
-        if (--steps < 0)
-        {
-            return false;
-        }
-
-        if (SizeWithoutHeaders(reader.UnreadSpan) is > 0 and var size)
-        {
-            reader.Advance(size);
-            return true;
-        }
-
-        if (!TryReadInt(ref reader, out var bodyLength) || bodyLength < 0 || bodyLength > reader.Remaining)
+        if (--steps < 0 || !TryReadInt(ref reader, out var bodyLength) || bodyLength < 0 || bodyLength > reader.Remaining)
         {
             return false;
         }
@@ -196,29 +185,6 @@ internal static class RecordTraces
         }
 
         return reader.Consumed == end;
-    }
-
-    /// <summary>The size of the first record if it lies whole in the bytes and has no headers; otherwise 0. Nearly all records are such, and a span is read several times as fast as a sequence.</summary>
-    private static int SizeWithoutHeaders(ReadOnlySpan<byte> bytes)
-    {
-        if (!Varint.TryRead(bytes, out var bodyLength, out var prefix) || bodyLength < 1 || bodyLength > bytes.Length - prefix)
-        {
-            return 0;
-        }
-
-        // After the attributes come two deltas, and key and value with their lengths.
-        var rest = bytes.Slice(prefix + 1, (int)bodyLength - 1);
-        for (var field = 0; field < 4; field++)
-        {
-            if (!Varint.TryRead(rest, out var number, out var read) || (field >= 2 && number > rest.Length - read))
-            {
-                return 0;
-            }
-
-            rest = rest[(read + (field >= 2 ? (int)Math.Max(0, number) : 0))..];
-        }
-
-        return rest is [0] ? prefix + (int)bodyLength : 0;
     }
 
     private static bool TryTake(ref SequenceReader<byte> reader, long end, scoped Span<byte> destination, out int length)

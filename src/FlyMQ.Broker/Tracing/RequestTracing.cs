@@ -46,22 +46,24 @@ public sealed class RequestTracing
     /// <summary>By the rate, and with what the budget has: whether so many spans that belong to no client's trace are made.</summary>
     public bool Wants(int spans) => _sampler.Next() && Budget.TryTake(spans);
 
-    /// <param name="batch">As the client sent it, judged by nobody yet.</param>
+    /// <param name="batch">As the client sent it; any bytes.</param>
+    /// <param name="request">Gets the trace.</param>
+    /// <param name="mayHaveHeaders">False if it is known that no record has a header. A search for the client's context is most of what tracing costs.</param>
     /// <returns>Null when it is not traced.</returns>
-    internal ProduceTrace? Produce(in ReadOnlySequence<byte> batch, RequestContext request)
+    internal ProduceTrace? Produce(in ReadOnlySequence<byte> batch, RequestContext request, bool mayHaveHeaders = true)
     {
         Span<byte> head = stackalloc byte[RecordBatchHeader.Size];
         // Bytes that are no batch are refused later on. Their request is traced like any other.
         var header = TryReadHeader(batch, head);
         var isOpen = header is { Compression: CompressionType.None };
-        var client = isOpen ? RecordTraces.Peek(batch.Slice(RecordBatchHeader.Size), header!.Value.RecordCount) : ClientTrace.None;
+        var client = isOpen && mayHaveHeaders ? RecordTraces.Peek(batch.Slice(RecordBatchHeader.Size), header!.Value.RecordCount) : ClientTrace.None;
         if (!(client == ClientTrace.None ? _sampler.Next() : client == ClientTrace.Sampled) || !Budget.TryTake(ProduceSpans))
         {
             return null;
         }
 
         List<SampledRecord>? sampled = null;
-        if (header is { } known && (!isOpen || client == ClientTrace.Sampled))
+        if (header is { } known && mayHaveHeaders && (!isOpen || client == ClientTrace.Sampled))
         {
             var says = isOpen
                 ? RecordTraces.Read(batch.Slice(RecordBatchHeader.Size), known.RecordCount, out sampled)
@@ -79,7 +81,7 @@ public sealed class RequestTracing
         return trace;
     }
 
-    /// <inheritdoc cref="Produce"/>
+    /// <returns>Null when it is not traced.</returns>
     internal FetchTrace? Fetch(RequestContext request, int partitions)
     {
         if (!_sampler.Next())

@@ -71,14 +71,14 @@ internal static class AppendRules
             return AppendVerdict.PutOff();
         }
 
-        if (RecordRules.Check(batch, header, rules, mayOpen, nowMs, out var refused, out var maxTimestampMs, out var openedBytes))
+        if (RecordRules.Check(batch, header, rules, mayOpen, nowMs, out var refused, out var maxTimestampMs, out var openedBytes, out var hasHeaders))
         {
             // It was not compressed.
             return refused with { ExcessBytes = Math.Max(0, openedBytes - ordinary.Bytes) };
         }
 
         var recordBytes = plainBytes + openedBytes;
-        return Form(batch, header, recordBytes, rules, segmentBytes, nowMs, maxTimestampMs) with { ExcessBytes = ordinary.ExcessOf(recordBytes) };
+        return Form(batch, header, recordBytes, rules, segmentBytes, nowMs, maxTimestampMs) with { ExcessBytes = ordinary.ExcessOf(recordBytes), HasHeaders = hasHeaders };
     }
 
     private static AppendVerdict? RefuseToClients(in RecordBatchHeader header, in AppendOptions options)

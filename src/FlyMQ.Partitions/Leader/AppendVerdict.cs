@@ -33,6 +33,9 @@ internal readonly struct AppendVerdict : IDisposable
     /// <inheritdoc cref="AppendOutcome.ExcessBytes"/>
     public long ExcessBytes { get; init; }
 
+    /// <summary>True if a record of an accepted batch has a header.</summary>
+    public bool HasHeaders { get; init; }
+
     /// <summary>The header of <see cref="Batch"/>.</summary>
     public RecordBatchHeader Header { get; }
 

@@ -17,10 +17,11 @@ internal static class RecordRules
     /// <param name="mayOpen">The decompressed bytes that may be read now. A batch that the topic allows to have more is refused for the time being.</param>
     /// <param name="maxTimestampMs">The greatest timestamp of the records, −1 when none has one.</param>
     /// <param name="openedBytes">The decompressed bytes that were read; 0 when the batch is not compressed.</param>
+    /// <param name="hasHeaders">True if a record that was read has a header.</param>
     /// <returns>True when <paramref name="refusal"/> has a reason.</returns>
     public static bool Check(
         in ReadOnlySequence<byte> batch, in RecordBatchHeader header, PartitionRules rules, long mayOpen, long nowMs, out AppendVerdict refusal, out long maxTimestampMs,
-        out long openedBytes)
+        out long openedBytes, out bool hasHeaders)
     {
         var bounds = Bounds.Of(rules, nowMs);
         var compact = rules.Compact && !header.IsControl;
@@ -33,7 +34,7 @@ internal static class RecordRules
         {
             if (walker.OffsetDelta != walker.Index)
             {
-                openedBytes = walker.DecompressedBytes;
+                (openedBytes, hasHeaders) = (walker.DecompressedBytes, walker.HasHeaders);
                 refusal = AppendVerdict.Refuse(RecordBatchFault.MalformedRecords);
                 return true;
             }
@@ -51,7 +52,7 @@ internal static class RecordRules
             }
         }
 
-        openedBytes = walker.DecompressedBytes;
+        (openedBytes, hasHeaders) = (walker.DecompressedBytes, walker.HasHeaders);
         refusal = walker.Fault == RecordBatchFault.DecompressionLimitExceeded && mayOpen < rules.MaxOpenedBytes
                 ? AppendVerdict.PutOff()
             : walker.Fault != RecordBatchFault.None ? AppendVerdict.Refuse(walker.Fault)
