@@ -93,7 +93,7 @@ internal sealed class LogReserve
         }
 
         // A page counts once its name is on disk too. If that fails, the next proposal tries again.
-        if (extended > pages && PageFiles.TrySyncFolder(folder))
+        if (extended > pages && PageFiles.TrySync(folder))
         {
             pages = extended;
         }
@@ -114,7 +114,7 @@ internal sealed class LogReserve
             using (var file = File.OpenHandle(beside, FileMode.Create, FileAccess.Write))
             {
                 RandomAccess.Write(file, new byte[pageBytes], 0);
-                RandomAccess.FlushToDisk(file);
+                PageFiles.Sync(file);
             }
 
             File.Move(beside, path);

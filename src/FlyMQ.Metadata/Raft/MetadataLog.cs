@@ -16,6 +16,10 @@ internal sealed class MetadataLog : SimpleStateMachine
     /// <summary>Others write to the same disk while a snapshot is written.</summary>
     private const long SnapshotMargin = 16 * 1024 * 1024;
 
+    private const string Unfinished = "*.tmp";
+
+    // Unfinished snapshots of earlier processes that could not be removed.
+    private readonly HashSet<string> _left = new(StringComparer.Ordinal);
     private readonly RaftOptions _options;
     private readonly string _folder;
     private readonly MetadataEvents _events;
@@ -47,7 +51,7 @@ internal sealed class MetadataLog : SimpleStateMachine
     public void RemoveUnfinishedSnapshots()
     {
 #pragma warning disable RS0030 // The metadata folder is the library's own; nobody else removes these.
-        foreach (var path in Directory.EnumerateFiles(_folder, "*.tmp"))
+        foreach (var path in Directory.EnumerateFiles(_folder, Unfinished))
         {
             try
             {
@@ -55,6 +59,7 @@ internal sealed class MetadataLog : SimpleStateMachine
             }
             catch (Exception error) when (error is IOException or UnauthorizedAccessException)
             {
+                _left.Add(path);
                 _events.SnapshotNotRemoved(path, error.Message);
             }
         }
@@ -136,8 +141,21 @@ internal sealed class MetadataLog : SimpleStateMachine
         var image = _image;
         var bytes = ImageCodec.Encode(image);
         await writer.WriteAsync(bytes, lengthFormat: null, token).ConfigureAwait(false);
+        await FlushAsync((FileWriter)writer, token).ConfigureAwait(false);
         Volatile.Write(ref _snapshotBytes, bytes.Length);
         _events.SnapshotWritten(bytes.Length, image);
+    }
+
+    // The library flushes through .NET, which ignores an error, and then deletes the older snapshot and the log. Linux reports an error once, so this flush has to be the first.
+    private async ValueTask FlushAsync(FileWriter writer, CancellationToken token)
+    {
+        await writer.WriteAsync(token).ConfigureAwait(false);
+#pragma warning disable RS0030 // The metadata folder is the library's own, and it does not tell the name of the file.
+        foreach (var path in Directory.EnumerateFiles(_folder, Unfinished).Where(path => !_left.Contains(path) && !PageFiles.TrySync(path)))
+#pragma warning restore RS0030
+        {
+            throw new IOException($"The disk could not flush the snapshot {path}.");
+        }
     }
 
     protected override ValueTask RestoreAsync(FileInfo snapshotFile, CancellationToken token)

@@ -3,7 +3,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace FlyMQ.Metadata.Raft;
 
-/// <summary>System calls for the pages of <see cref="LogReserve"/>. .NET cannot open a folder, and it locks a file that it opens, which the library may have locked itself.</summary>
+/// <summary>System calls for the files of the metadata. .NET cannot open a folder, ignores the error of a flush, and locks a file that it opens, which the library may have locked itself.</summary>
 internal static partial class PageFiles
 {
     // Linux has the same values on all processors.
@@ -30,12 +30,22 @@ internal static partial class PageFiles
             && BitConverter.ToInt64(facts[SizeAt..]) >= bytes && BitConverter.ToInt64(facts[BlocksAt..]) * 512 >= bytes;
     }
 
-    /// <summary>Brings the names of a folder's files to stable storage.</summary>
+    /// <summary>Brings a file, or the names of a folder's files, to stable storage.</summary>
     /// <returns>False when the disk fails, or the process has no file handle left.</returns>
-    public static bool TrySyncFolder(string path)
+    public static bool TrySync(string path)
     {
-        using var folder = Open(path, ReadOnly);
-        return !folder.IsInvalid && Flush(folder) == 0;
+        using var file = Open(path, ReadOnly);
+        return !file.IsInvalid && Flush(file) == 0;
+    }
+
+    /// <summary>Brings an open file to stable storage.</summary>
+    /// <exception cref="IOException">The disk fails.</exception>
+    public static void Sync(SafeFileHandle file)
+    {
+        if (Flush(file) != 0)
+        {
+            throw new IOException("fsync failed.");
+        }
     }
 
     private static SafeFileHandle Open(string path, int access) => new(Open(path, access | CloseOnExec, 0), ownsHandle: true);

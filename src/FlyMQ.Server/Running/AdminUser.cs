@@ -34,7 +34,7 @@ internal sealed record AdminUser(UserImage User, string? NewPassword)
             if (password.Length == 0)
             {
                 password = RandomNumberGenerator.GetString(Letters, PasswordLength);
-                Keep(folder, path, password);
+                AtomicFile.WritePrivate(OsFiles.Instance, path, Encoding.ASCII.GetBytes(password + "\n"));
             }
 
             return new AdminUser(UserOf(password), password);
@@ -43,23 +43,6 @@ internal sealed record AdminUser(UserImage User, string? NewPassword)
         {
             throw new StartException($"The password of the user {Name} cannot be kept in {path}: {e.Message}", e);
         }
-    }
-
-    private static void Keep(string folder, string path, string password)
-    {
-        var beside = path + ".tmp";
-        File.Delete(beside);
-        using (var file = new FileStream(beside, new FileStreamOptions
-        {
-            Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
-        }))
-        {
-            file.Write(Encoding.ASCII.GetBytes(password + "\n"));
-            file.Flush(flushToDisk: true);
-        }
-
-        File.Move(beside, path, overwrite: true);
-        OsFiles.Instance.SyncFolder(folder);
     }
 
     private static UserImage UserOf(string password) => new(Name, [.. Enum.GetValues<ScramMechanism>().Select(mechanism =>

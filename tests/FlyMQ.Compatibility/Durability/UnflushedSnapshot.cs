@@ -1,0 +1,45 @@
+using System.Net.Sockets;
+using FlyMQ.Compatibility.Brokers;
+using FlyMQ.Compatibility.Health;
+using FlyMQ.Compatibility.Wire;
+
+namespace FlyMQ.Compatibility.Durability;
+
+public sealed class UnflushedSnapshot
+{
+    [Fact]
+    public async Task A_snapshot_of_the_metadata_that_the_disk_could_not_flush_replaces_nothing()
+    {
+        SuiteEnvironment.OnlyFlyMQ();
+        var cancel = TestContext.Current.CancellationToken;
+        await using var broker = await BrokerProcess.StartAsync(new BrokerSettings
+        {
+            FlyMQ = new Dictionary<string, string> { ["metadata.snapshot_every_commands"] = "20", ["audit.enabled"] = "false" },
+        });
+        using var producer = await WordProducer.OpenAsync(broker);
+        await producer.UntilAsync(WordProducer.None);
+        // Logs and the journal are flushed with fdatasync.
+        await using (await FailingCalls.InjectAsync(broker, [], "error=EIO", "fsync"))
+        {
+            var end = await Record.ExceptionAsync(async () =>
+            {
+                using var raw = await RawConnection.OpenAsync(broker.Port, cancel);
+                const sbyte topic = 2, set = 0;
+                for (var i = 0; i < 60; i++, await Task.Delay(i < 25 ? 0 : 500, cancel))
+                {
+                    await raw.SendAsync(
+                        Frames.Header(Frames.IncrementalAlterConfigs, 0, i).Int32(1).Int8(topic).String(WordProducer.Topic).Int32(1).String("retention.ms").Int8(set).String($"{100_000_000 + i}").Int8(0).ToFrame(),
+                        cancel);
+                    await raw.ReceiveAsync(cancel);
+                }
+            });
+            Assert.True(end is IOException or SocketException, $"the connection did not end: {end}");
+        }
+
+        Assert.NotEqual(0, await broker.ExitedAsync());
+        Assert.Contains("could not flush the snapshot", await File.ReadAllTextAsync(broker.LogFile, cancel), StringComparison.Ordinal);
+        Assert.All(Directory.GetFiles(Path.Combine(broker.DataFolder, "metadata", "snapshots")), file => Assert.EndsWith(".tmp", file, StringComparison.Ordinal));
+        await broker.StartAgainAsync();
+        await producer.VerifyAsync(broker);
+    }
+}
