@@ -48,16 +48,33 @@ public sealed class MissingFoldersTests : IDisposable
     }
 
     [Fact]
-    public async Task The_command_in_the_message_lets_the_store_open_with_the_log_fenced()
+    public async Task The_command_in_the_message_lets_the_store_open_with_all_missing_logs_fenced()
     {
+        var other = Orders with { Partition = 10 };
         await WriteAsync(End.KilledAfterCheckpoint);
-        Directory.Move(Home, Away);
+        await WriteAsync(End.KilledAfterCheckpoint, other);
+        Directory.Move(Path.Combine(_folder, "topics"), Away);
         var message = Assert.Throws<IOException>(Open).Message;
-        using var shell = Process.Start("sh", ["-c", message[message.IndexOf("mkdir", StringComparison.Ordinal)..]]);
+        Assert.Contains("2 such logs", message, StringComparison.Ordinal);
+        using var shell = Process.Start("sh", ["-c", message[message.IndexOf("(set", StringComparison.Ordinal)..]]);
         await shell.WaitForExitAsync(TestContext.Current.CancellationToken);
 
         await using var store = Open();
-        Assert.Contains(".log is missing", store.Find(Orders)!.FenceReason, StringComparison.Ordinal);
+        Assert.All([Orders, other], id => Assert.Contains(".log is missing", store.Find(id)!.FenceReason, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task No_command_is_offered_that_would_take_over_the_folder_of_a_newer_topic()
+    {
+        await WriteAsync(End.KilledAfterCheckpoint);
+        await using (var before = Open())
+        {
+            await before.DeleteAsync(Orders);
+            await before.CreateAsync(Orders with { TopicId = Guid.AllBitsSet }, "orders", LogConfig.Default);
+        }
+
+        Assert.Equal(
+            $"{Home} belongs to another topic of this name than the metadata says. No record was deleted. Restore the whole data folder from one backup.", Assert.Throws<IOException>(Open).Message);
     }
 
     [Theory, InlineData(End.KilledAfterCheckpoint), InlineData(End.KilledBeforeCheckpoint)]
@@ -105,10 +122,10 @@ public sealed class MissingFoldersTests : IDisposable
 
     private static List<byte[]> RecordsOf(LogStore store) => [.. store.Find(Orders)!.ReadAll(Offset.Zero).Select(b => b.Bytes)];
 
-    private async Task<List<byte[]>> WriteAsync(End end)
+    private async Task<List<byte[]>> WriteAsync(End end, TopicIdPartition? id = null)
     {
         await using var store = Open();
-        var log = await store.CreateAsync(Orders, "orders", LogConfig.Default);
+        var log = await store.CreateAsync(id ?? Orders, "orders", LogConfig.Default);
         for (byte i = 0; i < 20; i++)
         {
             log.Append(TestBatches.Batch(5, fill: i), new LeaderEpoch(1));

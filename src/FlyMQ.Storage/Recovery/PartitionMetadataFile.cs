@@ -44,8 +44,12 @@ internal static class PartitionMetadataFile
         files.SyncAll(logs[0].Folder);
     }
 
-    /// <summary>A line for a shell that makes the folder of a log, without records.</summary>
-    public static string CommandToCreate(string folder, Guid topicId) => $@"mkdir -p '{folder}' && printf 'version: 0\n{IdKey}{Text(topicId)}\n' > '{PathIn(folder)}'";
+    /// <summary>A line for a shell that makes the folders of a topic's logs, without records. It overwrites no file.</summary>
+    /// <param name="folders">Their path up to the partition's number.</param>
+    /// <param name="topicId">Their topic.</param>
+    /// <param name="partitions">Their partitions.</param>
+    public static string CommandToCreate(string folders, Guid topicId, IEnumerable<int> partitions) =>
+        $@"(set -C; for p in {string.Join(' ', partitions)}; do mkdir -p '{folders}'$p && printf 'version: 0\n{IdKey}{Text(topicId)}\n' > '{folders}'$p/{LogFileNames.PartitionMetadata}; done)";
 
     private static string PathIn(string folder) => Path.Combine(folder, LogFileNames.PartitionMetadata);
 

@@ -32,6 +32,7 @@ internal sealed class StoreRecovery
     private readonly string _marker;
     private readonly long _started;
     private readonly Func<TopicIdPartition, string?> _topicOf;
+    private readonly MissingLogs _missing;
     private bool _clean;
     private long _replayed;
 
@@ -53,7 +54,7 @@ internal sealed class StoreRecovery
     {
         (_store, _options, _logs, _strays, _folders, _removals) = (store, options, logs, strays, folders, removals);
         (_chunks, _queue, _checkpoints, _checkpointer, _startsFile) = (chunks, queue, checkpoints, checkpointer, startsFile);
-        _topicOf = topicOf;
+        (_topicOf, _missing) = (topicOf, new MissingLogs(folders, logs.Select(log => log.Value)));
         _files = store.Files;
         _topicsPath = store.TopicsPath;
         _journalPath = Path.Combine(options.DataDir, "journal");
@@ -182,6 +183,7 @@ internal sealed class StoreRecovery
             LogOf(id);
         }
 
+        _missing.RequireNone();
         // Not earlier: an empty folder may be the place of a disk that is not mounted yet.
         unfinished.ForEach(RemoveUnfinished);
         if (_strays.Count > 0)
@@ -190,19 +192,15 @@ internal sealed class StoreRecovery
         }
     }
 
-    /// <summary>Finds a log that has had records. Null if it was deleted or set aside.</summary>
-    /// <exception cref="IOException">Its folder is missing. A start without it would begin the log again at offset 0, and the one after would cut the returned folder to that.</exception>
+    /// <summary>Finds a log that has had records. Null if it was deleted or set aside, or is missing.</summary>
     private PartitionLog? LogOf(TopicIdPartition id)
     {
-        if (_logs.TryGetValue(id, out var log) || _topicOf(id) is not { } topic || _strays.Has(topic, id))
+        if (!_logs.TryGetValue(id, out var log) && _topicOf(id) is { } topic && !_strays.Has(topic, id))
         {
-            return log;
+            _missing.Add(topic, id);
         }
 
-        var folder = _folders.PathOf(topic, id.Partition);
-        throw new IOException(
-            $"The log of partition {id.Partition} of {topic} has had records, and it is not in {folder}. No record was deleted. Bring the folder back, or mount its disk. "
-            + $"To start without its records, and with the partition fenced until its topic is deleted: {PartitionMetadataFile.CommandToCreate(folder, id.TopicId)}");
+        return log;
     }
 
     // A clean stop names every log in its checkpoint. So this folder came later, and the journal does not have what a recovery would cut off.
@@ -275,6 +273,7 @@ internal sealed class StoreRecovery
                 _store.Events.Replayed(done >> 20, total >> 20);
             }
         });
+        _missing.RequireNone();
         salvage.Finish();
         _queue.SettleOnce();
         foreach (var log in _logs.Values.Where(l => l.EndOffset < l.StartOffset && !l.IsFrozen))
@@ -307,6 +306,7 @@ internal sealed class StoreRecovery
             return false;
         }
 
+        _missing.RequireNone();
         salvage.Finish();
         return _checkpoints.Write(record.Sequence, record.Generation);
     }
