@@ -66,6 +66,7 @@ internal sealed class RequestDispatcher(ApiRegistry apis, Door door, TimeProvide
         var startedAt = time.GetTimestamp();
         var reader = new WireReader(frame, _names, WireReader.MaxElementsOfRequest);
         var header = RequestHeader.Read(ref reader);
+        reader.EndName();
         client.ClientId = header.ClientId ?? client.ClientId;
         if (apis.Find(header.ApiKey) is not { } route)
         {

@@ -126,6 +126,8 @@ public ref struct WireReader
 
     public Guid ReadUuid(string field = "uuid")
     {
+        // The arrays that follow belong to this id, and not to a string before it.
+        EndName();
         Span<byte> bytes = stackalloc byte[16];
         if (block.Length >= 16)
         {
@@ -175,6 +177,9 @@ public ref struct WireReader
             _ => throw new MalformedMessageException(field, $"a length of {size}; accepted: 0 to {WireSize.MaxString}"),
         };
     }
+
+    /// <summary>Says that the last string is not the name of the arrays that follow (<see cref="MaxRepeatedChars"/>).</summary>
+    public void EndName() => longName = 0;
 
     /// <summary>A copy: it may outlive the frame.</summary>
     public byte[] ReadBytes(bool compact, string field = "bytes") =>

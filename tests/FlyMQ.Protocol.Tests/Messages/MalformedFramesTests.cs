@@ -154,6 +154,17 @@ public sealed class MalformedFramesTests
     }
 
     [Fact]
+    public void Long_metadata_of_an_offset_is_not_the_name_of_the_next_topic()
+    {
+        var request = new OffsetCommitRequest
+        {
+            Topics = [new() { Partitions = [new() { CommittedMetadata = new string('m', 4096) }] }, new() { Partitions = [.. Enumerable.Range(0, 2000).Select(p => new OffsetCommitRequest.OffsetCommitRequestPartition { PartitionIndex = p })] }],
+        };
+        var reader = new WireReader(new ReadOnlySequence<byte>(MessageCodec.Write(request, 10)), mostElements: WireReader.MaxElementsOfRequest);
+        Assert.Equal(1999, OffsetCommitRequest.Read(ref reader, 10).Topics[1].Partitions[^1].PartitionIndex);
+    }
+
+    [Fact]
     public void More_than_ten_thousand_tagged_fields_are_refused()
     {
         Assert.Throws<MalformedMessageException>(() =>
