@@ -31,6 +31,11 @@ public interface ICoordinatorShard
     /// <param name="effects">Null while the partition is loaded.</param>
     void Apply(CoordinatorRecord record, ShardContext context, Effects? effects);
 
+    /// <summary>Does the long work that <see cref="Loaded"/> needs for an entry. The owner gives way between entries, and no session runs meanwhile.</summary>
+    void Prepare(string entry)
+    {
+    }
+
     /// <summary>The whole partition is loaded, and clients may come: sessions begin now.</summary>
     void Loaded(ShardContext context);
 

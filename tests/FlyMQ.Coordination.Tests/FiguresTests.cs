@@ -275,6 +275,22 @@ public class FiguresTests
         Assert.Equal([("orders", 3)], Assert.Single(figures).Uncommitted);
     }
 
+    /// <summary>A member id that was handed out keeps such a group rebalancing for half an hour.</summary>
+    [Fact]
+    public void A_group_whose_last_member_has_left_is_charged_for_the_assignment_until_its_next_record()
+    {
+        var shard = new GroupShard(new GroupOptions(), Guid.NewGuid);
+        shard.Apply(Record("g", "consumer", Assignment(("orders", [.. Enumerable.Range(0, Scene.Partitions)]))), Now, new Effects());
+        var group = Assert.Single(shard.Groups);
+        group.Remove(group.Members["m"]);
+        Assert.InRange(group.Bytes, Scene.Partitions * 200, long.MaxValue);
+
+        var empty = Record("g", "consumer", []);
+        empty.Value!.Members = [];
+        shard.Apply(empty, Now, new Effects());
+        Assert.Equal(0, group.Bytes);
+    }
+
     [Fact]
     public void Figures_have_the_partitions_without_a_commit_and_the_time_of_the_last_commit()
     {

@@ -350,6 +350,13 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
         try
         {
             var records = await _log.LoadAsync(_shard, Now(), GiveWayAsync, _stopping.Token).ConfigureAwait(false);
+            foreach (var entry in _shard.Entries)
+            {
+                _stopping.Token.ThrowIfCancellationRequested();
+                _shard.Prepare(entry);
+                await GiveWayAsync().ConfigureAwait(false);
+            }
+
             _shard.Loaded(Now());
             return records;
         }

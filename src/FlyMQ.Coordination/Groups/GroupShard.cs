@@ -300,6 +300,9 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
         }
     }
 
+    // The group keeps what it decodes.
+    public void Prepare(string entry) => _ = _groups[entry].Assigned;
+
     public void Loaded(ShardContext context)
     {
         _expirationBeginsMs = context.NowMs + options.ExpirationDelayMs;

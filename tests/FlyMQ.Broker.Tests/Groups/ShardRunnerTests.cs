@@ -621,6 +621,23 @@ public class ShardRunnerTests
 
     // A load has in memory what the log had in the past, so not all shards may load at once.
     [Fact]
+    public async Task Sessions_begin_after_the_assignments_of_a_loaded_shard_are_decoded()
+    {
+        var time = new FakeTimeProvider();
+        await using var scene = new ShardScene(time);
+        scene.Lead();
+        var member = await (await scene.LoadedAsync()).JoinAsync("g", "client", "");
+        var assignment = new ConsumerProtocolAssignment { AssignedPartitions = [new() { Topic = "orders", Partitions = [0] }] };
+        Assert.Equal(ErrorCode.None, await scene.SyncAsync(member, Protocol.Messages.VersionPrefixed.Encode(assignment, 1)));
+
+        scene.Decoding = () => time.Advance(TimeSpan.FromMinutes(1));
+        scene.Lead();
+        await scene.LoadedAsync();
+        Assert.Equal(GroupState.Stable, await scene.StateAsync("g"));
+        Assert.Equal(ErrorCode.None, await scene.HeartbeatAsync(member));
+    }
+
+    [Fact]
     public async Task A_shard_loads_when_it_has_a_place()
     {
         await using var scene = new ShardScene();

@@ -59,7 +59,14 @@ internal sealed class ShardScene : ITopicLookup, ITailMemory, IAsyncDisposable
         return TopicsAreGone ? null : Guid.AllBitsSet;
     }
 
-    public int PartitionsOf(string topic) => int.MaxValue;
+    /// <summary>Called whenever a group reads an assignment.</summary>
+    public Action? Decoding { get; set; }
+
+    public int PartitionsOf(string topic)
+    {
+        Decoding?.Invoke();
+        return int.MaxValue;
+    }
 
     // The scene settles all the time, or not at all.
     public void SettleSoon()

@@ -129,9 +129,9 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
     public long EmptySinceMs => IsEmpty && ProtocolType is not null ? StateSinceMs : 0;
 
     /// <summary>The memory that the group takes because it has members, or had some before a rebalance, about.</summary>
-    public long Bytes => OldRecordBytes + (Members.Count == 0
+    public long Bytes => OldRecordBytes + (_assignments?.Bytes ?? 0) + (Members.Count == 0
         ? 0
-        : OverheadBytes + (sizeof(char) * ((long)id.Length + (ProtocolType?.Length ?? 0))) + _totals.Bytes + (_assignments?.Bytes ?? 0));
+        : OverheadBytes + (sizeof(char) * ((long)id.Length + (ProtocolType?.Length ?? 0))) + _totals.Bytes);
 
     /// <summary>
     /// The memory that the last record takes during a rebalance, until the next record replaces it: members may have left since, or say something else. Those of a stable group share their
