@@ -462,11 +462,13 @@ internal sealed class ClientConnection
 
         share?.BeginHandling();
         Dispatched dispatched;
-        if (isLarge && answerBytes is null)
+        var api = RequestDispatcher.KeyOf(frame);
+        if (answerBytes is null && (isLarge ? _memory.TurnsFor(frame.Length, api) : _memory.TurnsOfListing(api)) is { } turns)
         {
-            // A request with a million names takes a thread for a second. Large requests take turns, so that the other threads serve other clients. Earlier answers do not wait with them.
+            // A request with a million names takes a thread for a second, and so may a small one that asks for everything. They take turns, so that the other threads serve other clients.
+            // Earlier answers do not wait with them. A small one keeps its place when its client goes, because a last commit may follow it.
             await FlushIfOwnerAsync().ConfigureAwait(false);
-            using var turn = await _memory.TurnsFor(frame.Length, RequestDispatcher.KeyOf(frame)).TakeAsync(frame.Length, _ending.Token).ConfigureAwait(false);
+            using var turn = await turns.TakeAsync(frame.Length, isLarge ? _ending.Token : CancellationToken.None).ConfigureAwait(false);
             if (Socket is not null)
             {
                 // A turn that is free comes at once, on the thread that polls other clients' sockets too.
@@ -474,7 +476,7 @@ internal sealed class ClientConnection
             }
 
             dispatched = Dispatch(frame, arrivedAt, share);
-            if (_memory.WaitsAtNames(dispatched.Api.Key))
+            if (isLarge && _memory.WaitsAtNames(api))
             {
                 // These keep the whole question and all answers in memory. Their turn lasts until they are done.
                 var asking = dispatched.Started.AsTask();

@@ -27,6 +27,13 @@ internal sealed class RequestMemory(long limit)
     private readonly Turns _quick = new(), _slow = new();
 
     // By API. Only what is in here waits for something else than a core.
+    // Each API has its own, so that clients who need metadata do not wait behind those who describe everything.
+    private readonly Dictionary<ApiKey, Turns> _listings = new[]
+    {
+        ApiKey.Metadata, ApiKey.DescribeTopicPartitions, ApiKey.DescribeProducers, ApiKey.DescribeLogDirs, ApiKey.DescribeConfigs, ApiKey.ListConfigResources, ApiKey.DescribeAcls,
+        ApiKey.DescribeClientQuotas, ApiKey.DescribeUserScramCredentials,
+    }.ToDictionary(api => api, _ => new Turns());
+
     private readonly Dictionary<ApiKey, Turns> _waitingAtNames = new()
     {
         [ApiKey.DescribeGroups] = new(), [ApiKey.DeleteGroups] = new(), [ApiKey.OffsetFetch] = new(),
@@ -54,6 +61,9 @@ internal sealed class RequestMemory(long limit)
     /// waits with them.
     /// </summary>
     public Turns TurnsFor(long requestBytes, ApiKey api) => !IsQuick(requestBytes) ? _slow : _waitingAtNames.GetValueOrDefault(api, _quick);
+
+    /// <summary>The turns of small requests to an API whose answer grows with what the broker holds. Null for other APIs.</summary>
+    public Turns? TurnsOfListing(ApiKey api) => _listings.GetValueOrDefault(api);
 
     /// <summary>Whether requests to this API wait for something at each name: a group's shard, a search, the disk. A push of metrics waits once, for its place among the heavy work.</summary>
     public bool WaitsAtNames(ApiKey api) => _waitingAtNames.ContainsKey(api);

@@ -11,20 +11,32 @@ namespace FlyMQ.Broker.Apis.Data;
 /// <summary>DescribeProducers (KIP-664): the idempotent producers that a partition remembers.</summary>
 internal sealed class DescribeProducersHandler(PartitionSet partitions) : IApiHandler<DescribeProducersRequest, DescribeProducersResponse>
 {
+    /// <summary>An answer that has so many producers takes no more partitions that have some. They get REQUEST_TIMED_OUT, and can be asked for in another request.</summary>
+    public const int MostProducers = 50_000;
+
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Read, AclResourceType.Topic));
 
-    public ValueTask<DescribeProducersResponse> HandleAsync(DescribeProducersRequest request, RequestContext context) => ValueTask.FromResult(new DescribeProducersResponse
+    public ValueTask<DescribeProducersResponse> HandleAsync(DescribeProducersRequest request, RequestContext context)
     {
-        Topics = [.. request.Topics.DistinctBy(t => t.Name).Select(t => new DescribeProducersResponse.TopicResponse { Name = t.Name, Partitions = Answers(t, context) })],
-    });
+        var response = new DescribeProducersResponse();
+        var described = 0;
+        foreach (var topic in request.Topics.DistinctBy(t => t.Name))
+        {
+            var mayRead = context.May(AclOperation.Read, Resource.Topic(topic.Name));
+            List<PartitionResponse> answers = [];
+            foreach (var index in topic.PartitionIndexes.Distinct(SeededComparer<int>.Instance))
+            {
+                answers.Add(mayRead ? Answer(topic.Name, index, hasRoom: described < MostProducers) : new PartitionResponse { PartitionIndex = index, ErrorCode = ErrorCode.TopicAuthorizationFailed });
+                described += answers[^1].ActiveProducers.Count;
+            }
 
-    private List<PartitionResponse> Answers(DescribeProducersRequest.TopicRequest asked, RequestContext context)
-    {
-        var mayRead = context.May(AclOperation.Read, Resource.Topic(asked.Name));
-        return [.. asked.PartitionIndexes.Distinct(SeededComparer<int>.Instance).Select(p => mayRead ? Answer(asked.Name, p) : new PartitionResponse { PartitionIndex = p, ErrorCode = ErrorCode.TopicAuthorizationFailed })];
+            response.Topics.Add(new DescribeProducersResponse.TopicResponse { Name = topic.Name, Partitions = answers });
+        }
+
+        return ValueTask.FromResult(response);
     }
 
-    private PartitionResponse Answer(string topic, int index)
+    private PartitionResponse Answer(string topic, int index, bool hasRoom)
     {
         if (partitions.Find(topic, index) is not { } partition)
         {
@@ -34,6 +46,11 @@ internal sealed class DescribeProducersHandler(PartitionSet partitions) : IApiHa
         if (!partition.View.IsLeader)
         {
             return new PartitionResponse { PartitionIndex = index, ErrorCode = ErrorCode.NotLeaderOrFollower };
+        }
+
+        if (!hasRoom && partition.ActiveProducers > 0)
+        {
+            return new PartitionResponse { PartitionIndex = index, ErrorCode = ErrorCode.RequestTimedOut, ErrorMessage = "The answer is full. Ask for fewer partitions at a time." };
         }
 
         return new PartitionResponse
