@@ -17,15 +17,41 @@ internal sealed class HealthConnection(Socket socket, HealthSources sources, int
     /// <summary>The time that each client has for its request, however many others come meanwhile.</summary>
     private static readonly TimeSpan TimeToAsk = TimeSpan.FromMilliseconds(5);
 
+    /// <summary>The time without a byte after which a client in the backlog has had its time. The kernel counts it in steps of up to 10 ms.</summary>
+    private const int SilentInBacklogMs = 15;
+
+    // Linux's TCP_INFO, and the place of tcpi_last_data_recv in it.
+    private const int TcpInfo = 11, SilentMsAt = 52;
+
     private readonly long _beganAt = Stopwatch.GetTimestamp();
-    private volatile bool _isBeingAnswered;
+    private volatile bool _isBusy;
+    private volatile bool _isAnswered;
     private volatile bool _isGivenUp;
 
     /// <summary>
     /// The connection waits for its client, to ask, to read or to close, and the client has had time to ask. From a whole request until the beginning of its answer is sent, the
     /// client waits for the broker.
     /// </summary>
-    public bool WaitsForClient => !_isBeingAnswered && !_isGivenUp && Stopwatch.GetElapsedTime(_beganAt) >= TimeToAsk && !HasUnread;
+    public bool WaitsForClient => !_isGivenUp && (_isAnswered || Stopwatch.GetElapsedTime(_beganAt) >= TimeToAsk) && !HasUnread && !_isBusy;
+
+    /// <summary>
+    /// True if the client has not finished its request, although it has had time in the backlog. Asked before the connection is served. Otherwise each of hundreds of such clients would get its
+    /// time again, while a prober waits behind them.
+    /// </summary>
+    public bool HasMissedItsTime()
+    {
+        try
+        {
+            Span<byte> bytes = stackalloc byte[MostBytes];
+            return OperatingSystem.IsLinux() && socket.GetRawSocketOption((int)SocketOptionLevel.Tcp, TcpInfo, bytes[..(SilentMsAt + sizeof(int))]) > SilentMsAt
+                && BitConverter.ToUInt32(bytes[SilentMsAt..]) >= SilentInBacklogMs && (socket.Available == 0 || HttpHead.EndOf(bytes[..socket.Receive(bytes, SocketFlags.Peek)]) <= 0);
+        }
+        catch (SocketException)
+        {
+            // The client has gone.
+            return true;
+        }
+    }
 
     /// <summary>Ends the wait for the client. Called by another thread.</summary>
     public void GiveUp()
@@ -51,6 +77,7 @@ internal sealed class HealthConnection(Socket socket, HealthSources sources, int
             if (answer is not null)
             {
                 Send(answer.ToBytes(withBody, time.GetUtcNow()));
+                _isAnswered = true;
                 Linger(hasMore);
             }
         }
@@ -80,7 +107,6 @@ internal sealed class HealthConnection(Socket socket, HealthSources sources, int
             length += read;
             if (HttpHead.EndOf(buffer.AsSpan(0, length)) is > 0 and var end)
             {
-                _isBeingAnswered = true;
                 return HttpHead.Parse(buffer.AsSpan(0, end)) is { } head
                     ? (HealthRoutes.Answer(head, sources, IsFromHere), head.Method != "HEAD", length > end)
                     : (HttpAnswer.Text(400, "the request is malformed"), true, true);
@@ -96,20 +122,15 @@ internal sealed class HealthConnection(Socket socket, HealthSources sources, int
     // Null when the time is over.
     private int? Read(Span<byte> buffer)
     {
-        if (Remaining() is not (> 0 and var left))
+        _isBusy = false;
+        if (Remaining() is not (> 0 and var left) || !socket.Poll(TimeSpan.FromMilliseconds(left), SelectMode.SelectRead))
         {
             return null;
         }
 
-        try
-        {
-            socket.ReceiveTimeout = left;
-            return socket.Receive(buffer);
-        }
-        catch (SocketException error) when (error.SocketErrorCode is SocketError.TimedOut or SocketError.WouldBlock)
-        {
-            return null;
-        }
+        // Before the bytes leave the socket, and WaitsForClient looks in the other order. Otherwise a prober could be given up while its request is read.
+        _isBusy = true;
+        return socket.Receive(buffer);
     }
 
     private void Send(ReadOnlySpan<byte> bytes)
@@ -118,7 +139,7 @@ internal sealed class HealthConnection(Socket socket, HealthSources sources, int
         {
             bytes = bytes[socket.Send(bytes[..Math.Min(bytes.Length, PieceBytes)])..];
             // The rest of a long answer may have to wait for a client that reads slowly.
-            _isBeingAnswered = false;
+            _isBusy = false;
         }
     }
 

@@ -14,7 +14,7 @@ internal sealed class HealthServer : IDisposable
     /// <summary>With one more, the oldest connection that waits for its client is closed, because clients that ask nothing, or stay after their answer, must not keep a prober out.</summary>
     public const int MostConnections = 16;
 
-    private const int StackBytes = 256 * 1024, RestAfterErrorMs = 100, RoomIntervalMs = 1;
+    private const int StackBytes = 256 * 1024, RestAfterErrorMs = 100, RoomIntervalMs = 1, IdleMs = 200;
 
     private readonly HealthSources _sources;
     private readonly int _timeoutMs;
@@ -23,6 +23,9 @@ internal sealed class HealthServer : IDisposable
     private readonly IReadOnlyList<Socket> _listeners;
     // In the order of their beginnings.
     private readonly LinkedList<HealthConnection> _connections = [];
+    // Connections for threads that have served another one. A new thread takes ten times as long, and a probe waits in the backlog behind all who came before it.
+    private readonly Queue<(Socket Socket, LinkedListNode<HealthConnection> Place)> _handedOver = [];
+    private int _idleThreads;
     private volatile bool _ended;
 
     /// <exception cref="SocketException">The address is in use, or is not this machine's.</exception>
@@ -42,6 +45,17 @@ internal sealed class HealthServer : IDisposable
     }
 
     public IReadOnlyList<IPEndPoint> Bound { get; }
+
+    private bool IsFull
+    {
+        get
+        {
+            lock (_connections)
+            {
+                return _connections.Count >= MostConnections;
+            }
+        }
+    }
 
     public void Dispose()
     {
@@ -76,10 +90,22 @@ internal sealed class HealthServer : IDisposable
 
     private void Start(Socket socket)
     {
-        var place = Add(new HealthConnection(socket, _sources, _timeoutMs, _time));
+        var connection = new HealthConnection(socket, _sources, _timeoutMs, _time);
+        if (IsFull && connection.HasMissedItsTime())
+        {
+            socket.Dispose();
+            return;
+        }
+
+        var place = Add(connection);
+        if (TryHandOver(socket, place))
+        {
+            return;
+        }
+
         try
         {
-            new Thread(() => Serve(socket, place), StackBytes) { Name = "flymq-health", IsBackground = true }.Start();
+            new Thread(() => ServeAll(socket, place), StackBytes) { Name = "flymq-health", IsBackground = true }.Start();
         }
         catch (OutOfMemoryException)
         {
@@ -89,7 +115,42 @@ internal sealed class HealthServer : IDisposable
         }
     }
 
-    // Nobody is refused. A client for whom there is no place yet waits in the backlog, for some milliseconds.
+    private bool TryHandOver(Socket socket, LinkedListNode<HealthConnection> place)
+    {
+        lock (_handedOver)
+        {
+            if (_idleThreads == _handedOver.Count)
+            {
+                return false;
+            }
+
+            _handedOver.Enqueue((socket, place));
+            Monitor.Pulse(_handedOver);
+            return true;
+        }
+    }
+
+    private void ServeAll(Socket socket, LinkedListNode<HealthConnection> place)
+    {
+        Serve(socket, place);
+        while (WaitForNext() is { } next)
+        {
+            Serve(next.Socket, next.Place);
+        }
+    }
+
+    private (Socket Socket, LinkedListNode<HealthConnection> Place)? WaitForNext()
+    {
+        lock (_handedOver)
+        {
+            _idleThreads++;
+            Monitor.Wait(_handedOver, IdleMs);
+            _idleThreads--;
+            return _handedOver.TryDequeue(out var next) ? next : null;
+        }
+    }
+
+    // A client for whom there is no place yet waits in the backlog, for some milliseconds.
     private LinkedListNode<HealthConnection> Add(HealthConnection connection)
     {
         lock (_connections)

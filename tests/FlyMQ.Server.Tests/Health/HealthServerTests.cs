@@ -290,6 +290,23 @@ public sealed class HealthServerTests : IDisposable
         }
     }
 
+    [Theory, InlineData("", true), InlineData("GET /li", true), InlineData("GET /live HTTP/1.1\r\n\r\n", false)]
+    public async Task A_client_has_missed_its_time_if_it_lay_in_the_backlog_without_a_whole_request(string sent, bool hasMissed)
+    {
+        var cancel = TestContext.Current.CancellationToken;
+        using var listener = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        listener.Listen();
+        using var client = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        await client.ConnectAsync(listener.LocalEndPoint!, cancel);
+        await client.SendAsync(System.Text.Encoding.ASCII.GetBytes(sent), cancel);
+        await Task.Delay(100, cancel);
+
+        using var accepted = await listener.AcceptAsync(cancel);
+        Assert.Equal(hasMissed, new HealthConnection(accepted, null!, 1000, TimeProvider.System).HasMissedItsTime());
+        Assert.Equal(sent.Length, accepted.Available);
+    }
+
     public static TheoryData<string> Nuisances =>
         ["says nothing", "sends half a request", "sends a byte too many", "sends a body without an end", "reads nothing", "ends its side", "does not end its side"];
 
