@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Measures what a part of the broker costs while it is written to, in CPU seconds per GB. One broker has the part on and another has it off. Both are loaded at the same time, because the speed of a
 # virtual machine changes from second to second by more than the part costs. Prints the median of the pairs' ratios, with its distribution-free interval.
-#   bench/cost.sh observability [PAIRS] [SECONDS]   a scrape each second, and traces of a tenth of the requests, sent to somebody who takes them
+#   bench/cost.sh observability [PAIRS] [SECONDS]   scrapes, health checks, and traces of a tenth of the requests, sent to somebody who takes them
 #   bench/cost.sh security [PAIRS] [SECONDS]        a client that has logged in, access rules, and the audit trail; without TLS
 # FLYMQ_BINARY=… measures another build than dist/flymq. BASELINE_BINARY=… is the one that runs with it off: an older build tells what counting itself costs.
 # Brokers on core 0, loads on core 1, 1 KiB records, 100 partitions, acks=all. The machine must be quiet.
@@ -28,7 +28,9 @@ user=
 if [ "$part" = observability ]; then
   taskset -c 1 "$load" sink --port 19318 > "$work/sink.log" 2>&1 &
   pids+=($!)
-  on=(--observability.metrics.listen 127.0.0.1:19094 --observability.tracing.enabled true --observability.tracing.sample_rate 0.1
+  # Each broker has half a core. So whatever goes by the clock comes half as often as by default, and costs as much for a GB as in a broker that has all of it.
+  on=(--observability.tracing.max_spans_per_second 500 --health.probe_interval_ms 2000 --health.canary_interval_ms 10000
+    --observability.metrics.listen 127.0.0.1:19094 --observability.tracing.enabled true --observability.tracing.sample_rate 0.1
     --observability.tracing.endpoint http://127.0.0.1:19318 --observability.tracing.protocol http/protobuf)
 else
   # Everything else is the same on both sides. The user is no super user, for whom no rule would be looked at.
@@ -53,7 +55,7 @@ measure() {
   pid=$(broker_pid "$port")
   [ "$port" = 19192 ] || login=$user
   if [ "$port$part" = 19092observability ]; then
-    while :; do taskset -c 1 curl -s -o /dev/null --compressed http://127.0.0.1:19094/metrics; sleep 1; done &
+    while :; do taskset -c 1 curl -s -o /dev/null --compressed http://127.0.0.1:19094/metrics; sleep 2; done &
     scraper=$!
   fi
   before=$(cpu "$pid")
