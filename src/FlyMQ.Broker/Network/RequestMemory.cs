@@ -26,7 +26,6 @@ internal sealed class RequestMemory(long limit)
 
     private readonly Turns _quick = new(), _slow = new();
 
-    // By API. Only what is in here waits for something else than a core.
     // Each API has its own, so that clients who need metadata do not wait behind those who describe everything.
     private readonly Dictionary<ApiKey, Turns> _listings = new[]
     {
@@ -34,6 +33,7 @@ internal sealed class RequestMemory(long limit)
         ApiKey.DescribeClientQuotas, ApiKey.DescribeUserScramCredentials,
     }.ToDictionary(api => api, _ => new Turns());
 
+    // By API. Only what is in here waits for something else than a core.
     private readonly Dictionary<ApiKey, Turns> _waitingAtNames = new()
     {
         [ApiKey.DescribeGroups] = new(), [ApiKey.DeleteGroups] = new(), [ApiKey.OffsetFetch] = new(),

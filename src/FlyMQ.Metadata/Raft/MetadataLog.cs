@@ -151,10 +151,12 @@ internal sealed class MetadataLog : SimpleStateMachine
     {
         await writer.WriteAsync(token).ConfigureAwait(false);
 #pragma warning disable RS0030 // The metadata folder is the library's own, and it does not tell the name of the file.
-        foreach (var path in Directory.EnumerateFiles(_folder, Unfinished).Where(path => !_left.Contains(path) && !PageFiles.TrySync(path)))
+        // A snapshot that a leader has sent may get its name meanwhile.
+        var failed = Directory.EnumerateFiles(_folder, Unfinished).FirstOrDefault(path => !_left.Contains(path) && !PageFiles.TrySync(path) && File.Exists(path));
 #pragma warning restore RS0030
+        if (failed is not null)
         {
-            throw new IOException($"The disk could not flush the snapshot {path}.");
+            throw new IOException($"The disk could not flush the snapshot {failed}.");
         }
     }
 
