@@ -10,11 +10,12 @@ namespace FlyMQ.Server.Admin;
 /// <summary>Answers requests: checks the password, finds the endpoint, asks for the right that it needs, and lets it answer.</summary>
 /// <param name="newClient">Makes the client of a new connection.</param>
 /// <param name="endpoints">Everything that clients can ask.</param>
-internal sealed class AdminApi(Func<IPEndPoint, AdminClient> newClient, IReadOnlyList<IAdminEndpoint> endpoints, AdminCounts counts, ILoggerFactory loggers)
+internal sealed class AdminApi(Func<IPEndPoint, AdminClient> newClient, IReadOnlyList<IAdminEndpoint> endpoints, AdminCounts counts, TimeProvider time, ILoggerFactory loggers)
 {
     private const string Methods = "GET, HEAD";
 
     private readonly AdminEvents _events = new(loggers.CreateLogger("FlyMQ.Admin"));
+    private readonly RequestRates _rates = new(time);
 
     public AdminCounts Counts => counts;
 
@@ -76,6 +77,11 @@ internal sealed class AdminApi(Func<IPEndPoint, AdminClient> newClient, IReadOnl
         if (!login.IsRight)
         {
             return Refusal(login, response);
+        }
+
+        if (_rates.Count(credentials.User) is { } wait)
+        {
+            return new HttpProblem(StatusCodes.Status429TooManyRequests, $"A user may send {RequestRates.MostPerMinute} requests in a minute. An export has all events at once.") { RetryAfter = wait };
         }
 
         if (endpoints.FirstOrDefault(e => e.Path == request.Path) is not { } endpoint)

@@ -211,7 +211,7 @@ internal sealed class BrokerHost : IRunningBroker
         _broker = new KafkaBroker(PartsOf(options, configs, handles, time, loggers, levels));
         _page = new MetricsPage(_broker, _metadata, Sections(options, ofStart, time, exports), options.Metrics.MaxSeries, options.Metrics.MaxBytes);
         // It listens before clients of Kafka's protocol are served, so that whoever waits for the broker finds the API, too.
-        _admin = options.Admin.Enabled ? AdminOf(options, loggers) : null;
+        _admin = options.Admin.Enabled ? AdminOf(options, time, loggers) : null;
         await _broker.StartAsync(cancellation);
         _admin?.Open();
 
@@ -224,12 +224,12 @@ internal sealed class BrokerHost : IRunningBroker
         ];
     }
 
-    private AdminListener AdminOf(BrokerOptions options, ILoggerFactory loggers)
+    private AdminListener AdminOf(BrokerOptions options, TimeProvider time, ILoggerFactory loggers)
     {
         var (folder, readers) = (options.Audit.Enabled ? options.Audit.Folder : null, new TrailReaders());
         var api = new AdminApi(
             remote => _broker.NewAdminClient(AdminKeys.Section.Name, remote),
-            [new AuditEventsEndpoint(OsFiles.Instance, folder, readers), new AuditExportEndpoint(OsFiles.Instance, folder, readers), new AuditHeadEndpoint(_audit)], _adminCounts, loggers);
+            [new AuditEventsEndpoint(OsFiles.Instance, folder, readers), new AuditExportEndpoint(OsFiles.Instance, folder, readers), new AuditHeadEndpoint(_audit)], _adminCounts, time, loggers);
         return new AdminListener(options.Admin.Listen, api, options.Admin.Tls ? () => _broker.AdminTls : null, loggers);
     }
 

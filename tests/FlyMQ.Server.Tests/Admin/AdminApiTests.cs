@@ -4,6 +4,7 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
 using FlyMQ.Broker.Logging;
+using FlyMQ.Server.Admin;
 using FlyMQ.Server.Composition;
 using FlyMQ.Server.Health;
 using FlyMQ.Server.Running;
@@ -174,6 +175,36 @@ public sealed class AdminApiTests : IDisposable
         using var head = new HttpRequestMessage(HttpMethod.Head, Export + "?format=csv");
         var headers = await client.SendAsync(head, TestContext.Current.CancellationToken);
         Assert.Equal(("text/csv; charset=utf-8", "attachment; filename=\"audit.csv\""), (headers.Content.Headers.ContentType!.ToString(), headers.Content.Headers.ContentDisposition!.ToString()));
+    }
+
+    [Fact]
+    public async Task A_user_who_asks_in_a_loop_is_told_how_long_to_wait()
+    {
+        await using var broker = await StartAsync();
+        using var client = Client(broker, Password);
+        var answered = 0;
+        var answer = await client.GetAsync(Head, TestContext.Current.CancellationToken);
+        for (; answer.IsSuccessStatusCode && answered <= 3 * RequestRates.MostPerMinute; answered++)
+        {
+            answer.Dispose();
+            answer = await client.GetAsync(Head, TestContext.Current.CancellationToken);
+        }
+
+        Assert.StartsWith("429 ", await ProblemAsync(answer, "3000 requests in a minute"), StringComparison.Ordinal);
+        Assert.InRange(answered, RequestRates.MostPerMinute, 3 * RequestRates.MostPerMinute);
+        Assert.InRange(answer.Headers.RetryAfter!.Delta!.Value.TotalSeconds, 1, 60);
+    }
+
+    [Fact]
+    public void The_limit_of_requests_is_for_each_user_and_ends_with_its_minute()
+    {
+        var time = new Exporters.ManualTime();
+        var rates = new RequestRates(time);
+        Assert.All(Enumerable.Range(0, RequestRates.MostPerMinute), _ => Assert.Null(rates.Count("anna")));
+        time.Advance(TimeSpan.FromSeconds(45));
+        Assert.Equal((TimeSpan.FromSeconds(15), null), (rates.Count("anna"), rates.Count("ben")));
+        time.Advance(TimeSpan.FromSeconds(15));
+        Assert.Null(rates.Count("anna"));
     }
 
     [Fact]
