@@ -387,7 +387,11 @@ public ref struct WireReader
 
         if (!Utf8.IsValid(utf8))
         {
-            throw new MalformedMessageException(field, "text that is not UTF-8");
+            // As in Kafka, such bytes become U+FFFD: librdkafka lets applications commit any bytes as metadata. That takes three bytes, and the text may have to be written again.
+            var replaced = Encoding.UTF8.GetString(utf8);
+            return Encoding.UTF8.GetByteCount(replaced) <= WireSize.MaxString
+                ? replaced
+                : throw new MalformedMessageException(field, $"text that is not UTF-8, and would have more than {WireSize.MaxString} bytes if it were");
         }
 
         var text = Encoding.UTF8.GetString(utf8);

@@ -193,7 +193,7 @@ public sealed class MalformedFramesTests
     [Fact]
     public void The_text_names_the_field_and_the_reason()
     {
-        var request = new ProduceRequest { TopicData = { new() { Name = "orders" } } };
+        var request = new ProduceRequest { TopicData = { new() { Name = new string('x', short.MaxValue) } } };
         var frame = MessageCodec.Write(request, 3);
         frame[^6] = 0xff;
 
@@ -203,7 +203,7 @@ public sealed class MalformedFramesTests
             ProduceRequest.Read(ref reader, 3);
         });
 
-        Assert.Equal("TopicProduceData.Name: text that is not UTF-8", e.Message);
+        Assert.Equal("TopicProduceData.Name: text that is not UTF-8, and would have more than 32767 bytes if it were", e.Message);
     }
 
     private static byte[] Mutate(byte[] valid, Random random)

@@ -59,17 +59,12 @@ public sealed class StringCacheTests
     }
 
     [Fact]
-    public void Text_that_is_not_UTF8_is_not_let_through_by_the_cache()
+    public void Text_that_is_not_UTF8_is_the_same_each_time()
     {
         var strings = new StringCache();
-        Assert.Throws<MalformedMessageException>(Read);
-        Assert.Throws<MalformedMessageException>(Read);
+        Assert.Equal(("\uFFFD(", "\uFFFD("), (Read(), Read()));
 
-        void Read()
-        {
-            var reader = new WireReader(new byte[] { 3, 0xc3, 0x28 }, strings);
-            reader.ReadString(compact: true);
-        }
+        string Read() => new WireReader(new byte[] { 3, 0xc3, 0x28 }, strings).ReadString(compact: true);
     }
 
     private static ProduceRequest Read(byte[] frame, StringCache strings)

@@ -67,9 +67,16 @@ public sealed class WirePrimitivesTests
     [Theory]
     [InlineData("fffe")] // a length of -2
     [InlineData("0005616263")] // longer than what is left
-    [InlineData("0002c328")] // not UTF-8
     [InlineData("ffff")] // null where none may be
     public void A_bad_string_is_refused(string hex) => Refused(hex, "string", (ref WireReader r) => r.ReadString(compact: false));
+
+    [Fact]
+    public void Bytes_that_are_not_UTF8_become_replacement_characters()
+    {
+        var names = new StringCache();
+        Assert.Equal("M\uFFFDller", new WireReader(new ReadOnlySequence<byte>(Convert.FromHexString("00064dfc6c6c6572")), names).ReadString(compact: false));
+        Assert.Equal("\uFFFD(", new WireReader(Convert.FromHexString("0002c328")).ReadString(compact: false));
+    }
 
     [Theory]
     [InlineData("ffffffff0f")] // 2^32 - 2 bytes
