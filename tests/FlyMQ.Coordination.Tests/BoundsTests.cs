@@ -159,6 +159,43 @@ public class BoundsTests
     }
 
     [Fact]
+    public void A_member_makes_no_room_by_joining_again_under_a_shorter_client_id()
+    {
+        var scene = new Scene(new GroupOptions());
+        for (var i = 0; i < 20; i++)
+        {
+            var first = scene.Client(new string('c', 30_000), $"{i}");
+            first.Join();
+            var again = scene.Client("c", $"{i}");
+            again.MemberId = first.MemberId;
+            for (var bytes = 50_000; bytes < 900_000 && first.Error == ErrorCode.None; bytes += 50_000)
+            {
+                Say(again, bytes);
+                again.Join();
+            }
+        }
+
+        Assert.InRange(scene.Memory.Used, scene.Memory.Limit, 2 * scene.Memory.Limit + 2);
+    }
+
+    [Fact]
+    public void A_commit_makes_no_room_by_naming_a_partition_again_and_again()
+    {
+        var scene = new Scene();
+        var metadata = new string('m', 4000);
+        OffsetToCommit At(string topic, int partition, string text) => new(topic, partition, 1, -1, text, default);
+        Assert.Equal(ErrorCode.None, scene.Commit("g", "large", 0, 1, metadata));
+        for (var round = 0; round < 10; round++)
+        {
+            OffsetToCommit[] offsets = [.. Enumerable.Repeat(At("large", 0, ""), 120), .. Enumerable.Range(0, 100).Select(p => At($"t{round}", p, metadata)), At("large", 0, metadata)];
+            Assert.Equal(ErrorCode.None, scene.Decide(effects => scene.Shard.CommitOffsets("g", -1, "", null, offsets, new ErrorCode[offsets.Length], effects, scene.Context)));
+        }
+
+        Assert.InRange(scene.OffsetMemory.Used, scene.OffsetMemory.Limit / 2, scene.OffsetMemory.Limit);
+        Assert.Equal(metadata, scene.CommittedOffset("g", "large", 0)!.Metadata);
+    }
+
+    [Fact]
     public void Protocols_count_as_memory_even_if_they_say_nothing()
     {
         var scene = new Scene();

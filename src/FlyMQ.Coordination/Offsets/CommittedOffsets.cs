@@ -87,7 +87,8 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
                 continue;
             }
 
-            added += more;
+            // Room that an entry frees does not count. The request may name its partition again, and take it back.
+            added += Math.Max(0, more);
             effects.Records.Add(new OffsetRecord(group, offset.Topic, offset.Partition, value));
         }
 

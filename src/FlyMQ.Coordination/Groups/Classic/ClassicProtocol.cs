@@ -301,7 +301,10 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
     private ErrorCode RoomProblem(ClassicGroup group, JoinRequest request, ShardContext context)
     {
         var before = group.Members.GetValueOrDefault(request.InstanceId is null ? request.MemberId : group.Instances.GetValueOrDefault(request.InstanceId, ""));
-        var member = NewMember(request, before?.Id ?? request.MemberId);
+        // A member keeps its assignment, and the ids of its first join unless it is replaced.
+        var told = before is not null && request.MemberId.Length > 0 ? request with { InstanceId = before.InstanceId, ClientId = before.ClientId, ClientHost = before.ClientHost } : request;
+        var member = NewMember(told, before?.Id ?? request.MemberId);
+        member.Assignment = before?.Assignment ?? [];
         var others = group.LeastRecordBytes - (before?.LeastRecordBytes ?? 0);
         return others + member.LeastRecordBytes > context.MaxRecordBytes ? ErrorCode.GroupMaxSizeReached
             : !memory.HasRoomFor(member.Bytes - (before?.Bytes ?? 0), isKnown: before is not null) ? ErrorCode.CoordinatorNotAvailable
