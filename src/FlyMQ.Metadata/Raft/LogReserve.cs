@@ -36,8 +36,7 @@ internal sealed class LogReserve
         _dataEnd = EndOf(_data, DataPageBytes);
         _dataPages = _dataEnd / DataPageBytes;
         _metadataPages = EndOf(_metadata, MetadataPageBytes) / MetadataPageBytes;
-        Extend(ref _dataPages, _dataPages + 1 + DataPagesAhead, _data, DataPageBytes);
-        Extend(ref _metadataPages, _metadataPages + 1 + MetadataPagesAhead, _metadata, MetadataPageBytes);
+        ExtendPast(_dataPages, _metadataPages);
     }
 
     /// <summary>Takes room for one more entry.</summary>
@@ -53,8 +52,12 @@ internal sealed class LogReserve
         {
             var dataPage = (_dataEnd + bytes) / DataPageBytes;
             var metadataPage = (lastIndex + pending + 2) * MetadataEntryBytes / MetadataPageBytes;
-            Extend(ref _dataPages, dataPage + 1 + DataPagesAhead, _data, DataPageBytes);
-            Extend(ref _metadataPages, metadataPage + 1 + MetadataPagesAhead, _metadata, MetadataPageBytes);
+            if (_dataPages <= dataPage + DataPagesAhead || _metadataPages <= metadataPage + MetadataPagesAhead)
+            {
+                // The caller's thread may poll sockets, or have a turn that other requests wait for.
+                await Task.Run(() => ExtendPast(dataPage, metadataPage)).ConfigureAwait(false);
+            }
+
             if (_dataPages <= dataPage + (mayUseAll ? 0 : DataPagesAhead / 2) || _metadataPages <= metadataPage + (mayUseAll ? 0 : MetadataPagesAhead / 2))
             {
                 return false;
@@ -67,6 +70,12 @@ internal sealed class LogReserve
         {
             _turn.Release();
         }
+    }
+
+    private void ExtendPast(long dataPage, long metadataPage)
+    {
+        Extend(ref _dataPages, dataPage + 1 + DataPagesAhead, _data, DataPageBytes);
+        Extend(ref _metadataPages, metadataPage + 1 + MetadataPagesAhead, _metadata, MetadataPageBytes);
     }
 
     // Everything after the last byte that is not zero is free to be written.

@@ -44,7 +44,7 @@ internal static partial class PageFiles
     {
         if (Flush(file) != 0)
         {
-            throw new IOException("fsync failed.");
+            throw new IOException($"fsync failed: {Marshal.GetLastPInvokeErrorMessage()}");
         }
     }
 
@@ -59,6 +59,6 @@ internal static partial class PageFiles
     [LibraryImport("libc", EntryPoint = "posix_fallocate")]
     private static partial int Allocate(SafeHandle descriptor, long offset, long length);
 
-    [LibraryImport("libc", EntryPoint = "fsync")]
+    [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
     private static partial int Flush(SafeHandle descriptor);
 }

@@ -1,0 +1,55 @@
+using FlyMQ.Compatibility.Brokers;
+using FlyMQ.Compatibility.Health;
+using FlyMQ.Compatibility.Wire;
+
+namespace FlyMQ.Compatibility.Durability;
+
+public sealed class HangingMetadataDisk
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+
+    [Fact]
+    public async Task Clients_that_change_nothing_are_served_while_the_metadata_log_waits_for_its_next_page()
+    {
+        SuiteEnvironment.OnlyFlyMQ();
+        var cancel = TestContext.Current.CancellationToken;
+        await using var broker = await BrokerProcess.StartAsync(new BrokerSettings { FlyMQ = new Dictionary<string, string> { ["audit.enabled"] = "false" } });
+        using var producer = await WordProducer.OpenAsync(broker);
+        await producer.UntilAsync(WordProducer.None);
+        var pages = Path.Combine(broker.DataFolder, "metadata", "log", "metadata");
+        var next = Path.Combine(pages, $"{Directory.GetFiles(pages).Length}.new");
+        using var changing = await RawConnection.OpenAsync(broker.Port, cancel);
+        await using (await FailingCalls.HangingAsync(broker, next))
+        {
+            for (var i = 0; !File.Exists(next); i++)
+            {
+                await changing.SendAsync(SetRetention(100_000_000 + i, validateOnly: false), cancel);
+                var answer = changing.ReceiveAsync(cancel);
+                while (!answer.IsCompleted && !File.Exists(next))
+                {
+                    await Task.Delay(1, cancel);
+                }
+            }
+
+            // Several, because the threads that poll sockets share the connections.
+            for (var i = 0; i < 2 * Environment.ProcessorCount; i++)
+            {
+                using var other = await RawConnection.OpenAsync(broker.Port, cancel);
+                await other.SendAsync(SetRetention(200_000_000, validateOnly: true), cancel);
+                // Behind correlation id, throttle time and the number of resources.
+                Assert.Equal(0, new FrameReader(await other.ReceiveAsync(cancel).WaitAsync(Patience, cancel)).Skip(4 + 4 + 4).Int16());
+            }
+
+            await producer.UntilAsync(WordProducer.None);
+        }
+
+        await producer.VerifyAsync(broker);
+    }
+
+    private static byte[] SetRetention(int ms, bool validateOnly)
+    {
+        const sbyte topic = 2, set = 0;
+        return Frames.Header(Frames.IncrementalAlterConfigs, 0, 1)
+            .Int32(1).Int8(topic).String(WordProducer.Topic).Int32(1).String("retention.ms").Int8(set).String($"{ms}").Int8(validateOnly ? (sbyte)1 : (sbyte)0).ToFrame();
+    }
+}
