@@ -209,7 +209,7 @@ internal sealed class StoreRecovery
         if (_topicOf(id) is not null && _folders.HasRecords(folder))
         {
             throw new IOException(
-                $"{folder} has records, and {Path.Combine(_options.DataDir, StoreCheckpoint.FileName)} does not know it. No record was deleted. Restore the whole data folder from one backup, or move this folder away.");
+                $"{folder} has records, and {Path.Combine(_options.DataDir, StoreCheckpoint.FileName)} does not know it. No record was deleted. Restore the whole data folder from one backup.");
         }
     }
 
