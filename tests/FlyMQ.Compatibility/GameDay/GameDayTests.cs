@@ -114,10 +114,9 @@ public sealed class GameDayTests : IAsyncDisposable
         }
     }
 
-    // A single look may see a passing state. A broker that crashes again and again is down, then starting, and only then well enough for the verdict of its alert.
     private async Task CheckFirstRowAsync(PrometheusServer prometheus, Stage stage, int verdict)
     {
-        var until = _clock.Minute + _clock.Slack;
+        var until = _clock.Minute + (stage.Situation.ComesAndGoes ? _clock.Slack : 0);
         var untruth = await UntruthOfFirstRowAsync(prometheus, stage, verdict);
         while (untruth is not null && _clock.Minute < until)
         {

@@ -16,7 +16,10 @@ internal static class Situations
     public static IReadOnlyList<Situation> All { get; } =
     [
         new("The broker is killed", s => s.InServiceAsync(s.Broker.KillAsync)) { Alert = "FlyMQBrokerDown", Within = 2 },
-        new("The broker crashes and is restarted, again and again", s => s.InServiceAsync(() => CrashAsync(s))) { Alert = "FlyMQBrokerRestarts", Within = 20, Shows = ("Restarts", 3, 5) },
+        new("The broker crashes and is restarted, again and again", s => s.InServiceAsync(() => CrashAsync(s)))
+        {
+            Alert = "FlyMQBrokerRestarts", Within = 20, Shows = ("Restarts", 3, 5), ComesAndGoes = true,
+        },
 
         new("Another program fills the disk at once", s => s.InServiceAsync(() => s.FillAsync((int)(new DriveInfo(s.Disk.FromOutside).AvailableFreeSpace >> 20) - Stage.ReserveMegabytes + 2)))
         {
