@@ -33,6 +33,20 @@ internal sealed class FetchSessions(int places, TimeProvider time, Random ids)
         }
     }
 
+    /// <summary>The size of the session that a request goes on with; 0 if there is none.</summary>
+    public int PlacesOf(FetchRequest request)
+    {
+        if (request.SessionEpoch is InitialEpoch or FinalEpoch)
+        {
+            return 0;
+        }
+
+        lock (_lock)
+        {
+            return _sessions.GetValueOrDefault(request.SessionId)?.Places ?? 0;
+        }
+    }
+
     /// <summary>Finds or begins the session of a request, and the partitions to read for it.</summary>
     public FetchContext Enter(FetchRequest request, bool usesTopicIds)
     {

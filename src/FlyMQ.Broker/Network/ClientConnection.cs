@@ -60,9 +60,9 @@ internal sealed class ClientConnection
     private long _partReceivedAt;
     private long _lastActive;
     private long _turnBegan;
-    // About the request that the receive loop has served last: whether the input is already past its frame, and whether it had records.
+    // About the request that the receive loop has served last: whether the input is already past its frame, and whether it took a turn.
     private bool _isFrameGivenBack;
-    private bool _hadRecords;
+    private bool _tookTurn;
     private volatile bool _draining;
     private volatile bool _failed;
     private volatile bool _stalled;
@@ -268,7 +268,7 @@ internal sealed class ClientConnection
         using var share = _memory.Begin();
         Volatile.Write(ref _partReceivedAt, 0);
         _arriving = share;
-        _stalled = false;
+        (_stalled, _tookTurn) = (false, false);
         _progress.Begin();
         // The answer is estimated again whenever twice as much of the request is here. A client may send its bytes one by one.
         var estimatedFrom = Frame.SizePrefix + sizeof(short);
@@ -285,11 +285,6 @@ internal sealed class ClientConnection
                     share.StopGrowing();
                     await ServeAsync(buffer.Slice(Frame.SizePrefix, size), _time.GetTimestamp(), share).ConfigureAwait(false);
                     _isFrameGivenBack = false;
-                    if (!_hadRecords && !RequestMemory.IsQuick(size))
-                    {
-                        _memory.Leftovers.Look();
-                    }
-
                     return;
                 }
 
@@ -337,6 +332,11 @@ internal sealed class ClientConnection
         finally
         {
             _progress.End();
+            // A request that turns out malformed at its end leaves as much behind.
+            if (_tookTurn && !RequestTurns.IsQuick(size))
+            {
+                _memory.Leftovers.Look();
+            }
         }
     }
 
@@ -450,43 +450,24 @@ internal sealed class ClientConnection
     }
 
     /// <param name="share">The memory that a large request is charged for. It is given back with the frame.</param>
-    /// <returns>Null when the request failed and the connection has to end.</returns>
+    /// <returns>Null when the request was dropped, or has failed and the connection has to end.</returns>
     private async ValueTask<Pending?> StartAsync(ReadOnlySequence<byte> frame, long arrivedAt, RequestMemory.Share? share)
     {
-        var isLarge = frame.Length > UnchargedRequestBytes;
-        var answerBytes = _dispatcher.AnswerBytes(frame, MaxPendingBytes);
+        var chargedBytes = Math.Max(MaxPendingBytes, frame.Length);
+        var answerBytes = _dispatcher.AnswerBytes(frame, chargedBytes);
         if (Volatile.Read(ref _pendingCount) != 0 && !MayStartBeforeAnswers(answerBytes))
         {
             await AllAnsweredAsync().ConfigureAwait(false);
         }
 
         share?.BeginHandling();
-        Dispatched dispatched;
-        var api = RequestDispatcher.KeyOf(frame);
-        if (answerBytes is null && (isLarge ? _memory.TurnsFor(frame.Length, api) : _memory.TurnsOfListing(api)) is { } turns)
+        var line = answerBytes is null ? _memory.Turns.LineOf(RequestDispatcher.KeyOf(frame), frame.Length)
+            : answerBytes > chargedBytes ? _memory.Turns.LineOfWideProduce(frame.Length)
+            : null;
+        _tookTurn = line is not null;
+        if ((line is null ? Dispatch(frame, arrivedAt, share) : await DispatchInTurnAsync(line.Value, frame, arrivedAt, share).ConfigureAwait(false)) is not { } dispatched)
         {
-            // A request with a million names takes a thread for a second, and so may a small one that asks for everything. They take turns, so that the other threads serve other clients.
-            // Earlier answers do not wait with them. A small one keeps its place when its client goes, because a last commit may follow it.
-            await FlushIfOwnerAsync().ConfigureAwait(false);
-            using var turn = await turns.TakeAsync(frame.Length, isLarge ? _ending.Token : CancellationToken.None).ConfigureAwait(false);
-            if (Socket is not null)
-            {
-                // A turn that is free comes at once, on the thread that polls other clients' sockets too.
-                await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-            }
-
-            dispatched = Dispatch(frame, arrivedAt, share);
-            if (isLarge && _memory.WaitsAtNames(api))
-            {
-                // These keep the whole question and all answers in memory. Their turn lasts until they are done.
-                var asking = dispatched.Started.AsTask();
-                dispatched = dispatched with { Started = new ValueTask<StartedRequest>(asking) };
-                await ((Task)asking).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-        }
-        else
-        {
-            dispatched = Dispatch(frame, arrivedAt, share);
+            return null;
         }
 
         StartedRequest started;
@@ -532,6 +513,35 @@ internal sealed class ClientConnection
         return new Pending(dispatched, started.Answer, answerBytes ?? 0);
     }
 
+    /// <returns>Null when the request was dropped. What its client sent after it is carried out all the same, such as a last commit.</returns>
+    private async ValueTask<Dispatched?> DispatchInTurnAsync(RequestTurns.Line line, ReadOnlySequence<byte> frame, long arrivedAt, RequestMemory.Share? share)
+    {
+        // Earlier answers do not wait with it.
+        await FlushIfOwnerAsync().ConfigureAwait(false);
+        using var turn = await line.Turns.TryTakeAsync(frame.Length, line.EndsWithClient ? _ending.Token : CancellationToken.None).ConfigureAwait(false);
+        if (turn is null)
+        {
+            GiveBack(frame, share);
+            return null;
+        }
+
+        if (Socket is not null)
+        {
+            // A turn that is free comes at once, on the thread that polls other clients' sockets too.
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        }
+
+        var dispatched = Dispatch(frame, arrivedAt, share);
+        if (!line.LastsUntilStarted)
+        {
+            return dispatched;
+        }
+
+        var starting = dispatched.Started.AsTask();
+        await ((Task)starting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return dispatched with { Started = new ValueTask<StartedRequest>(starting) };
+    }
+
     /// <summary>Whether a request may start while answers before it are not sent yet.</summary>
     /// <param name="answerBytes">The memory of its own answer. Null if it is not pipelined.</param>
     private bool MayStartBeforeAnswers(long? answerBytes) => answerBytes is { } bytes && Volatile.Read(ref _pendingBytes) + bytes <= MaxPendingBytes;
@@ -539,8 +549,7 @@ internal sealed class ClientConnection
     private Dispatched Dispatch(in ReadOnlySequence<byte> frame, long arrivedAt, RequestMemory.Share? share)
     {
         var dispatched = _dispatcher.Start(frame, _client, arrivedAt, _ending.Token);
-        _hadRecords = dispatched.NeedsFrame;
-        if (!_hadRecords && (share is not null || !dispatched.Started.IsCompleted))
+        if (!dispatched.NeedsFrame && (share is not null || !dispatched.Started.IsCompleted))
         {
             // The request is decoded, and may wait for days: a fetch for records, a member for its group.
             GiveBack(frame, share);

@@ -27,12 +27,12 @@ internal sealed class Leftovers(Func<long> heapBytes, Func<long> allocatedBytes,
     {
     }
 
-    /// <summary>Called when a large request is answered. Collects when as much as half of the heap was allocated since the last time, so that the work is worth what it frees.</summary>
+    /// <summary>Called when a large request is answered. Collects when as much as a quarter of the heap was allocated since the last time. So the work is worth what it frees, and the heap grows by a third at most.</summary>
     public void Look()
     {
         var before = Volatile.Read(ref _allocatedBefore);
         var allocated = allocatedBytes();
-        if (allocated - before >= LeastBytes && allocated - before >= heapBytes() / 2 && Interlocked.CompareExchange(ref _allocatedBefore, allocated, before) == before)
+        if (allocated - before >= LeastBytes && allocated - before >= heapBytes() / 4 && Interlocked.CompareExchange(ref _allocatedBefore, allocated, before) == before)
         {
             collect();
         }

@@ -1,5 +1,4 @@
 using FlyMQ.Broker.Dispatch;
-using FlyMQ.Protocol;
 
 namespace FlyMQ.Broker.Network;
 
@@ -21,26 +20,6 @@ internal sealed class RequestMemory(long limit)
     /// <summary>Waiting responses may be this part of the limit at most, because their objects take several times their bytes.</summary>
     private const int WaitingPart = 8;
 
-    /// <summary>Requests up to this size are worked on in a tenth of a second. They do not wait for larger ones, which may take seconds.</summary>
-    private const int QuickBytes = 512 << 10;
-
-    private readonly Turns _quick = new(), _slow = new();
-
-    // Each API has its own, so that clients who need metadata do not wait behind those who describe everything.
-    private readonly Dictionary<ApiKey, Turns> _listings = new[]
-    {
-        ApiKey.Metadata, ApiKey.DescribeTopicPartitions, ApiKey.DescribeProducers, ApiKey.DescribeLogDirs, ApiKey.DescribeConfigs, ApiKey.ListConfigResources, ApiKey.DescribeAcls,
-        ApiKey.DescribeClientQuotas, ApiKey.DescribeUserScramCredentials,
-    }.ToDictionary(api => api, _ => new Turns());
-
-    // By API. Only what is in here waits for something else than a core.
-    private readonly Dictionary<ApiKey, Turns> _waitingAtNames = new()
-    {
-        [ApiKey.DescribeGroups] = new(), [ApiKey.DeleteGroups] = new(), [ApiKey.OffsetFetch] = new(),
-        [ApiKey.ListOffsets] = new(), [ApiKey.DeleteRecords] = new(), [ApiKey.Metadata] = new(),
-        [ApiKey.PushTelemetry] = new(),
-    };
-
     private readonly Lock _lock = new();
     private readonly LinkedList<Share> _growing = [];
     private readonly LinkedList<Share> _waitingRequests = [], _waitingResponses = [];
@@ -56,19 +35,8 @@ internal sealed class RequestMemory(long limit)
     /// <summary>Has the objects of large requests collected once they are answered.</summary>
     public Leftovers Leftovers { get; } = new();
 
-    /// <summary>
-    /// Lets connections handle large requests one after the other: a quick one, and one that is not. Quick requests that wait at their names have turns for each API, so that nobody else
-    /// waits with them.
-    /// </summary>
-    public Turns TurnsFor(long requestBytes, ApiKey api) => !IsQuick(requestBytes) ? _slow : _waitingAtNames.GetValueOrDefault(api, _quick);
-
-    /// <summary>The turns of small requests to an API whose answer grows with what the broker holds. Null for other APIs.</summary>
-    public Turns? TurnsOfListing(ApiKey api) => _listings.GetValueOrDefault(api);
-
-    /// <summary>Whether requests to this API wait for something at each name: a group's shard, a search, the disk. A push of metrics waits once, for its place among the heavy work.</summary>
-    public bool WaitsAtNames(ApiKey api) => _waitingAtNames.ContainsKey(api);
-
-    public static bool IsQuick(long requestBytes) => requestBytes <= QuickBytes;
+    /// <summary>Lets connections handle costly requests one after the other.</summary>
+    public RequestTurns Turns { get; } = new();
 
     /// <summary>Requests and responses that wait for room.</summary>
     public int Waiting

@@ -13,9 +13,15 @@ internal sealed class Turns
     private bool _isOldestNext;
 
     /// <summary>Waits for the turn of a request of so many bytes. Dispose the result to let the next one begin.</summary>
-    public async ValueTask<Turn> TakeAsync(long bytes, CancellationToken cancellation)
+    /// <exception cref="OperationCanceledException">The wait was cancelled.</exception>
+    public async ValueTask<Turn> TakeAsync(long bytes, CancellationToken cancellation) =>
+        await TryTakeAsync(bytes, cancellation).ConfigureAwait(false) ?? throw new OperationCanceledException(cancellation);
+
+    /// <inheritdoc cref="TakeAsync" path="/summary"/>
+    /// <returns>Null when the wait was cancelled.</returns>
+    public async ValueTask<Turn?> TryTakeAsync(long bytes, CancellationToken cancellation)
     {
-        var granted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        TaskCompletionSource granted;
         lock (_lock)
         {
             if (!_isTaken)
@@ -24,13 +30,19 @@ internal sealed class Turns
                 return new Turn(this);
             }
 
+            if (cancellation.IsCancellationRequested)
+            {
+                return null;
+            }
+
+            granted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             _waiting.Add(new Waiting(bytes, granted));
         }
 
         // A client that has gone leaves its place in the queue, where it is passed over.
         using var gone = cancellation.UnsafeRegister(static state => ((TaskCompletionSource)state!).TrySetCanceled(), granted);
-        await granted.Task.ConfigureAwait(false);
-        return new Turn(this);
+        await granted.Task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return granted.Task.IsCanceled ? null : new Turn(this);
     }
 
     private void Next()

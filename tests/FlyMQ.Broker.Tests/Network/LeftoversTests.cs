@@ -5,7 +5,7 @@ namespace FlyMQ.Broker.Tests.Network;
 public sealed class LeftoversTests
 {
     [Fact]
-    public void Heap_is_collected_when_half_of_it_may_be_left_over()
+    public void Heap_is_collected_when_a_quarter_of_it_may_be_left_over()
     {
         long heapMb = 10, allocatedMb = 0;
         var collectedAt = new List<long>();
@@ -23,6 +23,6 @@ public sealed class LeftoversTests
             leftovers.Look();
         }
 
-        Assert.Equal([32, 64, 96, 596, 1096], collectedAt);
+        Assert.Equal([32, 64, 96, 346, 596, 846, 1096], collectedAt);
     }
 }

@@ -85,7 +85,7 @@ public sealed class ReceivingTests : IDisposable
             7, correlationId: 1);
         await SendAsync(large);
 
-        var next = _memory.TurnsFor(large.Length, ApiKey.ListOffsets).TakeAsync(large.Length, CancellationToken.None).AsTask();
+        var next = _memory.Turns.LineOf(ApiKey.ListOffsets, large.Length)!.Value.Turns.TakeAsync(large.Length, CancellationToken.None).AsTask();
         Assert.False(next.IsCompleted);
         _offsets.Answer.SetResult(new ListOffsetsResponse());
         (await next.WaitAsync(Patience)).Dispose();
@@ -103,12 +103,61 @@ public sealed class ReceivingTests : IDisposable
         var large = Encoded(new PushTelemetryRequest { Metrics = new byte[100_000] }, 0, correlationId: 1);
         await SendAsync(large);
 
-        var next = _memory.TurnsFor(large.Length, ApiKey.PushTelemetry).TakeAsync(large.Length, CancellationToken.None).AsTask();
+        var next = _memory.Turns.LineOf(ApiKey.PushTelemetry, large.Length)!.Value.Turns.TakeAsync(large.Length, CancellationToken.None).AsTask();
         Assert.False(next.IsCompleted);
         _push.Answer.SetResult(new PushTelemetryResponse());
         (await next.WaitAsync(Patience)).Dispose();
         Frame.ReadResponse<PushTelemetryResponse>(await ReceiveAsync(), 0, out var answered);
         Assert.Equal(1, answered);
+        await _sent.Writer.CompleteAsync();
+        await serving.WaitAsync(Patience);
+    }
+
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(300, false)]
+    public async Task Produce_keeps_a_turn_until_it_is_appended_if_its_answer_is_larger_than_itself(int batchBytes, bool takesTurn)
+    {
+        var serving = Connection().RunAsync();
+        var request = ProduceTo(6);
+        request.TopicData[0].PartitionData = [.. Enumerable.Range(0, 2000).Select(i => new ProduceRequest.PartitionProduceData { Index = i, Records = new ReadOnlySequence<byte>(new byte[batchBytes]) })];
+        var wide = Encoded(request, 8, correlationId: 1);
+        _produce.Room = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await SendAsync(wide);
+
+        var next = _memory.Turns.LineOfWideProduce(wide.Length).Turns.TakeAsync(wide.Length, CancellationToken.None).AsTask();
+        Assert.Equal((1, takesTurn), (_produce.Started, !next.IsCompleted));
+        _produce.Room.SetResult();
+        (await next.WaitAsync(Patience)).Dispose();
+        _produce.Answer.SetResult();
+        await AreAnsweredAsync(1);
+        await _sent.Writer.CompleteAsync();
+        await serving.WaitAsync(Patience);
+    }
+
+    [Fact]
+    public async Task Listing_of_a_client_that_has_gone_does_not_wait_for_its_turn_and_the_next_request_is_carried_out()
+    {
+        using var taken = await _memory.Turns.LineOf(ApiKey.Metadata, 20)!.Value.Turns.TakeAsync(20, CancellationToken.None);
+        var serving = Connection().RunAsync();
+        await SendAsync((byte[])[.. Encoded(new MetadataRequest { Topics = [] }, 12, correlationId: 1), .. Encoded(new HeartbeatRequest(), 4, correlationId: 2)]);
+        Assert.Equal(0, _pausing.Handled);
+
+        await _closed.CancelAsync();
+        await _sent.Writer.CompleteAsync();
+        await serving.WaitAsync(Patience);
+        Assert.Equal(1, _pausing.Handled);
+    }
+
+    // A long name counts once for each element of the arrays behind it. The client's id is not their name.
+    [Fact]
+    public async Task Long_client_id_does_not_count_for_each_topic_of_a_request()
+    {
+        var serving = Connection().RunAsync();
+        var frame = new ArrayBufferWriter<byte>();
+        Frame.WriteRequest(frame, 12, 1, new string('c', short.MaxValue), new MetadataRequest { Topics = [.. Enumerable.Range(0, 20_000).Select(i => new MetadataRequest.MetadataRequestTopic { Name = $"{i}" })] });
+        await SendAsync(frame.WrittenMemory);
+        Assert.Equal("20000 topics", Frame.ReadResponse<MetadataResponse>(await ReceiveAsync(), 12, out _).ClusterId);
         await _sent.Writer.CompleteAsync();
         await serving.WaitAsync(Patience);
     }

@@ -52,9 +52,9 @@ public class TurnsTests
     [Fact]
     public async Task Request_of_some_thousand_names_does_not_wait_for_one_of_a_million()
     {
-        var memory = new RequestMemory(limit: 100 << 20);
-        using var million = await memory.TurnsFor(7 << 20, ApiKey.CreateTopics).TakeAsync(7 << 20, CancellationToken.None);
-        var thousands = memory.TurnsFor(70_000, ApiKey.CreateTopics).TakeAsync(70_000, CancellationToken.None).AsTask();
+        var turns = new RequestTurns();
+        using var million = await turns.LineOf(ApiKey.CreateTopics, 7 << 20)!.Value.Turns.TakeAsync(7 << 20, CancellationToken.None);
+        var thousands = turns.LineOf(ApiKey.CreateTopics, 70_000)!.Value.Turns.TakeAsync(70_000, CancellationToken.None).AsTask();
         Assert.True(thousands.IsCompletedSuccessfully);
         (await thousands).Dispose();
     }
@@ -62,13 +62,22 @@ public class TurnsTests
     [Fact]
     public async Task Request_that_waits_at_its_names_keeps_only_those_of_its_kind_waiting()
     {
-        var memory = new RequestMemory(limit: 100 << 20);
-        using var search = await memory.TurnsFor(70_000, ApiKey.ListOffsets).TakeAsync(70_000, CancellationToken.None);
-        Assert.False(memory.TurnsFor(70_000, ApiKey.ListOffsets).TakeAsync(70_000, CancellationToken.None).IsCompleted);
+        var turns = new RequestTurns();
+        using var search = await turns.LineOf(ApiKey.ListOffsets, 70_000)!.Value.Turns.TakeAsync(70_000, CancellationToken.None);
+        Assert.False(turns.LineOf(ApiKey.ListOffsets, 70_000)!.Value.Turns.TakeAsync(70_000, CancellationToken.None).IsCompleted);
         foreach (var other in (ApiKey[])[ApiKey.SyncGroup, ApiKey.Metadata, ApiKey.OffsetFetch])
         {
-            (await memory.TurnsFor(70_000, other).TakeAsync(70_000, CancellationToken.None).AsTask().WaitAsync(TimeSpan.FromSeconds(10))).Dispose();
+            (await turns.LineOf(other, 70_000)!.Value.Turns.TakeAsync(70_000, CancellationToken.None).AsTask().WaitAsync(TimeSpan.FromSeconds(10))).Dispose();
         }
+    }
+
+    [Fact]
+    public void Small_requests_start_at_once_only_if_they_are_known_to_cost_little()
+    {
+        var turns = new RequestTurns();
+        var lines = Enum.GetValues<ApiKey>().ToLookup(api => turns.LineOf(api, 100)?.Turns);
+        Assert.Equal([ApiKey.Fetch, ApiKey.OffsetCommit, ApiKey.Heartbeat, ApiKey.SaslHandshake, ApiKey.ApiVersions, ApiKey.SaslAuthenticate], lines[null]);
+        Assert.All(lines.Where(line => line.Key is not null), line => Assert.Single(line));
     }
 
     private async Task ServeAsync(int bytes)

@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using FlyMQ.Compatibility.Brokers;
+using FlyMQ.Compatibility.Metrics;
+using FlyMQ.Compatibility.Scenarios;
 using FlyMQ.Compatibility.Wire;
 
 namespace FlyMQ.Compatibility.Hostile;
@@ -44,6 +46,8 @@ public sealed class HostileClients(HostileBroker brokers) : IClassFixture<Hostil
             $"the healthy client's p99 is {beside.P99.TotalMilliseconds:F1} ms, and {apart.P99.TotalMilliseconds:F1} at another broker");
         Assert.True(peak < HostileBroker.MostBytes, $"{peak >> 20} MiB of memory at the most; the bound is {HostileBroker.MostBytes >> 20}");
         await AnswersEverythingAsync(broker);
+        healthy.Dispose();
+        await HasLetGoAsync(broker);
         if (!row.UsesUpRoom)
         {
             brokers.GiveBack();
@@ -59,6 +63,10 @@ public sealed class HostileClients(HostileBroker brokers) : IClassFixture<Hostil
         await healthy.WorksOnAsync();
         return reply;
     }
+
+    /// <summary>The broker still carries out requests that a client has left behind. They must come to an end, and not count for the next row.</summary>
+    private static Task HasLetGoAsync(BrokerProcess broker) => Until.TrueAsync(
+        "the connections of clients that have gone are closed", async () => (await Scrape.OfAsync(broker.MetricsPort))["flymq_server_connections_active"] == 0, TimeSpan.FromMinutes(3));
 
     /// <summary>Topics, groups, coordinators and configurations are looked after by different parts of the broker.</summary>
     private static async Task AnswersEverythingAsync(BrokerProcess broker)

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using FlyMQ.Compatibility.Scenarios;
 using FlyMQ.Compatibility.Wire;
 
 namespace FlyMQ.Compatibility.Hostile;
@@ -19,7 +20,7 @@ internal static class HostileRows
     private const int Million = 1_000_000, LongestString = short.MaxValue, LargeRequest = 12 << 20;
     private const Reply AnswerOrClose = Reply.Answer | Reply.Close;
 
-    private const short ListOffsets = 2, OffsetCommit = 8, OffsetFetch = 9, FindCoordinator = 10, JoinGroup = 11, DescribeGroups = 15, ListGroups = 16, CreateTopics = 19, DescribeConfigs = 32,
+    private const short ListOffsets = 2, OffsetCommit = 8, OffsetFetch = 9, FindCoordinator = 10, JoinGroup = 11, SyncGroup = 14, DescribeGroups = 15, ListGroups = 16, CreateTopics = 19, DescribeConfigs = 32,
         DeleteGroups = 42, ElectLeaders = 43, DescribeUserScramCredentials = 50, NoApi = 9999;
     private const int GroupResource = 32, UnknownTag = 99;
 
@@ -94,7 +95,7 @@ internal static class HostileRows
         new("asks for half a million topics and reads no answer", Reply.Unread, client => client.PipelineAsync(
             Frames.Header(Frames.Metadata, 1, 1).Int32(Million / 2).Each(Million / 2, (frame, i) => frame.String($"{i:x}")).ToFrame(), 2)) { Clients = 8 },
         // The last one waits for the others, who have gone and whose sessions last longer than the row.
-        new("fills a group with 2,000 members that offer 100 protocols each", Reply.Silence, FillGroupAsync),
+        new("fills a group with 2,000 members that offer 100 protocols each", Reply.Silence, FillGroupAsync) { UsesUpRoom = true },
         new("joins 300 groups with subscriptions of a megabyte and leaves them", Reply.Answer, JoinLargeAsync) { UsesUpRoom = true },
         new("asks half a million times for one committed offset", Reply.Answer, FetchOffsetsAsync),
         new("asks for the settings of 100,000 groups that nobody has", Reply.Answer, client => client.SendAsync(
@@ -107,6 +108,10 @@ internal static class HostileRows
                 .Int32(2).String("missing").Int32(Million / 2).Repeat([0, 0, 0, 0, 255, 255, 255, 255], Million / 2)
                 .String(FullTopic).Int32(1).Int32(0).Int32(OneRecord.Length).Raw(OneRecord).ToFrame(),
             30)),
+        new("writes no records to half a million partitions", AnswerOrClose, client => client.SendAsync(
+            Frames.Header(Frames.Produce, 3, 1).String(null).Int16(1).Int32(30_000)
+                .Int32(1).String("missing").Int32(Million / 2).Repeat([0, 0, 0, 0, 255, 255, 255, 255], Million / 2).ToFrame())) { Clients = 8 },
+        new("waits for its group's leader with assignments for 700,000 members, 16 times", Reply.Silence, SyncWithMuchAsync) { UsesUpRoom = true },
 
         // The longest legal strings.
         new("asks for a topic whose name has 32,767 characters", Reply.Answer, client => client.SendAsync(Frames.MetadataOf(1, Long))),
@@ -130,6 +135,8 @@ internal static class HostileRows
         new("writes small batches to a topic that takes long to compress them", Reply.Unread, client => client.PipelineAsync(Frames.ProduceTo(1, SlowTopic, 0, Frames.AcksAll, Letters(60_000)), 20))
         { Clients = 100 },
         new("writes 12 MB at once to a topic that takes long to compress them", Reply.Answer, WriteSlowlyAsync) { Clients = 8 },
+        new("asks whether it could create 3,000 topics", AnswerOrClose, client => client.SendAsync(
+            Frames.Header(CreateTopics, 2, 1).Int32(3000).Each(3000, (frame, i) => frame.String($"v{i:x}").Int32(1).Int16(1).Int32(0).Int32(0)).Int32(1000).Int8(1).ToFrame())) { Clients = 100 },
 
         // Waits that never end.
         new("waits 24 days for 2 GiB while megabytes are written", Reply.Silence, WaitAsync),
@@ -197,13 +204,58 @@ internal static class HostileRows
     /// <summary>A member stays for its session, also without its connection.</summary>
     private static async Task FillGroupAsync(HostileClient client)
     {
+        const int together = 200;
         var join = Frames.Header(JoinGroup, 2, 1).String("full").Int32(300_000).Int32(300_000).String("").String("consumer")
             .Int32(100).Each(100, (frame, i) => frame.String($"protocol-{i}").Int32(0)).ToFrame();
-        for (var i = 0; i < 2000; i++)
+        using var watching = await RawConnection.OpenAsync(client.Port, CancellationToken.None);
+        for (var members = together; members <= 2000; members += together)
         {
-            client.Reconnect();
-            await client.SendAsync(join);
+            // The join of a client that has gone is dropped, so they stay until the group has them.
+            var joining = await Task.WhenAll(Enumerable.Range(0, together).Select(_ => RawConnection.OpenAsync(client.Port, CancellationToken.None)));
+            await Task.WhenAll(joining.Select(async connection => await connection.SendAsync(join, CancellationToken.None)));
+            await Until.TrueAsync($"{members} members", async () =>
+                // Behind correlation id, number of groups, error, id, state, type and name of the protocol.
+                new FrameReader(await AskAsync(watching, Frames.Header(DescribeGroups, 0, 1).Int32(1).String("full"))).Skip(4 + 4 + 2).SkipString().SkipString().SkipString().SkipString().Int32() == members);
+            Array.ForEach(joining, connection => connection.Dispose());
         }
+
+        await client.SendAsync(join);
+    }
+
+    /// <summary>In each group a follower brings assignments along, and the leader never sends its own.</summary>
+    private static async Task SyncWithMuchAsync(HostileClient client)
+    {
+        const int groups = 16, members = 700_000, generationOfBoth = 2;
+        static FrameWriter Join(string group, string member) =>
+            Frames.Header(JoinGroup, 2, 1).String(group).Int32(300_000).Int32(300_000).String(member).String("consumer").Int32(1).String("range").Int32(0);
+
+        // Behind correlation id, throttle time, error, generation, protocol and leader.
+        static string MemberOf(byte[] answer) => new FrameReader(answer).Skip(4 + 4 + 2 + 4).SkipString().SkipString().String();
+        for (var i = 0; i < groups; i++)
+        {
+            var group = $"waiting{i}";
+            using var leader = await RawConnection.OpenAsync(client.Port, CancellationToken.None);
+            using var follower = await RawConnection.OpenAsync(client.Port, CancellationToken.None);
+            var leaderId = await AskAsync(leader, Join(group, ""));
+            await follower.SendAsync(Join(group, "").ToFrame(), CancellationToken.None);
+            // The leader's join is answered with the old generation until the follower's has arrived.
+            while (new FrameReader(await AskAsync(leader, Join(group, MemberOf(leaderId)))).Skip(4 + 4 + 2).Int32() != generationOfBoth)
+            {
+            }
+
+            var followerId = MemberOf(await follower.ReceiveAsync(CancellationToken.None));
+            client.Reconnect();
+            await client.SendAsync(
+                Frames.Header(SyncGroup, 1, 1).String(group).Int32(generationOfBoth).String(followerId).Int32(members).Each(members, (frame, id) => frame.String($"{id:x}").Int32(0)).ToFrame());
+            // The next large request has its turn when this one has reached the group.
+            await AskAsync(leader, Frames.Header(ListGroups, 0, 1).Raw(new byte[Million]));
+        }
+    }
+
+    private static async Task<byte[]> AskAsync(RawConnection connection, FrameWriter request)
+    {
+        await connection.SendAsync(request.ToFrame(), CancellationToken.None);
+        return await connection.ReceiveAsync(CancellationToken.None);
     }
 
     private static async Task JoinLargeAsync(HostileClient client)

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Text;
 
 namespace FlyMQ.Compatibility.Wire;
 
@@ -14,6 +15,8 @@ internal sealed class FrameReader(byte[] frame)
     public long Int64() => BinaryPrimitives.ReadInt64BigEndian(Take(8));
 
     public byte[] Bytes() => Take(Int32()).ToArray();
+
+    public string String() => Encoding.UTF8.GetString(Take(Int16()));
 
     public FrameReader Skip(int bytes)
     {

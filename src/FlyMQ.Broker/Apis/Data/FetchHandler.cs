@@ -2,6 +2,7 @@ using System.Net;
 using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Fetching;
+using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Tracing;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Protocol;
@@ -21,9 +22,30 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
     /// <summary>The longest time that a client is throttled when its fetch may not wait, because other fetches wait for too many partitions.</summary>
     private const int LongestPauseMs = 1000;
 
+    /// <summary>About as many partitions as a small request can name. A fetch of a few bytes reads all that its session has.</summary>
+    internal const int SmallSession = 4096;
+
+    private readonly Turns _largeSessions = new();
+
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Read, AclResourceType.Topic), (AclOperation.ClusterAction, AclResourceType.Cluster));
 
-    public async ValueTask<FetchResponse> HandleAsync(FetchRequest request, RequestContext context)
+    public ValueTask<FetchResponse> HandleAsync(FetchRequest request, RequestContext context) =>
+        sessions.PlacesOf(request) is > SmallSession and var places ? FetchInTurnAsync(request, context, places) : FetchAsync(request, context, hasTurn: false);
+
+    private async ValueTask<FetchResponse> FetchInTurnAsync(FetchRequest request, RequestContext context, int places)
+    {
+        ValueTask<FetchResponse> fetching;
+        using (await _largeSessions.TakeAsync(places, context.Aborted).ConfigureAwait(false))
+        {
+            // The turn lasts until the fetch is answered or waits for records. A free one comes on the thread that polls sockets.
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            fetching = FetchAsync(request, context, hasTurn: true);
+        }
+
+        return await fetching.ConfigureAwait(false);
+    }
+
+    private async ValueTask<FetchResponse> FetchAsync(FetchRequest request, RequestContext context, bool hasTurn)
     {
         var byId = context.Version >= TopicIdsSince;
         var fetch = sessions.Enter(request, byId);
@@ -37,7 +59,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
         var round = new FetchRound(services, request, fetch, context, tracing);
         try
         {
-            if (round.ReadsFiles())
+            if (!hasTurn && round.ReadsFiles())
             {
                 // Reading files may wait for the disk, and this thread serves other connections too. So go on in the thread pool.
                 await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);

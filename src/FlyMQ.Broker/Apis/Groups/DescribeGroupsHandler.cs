@@ -12,6 +12,9 @@ internal sealed class DescribeGroupsHandler(GroupCoordinator groups) : IApiHandl
 {
     private const short NotFoundSince = 6;
 
+    // Nobody adds to it. A list for each of a million groups would take 32 MB.
+    private static readonly List<DescribeGroupsResponse.DescribedGroupMember> NoMembers = [];
+
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Describe, AclResourceType.Group));
 
     public async ValueTask<DescribeGroupsResponse> HandleAsync(DescribeGroupsRequest request, RequestContext context)
@@ -52,6 +55,7 @@ internal sealed class DescribeGroupsHandler(GroupCoordinator groups) : IApiHandl
     {
         GroupId = groupId,
         GroupState = "Dead",
+        Members = NoMembers,
         ErrorCode = version >= NotFoundSince ? ErrorCode.GroupIdNotFound : ErrorCode.None,
         ErrorMessage = version >= NotFoundSince ? $"Group {groupId} not found." : null,
     };

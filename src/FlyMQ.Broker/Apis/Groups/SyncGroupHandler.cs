@@ -45,7 +45,7 @@ internal sealed class SyncGroupHandler(GroupCoordinator groups) : IApiHandler<Sy
             {
                 shard.Sync(request.GroupId, request.GenerationId, request.MemberId, request.GroupInstanceId, request.ProtocolType, request.ProtocolName, assignments, reply, effects, now);
                 // A follower may wait for its leader for minutes. Assignments that it brought along are not needed, and nobody counts them.
-                assignments.Clear();
+                assignments = [];
                 request.Assignments = [];
             },
             Refused,

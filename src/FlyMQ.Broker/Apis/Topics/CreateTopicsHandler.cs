@@ -49,6 +49,9 @@ internal sealed class CreateTopicsHandler(
         var duplicates = request.Topics.GroupBy(t => t.Name, StringComparer.Ordinal).Where(g => g.Count() > 1).Select(g => g.Key).ToHashSet(StringComparer.Ordinal);
         var results = new Dictionary<string, CreatableTopicResult>(StringComparer.Ordinal);
         var wanted = new List<NewTopic>();
+        // Ten thousand topics without settings of their own share one list. Each would take kilobytes otherwise, also while it is created.
+        List<CreateTopicsResponse.CreatableTopicConfigs>? defaultConfigs = null;
+        List<CreateTopicsResponse.CreatableTopicConfigs> ConfigsOf(NewTopic topic) => topic.Configs.IsEmpty ? defaultConfigs ??= Describe(image, topic) : Describe(image, topic);
         var mayCreateAll = context.MayList(AclOperation.Create, Resource.Cluster);
         foreach (var topic in request.Topics)
         {
@@ -70,7 +73,7 @@ internal sealed class CreateTopicsHandler(
                 (planned, refusal) = (null, Refused(topic.Name, ErrorCode.ThrottlingQuotaExceeded, ClientQuotas.Exceeded));
             }
 
-            results[topic.Name] = refusal ?? Accepted(image, planned!, context.MayList(AclOperation.DescribeConfigs, Resource.Topic(topic.Name)));
+            results[topic.Name] = refusal ?? Accepted(planned!, context.MayList(AclOperation.DescribeConfigs, Resource.Topic(topic.Name)) ? ConfigsOf(planned!) : null);
             if (planned is not null)
             {
                 wanted.Add(planned);
@@ -226,22 +229,19 @@ internal sealed class CreateTopicsHandler(
         return ([.. byIndex.Select(a => a.BrokerIds.ToImmutableArray())], ErrorCode.None, "");
     }
 
-    private CreatableTopicResult Accepted(ClusterImage image, NewTopic topic, bool mayDescribe) => !mayDescribe
-        ? new CreatableTopicResult { Name = topic.Name, TopicId = topic.TopicId, TopicConfigErrorCode = ErrorCode.TopicAuthorizationFailed, Configs = [] }
-        : new()
-    {
-        Name = topic.Name,
-        TopicId = topic.TopicId,
-        NumPartitions = topic.Assignments.Length,
-        ReplicationFactor = (short)topic.Assignments[0].Length,
-        Configs =
-        [
-            .. configs.DescribeTopic(image, topic.Configs).Select(c => new CreateTopicsResponse.CreatableTopicConfigs
-            {
-                Name = c.Name, Value = c.Key.Sensitive ? null : c.Value, ConfigSource = (sbyte)c.Source, IsSensitive = c.Key.Sensitive, ReadOnly = c.Key.ReadOnly,
-            }),
-        ],
-    };
+    /// <param name="topic">The topic.</param>
+    /// <param name="described">Its configuration; null if the client may not know it.</param>
+    private static CreatableTopicResult Accepted(NewTopic topic, List<CreateTopicsResponse.CreatableTopicConfigs>? described) => described is null
+        ? new() { Name = topic.Name, TopicId = topic.TopicId, TopicConfigErrorCode = ErrorCode.TopicAuthorizationFailed, Configs = [] }
+        : new() { Name = topic.Name, TopicId = topic.TopicId, NumPartitions = topic.Assignments.Length, ReplicationFactor = (short)topic.Assignments[0].Length, Configs = described };
+
+    private List<CreateTopicsResponse.CreatableTopicConfigs> Describe(ClusterImage image, NewTopic topic) =>
+    [
+        .. configs.DescribeTopic(image, topic.Configs).Select(c => new CreateTopicsResponse.CreatableTopicConfigs
+        {
+            Name = c.Name, Value = c.Key.Sensitive ? null : c.Value, ConfigSource = (sbyte)c.Source, IsSensitive = c.Key.Sensitive, ReadOnly = c.Key.ReadOnly,
+        }),
+    ];
 
     private static CreatableTopicResult Refused(string name, ErrorCode error, string? message) => new()
     {
