@@ -11,6 +11,9 @@ internal abstract class Cell(string name, string title, bool quick)
 
     public bool Quick => quick;
 
+    /// <summary>False for what is measured of the machine, once in each round.</summary>
+    public virtual bool IsOfBroker => true;
+
     /// <summary>Measures once. Throws if the broker fails or its records are not what the load has sent.</summary>
     public abstract Figures Measure(Contestant contestant);
 }

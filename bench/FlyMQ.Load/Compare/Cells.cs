@@ -17,6 +17,7 @@ internal static class Cells
         new ProduceCell("small", "acks=all, 1 KiB in a request, 16 partitions", true, Sustained with { Partitions = 16, BatchRecords = 1 }),
         new ConsumeCell("consume", "consume what was just written, 1 KiB, 8 partitions", true, Sustained with { Partitions = 8 }),
         new RateCell("rate", "10,000 records/s, 1 KiB, 1 partition, end to end", true, Sustained with { BatchRecords = 10_000 / FixedRate.BatchesPerSecond }),
+        new DiskCell("disk", "the disk alone, 1 MiB flushed at a time", true),
         new KillCell("kill", "ready after kill -9 under load, 1,000 partitions", true, Sustained with { Partitions = 1000 }),
         new StartCell("start", "start to the first acknowledged record, then idle", true, Sustained),
     ];

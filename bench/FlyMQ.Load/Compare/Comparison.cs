@@ -74,7 +74,7 @@ internal sealed class Comparison(Plan plan)
                 }
 
                 // Who is first takes turns.
-                foreach (var contestant in round % 2 == 1 ? contestants : Enumerable.Reverse(contestants))
+                foreach (var contestant in !cell.IsOfBroker ? contestants.Take(1) : round % 2 == 1 ? contestants : Enumerable.Reverse(contestants))
                 {
                     interrupted.ThrowIfCancellationRequested();
                     whole &= TryMeasure(cell, contestant, round, interrupted);

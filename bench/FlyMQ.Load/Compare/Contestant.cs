@@ -15,6 +15,9 @@ internal sealed class Contestant(BrokerKind kind, Plan plan, string work, Cancel
 
     public Plan Plan => plan;
 
+    /// <summary>The folder of all brokers' data.</summary>
+    public string Work => work;
+
     public CancellationToken Interrupted => interrupted;
 
     public BrokerProcess Running => _running ?? StartWarm();

@@ -23,7 +23,7 @@ internal static class Table
 
                 var columns = Figures.All.Select(figure => Column(figure, [.. own.Select(r => figure.Of(r.Figures)).OfType<double>()]));
                 var ratios = plan.Against.Select(other => plan.Against.Contains(broker.Name) ? "" : Ratios(own, Of(other)));
-                output.WriteLine($"| {title} | {broker.Name} | {string.Join(" | ", columns.Concat(ratios))} |");
+                output.WriteLine($"| {title} | {(cell.IsOfBroker ? broker.Name : "")} | {string.Join(" | ", columns.Concat(ratios))} |");
                 title = "";
             }
         }
