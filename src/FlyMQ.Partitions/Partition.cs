@@ -41,7 +41,7 @@ public sealed class Partition : ILogListener
     // Producers whose first batch came while nobody led.
     private ProducerStates? _awaited;
     private Offset _producersRecoveredUpTo = NoOffset;
-    private long _bytesSinceSnapshot;
+    private (long Batches, long Bytes) _sinceSnapshot;
     private Offset _flushed;
     private string? _fenceReason;
     private bool _closed;
@@ -448,7 +448,7 @@ public sealed class Partition : ILogListener
         {
             _producers.Expire(NowMs());
             Log.TakeProducerSnapshot(Log.EndOffset, _producers.Snapshot());
-            _bytesSinceSnapshot = 0;
+            _sinceSnapshot = default;
             _producersRecoveredUpTo = Log.EndOffset;
         }
     }
@@ -526,15 +526,13 @@ public sealed class Partition : ILogListener
             return Refused(append.Fault.ToErrorCode(), append.Fault.Describe(Log));
         }
 
-        // Timestamps that lie far apart begin a segment with each batch. A snapshot is not larger than what was appended since the last one, so that producers cost no more
-        // memory and disk than their records. Without it the next start reads on from an older one.
-        if (append.StartsSegment && baseOffset > Offset.Zero && _bytesSinceSnapshot >= producers.SnapshotBytes)
+        if (baseOffset > Offset.Zero && producers.IsSnapshotDue(_sinceSnapshot.Batches, _sinceSnapshot.Bytes, append.StartsSegment))
         {
             Log.TakeProducerSnapshot(baseOffset, producers.Snapshot());
-            _bytesSinceSnapshot = 0;
+            _sinceSnapshot = default;
         }
 
-        _bytesSinceSnapshot += header.SizeInBytes;
+        _sinceSnapshot = (_sinceSnapshot.Batches + 1, _sinceSnapshot.Bytes + header.SizeInBytes);
         producers.Apply(header, baseOffset, nowMs);
         PublishChange();
         if (origin == AppendOrigin.Client)

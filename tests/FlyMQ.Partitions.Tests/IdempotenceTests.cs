@@ -228,6 +228,24 @@ public class IdempotenceTests
         Assert.Empty(empty.Log.Snapshots);
     }
 
+    // A segment has a GiB, and a start after a crash reads each header behind the last snapshot.
+    [Theory]
+    [InlineData(-1, 16)]
+    [InlineData(7, 1024)]
+    public void Snapshots_are_taken_within_a_segment_too(long producer, int batches)
+    {
+        var scene = new Scene();
+        for (var i = 0; i <= 2 * batches; i++)
+        {
+            using var builder = new RecordBatchBuilder { ProducerId = producer, ProducerEpoch = (short)Math.Min(0, producer), BaseSequence = producer < 0 ? -1 : i };
+            builder.Append(Scene.Start, null, new byte[16 << 10]);
+            scene.Appended(builder.Build());
+        }
+
+        Assert.Equal([batches, 2 * batches], scene.Log.Snapshots.Select(snapshot => snapshot.Offset.Value));
+        Assert.Equal(producer < 0 ? null : (2 * batches) - 1, scene.Log.Snapshots[^1].Producers.Max(entry => (int?)entry.LastSequence));
+    }
+
     [Fact]
     public void A_new_segment_begins_with_a_snapshot_of_what_came_before()
     {

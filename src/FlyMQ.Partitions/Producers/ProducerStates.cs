@@ -10,6 +10,8 @@ namespace FlyMQ.Partitions.Producers;
 /// </summary>
 internal sealed class ProducerStates(ProducerOptions options, ProducerFigures ofNode)
 {
+    private const int BatchesWithoutProducers = 16, BatchesOfSnapshot = 1024, BytesOfSnapshot = 16 << 20;
+
     private readonly Dictionary<long, ProducerState> _states = new(SeededComparer<long>.Instance);
     private readonly long _expirationMs = (long)options.Expiration.TotalMilliseconds;
     private ProducerState? _oldest;
@@ -162,7 +164,17 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerFigures of
         }
     }
 
-    public IReadOnlyList<ProducerSnapshotEntry> Snapshot() => [.. _states.Values.SelectMany(state => state.ToSnapshot())];
+    public IReadOnlyList<ProducerSnapshotEntry> Snapshot() => Count == 0 ? [] : [.. _states.Values.SelectMany(state => state.ToSnapshot())];
+
+    /// <summary>
+    /// Whether a snapshot should be taken before the next batch. A start after a crash reads the header of each batch behind the last one. One without producers needs no file. No snapshot is larger than
+    /// what was appended since the last, because timestamps that lie far apart begin a segment with each batch.
+    /// </summary>
+    /// <param name="batches">The batches since the last snapshot.</param>
+    /// <param name="bytes">Their bytes.</param>
+    /// <param name="startsSegment">The next batch begins a segment.</param>
+    public bool IsSnapshotDue(long batches, long bytes, bool startsSegment) =>
+        (startsSegment || (Count == 0 ? batches >= BatchesWithoutProducers : batches >= BatchesOfSnapshot && bytes >= BytesOfSnapshot)) && bytes >= SnapshotBytes;
 
     public IReadOnlyList<ActiveProducer> Describe() => [.. _states.Values.Select(state => state.Describe())];
 

@@ -86,12 +86,18 @@ internal sealed class StoreRecovery
         var reader = new JournalReader(_files, _journalPath, _clean);
         reader.RequireContinuation(checkpoint.Generation, checkpoint.CoveredSequence);
         var starts = _clean ? [] : _startsFile.Recover();
-        FindLogs(checkpoint, starts, configOf, cancellation);
+        var many = new ManyAtOnce(_store.OnOwnThreadAsync, _options.OpenLogFiles, cancellation);
+        FindLogs(checkpoint, starts, configOf, many);
         // Later checkpoints repeat the line of a damaged log, so it has to have the raised start.
         _checkpointer.Restore(checkpoint with { Logs = checkpoint.Logs.ToDictionary(l => l.Key, l => starts.GetValueOrDefault(l.Key).Over(l.Value)) });
         foreach (var log in _clean ? [] : _logs.Values)
         {
             _checkpointer.Add(log);
+        }
+
+        if (!_clean && _options.Threads)
+        {
+            many.ForEach([.. _logs.Values.Where(log => log.FenceReason is null)], LoadIndexes);
         }
 
         Replay(reader, checkpoint, progress, cancellation);
@@ -130,54 +136,14 @@ internal sealed class StoreRecovery
         return Math.Min(_options.JournalBytes, Math.Max(2L * _options.JournalFileBytes, share));
     }
 
-    private void FindLogs(StoreCheckpoint checkpoint, Dictionary<TopicIdPartition, RaisedStart> starts, Func<TopicIdPartition, LogConfig> configOf, CancellationToken cancellation)
+    private void FindLogs(StoreCheckpoint checkpoint, Dictionary<TopicIdPartition, RaisedStart> starts, Func<TopicIdPartition, LogConfig> configOf, ManyAtOnce many)
     {
-        List<string> unfinished = [];
-        foreach (var entry in _files.List(_topicsPath).Where(e => e.IsFolder))
-        {
-            cancellation.ThrowIfCancellationRequested();
-            var folder = Path.Combine(_topicsPath, entry.Name);
-            if (entry.Name.EndsWith(LogFileNames.DeletedSuffix, StringComparison.Ordinal))
-            {
-                _removals.Remove(folder);
-                continue;
-            }
-
-            if (_strays.Found(entry.Name))
-            {
-                continue;
-            }
-
-            var dash = entry.Name.LastIndexOf('-');
-            if (dash <= 0 || !int.TryParse(entry.Name.AsSpan(dash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var partition))
-            {
-                continue;
-            }
-
-            if (PartitionMetadataFile.Read(_files, folder) is not { } topicId)
-            {
-                unfinished.Add(folder);
-                continue;
-            }
-
-            var id = new TopicIdPartition(topicId, partition);
-            var log = new PartitionLog(_store, id, entry.Name[..dash], folder, configOf(id));
-            var known = checkpoint.Logs.TryGetValue(id, out var logCheckpoint);
-            if (known)
-            {
-                _strays.ForgetCheckpointIn(folder);
-            }
-
-            var (saved, fence) = known ? (logCheckpoint, checkpoint.Fences.GetValueOrDefault(id)) : _strays.CheckpointIn(folder, id);
-            if (_clean && !known && saved.SegmentBytes == 0 && saved.RecoveryPoint == Offset.Zero)
-            {
-                RequireNoRecords(id, folder);
-            }
-
-            LogRecovery.Open(log, starts.GetValueOrDefault(id).Over(saved), fence, _clean && known);
-            _logs[id] = log;
-        }
-
+        var found = ListFolders();
+        many.ForEach(found, folder => folder.TopicId = PartitionMetadataFile.Read(_files, folder.Path));
+        var ofLogs = found.Where(folder => folder.TopicId is not null).GroupBy(folder => new TopicIdPartition(folder.TopicId!.Value, folder.Partition));
+        // Somebody may have copied a folder. Then the last one counts, whichever thread is quicker.
+        many.ForEach([.. ofLogs.Select(folders => (Id: folders.Key, Config: configOf(folders.Key), Folders: folders.ToList()))], log =>
+            log.Folders.ForEach(folder => Open(new PartitionLog(_store, log.Id, folder.Topic, folder.Path, log.Config), checkpoint, starts.GetValueOrDefault(log.Id))));
         foreach (var id in checkpoint.Logs.Where(line => line.Value.RecoveryPoint > Offset.Zero).Select(line => line.Key))
         {
             LogOf(id);
@@ -185,10 +151,62 @@ internal sealed class StoreRecovery
 
         _missing.RequireNone();
         // Not earlier: an empty folder may be the place of a disk that is not mounted yet.
-        unfinished.ForEach(RemoveUnfinished);
+        found.FindAll(folder => folder.TopicId is null).ForEach(folder => RemoveUnfinished(folder.Path));
         if (_strays.Count > 0)
         {
             _store.Events.LogsAreAside(_strays.Count, _topicsPath);
+        }
+    }
+
+    /// <summary>The folders that are named like a log's. Those of deleted logs are removed, and strays are counted.</summary>
+    private List<FoundFolder> ListFolders()
+    {
+        List<FoundFolder> found = [];
+        foreach (var name in _files.List(_topicsPath).Where(e => e.IsFolder).Select(e => e.Name))
+        {
+            var (path, dash) = (Path.Combine(_topicsPath, name), name.LastIndexOf('-'));
+            if (name.EndsWith(LogFileNames.DeletedSuffix, StringComparison.Ordinal))
+            {
+                _removals.Remove(path);
+            }
+            else if (!_strays.Found(name) && dash > 0 && int.TryParse(name.AsSpan(dash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var partition))
+            {
+                found.Add(new FoundFolder(path, name[..dash], partition));
+            }
+        }
+
+        return found;
+    }
+
+    // Called for many logs at once.
+    private void Open(PartitionLog log, StoreCheckpoint checkpoint, RaisedStart start)
+    {
+        var known = checkpoint.Logs.TryGetValue(log.Id, out var line);
+        if (known)
+        {
+            _strays.ForgetCheckpointIn(log.Folder);
+        }
+
+        var (saved, fence) = known ? (line, checkpoint.Fences.GetValueOrDefault(log.Id)) : _strays.CheckpointIn(log.Folder, log.Id);
+        if (_clean && !known && saved.SegmentBytes == 0 && saved.RecoveryPoint == Offset.Zero)
+        {
+            RequireNoRecords(log.Id, log.Folder);
+        }
+
+        LogRecovery.Open(log, start.Over(saved), fence, _clean && known);
+        _logs[log.Id] = log;
+    }
+
+    // The replay and the partitions would read these headers for one log after the other. Called for many logs at once, as readers may.
+    private static void LoadIndexes(PartitionLog log)
+    {
+        try
+        {
+            _ = log.State.Segments is [.., { Size: > 0 } last] ? last.FindMaxTimestampMs() : 0;
+        }
+        catch (IOException)
+        {
+            // Whoever needs the indexes meets the same error, and knows what it means for the log.
         }
     }
 
@@ -309,5 +327,11 @@ internal sealed class StoreRecovery
         _missing.RequireNone();
         salvage.Finish();
         return _checkpoints.Write(record.Sequence, record.Generation);
+    }
+
+    private sealed record FoundFolder(string Path, string Topic, int Partition)
+    {
+        /// <summary>Null for a folder that was never finished.</summary>
+        public Guid? TopicId { get; set; }
     }
 }

@@ -10,9 +10,9 @@ namespace FlyMQ.Storage.Segments;
 internal sealed class SegmentIndexes
 {
     /// <summary>
-    /// The segment that is written to saves its indexes every so many entries. After a crash the headers of the batches behind them are read: 4 MiB with 4 KiB between entries.
+    /// The segment that is written to saves its indexes when it has so many new entries, and so many bytes behind the last saved one. After a crash the headers of the batches in these bytes are read.
     /// </summary>
-    private const int UnsavedEntries = 1024;
+    private const int UnsavedEntries = 64, UnsavedBytes = 4 << 20;
 
     private const long Unknown = long.MinValue;
 
@@ -194,7 +194,7 @@ internal sealed class SegmentIndexes
             ends.AddTime(Greatest);
         }
 
-        if (isLast && ends.Count.Offsets - _saved.Offsets < UnsavedEntries && !(withAll && ends.Count != _saved))
+        if (isLast && !HasMuchUnsaved(ends) && !(withAll && ends.Count != _saved))
         {
             return null;
         }
@@ -280,6 +280,10 @@ internal sealed class SegmentIndexes
 
     /// <summary>The segment is gone.</summary>
     public void Forget() => Keep(null);
+
+    // Entries that went to the file without a checkpoint are not in memory any more, and there were many.
+    private bool HasMuchUnsaved(IndexEnds ends) =>
+        ends.Count.Offsets - _saved.Offsets >= UnsavedEntries && (_saved.Offsets < ends.Offsets.First || _segment.Size - ends.Offsets.At(_saved.Offsets).Position >= UnsavedBytes);
 
     private DamagedLogException DamageOf(IndexEnds ends) => new(_segment.LogPath, ends.DamagedAt, ends.IsUnread);
 
