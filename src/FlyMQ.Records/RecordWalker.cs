@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 using FlyMQ.Records.Compression;
 
 namespace FlyMQ.Records;
@@ -81,7 +82,7 @@ public ref struct RecordWalker : IDisposable
             return false;
         }
 
-        if (_index < _count && TryStep())
+        if (_index < _count && (TryStepWithinPiece() || TryStep()))
         {
             _index++;
             return true;
@@ -100,6 +101,52 @@ public ref struct RecordWalker : IDisposable
     {
         _decompressor?.Dispose();
         _compressed?.Dispose();
+    }
+
+    /// <summary>Steps over an ordinary record: all of it is in this piece, and its numbers are short. Any other is left to <see cref="TryStep"/>, which alone finds faults.</summary>
+    private bool TryStepWithinPiece()
+    {
+        var piece = _piece;
+        var at = _position;
+        if (!Varint.TryReadShort(piece, ref at, out var bodyLength) || bodyLength > piece.Length - at)
+        {
+            return false;
+        }
+
+        var end = at + bodyLength;
+        // Past the attributes.
+        at++;
+        if (!Varint.TryReadShort(piece, ref at, out var timestampDelta) || !Varint.TryReadShort(piece, ref at, out var offsetDelta)
+            || !TrySkipBytes(piece, ref at, out var keyLength) || !TrySkipBytes(piece, ref at, out var valueLength)
+            || !Varint.TryReadShort(piece, ref at, out var headers) || headers < 0)
+        {
+            return false;
+        }
+
+        for (var i = 0; i < headers; i++)
+        {
+            if (at > end || !TrySkipBytes(piece, ref at, out var headerKeyLength) || headerKeyLength < 0 || !TrySkipBytes(piece, ref at, out _))
+            {
+                return false;
+            }
+        }
+
+        if (at != end)
+        {
+            return false;
+        }
+
+        HasHeaders |= headers > 0;
+        (TimestampDelta, OffsetDelta, KeyLength, ValueLength, _position) = (timestampDelta, offsetDelta, keyLength, valueLength, end);
+        return true;
+
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        static bool TrySkipBytes(ReadOnlySpan<byte> piece, ref int at, out int length)
+        {
+            var isRead = Varint.TryReadShort(piece, ref at, out length) && length >= -1;
+            at += Math.Max(length, 0);
+            return isRead;
+        }
     }
 
     private bool TryStep()

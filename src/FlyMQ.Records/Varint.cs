@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 
 namespace FlyMQ.Records;
@@ -19,6 +20,39 @@ public static class Varint
         }
 
         return TryReadLong(source, out value, out read);
+    }
+
+    /// <summary>Reads a number of up to three bytes, and moves the position past it. False for a longer one, and near the end of the bytes.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal static bool TryReadShort(ReadOnlySpan<byte> source, ref int at, out int value)
+    {
+        value = 0;
+        if ((long)(uint)at + sizeof(uint) > source.Length)
+        {
+            return false;
+        }
+
+        var bytes = BinaryPrimitives.ReadUInt32LittleEndian(source[at..]);
+        var raw = bytes & 0x7F;
+        at++;
+        if ((bytes & 0x80) != 0)
+        {
+            raw |= (bytes >> 1) & 0x3F80;
+            at++;
+            if ((bytes & 0x8000) != 0)
+            {
+                if ((bytes & 0x80_0000) != 0)
+                {
+                    return false;
+                }
+
+                raw |= (bytes >> 2) & 0x1F_C000;
+                at++;
+            }
+        }
+
+        value = (int)(raw >> 1) ^ -(int)(raw & 1);
+        return true;
     }
 
     private static bool TryReadLong(ReadOnlySpan<byte> source, out long value, out int read)

@@ -1,0 +1,44 @@
+using System.Buffers;
+using CsCheck;
+
+namespace FlyMQ.Records.Tests;
+
+public class RecordWalkerTests
+{
+    private static readonly int[] Lengths = [0, 1, 63, 64, 8191, 8192];
+    private static readonly Gen<int> Length = Gen.Int[0, Lengths.Length - 1].Select(i => Lengths[i]);
+
+    // The walker has a quicker way for records that are within one piece.
+    [Fact]
+    public void Records_in_one_piece_are_judged_like_records_in_pieces_of_a_byte() =>
+        Gen.Select(Gen.Select(Gen.Long[0, 1 << 21], Length, Length, Gen.Int[0, 2]).Array[1, 6], Gen.Select(Gen.Int[0, 40], Gen.Byte).Array[0, 2]).Sample(
+            (records, changes) =>
+            {
+                using var builder = new RecordBatchBuilder();
+                foreach (var (timestampMs, key, value, headers) in records)
+                {
+                    builder.Append(timestampMs, key == 0 ? null : new byte[key], new byte[value], [.. Enumerable.Repeat(new RecordHeader("h", new byte[key]), headers)]);
+                }
+
+                var bytes = builder.Build().AsMemory(RecordBatchHeader.Size);
+                foreach (var (at, changed) in changes)
+                {
+                    bytes.Span[at % bytes.Length] = changed;
+                }
+
+                Assert.Equal(Walk(Pieces.Of(bytes, 1), records.Length), Walk(new ReadOnlySequence<byte>(bytes), records.Length));
+            },
+            iter: 2000);
+
+    private static List<string> Walk(ReadOnlySequence<byte> bytes, int count)
+    {
+        List<string> seen = [];
+        using var walker = new RecordWalker(bytes, count);
+        while (walker.MoveNext())
+        {
+            seen.Add($"{walker.OffsetDelta} {walker.TimestampDelta} {walker.KeyLength} {walker.ValueLength} {walker.HasHeaders}");
+        }
+
+        return [.. seen, $"{walker.Fault}"];
+    }
+}
