@@ -38,16 +38,20 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
         var batches = ArrayPool<TailBatch>.Shared.Rent(SettlePieceBatches);
         // Stop at what is flushed now. Otherwise a fast producer could keep the settler at this log while other logs wait.
         var flushed = state.FlushedOffset;
+        var used = 0;
         try
         {
             while (TakePiece(batches, flushed) is > 0 and var count)
             {
+                used = Math.Max(used, count);
                 SettlePiece(batches.AsSpan(0, count));
             }
         }
         finally
         {
-            ArrayPool<TailBatch>.Shared.Return(batches, clearArray: true);
+            // With a thousand logs most pieces have one batch.
+            batches.AsSpan(0, used).Clear();
+            ArrayPool<TailBatch>.Shared.Return(batches);
         }
 
         snapshots.WriteUpTo(state.TailStartOffset);
