@@ -18,7 +18,8 @@ load=bench/FlyMQ.Load/bin/Release/net10.0/flymq-load
 dotnet build bench/FlyMQ.Load -c Release -v quiet -tl:off -nologo > /dev/null
 work=$(mktemp -d)
 pids=()
-trap 'kill "${pids[@]}" 2> /dev/null || true; wait 2> /dev/null || true; rm -rf "$work"' EXIT
+brokers=()
+trap 'kill "${pids[@]}" "${brokers[@]}" 2> /dev/null || true; wait 2> /dev/null || true; rm -rf "$work"' EXIT
 
 # A build from before the page, or from when its keys were called otherwise, has nothing to switch off that this knows.
 off=()
@@ -39,13 +40,29 @@ else
     --authorization.roles User:admin=producer)
   off+=(--audit.enabled false)
 fi
-taskset -c 0 "$flymq" --data_dir "$work/on" --listeners clients=127.0.0.1:19092 --metadata.listen 127.0.0.1:19093 --health.listen 127.0.0.1:19095 --admin.listen 127.0.0.1:19096 "${on[@]}" > "$work/on.log" 2>&1 &
-pids+=($!)
-taskset -c 0 "$baseline" --data_dir "$work/off" --listeners clients=127.0.0.1:19192 --metadata.listen 127.0.0.1:19193 ${off[@]+"${off[@]}"} > "$work/off.log" 2>&1 &
-pids+=($!)
-for port in 19092 19192; do
-  for ((try = 0; try < 300; try++)); do ss -ltnH "sport = :$port" | grep -q . && break; sleep 0.1; done
-done
+start_both() {
+  taskset -c 0 "$flymq" --data_dir "$work/on" --listeners clients=127.0.0.1:19092 --metadata.listen 127.0.0.1:19093 --health.listen 127.0.0.1:19095 --admin.listen 127.0.0.1:19096 "${on[@]}" > "$work/on.log" 2>&1 &
+  brokers=($!)
+  taskset -c 0 "$baseline" --data_dir "$work/off" --listeners clients=127.0.0.1:19192 --metadata.listen 127.0.0.1:19193 ${off[@]+"${off[@]}"} > "$work/off.log" 2>&1 &
+  brokers+=($!)
+  for port in 19092 19192; do
+    for ((try = 0; try < 300; try++)); do ss -ltnH "sport = :$port" | grep -q . && break; sleep 0.1; done
+  done
+}
+
+stop_both() {
+  if [ "$part" = observability ]; then
+    # Without spans that arrived this would have measured something else.
+    curl -s http://127.0.0.1:19094/metrics | awk '/^flymq_trace_spans_exported_total/ { sent = $2 } END { exit !(sent > 0) }' || { echo "no span was exported" >&2; exit 1; }
+  elif ! grep -q access.granted "$work/on/audit/audit.log"; then
+    echo "the audit trail has no access" >&2
+    exit 1
+  fi
+  kill "${brokers[@]}"
+  wait "${brokers[@]}"
+  rm -rf "$work/on" "$work/off"
+}
+
 broker_pid() { ss -ltnpH "sport = :$1" | sed -nE 's/.*pid=([0-9]+).*/\1/p' | head -1; }
 cpu() { awk -v hz="$(getconf CLK_TCK)" '{ print ($14 + $15) / hz }' "/proc/$1/stat"; }
 
@@ -75,22 +92,19 @@ measure_both() {
   with=$(< "$work/19092") without=$(< "$work/19192")
 }
 
-measure_both 19092 19192
 for ((pair = 0; pair < pairs; pair++)); do
+  # New brokers for each ten pairs: the disk would fill, and two processes differ a little for all their life. Their first load does not count.
+  if ((pair % 10 == 0)); then
+    ((pair == 0)) || stop_both
+    start_both
+    measure_both 19092 19192
+  fi
   # Who is first takes turns.
   if ((pair % 2)); then measure_both 19092 19192; else measure_both 19192 19092; fi
   echo "$with $without" | awk -v p=$((pair + 1)) '{ printf "pair %d: on %.3f CPU-s/GB at %d MB/s, off %.3f at %d, ratio %.4f\n", p, $1, $2, $3, $4, $1 / $3 }' >&2
   echo "$with $without" | awk '{ printf "%.6f\n", $1 / $3 }' >> "$work/ratios"
 done
-if [ "$part" = observability ]; then
-  page=$(curl -s http://127.0.0.1:19094/metrics)
-  grep '^flymq_trace_spans' <<< "$page" >&2
-  # Without spans that arrived this would have measured something else.
-  awk '/^flymq_trace_spans_exported_total/ { sent = $2 } END { exit !(sent > 0) }' <<< "$page" || { echo "no span was exported" >&2; exit 1; }
-elif ! grep -q access.granted "$work/on/audit/audit.log"; then
-  echo "the audit trail has no access" >&2
-  exit 1
-fi
+stop_both
 sort -n "$work/ratios" | awk '
   { r[NR] = $1 }
   END {
