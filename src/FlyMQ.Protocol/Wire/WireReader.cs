@@ -387,16 +387,25 @@ public ref struct WireReader
 
         if (!Utf8.IsValid(utf8))
         {
-            // As in Kafka, such bytes become U+FFFD: librdkafka lets applications commit any bytes as metadata. That takes three bytes, and the text may have to be written again.
-            var replaced = Encoding.UTF8.GetString(utf8);
-            return Encoding.UTF8.GetByteCount(replaced) <= WireSize.MaxString
-                ? replaced
-                : throw new MalformedMessageException(field, $"text that is not UTF-8, and would have more than {WireSize.MaxString} bytes if it were");
+            return Repaired(utf8, field);
         }
 
         var text = Encoding.UTF8.GetString(utf8);
         strings?.Add(utf8, text);
         return text;
+    }
+
+    // As in Kafka, bytes that are not UTF-8 become U+FFFD: librdkafka lets applications commit any bytes as metadata. Encoding.GetString would allocate for each such byte.
+    private static string Repaired(scoped ReadOnlySpan<byte> bytes, string field)
+    {
+        var buffer = ArrayPool<char>.Shared.Rent(bytes.Length);
+        Utf8.ToUtf16(bytes, buffer, out _, out var length);
+        var text = new string(buffer, 0, length);
+        ArrayPool<char>.Shared.Return(buffer);
+        // U+FFFD takes three bytes, so the text may grow too long for a response.
+        return Encoding.UTF8.GetByteCount(text) <= WireSize.MaxString
+            ? text
+            : throw new MalformedMessageException(field, $"text that is not UTF-8, and would have more than {WireSize.MaxString} bytes if it were");
     }
 
     private long ReadAcrossBlocks(int size, string field)
