@@ -41,7 +41,6 @@ public sealed class Partition : ILogListener
     // Producers whose first batch came while nobody led.
     private ProducerStates? _awaited;
     private Offset _producersRecoveredUpTo = NoOffset;
-    private (long Batches, long Bytes) _sinceSnapshot;
     private Offset _flushed;
     private string? _fenceReason;
     private bool _closed;
@@ -448,7 +447,7 @@ public sealed class Partition : ILogListener
         {
             _producers.Expire(NowMs());
             Log.TakeProducerSnapshot(Log.EndOffset, _producers.Snapshot());
-            _sinceSnapshot = default;
+            _producers.SnapshotTaken();
             _producersRecoveredUpTo = Log.EndOffset;
         }
     }
@@ -526,13 +525,12 @@ public sealed class Partition : ILogListener
             return Refused(append.Fault.ToErrorCode(), append.Fault.Describe(Log));
         }
 
-        if (baseOffset > Offset.Zero && producers.IsSnapshotDue(_sinceSnapshot.Batches, _sinceSnapshot.Bytes, append.StartsSegment))
+        if (baseOffset > Offset.Zero && producers.IsSnapshotDue(append.StartsSegment))
         {
             Log.TakeProducerSnapshot(baseOffset, producers.Snapshot());
-            _sinceSnapshot = default;
+            producers.SnapshotTaken();
         }
 
-        _sinceSnapshot = (_sinceSnapshot.Batches + 1, _sinceSnapshot.Bytes + header.SizeInBytes);
         producers.Apply(header, baseOffset, nowMs);
         PublishChange();
         if (origin == AppendOrigin.Client)

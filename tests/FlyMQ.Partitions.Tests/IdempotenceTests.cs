@@ -232,7 +232,7 @@ public class IdempotenceTests
     [Theory]
     [InlineData(-1, 16)]
     [InlineData(7, 1024)]
-    public void Snapshots_are_taken_within_a_segment_too(long producer, int batches)
+    public void Snapshots_are_taken_within_a_segment_too_whatever_crashes_come_between(long producer, int batches)
     {
         var scene = new Scene();
         for (var i = 0; i <= 2 * batches; i++)
@@ -240,6 +240,11 @@ public class IdempotenceTests
             using var builder = new RecordBatchBuilder { ProducerId = producer, ProducerEpoch = (short)Math.Min(0, producer), BaseSequence = producer < 0 ? -1 : i };
             builder.Append(Scene.Start, null, new byte[16 << 10]);
             scene.Appended(builder.Build());
+            if (i == batches / 2)
+            {
+                scene.Log.Flush();
+                scene = new Scene(log: scene.Log.Reopen(), time: scene.Time);
+            }
         }
 
         Assert.Equal([batches, 2 * batches], scene.Log.Snapshots.Select(snapshot => snapshot.Offset.Value));

@@ -47,6 +47,23 @@ public sealed class ProducerSnapshotTests : IDisposable
         Assert.Empty(log.RecoverProducers().Snapshot);
     }
 
+    [Fact]
+    public async Task The_snapshot_at_the_base_of_a_segment_is_written_although_a_later_one_was_taken_meanwhile()
+    {
+        await using var store = Open();
+        var batch = TestBatches.Batch(1, valueBytes: 1000);
+        var log = await store.CreateAsync(Orders, "orders", LogConfig.Default with { SegmentBytes = 3 * batch.Length });
+        for (var i = 0; i < 5; i++)
+        {
+            log.Append(batch, new LeaderEpoch(1));
+            log.TakeProducerSnapshot(log.EndOffset, [Producer]);
+        }
+
+        store.FlushOnce();
+        store.CheckpointOnce();
+        Assert.Equal([3, 5], Directory.GetFiles(Path.GetDirectoryName(PathOfSnapshot)!, "*.snapshot").Select(file => int.Parse(Path.GetFileNameWithoutExtension(file), null)).Order());
+    }
+
     private string PathOfSnapshot => Path.Combine(_folder, "topics", "orders-0", "00000000000000000003.snapshot");
 
     /// <summary>Three records in a segment, and a snapshot behind them.</summary>

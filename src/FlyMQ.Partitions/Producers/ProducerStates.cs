@@ -18,6 +18,10 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerFigures of
     private ProducerState? _newest;
     private long _snapshotEntries;
 
+    // They include what a start has read from the log, so that crashes do not put the next snapshot off.
+    private long _batchesSinceSnapshot;
+    private long _bytesSinceSnapshot;
+
     public int Count => _states.Count;
 
     /// <summary>The size of <see cref="Snapshot"/> in its file.</summary>
@@ -90,6 +94,7 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerFigures of
 
     public void Apply(in RecordBatchHeader batch, Offset baseOffset, long nowMs)
     {
+        (_batchesSinceSnapshot, _bytesSinceSnapshot) = (_batchesSinceSnapshot + 1, _bytesSinceSnapshot + batch.SizeInBytes);
         if (!batch.HasProducerId)
         {
             return;
@@ -167,14 +172,14 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerFigures of
     public IReadOnlyList<ProducerSnapshotEntry> Snapshot() => Count == 0 ? [] : [.. _states.Values.SelectMany(state => state.ToSnapshot())];
 
     /// <summary>
-    /// Whether a snapshot should be taken before the next batch. A start after a crash reads the header of each batch behind the last one. One without producers needs no file. No snapshot is larger than
-    /// what was appended since the last, because timestamps that lie far apart begin a segment with each batch.
+    /// Whether a snapshot should be taken before the next batch. A start after a crash reads the header of each batch after the last snapshot. An empty one needs no file, so it is taken more often. No
+    /// snapshot is larger than what was appended since the last, because timestamps that lie far apart begin a segment with each batch.
     /// </summary>
-    /// <param name="batches">The batches since the last snapshot.</param>
-    /// <param name="bytes">Their bytes.</param>
     /// <param name="startsSegment">The next batch begins a segment.</param>
-    public bool IsSnapshotDue(long batches, long bytes, bool startsSegment) =>
-        (startsSegment || (Count == 0 ? batches >= BatchesWithoutProducers : batches >= BatchesOfSnapshot && bytes >= BytesOfSnapshot)) && bytes >= SnapshotBytes;
+    public bool IsSnapshotDue(bool startsSegment) => _bytesSinceSnapshot >= SnapshotBytes
+        && (startsSegment || (Count == 0 ? _batchesSinceSnapshot >= BatchesWithoutProducers : _batchesSinceSnapshot >= BatchesOfSnapshot && _bytesSinceSnapshot >= BytesOfSnapshot));
+
+    public void SnapshotTaken() => (_batchesSinceSnapshot, _bytesSinceSnapshot) = (0, 0);
 
     public IReadOnlyList<ActiveProducer> Describe() => [.. _states.Values.Select(state => state.Describe())];
 

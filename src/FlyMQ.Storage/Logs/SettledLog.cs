@@ -54,6 +54,8 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
             ArrayPool<TailBatch>.Shared.Return(batches);
         }
 
+        // A later snapshot does not replace the one at the segment's base. On a full disk that one lets older segments go without a checkpoint.
+        snapshots.WriteUpTo(state.Segments is [.., var last] ? Offset.Min(last.BaseOffset, state.TailStartOffset) : Offset.Zero);
         snapshots.WriteUpTo(state.TailStartOffset);
     }
 

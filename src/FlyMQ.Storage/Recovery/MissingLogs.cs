@@ -33,6 +33,6 @@ internal sealed class MissingLogs(LogFolders folders, IEnumerable<PartitionLog> 
             .Select(topic => PartitionMetadataFile.CommandToCreate(folders.PathOf(topic.Key.Name, 0)[..^1], topic.Key.TopicId, topic.Order()));
         throw new IOException(
             $"A log that has had records is not in {paths[0]}.{(paths.Count > 1 ? $" In all, {paths.Count} such logs are missing." : "")} No record was deleted. Bring the folders back, or mount their disk. "
-            + $"A partition whose records were in segments stays fenced until its topic is deleted, if you start without them: {string.Join("; ", commands)}");
+            + $"If you start without the folders, partitions that had segments stay fenced until their topics are deleted. To do so, run: {string.Join("; ", commands)}");
     }
 }
