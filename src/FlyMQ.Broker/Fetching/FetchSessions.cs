@@ -17,6 +17,9 @@ internal sealed class FetchSessions(int places, TimeProvider time, Random ids)
     /// </summary>
     internal const int MostPartitions = 200_000;
 
+    /// <summary>About as many partitions as a small request can name. A fetch of a few bytes reads all that its session has.</summary>
+    internal const int SmallSession = 4096;
+
     private static readonly TimeSpan EvictableAfter = TimeSpan.FromMinutes(2);
 
     private readonly Lock _lock = new();
@@ -30,20 +33,6 @@ internal sealed class FetchSessions(int places, TimeProvider time, Random ids)
             {
                 return _sessions.Count;
             }
-        }
-    }
-
-    /// <summary>The size of the session that a request goes on with; 0 if there is none.</summary>
-    public int PlacesOf(FetchRequest request)
-    {
-        if (request.SessionEpoch is InitialEpoch or FinalEpoch)
-        {
-            return 0;
-        }
-
-        lock (_lock)
-        {
-            return _sessions.GetValueOrDefault(request.SessionId)?.Places ?? 0;
         }
     }
 
@@ -85,10 +74,11 @@ internal sealed class FetchSessions(int places, TimeProvider time, Random ids)
             var before = session.Places;
             session.Update(request);
             grew = session.Places > before;
-            context = new FetchContext(ErrorCode.None, session, IsIncremental: true, [.. session.Partitions.Select(p => (p.Key, p.Request))]);
+            context = new FetchContext(ErrorCode.None, session, IsIncremental: true, []) { IsUnlisted = true };
+            context = session.Places > SmallSession ? context : context.Listed();
         }
 
-        if (context.Partitions.Count == 0)
+        if (context is { IsUnlisted: false, Partitions.Count: 0 })
         {
             // As in Kafka, a session ends with its last partition.
             lock (_lock)
@@ -208,5 +198,17 @@ internal sealed class FetchSessions(int places, TimeProvider time, Random ids)
 internal readonly record struct FetchContext(
     ErrorCode Error, FetchSession? Session, bool IsIncremental, IReadOnlyList<(FetchKey Key, FetchRequest.FetchPartition Request)> Partitions)
 {
+    /// <summary>The session is large, and <see cref="Partitions"/> is empty until the fetch has its turn.</summary>
+    public bool IsUnlisted { get; init; }
+
     public static FetchContext Failed(ErrorCode error) => new(error, null, IsIncremental: false, []);
+
+    /// <summary>The same with the partitions that the session has now.</summary>
+    public FetchContext Listed()
+    {
+        lock (Session!.Lock)
+        {
+            return this with { IsUnlisted = false, Partitions = [.. Session.Partitions.Select(p => (p.Key, p.Request))] };
+        }
+    }
 }

@@ -60,9 +60,9 @@ internal sealed class ClientConnection
     private long _partReceivedAt;
     private long _lastActive;
     private long _turnBegan;
-    // About the request that the receive loop has served last: whether the input is already past its frame, and whether it took a turn.
+    // About the request that the receive loop has served last: whether the input is already past its frame, and whether it leaves many objects behind.
     private bool _isFrameGivenBack;
-    private bool _tookTurn;
+    private bool _leavesMuch;
     private volatile bool _draining;
     private volatile bool _failed;
     private volatile bool _stalled;
@@ -268,7 +268,7 @@ internal sealed class ClientConnection
         using var share = _memory.Begin();
         Volatile.Write(ref _partReceivedAt, 0);
         _arriving = share;
-        (_stalled, _tookTurn) = (false, false);
+        (_stalled, _leavesMuch) = (false, false);
         _progress.Begin();
         // The answer is estimated again whenever twice as much of the request is here. A client may send its bytes one by one.
         var estimatedFrom = Frame.SizePrefix + sizeof(short);
@@ -333,7 +333,7 @@ internal sealed class ClientConnection
         {
             _progress.End();
             // A request that turns out malformed at its end leaves as much behind.
-            if (_tookTurn && !RequestTurns.IsQuick(size))
+            if (_leavesMuch)
             {
                 _memory.Leftovers.Look();
             }
@@ -464,7 +464,7 @@ internal sealed class ClientConnection
         var line = answerBytes is null ? _memory.Turns.LineOf(RequestDispatcher.KeyOf(frame), frame.Length)
             : answerBytes > chargedBytes ? _memory.Turns.LineOfWideProduce(frame.Length)
             : null;
-        _tookTurn = line is not null;
+        (_client.TookTurn, _leavesMuch) = (line is not null, line is { LeavesMuch: true });
         if ((line is null ? Dispatch(frame, arrivedAt, share) : await DispatchInTurnAsync(line.Value, frame, arrivedAt, share).ConfigureAwait(false)) is not { } dispatched)
         {
             return null;

@@ -11,7 +11,10 @@ internal sealed class RequestTurns
     /// <summary>Requests up to this size are worked on in a tenth of a second. They do not wait for larger ones, which may take seconds.</summary>
     private const int QuickBytes = 512 << 10;
 
-    /// <summary>A small request to one of these costs little, and clients send them all the time. A new API has turns until somebody shows that.</summary>
+    /// <summary>Ordinary producers send a MiB at most, and must not cause collections of the whole heap.</summary>
+    private const int OrdinaryProduceBytes = 2 << 20;
+
+    /// <summary>A small request to one of these costs little, and clients send them all the time. Add an API here only after measuring that it is cheap.</summary>
     private static readonly ApiKey[] WithoutTurns = [ApiKey.Fetch, ApiKey.Heartbeat, ApiKey.OffsetCommit, ApiKey.ApiVersions, ApiKey.SaslHandshake, ApiKey.SaslAuthenticate];
 
     /// <summary>Their answers grow with what the broker holds, and a client that has gone needs none.</summary>
@@ -34,26 +37,32 @@ internal sealed class RequestTurns
     private readonly Dictionary<ApiKey, Turns> _small = Enum.GetValues<ApiKey>().Except(WithoutTurns).ToDictionary(api => api, _ => new Turns());
     private readonly Dictionary<ApiKey, Turns> _quickAtNames = WaitingAtNames.ToDictionary(api => api, _ => new Turns());
 
-    public static bool IsQuick(long requestBytes) => requestBytes <= QuickBytes;
-
     /// <summary>The line of a request that is not a produce. Null if it starts at once.</summary>
     public Line? LineOf(ApiKey api, long requestBytes)
     {
         if (requestBytes <= BlockPool.BlockBytes)
         {
-            return _small.TryGetValue(api, out var turns) ? new Line(turns, LastsUntilStarted: false, EndsWithClient: Listings.Contains(api)) : null;
+            return _small.TryGetValue(api, out var turns) ? new Line(turns, LastsUntilStarted: false, EndsWithClient: Listings.Contains(api), LeavesMuch: false) : null;
         }
 
-        // Those that wait at their names keep the whole question and all answers in memory meanwhile.
-        return new Line(IsQuick(requestBytes) ? _quickAtNames.GetValueOrDefault(api, _quick) : _slow, LastsUntilStarted: _quickAtNames.ContainsKey(api), EndsWithClient: true);
+        // Those that wait at their names keep the whole question and all answers in memory meanwhile. A consumer of thousands of partitions may commit and go.
+        return new Line(
+            IsQuick(requestBytes) ? _quickAtNames.GetValueOrDefault(api, _quick) : _slow,
+            LastsUntilStarted: _quickAtNames.ContainsKey(api),
+            EndsWithClient: api != ApiKey.OffsetCommit || !IsQuick(requestBytes),
+            LeavesMuch: !IsQuick(requestBytes));
     }
 
     /// <summary>The line of a produce whose answer takes more memory than its own bytes, which are all that it is charged for. A producer without acks sends its last records and goes.</summary>
-    public Line LineOfWideProduce(long requestBytes) => new(IsQuick(requestBytes) ? _quickProduces : _slowProduces, LastsUntilStarted: true, EndsWithClient: false);
+    public Line LineOfWideProduce(long requestBytes) =>
+        new(IsQuick(requestBytes) ? _quickProduces : _slowProduces, LastsUntilStarted: true, EndsWithClient: false, LeavesMuch: requestBytes > OrdinaryProduceBytes);
+
+    private static bool IsQuick(long requestBytes) => requestBytes <= QuickBytes;
 
     /// <summary>The place where a request waits for its turn.</summary>
     /// <param name="Turns">Gives the turn.</param>
     /// <param name="LastsUntilStarted">The request keeps its turn while its handler waits. Others give it up at their first wait.</param>
     /// <param name="EndsWithClient">The request is dropped if its client goes before it has its turn.</param>
-    internal readonly record struct Line(Turns Turns, bool LastsUntilStarted, bool EndsWithClient);
+    /// <param name="LeavesMuch">Its objects are worth a collection (<see cref="Leftovers"/>).</param>
+    internal readonly record struct Line(Turns Turns, bool LastsUntilStarted, bool EndsWithClient, bool LeavesMuch);
 }

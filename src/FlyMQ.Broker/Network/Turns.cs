@@ -1,14 +1,17 @@
 namespace FlyMQ.Broker.Network;
 
 /// <summary>
-/// Lets large requests be worked on one after the other. Turns go alternately to the smallest request and to the one that has waited longest: a client that asks for some thousand names does
+/// Lets requests be worked on one after the other. Turns go alternately to the smallest request and to the one that has waited longest: a client that asks for some thousand names does
 /// not wait behind all who ask for a million, and these have their turn however many small requests come. Safe to call from any thread.
 /// </summary>
 internal sealed class Turns
 {
     private readonly Lock _lock = new();
-    // In the order of their arrival.
-    private readonly List<Waiting> _waiting = [];
+
+    // The same requests in both. Thousands wait when all clients connect at once, so no turn looks at each.
+    private readonly SortedSet<Waiting> _byArrival = new(Comparer<Waiting>.Create(static (a, b) => a.Number.CompareTo(b.Number)));
+    private readonly SortedSet<Waiting> _bySize = new(Comparer<Waiting>.Create(static (a, b) => (a.Bytes, a.Number).CompareTo((b.Bytes, b.Number))));
+    private long _arrivals;
     private bool _isTaken;
     private bool _isOldestNext;
 
@@ -21,7 +24,7 @@ internal sealed class Turns
     /// <returns>Null when the wait was cancelled.</returns>
     public async ValueTask<Turn?> TryTakeAsync(long bytes, CancellationToken cancellation)
     {
-        TaskCompletionSource granted;
+        Waiting waiting;
         lock (_lock)
         {
             if (!_isTaken)
@@ -30,46 +33,50 @@ internal sealed class Turns
                 return new Turn(this);
             }
 
-            if (cancellation.IsCancellationRequested)
-            {
-                return null;
-            }
-
-            granted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            _waiting.Add(new Waiting(bytes, granted));
+            waiting = new Waiting(bytes, _arrivals++);
+            _byArrival.Add(waiting);
+            _bySize.Add(waiting);
         }
 
-        // A client that has gone leaves its place in the queue, where it is passed over.
-        using var gone = cancellation.UnsafeRegister(static state => ((TaskCompletionSource)state!).TrySetCanceled(), granted);
-        await granted.Task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return granted.Task.IsCanceled ? null : new Turn(this);
+        using var gone = cancellation.UnsafeRegister(_ => Leave(waiting), null);
+        return await waiting.Granted.Task.ConfigureAwait(false) ? new Turn(this) : null;
+    }
+
+    private void Leave(Waiting waiting)
+    {
+        lock (_lock)
+        {
+            End(waiting, isGranted: false);
+        }
     }
 
     private void Next()
     {
         lock (_lock)
         {
-            while (true)
+            if ((_isOldestNext ? _byArrival : _bySize).Min is not { } next)
             {
-                // Those that had their turn, and those whose client has gone.
-                _waiting.RemoveAll(static w => w.Granted.Task.IsCompleted);
-                if (_waiting.Count == 0)
-                {
-                    _isTaken = false;
-                    return;
-                }
-
-                var next = _isOldestNext ? _waiting[0] : _waiting.MinBy(static w => w.Bytes);
-                if (next.Granted.TrySetResult())
-                {
-                    _isOldestNext = !_isOldestNext;
-                    return;
-                }
+                _isTaken = false;
+                return;
             }
+
+            _isOldestNext = !_isOldestNext;
+            End(next, isGranted: true);
         }
     }
 
-    private readonly record struct Waiting(long Bytes, TaskCompletionSource Granted);
+    // Under the lock. A request that has its turn keeps it, even if its client goes at the same moment.
+    private void End(Waiting waiting, bool isGranted)
+    {
+        _byArrival.Remove(waiting);
+        _bySize.Remove(waiting);
+        waiting.Granted.TrySetResult(isGranted);
+    }
+
+    private sealed record Waiting(long Bytes, long Number)
+    {
+        public TaskCompletionSource<bool> Granted { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
 
     internal readonly struct Turn(Turns turns) : IDisposable
     {

@@ -111,7 +111,8 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         _tracing?.Begin(topic.Name, data.Index, data.Records ?? ReadOnlySequence<byte>.Empty);
         var answer = Append(topic, data, Math.Max(0, ExcessWithoutPlace - _excessBytes));
         var sparesWork = _excessBytes >= MaxExcess;
-        if (answer.ErrorCode == ErrorCode.RequestTimedOut && _sparedExcessBytes < MaxExcess && (_held ??= services.HeavyMemory.TryHold(context.Bytes)) is not null)
+        // A request that has a turn waits for no place: those behind it would wait too, with all their bytes. Its client sends the refused batches again, in a narrower request.
+        if (answer.ErrorCode == ErrorCode.RequestTimedOut && !context.Client.TookTurn && _sparedExcessBytes < MaxExcess && (_held ??= services.HeavyMemory.TryHold(context.Bytes)) is not null)
         {
             // Here this error means only that the batch has more excess bytes than allowed. Nothing was appended, so it can be tried again.
             using var place = await WaitForPlaceAndRoomAsync().ConfigureAwait(false);

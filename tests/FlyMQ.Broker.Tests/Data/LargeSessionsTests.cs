@@ -14,36 +14,29 @@ namespace FlyMQ.Broker.Tests.Data;
 public sealed class LargeSessionsTests
 {
     [Theory]
-    [InlineData(FetchHandler.SmallSession, false)]
-    [InlineData(FetchHandler.SmallSession + 1, true)]
-    public async Task Fetch_in_a_large_session_leaves_the_thread_that_received_it(int partitions, bool leaves)
+    [InlineData(FetchSessions.SmallSession, false)]
+    [InlineData(FetchSessions.SmallSession + 1, true)]
+    public async Task Fetch_in_a_large_session_lets_go_of_its_lists_and_leaves_the_thread_that_received_it(int partitions, bool leaves)
     {
-        var time = new TellingTime();
+        var sessions = new FetchSessions(1, TimeProvider.System, new Random(1));
         var services = new FetchServices(
             new PartitionLookup(new PartitionSet(), new InMemoryMetadataQuorum()), new PartitionOwners(), new FetchLimits(), new WaitingPartitions(1, new ConnectionMemory(new NetworkLimits())), TimeProvider.System);
-        var handler = new FetchHandler(services, new FetchSessions(1, time, new Random(1)), tracing: null);
-        var begun = await handler.HandleAsync(
-            new FetchRequest { SessionEpoch = 0, Topics = [new() { Topic = "missing", Partitions = [.. Enumerable.Range(0, partitions).Select(p => new FetchRequest.FetchPartition { Partition = p })] }] }, Context());
+        var handler = new FetchHandler(services, sessions, tracing: null);
+        var session = sessions.Enter(
+            new FetchRequest { SessionEpoch = 0, Topics = [new() { Topic = "missing", Partitions = [.. Enumerable.Range(0, partitions).Select(p => new FetchRequest.FetchPartition { Partition = p })] }] },
+            usesTopicIds: false).Session!;
 
-        var answer = await Task.Factory.StartNew(
-            () => handler.HandleAsync(new FetchRequest { SessionId = begun.SessionId, SessionEpoch = 1 }, Context()).AsTask(),
-            TestContext.Current.CancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default).Unwrap();
+        var request = new FetchRequest { SessionId = session.Id, SessionEpoch = 1, Topics = [new() { Topic = "without partitions" }] };
+        Task<FetchResponse> fetching;
+        // No other thread gets at the session's partitions meanwhile.
+        lock (session.Lock)
+        {
+            fetching = handler.HandleAsync(request, Context()).AsTask();
+            Assert.Equal((leaves, 0), (!fetching.IsCompleted, request.Topics.Count));
+        }
 
-        Assert.Equal(Enumerable.Range(0, partitions), answer.Responses.Single().Partitions.Select(p => p.PartitionIndex));
-        Assert.Equal(leaves, time.WasAskedInPool);
+        Assert.Equal(Enumerable.Range(0, partitions), (await fetching).Responses.Single().Partitions.Select(p => p.PartitionIndex));
     }
 
     private static RequestContext Context() => new(new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), 12, "client", CancellationToken.None);
-
-    /// <summary>A session notes the time of each fetch, on the thread that then reads its partitions.</summary>
-    private sealed class TellingTime : TimeProvider
-    {
-        public bool WasAskedInPool { get; private set; }
-
-        public override long GetTimestamp()
-        {
-            WasAskedInPool = Thread.CurrentThread.IsThreadPoolThread;
-            return base.GetTimestamp();
-        }
-    }
 }

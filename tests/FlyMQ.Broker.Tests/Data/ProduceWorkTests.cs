@@ -95,6 +95,29 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
     }
 
     [Fact]
+    public async Task A_request_that_has_a_turn_waits_for_no_place_and_its_batch_is_taken_when_it_comes_alone()
+    {
+        var scene = new Scene();
+        var all = new PartitionSet();
+        all.Add(scene.Partition);
+        var (client, heavy) = (new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)) { TookTurn = true }, new HeavyWork(places: 1));
+        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, heavy, new HeavyMemory(long.MaxValue), TimeProvider.System, Tracing: null));
+        using (await heavy.WaitToDecompressAsync(client, CancellationToken.None))
+        {
+            Assert.Equal(ErrorCode.RequestTimedOut, await SendAsync().WaitAsync(TimeSpan.FromSeconds(10)));
+        }
+
+        client.TookTurn = false;
+        Assert.Equal((ErrorCode.None, 1), (await SendAsync(), scene.Log.EndOffset.Value));
+
+        async Task<ErrorCode> SendAsync()
+        {
+            var started = await handler.StartAsync(Produce(scene.Log.Topic, Zeros(2 << 20), scene.Log.Id.Partition, acks: 1), new RequestContext(client, 12, "client", CancellationToken.None));
+            return Assert.IsType<ProduceResponse>(await started.Answer).Responses[0].PartitionResponses[0].ErrorCode;
+        }
+    }
+
+    [Fact]
     public async Task Last_records_of_a_producer_without_acks_are_written_although_it_has_gone()
     {
         var scene = new Scene();

@@ -80,6 +80,14 @@ public class TurnsTests
         Assert.All(lines.Where(line => line.Key is not null), line => Assert.Single(line));
     }
 
+    [Theory]
+    [InlineData(ApiKey.OffsetCommit, 200_000, false)]
+    [InlineData(ApiKey.LeaveGroup, 100, false)]
+    [InlineData(ApiKey.CreateTopics, 100, false)]
+    [InlineData(ApiKey.Metadata, 100, true)]
+    public void What_a_client_changes_before_it_goes_keeps_its_place(ApiKey api, int bytes, bool isDropped) =>
+        Assert.Equal(isDropped, new RequestTurns().LineOf(api, bytes)!.Value.EndsWithClient);
+
     private async Task ServeAsync(int bytes)
     {
         using var turn = await _turns.TakeAsync(bytes, CancellationToken.None);

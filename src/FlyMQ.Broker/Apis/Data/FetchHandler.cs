@@ -22,40 +22,35 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
     /// <summary>The longest time that a client is throttled when its fetch may not wait, because other fetches wait for too many partitions.</summary>
     private const int LongestPauseMs = 1000;
 
-    /// <summary>About as many partitions as a small request can name. A fetch of a few bytes reads all that its session has.</summary>
-    internal const int SmallSession = 4096;
-
     private readonly Turns _largeSessions = new();
 
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Read, AclResourceType.Topic), (AclOperation.ClusterAction, AclResourceType.Cluster));
 
-    public ValueTask<FetchResponse> HandleAsync(FetchRequest request, RequestContext context) =>
-        sessions.PlacesOf(request) is > SmallSession and var places ? FetchInTurnAsync(request, context, places) : FetchAsync(request, context, hasTurn: false);
+    public ValueTask<FetchResponse> HandleAsync(FetchRequest request, RequestContext context)
+    {
+        var fetch = sessions.Enter(request, context.Version >= TopicIdsSince);
+        // The fetch may wait for days, so free the request's lists. `fetch` or its session holds each partition to read, without duplicates.
+        (request.Topics, request.ForgottenTopicsData) = ([], []);
+        return fetch.Error != ErrorCode.None ? ValueTask.FromResult(new FetchResponse { ErrorCode = fetch.Error })
+            : fetch.IsUnlisted ? FetchInTurnAsync(request, fetch, context)
+            : FetchAsync(request, fetch, context, hasTurn: false);
+    }
 
-    private async ValueTask<FetchResponse> FetchInTurnAsync(FetchRequest request, RequestContext context, int places)
+    private async ValueTask<FetchResponse> FetchInTurnAsync(FetchRequest request, FetchContext fetch, RequestContext context)
     {
         ValueTask<FetchResponse> fetching;
-        using (await _largeSessions.TakeAsync(places, context.Aborted).ConfigureAwait(false))
+        using (await _largeSessions.TakeAsync(fetch.Session!.Places, context.Aborted).ConfigureAwait(false))
         {
             // The turn lasts until the fetch is answered or waits for records. A free one comes on the thread that polls sockets.
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-            fetching = FetchAsync(request, context, hasTurn: true);
+            fetching = FetchAsync(request, fetch.Listed(), context, hasTurn: true);
         }
 
         return await fetching.ConfigureAwait(false);
     }
 
-    private async ValueTask<FetchResponse> FetchAsync(FetchRequest request, RequestContext context, bool hasTurn)
+    private async ValueTask<FetchResponse> FetchAsync(FetchRequest request, FetchContext fetch, RequestContext context, bool hasTurn)
     {
-        var byId = context.Version >= TopicIdsSince;
-        var fetch = sessions.Enter(request, byId);
-        if (fetch.Error != ErrorCode.None)
-        {
-            return new FetchResponse { ErrorCode = fetch.Error };
-        }
-
-        // The fetch may wait for days, so free the request's lists. `fetch` already holds each partition to read, without duplicates.
-        (request.Topics, request.ForgottenTopicsData) = ([], []);
         var round = new FetchRound(services, request, fetch, context, tracing);
         try
         {

@@ -33,7 +33,8 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
         await round.AppendAllAsync().ConfigureAwait(false);
         if (request.Acks != 0)
         {
-            return new StartedRequest(round.AnswerAsync());
+            // Nothing but the turn bounds the memory of a wide produce's answer, so the turn includes the wait for the disk.
+            return new StartedRequest(context.Client.TookTurn ? ValueTask.FromResult(await round.AnswerAsync().ConfigureAwait(false)) : round.AnswerAsync());
         }
 
         if (round.FirstError() is not { } error)
