@@ -1,10 +1,14 @@
 using System.Buffers;
+using FlyMQ.Protocol;
 
 namespace FlyMQ.Partitions;
 
 /// <summary>The watchers of one partition. A lock of its own, so that long polls coming and going do not contend with the writer.</summary>
 internal sealed class Watchers
 {
+    /// <summary>Consumers come and go with each fetch. The table keeps so many places for them, and is not made anew each time.</summary>
+    private const int KeptPlaces = 128;
+
     private readonly Lock _gate = new();
     private readonly HashSet<Watch> _watches = [];
     private volatile int _count;
@@ -26,6 +30,11 @@ internal sealed class Watchers
         lock (_gate)
         {
             _watches.Remove(new Watch(watcher, place));
+            if (_watches.Capacity > KeptPlaces)
+            {
+                _watches.ShrinkIfSparse();
+            }
+
             _count = _watches.Count;
         }
     }

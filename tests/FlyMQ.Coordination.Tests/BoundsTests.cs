@@ -162,11 +162,12 @@ public class BoundsTests
     public void A_member_makes_no_room_by_joining_again_under_a_shorter_client_id()
     {
         var scene = new Scene(new GroupOptions());
-        for (var i = 0; i < 20; i++)
+        // All join before any grows. Otherwise the first leaves no room for the others.
+        var firsts = Enumerable.Range(0, 6).Select(i => scene.Client(new string('c', 30_000), $"{i}")).ToList();
+        firsts.ForEach(first => first.Join());
+        foreach (var first in firsts)
         {
-            var first = scene.Client(new string('c', 30_000), $"{i}");
-            first.Join();
-            var again = scene.Client("c", $"{i}");
+            var again = scene.Client("c", first.Group);
             again.MemberId = first.MemberId;
             for (var bytes = 50_000; bytes < 900_000 && first.Error == ErrorCode.None; bytes += 50_000)
             {
@@ -176,6 +177,33 @@ public class BoundsTests
         }
 
         Assert.InRange(scene.Memory.Used, scene.Memory.Limit, 2 * scene.Memory.Limit + 2);
+    }
+
+    /// <summary>A client can fill and empty one group after the other, and only the entries are counted.</summary>
+    [Fact]
+    public void A_group_keeps_no_room_for_offsets_that_were_deleted()
+    {
+        var scene = new Scene();
+        var all = Enumerable.Range(0, 20).SelectMany(t => Enumerable.Range(0, Scene.Partitions).Select(p => (Topic: $"t{t}", Partition: p))).ToList();
+        all.ForEach(o => Assert.Equal(ErrorCode.None, scene.Commit("g", o.Topic, o.Partition, 7)));
+        all[1..].ForEach(o => scene.Shard.Offsets.Apply(new OffsetRecord("g", o.Topic, o.Partition, null)));
+
+        Assert.Equal("t0-0=7", scene.Offsets("g"));
+        Assert.InRange(scene.Shard.CommittedBy("g")!.All.Capacity, 1, 16);
+    }
+
+    [Fact]
+    public void A_group_keeps_no_room_for_members_that_have_left()
+    {
+        var scene = new Scene();
+        var clients = Enumerable.Range(0, 200).Select(i => scene.Static($"c{i}")).ToList();
+        scene.Settle([.. clients]);
+        clients[1..].ForEach(client => Assert.Equal(ErrorCode.None, client.Leave()));
+        clients[0].Join();
+
+        var group = Assert.Single(scene.Shard.Groups);
+        Assert.Equal([clients[0].MemberId], group.Members.Keys);
+        Assert.All((int[])[group.Members.Capacity, group.Instances.Capacity, group.Pending.Capacity, group.PendingSync.Capacity], capacity => Assert.InRange(capacity, 0, 16));
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using FlyMQ.Broker.Network;
 using FlyMQ.Metadata.Acls;
+using FlyMQ.Protocol;
 using FlyMQ.Security;
 using FlyMQ.Security.Acls;
 using FlyMQ.Security.Audit;
@@ -38,6 +39,7 @@ internal sealed class KnownAccess(ConnectionMemory? memory)
         if (!ReferenceEquals(index, _index) || !ReferenceEquals(principal, _principal))
         {
             _decisions.Clear();
+            _decisions.ShrinkIfSparse();
             CountDecisions(-_bytesOfDecisions);
             (_index, _principal) = (index, principal);
         }

@@ -1,3 +1,4 @@
+using FlyMQ.Protocol;
 using FlyMQ.Records;
 
 namespace FlyMQ.Broker.Coordinators;
@@ -70,6 +71,7 @@ internal sealed class FetchStarts(int most = 500_000)
                 }
 
                 _count -= SizeOf(offsets);
+                topics.ShrinkIfSparse();
                 if (topics.Count == 0)
                 {
                     _byGroup.Remove(group);

@@ -1,3 +1,4 @@
+using FlyMQ.Protocol;
 using FlyMQ.Records;
 
 namespace FlyMQ.Broker.Coordinators;
@@ -59,6 +60,8 @@ internal sealed class GroupLosses(int most = 200_000)
                     lost.Remove(id);
                     _count--;
                 }
+
+                lost.ShrinkIfSparse();
             }
         }
     }

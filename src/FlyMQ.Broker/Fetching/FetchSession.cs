@@ -1,3 +1,4 @@
+using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Data;
 
 namespace FlyMQ.Broker.Fetching;
@@ -28,6 +29,12 @@ internal sealed class FetchSession(bool usesTopicIds)
 
     /// <summary>The partitions in the order in which they are served. One that gave records goes to the end.</summary>
     public IEnumerable<SessionPartition> Partitions => _order;
+
+    /// <summary>The number of partitions that the session has memory for.</summary>
+    public int Capacity => _partitions.Capacity;
+
+    /// <summary>True after <see cref="End"/>.</summary>
+    public bool HasEnded { get; private set; }
 
     public void Advance() => Epoch = Epoch == int.MaxValue ? 1 : Epoch + 1;
 
@@ -61,6 +68,20 @@ internal sealed class FetchSession(bool usesTopicIds)
                 }
             }
         }
+
+        _partitions.ShrinkIfSparse();
+    }
+
+    /// <summary>Forgets all partitions, because nobody counts them any more. A fetch that waits may hold the session for days. Takes the lock.</summary>
+    public void End()
+    {
+        lock (Lock)
+        {
+            (HasEnded, Places) = (true, 0);
+            _order.Clear();
+            _partitions.Clear();
+            _partitions.ShrinkIfSparse();
+        }
     }
 
     public void MoveToEnd(FetchKey key)
@@ -88,9 +109,9 @@ internal sealed class SessionPartition(FetchKey key)
     public bool IsNews(FetchResponse.PartitionData answer)
     {
         var now = (answer.HighWatermark, answer.LastStableOffset, answer.LogStartOffset);
-        var news = LastReturned != now || answer.Records is { Length: > 0 } || answer.ErrorCode != Protocol.ErrorCode.None || answer.DivergingEpoch is not null;
+        var news = LastReturned != now || answer.Records is { Length: > 0 } || answer.ErrorCode != ErrorCode.None || answer.DivergingEpoch is not null;
         // An error is returned each time until it is gone.
-        LastReturned = answer.ErrorCode == Protocol.ErrorCode.None ? now : null;
+        LastReturned = answer.ErrorCode == ErrorCode.None ? now : null;
         return news;
     }
 }

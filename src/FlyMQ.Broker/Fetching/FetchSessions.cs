@@ -59,6 +59,11 @@ internal sealed class FetchSessions(int places, TimeProvider time, Random ids)
         bool grew;
         lock (session.Lock)
         {
+            if (session.HasEnded)
+            {
+                return FetchContext.Failed(ErrorCode.FetchSessionIdNotFound);
+            }
+
             if (session.UsesTopicIds != usesTopicIds)
             {
                 return FetchContext.Failed(ErrorCode.FetchSessionTopicIdError);
@@ -81,16 +86,18 @@ internal sealed class FetchSessions(int places, TimeProvider time, Random ids)
         if (context is { IsUnlisted: false, Partitions.Count: 0 })
         {
             // As in Kafka, a session ends with its last partition.
-            lock (_lock)
-            {
-                _sessions.Remove(session.Id);
-            }
-
+            End(session.Id);
             return context with { Session = null };
         }
 
-        // With this error the client sends a full fetch, which may get a new session.
-        return grew && !Keep(session) ? FetchContext.Failed(ErrorCode.FetchSessionIdNotFound) : context;
+        if (grew && AreTooLarge())
+        {
+            // With this error the client sends a full fetch, which may get a new session.
+            End(session.Id);
+            return FetchContext.Failed(ErrorCode.FetchSessionIdNotFound);
+        }
+
+        return context;
     }
 
     private FetchContext Begin(FetchRequest request, bool usesTopicIds)
@@ -100,18 +107,10 @@ internal sealed class FetchSessions(int places, TimeProvider time, Random ids)
         // Every fetch needs the lock, so the session is filled before it is taken.
         var session = request.SessionEpoch == InitialEpoch && wanted <= MostPartitions ? new FetchSession(usesTopicIds) { LastUsed = time.GetTimestamp() } : null;
         session?.Update(request);
-        lock (_lock)
+        End(request.SessionId);
+        if (session is not null && !TryAdd(session))
         {
-            _sessions.Remove(request.SessionId);
-            if (session is not null && MakePlace(wanted))
-            {
-                session.Id = NewId();
-                _sessions.Add(session.Id, session);
-            }
-            else
-            {
-                session = null;
-            }
+            session = null;
         }
 
         return new FetchContext(ErrorCode.None, session, IsIncremental: false, all);
@@ -122,10 +121,7 @@ internal sealed class FetchSessions(int places, TimeProvider time, Random ids)
     {
         if (fetch is { Session: { } begun, IsIncremental: false })
         {
-            lock (_lock)
-            {
-                _sessions.Remove(begun.Id);
-            }
+            End(begun.Id);
         }
 
         return new FetchResponse { SessionId = fetch is { Session: { } session, IsIncremental: true } ? session.Id : 0 };
@@ -147,36 +143,52 @@ internal sealed class FetchSessions(int places, TimeProvider time, Random ids)
         return [.. named.Select(n => (n.Key, n.Value))];
     }
 
-    private bool Keep(FetchSession session)
+    private void End(int id)
+    {
+        FetchSession? session;
+        lock (_lock)
+        {
+            _sessions.Remove(id, out session);
+        }
+
+        // Outside of the lock that every fetch needs: a large request may hold the session's.
+        session?.End();
+    }
+
+    private bool AreTooLarge()
     {
         lock (_lock)
         {
-            if (PlacesTaken <= MostPartitions)
-            {
-                return true;
-            }
-
-            _sessions.Remove(session.Id);
-            return false;
+            return PlacesTaken > MostPartitions;
         }
     }
 
     private long PlacesTaken => _sessions.Values.Sum(s => (long)s.Places);
 
-    private bool MakePlace(long wanted)
+    private bool TryAdd(FetchSession session)
     {
-        while (_sessions.Count >= places || PlacesTaken + wanted > MostPartitions)
+        while (true)
         {
-            var oldest = _sessions.Values.MinBy(s => s.LastUsed);
+            FetchSession? oldest;
+            lock (_lock)
+            {
+                if (_sessions.Count < places && PlacesTaken + session.Places <= MostPartitions)
+                {
+                    session.Id = NewId();
+                    _sessions.Add(session.Id, session);
+                    return true;
+                }
+
+                oldest = _sessions.Values.MinBy(s => s.LastUsed);
+            }
+
             if (oldest is null || time.GetElapsedTime(oldest.LastUsed) < EvictableAfter)
             {
                 return false;
             }
 
-            _sessions.Remove(oldest.Id);
+            End(oldest.Id);
         }
-
-        return true;
     }
 
     private int NewId()

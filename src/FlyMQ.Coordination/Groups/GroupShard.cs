@@ -450,6 +450,7 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
             }
             else if (group is not null)
             {
+                group.ShrinkTables();
                 NoteIfUnused(group);
             }
 

@@ -194,6 +194,7 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
         {
             Count(group, record.Topic, deleted.TopicId, -1);
             NoteSizes(record.Group, record.Topic, deleted, null);
+            group.All.ShrinkIfSparse();
             if (group.All.Count == 0)
             {
                 _byGroup.Remove(record.Group);
@@ -261,6 +262,10 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
         else if (groups.Remove(group) && groups.Count == 0)
         {
             _groupsOf.Remove((topic, id));
+        }
+        else
+        {
+            groups.ShrinkIfSparse();
         }
     }
 }

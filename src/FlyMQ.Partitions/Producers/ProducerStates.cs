@@ -212,6 +212,7 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerFigures of
     private void Forget(ProducerState state)
     {
         _states.Remove(state.ProducerId);
+        _states.ShrinkIfSparse();
         if (_states.Count == 0)
         {
             ofNode.CountPartition(-1);

@@ -63,6 +63,39 @@ public sealed class FetchSessionLimitsTests
         };
     }
 
+    [Fact]
+    public void A_session_keeps_no_room_for_partitions_that_it_has_forgotten()
+    {
+        var session = Enter(0, 0, 0).Session!;
+        int[] many = [.. Enumerable.Range(1, 100_000)];
+        var request = Request(session.Id, 1, many);
+        request.ForgottenTopicsData = [new() { Topic = "orders", Partitions = [.. many] }];
+        Assert.Equal([0], _sessions.Enter(request, usesTopicIds: false).Partitions.Select(p => p.Key.Partition));
+        Assert.InRange(session.Capacity, 1, 16);
+    }
+
+    /// <summary>A fetch that waits holds its session, and a second connection can use the same one.</summary>
+    [Theory]
+    [InlineData("grows too large")]
+    [InlineData("is closed")]
+    [InlineData("is replaced")]
+    public void A_session_that_is_no_longer_counted_keeps_no_partitions(string how)
+    {
+        var held = Enter(0, 0, 0).Session!;
+        Assert.Equal(ErrorCode.None, Enter(held.Id, 1, [.. Enumerable.Range(0, FetchSessions.MostPartitions)]).Error);
+        _time.Advance(TimeSpan.FromMinutes(3));
+        _ = how switch
+        {
+            "grows too large" => Enter(held.Id, 2, FetchSessions.MostPartitions),
+            "is closed" => Enter(held.Id, Final),
+            _ => Enter(0, 0, 0),
+        };
+
+        Assert.Empty(held.Partitions);
+        Assert.InRange(held.Capacity, 0, 16);
+        Assert.Equal(ErrorCode.FetchSessionIdNotFound, Enter(held.Id, held.Epoch, 0).Error);
+    }
+
     private FetchContext Enter(int session, int epoch, params int[] partitions) => _sessions.Enter(Request(session, epoch, partitions), usesTopicIds: false);
 
     private static FetchRequest Request(int session, int epoch, params int[] partitions) => new()

@@ -1,3 +1,4 @@
+using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Coordinator;
 using FlyMQ.Protocol.Messages.Groups;
@@ -210,6 +211,16 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
         {
             SyncDeadlineMs = long.MaxValue;
         }
+    }
+
+    /// <summary>Gives back the room of members that have left. Called between decisions.</summary>
+    public void ShrinkTables()
+    {
+        _offers.ShrinkIfSparse();
+        Members.ShrinkIfSparse();
+        Instances.ShrinkIfSparse();
+        Pending.ShrinkIfSparse();
+        PendingSync.ShrinkIfSparse();
     }
 
     public bool AllJoined => Pending.Count == 0 && _totals.Joining == Members.Count;

@@ -1,0 +1,28 @@
+namespace FlyMQ.Protocol;
+
+/// <summary>
+/// A hash table keeps its size when entries are removed. A client could fill and empty the table of one group or session after the other, and no count of entries would show that memory.
+/// So the owner of such a table shrinks it. That ends its enumerators.
+/// </summary>
+public static class SparseTables
+{
+    public static void ShrinkIfSparse<TKey, TValue>(this Dictionary<TKey, TValue> table)
+        where TKey : notnull
+    {
+        if (IsSparse(table.Count, table.Capacity))
+        {
+            table.TrimExcess();
+        }
+    }
+
+    public static void ShrinkIfSparse<T>(this HashSet<T> table)
+    {
+        if (IsSparse(table.Count, table.Capacity))
+        {
+            table.TrimExcess();
+        }
+    }
+
+    // A table doubles when it is full. At a quarter, one that goes up and down by a few entries is not copied each time.
+    private static bool IsSparse(int count, int capacity) => capacity > 8 && count < capacity / 4;
+}
