@@ -172,12 +172,15 @@ internal sealed class GroupCoordinator : IAsyncDisposable
 
         var answer = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
         var work = new ShardWork<GroupShard>(
-            groupId, (s, effects, context) => decide(s, effects, context, result => answer.TrySetResult(result)), error => answer.TrySetResult(failed(error)), mayAppend, bytes,
+            groupId, (s, effects, context) => decide(s, effects, context, ReplyTo(answer)), error => answer.TrySetResult(failed(error)), mayAppend, bytes,
             endsWithClient ? abandoned : CancellationToken.None, isForAnswer);
         // A client may commit, leave its group and go without waiting for the answers.
         await shard.PostAsync(work, isForAnswer || !mayAppend ? abandoned : CancellationToken.None).ConfigureAwait(false);
         return await answer.Task.WaitAsync(abandoned).ConfigureAwait(false);
     }
+
+    // A method of its own, so that the closure holds nothing else. A member keeps it until its rebalance ends, also when its client has gone.
+    private static Action<T> ReplyTo<T>(TaskCompletionSource<T> answer) => result => answer.TrySetResult(result);
 
     private ValueTask<T> AskAsync<T>(
         string groupId, Func<GroupShard, Effects, ShardContext, T> decide, Func<ErrorCode, T> failed, bool mayAppend, long bytes, bool endsWithClient, bool isForAnswer,

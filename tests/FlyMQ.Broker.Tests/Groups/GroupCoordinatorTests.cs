@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 using FlyMQ.Broker.Apis.Groups;
 using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Coordination.Offsets;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
@@ -82,6 +83,41 @@ public sealed class GroupCoordinatorTests
                 Protocols = [new() { Name = "range", Metadata = [] }], Reason = reason,
             };
             return (joining.HandleAsync(request, Context(3)).AsTask(), new WeakReference(reason));
+        }
+    }
+
+    /// <summary>A member is counted with the client id of its first join, and stays until the rebalance ends.</summary>
+    [Fact]
+    public async Task Request_of_a_member_is_let_go_when_its_client_has_gone()
+    {
+        await using var scene = new ShardScene();
+        await using var coordinator = await LeadAsync(scene);
+        var joining = new JoinGroupHandler(coordinator);
+        using var gone = new CancellationTokenSource();
+        await joining.HandleAsync(Request(), Context(3));
+        var request = Join();
+        Assert.Single((await coordinator.ListAsync(CancellationToken.None)).Groups);
+        await gone.CancelAsync();
+        await Until.TrueAsync(
+            () =>
+            {
+                GC.Collect();
+                return Task.FromResult(!request.IsAlive);
+            },
+            "the end of the request's objects");
+
+        static JoinGroupRequest Request() => new()
+        {
+            GroupId = "g", MemberId = "", SessionTimeoutMs = 10_000, RebalanceTimeoutMs = 60_000, ProtocolType = "consumer", Protocols = [new() { Name = "range", Metadata = [] }],
+        };
+
+        // In a method of its own, whose variables are gone when it returns.
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        WeakReference Join()
+        {
+            var request = Request();
+            _ = joining.HandleAsync(request, Context(3, gone.Token)).AsTask();
+            return new WeakReference(request);
         }
     }
 
