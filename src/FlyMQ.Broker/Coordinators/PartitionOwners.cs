@@ -11,11 +11,14 @@ namespace FlyMQ.Broker.Coordinators;
 /// </summary>
 internal sealed class PartitionOwners : IConsumptionAttribution
 {
-    /// <summary>The most owners of a partition that are told apart. Each change copies them, and each fetch looks through them.</summary>
+    /// <summary>The most owners of a partition that are told apart. Each change copies them.</summary>
     private const int MostOwners = 1000;
 
     /// <summary>The most groups with one client id that are told apart by their connections. The work of a fetch grows with the square of it.</summary>
     private const int MostNamesakes = 8;
+
+    /// <summary>The most owners that a fetch looks through for one partition. If more have its client id and host, it is counted for none of them.</summary>
+    private const int MostCompared = 32;
 
     private readonly Lock _changing = new();
     private readonly ConcurrentDictionary<(string Topic, int Partition), Owners> _owners = new();
@@ -31,18 +34,19 @@ internal sealed class PartitionOwners : IConsumptionAttribution
             return FetchOwner.Nobody(UnattributedReason.NoGroup);
         }
 
-        if (owners.Others > 0)
+        var candidates = owners.CandidatesFor(clientId, clientHost);
+        if (owners.Others > 0 || candidates.Length > MostCompared)
         {
             return FetchOwner.Nobody(UnattributedReason.SeveralGroups);
         }
 
-        if (OwnerFor(owners, clientId, clientHost, client) is { } own)
+        if (OwnerFor(candidates, clientId, clientHost, client) is { } own)
         {
             return FetchOwner.To(own.Label);
         }
 
         string? found = null;
-        foreach (var owner in owners.Known)
+        foreach (var owner in candidates)
         {
             if (!owner.Is(clientId, clientHost) || owner.Label == found)
             {
@@ -68,14 +72,21 @@ internal sealed class PartitionOwners : IConsumptionAttribution
             return;
         }
 
-        if (owners.Others == 0)
+        var candidates = owners.CandidatesFor(clientId, clientHost);
+        if (candidates.Length > MostCompared && candidates[^1].HasFetched)
         {
-            Conclude(owners, clientId, clientHost, client);
+            // The last one came last, so the loop below has been through all of them.
+            return;
         }
 
-        var own = OwnerFor(owners, clientId, clientHost, client);
+        if (owners.Others == 0)
+        {
+            Conclude(candidates, clientId, clientHost, client);
+        }
+
+        var own = candidates.Length > MostCompared ? null : OwnerFor(candidates, clientId, clientHost, client);
         own?.IsReadBy(client);
-        foreach (var owner in owners.Known)
+        foreach (var owner in candidates)
         {
             if (!owner.HasFetched && (own is null ? owner.Is(clientId, clientHost) : owner == own))
             {
@@ -101,7 +112,7 @@ internal sealed class PartitionOwners : IConsumptionAttribution
                 var owners = _owners.GetValueOrDefault(partition.Key) ?? new Owners([], 0);
                 Owner[] added = [.. partition.Select(one => new Owner(group, label, one.ClientId, one.ClientHost))];
                 var room = Math.Min(added.Length, MostOwners - owners.Known.Length);
-                _owners[partition.Key] = new Owners(room == 0 ? owners.Known : [.. owners.Known, .. added[..room]], owners.Others + added.Length - room);
+                _owners[partition.Key] = new Owners(room == 0 ? owners.Known : Merged(owners.Known, added[..room]), owners.Others + added.Length - room);
                 (partitions ??= []).AddRange(Enumerable.Repeat(partition.Key, added.Length));
             }
 
@@ -126,11 +137,11 @@ internal sealed class PartitionOwners : IConsumptionAttribution
     /// Finds a connection's group where several have the same client id on one host. It is the only one that has the partition, or the only one whose member is not reading it over another
     /// connection.
     /// </summary>
-    private static void Conclude(Owners owners, string? clientId, string clientHost, FetchingClient client)
+    private static void Conclude(ReadOnlySpan<Owner> candidates, string? clientId, string clientHost, FetchingClient client)
     {
         var (possible, free) = (0, 0);
         (Owner? Possible, Owner? Free) last = default;
-        foreach (var owner in owners.Known)
+        foreach (var owner in candidates)
         {
             if (owner.Is(clientId, clientHost))
             {
@@ -150,17 +161,17 @@ internal sealed class PartitionOwners : IConsumptionAttribution
         }
         else if (free == 1 && client.IsUnknown)
         {
-            client.Conclude(last.Free!.Group, ReadersOf(owners, clientId, clientHost));
+            client.Conclude(last.Free!.Group, ReadersOf([.. candidates], clientId, clientHost));
         }
     }
 
-    private static IEnumerable<FetchingClient> ReadersOf(Owners owners, string? clientId, string clientHost) =>
-        owners.Known.Where(owner => owner.Is(clientId, clientHost)).Select(owner => owner.Reader).OfType<FetchingClient>();
+    private static IEnumerable<FetchingClient> ReadersOf(Owner[] candidates, string? clientId, string clientHost) =>
+        candidates.Where(owner => owner.Is(clientId, clientHost)).Select(owner => owner.Reader).OfType<FetchingClient>();
 
-    private static Owner? OwnerFor(Owners owners, string? clientId, string clientHost, FetchingClient client)
+    private static Owner? OwnerFor(ReadOnlySpan<Owner> candidates, string? clientId, string clientHost, FetchingClient client)
     {
         var group = client.Group;
-        foreach (var owner in group is null ? [] : owners.Known)
+        foreach (var owner in group is null ? [] : candidates)
         {
             if (owner.Group == group && owner.Is(clientId, clientHost))
             {
@@ -170,6 +181,25 @@ internal sealed class PartitionOwners : IConsumptionAttribution
 
         return null;
     }
+
+    // Keeps the order of their keys. Among equal keys the added ones come last.
+    private static Owner[] Merged(Owner[] known, Owner[] added)
+    {
+        var merged = new Owner[known.Length + added.Length];
+        var (copied, at) = (0, 0);
+        foreach (var owner in added.OrderBy(owner => owner.Key))
+        {
+            var before = CountBelow(known, owner.Key + 1L) - copied;
+            known.AsSpan(copied, before).CopyTo(merged.AsSpan(at));
+            (copied, at) = (copied + before, at + before);
+            merged[at++] = owner;
+        }
+
+        known.AsSpan(copied).CopyTo(merged.AsSpan(at));
+        return merged;
+    }
+
+    private static int CountBelow(Owner[] sorted, long key) => ~sorted.AsSpan().BinarySearch(new Below(key));
 
     private void Begin(Owner owner, TopicIdPartition id, Offset from)
     {
@@ -210,9 +240,28 @@ internal sealed class PartitionOwners : IConsumptionAttribution
     }
 
     /// <summary>The owners of one partition.</summary>
-    /// <param name="Known">Those that are told apart.</param>
+    /// <param name="Known">Those that are told apart, in the order of their keys.</param>
     /// <param name="Others">The number of those that came when there were too many.</param>
-    private sealed record Owners(Owner[] Known, int Others);
+    private sealed record Owners(Owner[] Known, int Others)
+    {
+        /// <summary>The owners with a client's id and host, and maybe some others. A fetch has hundreds of partitions, and runs on the thread of the sockets.</summary>
+        public ReadOnlySpan<Owner> CandidatesFor(string? clientId, string clientHost)
+        {
+            if (Known.Length <= MostNamesakes)
+            {
+                return Known;
+            }
+
+            var key = Owner.KeyOf(clientId, clientHost);
+            return Known.AsSpan(CountBelow(Known, key)..CountBelow(Known, key + 1L));
+        }
+    }
+
+    /// <summary>Lies between the owners with a smaller key and all others.</summary>
+    private readonly struct Below(long key) : IComparable<Owner>
+    {
+        public int CompareTo(Owner? other) => other!.Key < key ? 1 : -1;
+    }
 
     /// <summary>A member's client, in one generation of its group.</summary>
     private sealed class Owner(string group, string label, string clientId, string clientHost)
@@ -223,6 +272,8 @@ internal sealed class PartitionOwners : IConsumptionAttribution
         public string Group => group;
 
         public string Label => label;
+
+        public int Key { get; } = KeyOf(clientId, clientHost);
 
         /// <summary>True once it was seen where the client fetches from.</summary>
         public bool HasFetched
@@ -244,10 +295,11 @@ internal sealed class PartitionOwners : IConsumptionAttribution
             }
         }
 
-        public bool Is(string? id, string host)
-        {
-            var client = id.AsSpan();
-            return client[..Math.Min(client.Length, AssignedPartition.MostOfClientId)].SequenceEqual(clientId) && clientHost == host;
-        }
+        public bool Is(string? id, string host) => Compared(id).SequenceEqual(clientId) && clientHost == host;
+
+        /// <summary>A hash of a client's id and host. Its seed is random, so clients cannot choose it.</summary>
+        public static int KeyOf(string? id, string host) => HashCode.Combine(string.GetHashCode(Compared(id)), host);
+
+        private static ReadOnlySpan<char> Compared(ReadOnlySpan<char> id) => id[..Math.Min(id.Length, AssignedPartition.MostOfClientId)];
     }
 }

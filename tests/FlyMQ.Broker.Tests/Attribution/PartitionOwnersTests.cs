@@ -30,6 +30,35 @@ public sealed class PartitionOwnersTests
     }
 
     [Fact]
+    public void Each_of_hundreds_of_groups_on_one_partition_is_found_by_its_client_while_others_come_and_go()
+    {
+        var groups = Enumerable.Range(0, 900).Select(i => $"{i}").ToList();
+        foreach (var group in groups)
+        {
+            _owners.Set(group, group, [Of("orders", 0, $"first of {group}", "/h"), .. group[^1] == '0' ? (AssignedPartition[])[Of("orders", 0, $"second of {group}", "/h")] : []]);
+        }
+
+        groups.Where(group => group[^1] == '7').ToList().ForEach(_owners.Remove);
+        Assert.All(groups, group => Assert.Equal(group[^1] == '7' ? null : group, _owners.Of("orders", 0, $"first of {group}", "/h", _client).Group));
+        Assert.All(groups, group => Assert.Equal(group[^1] == '0' ? group : null, _owners.Of("orders", 0, $"second of {group}", "/h", _client).Group));
+    }
+
+    /// <summary>A fetch compared its client with all of them, for each of its partitions.</summary>
+    [Fact]
+    public void A_crowd_of_groups_with_one_client_id_is_not_looked_through_and_each_knows_where_it_began()
+    {
+        var id = new TopicIdPartition(Guid.NewGuid(), 0);
+        for (var i = 0; i < 100; i++)
+        {
+            _owners.Set($"{i}", "label", [Of("orders", 0, "client", "/h")]);
+            _owners.Fetches("orders", id, "client", "/h", new FetchingClient(), new Offset(i));
+        }
+
+        Assert.Equal(FetchOwner.Nobody(UnattributedReason.SeveralGroups), _owners.Of("orders", 0, "client", "/h", _client));
+        Assert.All(Enumerable.Range(0, 100), i => Assert.Equal(new Offset(i), _owners.Starts.Of($"{i}", id)));
+    }
+
+    [Fact]
     public void Fetch_that_could_be_of_two_groups_is_counted_for_none()
     {
         _owners.Set("g", "g", [Of("orders", 0, "client", "/h")]);
