@@ -71,10 +71,13 @@ public sealed class SaslSession(Authenticator authenticator, long connectionId, 
     public async ValueTask<(SaslStep Step, long LifetimeMs)> NextAsync(ReadOnlyMemory<byte> token, string? clientId, CancellationToken cancellation)
     {
         var exchange = _exchange!;
+        var most = authenticator.Options.MaxReceiveBytes;
+        // A client that authenticates again may send requests of any size.
+        var refusal = token.Length > most ? $"A token of {token.Length} bytes; accepted: at most {most} (security.sasl_max_receive_bytes)." : _refusal;
         SaslStep step;
         try
         {
-            step = _refusal is null ? await exchange.NextAsync(token, cancellation).ConfigureAwait(false) : SaslStep.Fail(_refusal);
+            step = refusal is null ? await exchange.NextAsync(token, cancellation).ConfigureAwait(false) : SaslStep.Fail(refusal);
         }
         catch (OperationCanceledException)
         {

@@ -25,7 +25,7 @@ internal static class SecurityKeys
         "authentication_timeout_ms", Whole(1), Defaults.TimeoutMs, "A client that has not authenticated by then is disconnected.");
 
     public static readonly OptionKey<int> SaslMaxReceiveBytes = Section.Key(
-        "sasl_max_receive_bytes", Whole(1024), Defaults.MaxReceiveBytes, "The largest request of a client that has not authenticated.", "sasl.server.max.receive.size");
+        "sasl_max_receive_bytes", Whole(1024), Defaults.MaxReceiveBytes, "The largest request of a client that has not authenticated, and the largest token of one that authenticates again.", "sasl.server.max.receive.size");
 
     public static readonly OptionKey<bool> AllowAnonymous = Section.Key(
         "allow_anonymous", OptionTypes.Boolean, false,

@@ -38,6 +38,18 @@ public sealed class SessionTests(SessionTests.Broker broker) : IClassFixture<Ses
         await client.IsClosedAsync();
     }
 
+    [Fact]
+    public async Task A_renewal_has_the_same_limit_of_size_as_the_first_login()
+    {
+        await using var client = await Client.ConnectAsync(broker.Guarded);
+        await client.LogInPlainAsync("anna", "secret");
+        await Task.Delay(1100, TestContext.Current.CancellationToken);
+        var answer = await client.LogInPlainAsync("anna", new string('p', 1 << 20));
+        Assert.Equal(ErrorCode.SaslAuthenticationFailed, answer.ErrorCode);
+        Assert.EndsWith("accepted: at most 524288 (security.sasl_max_receive_bytes).", answer.ErrorMessage, StringComparison.Ordinal);
+        await client.IsClosedAsync();
+    }
+
     public sealed class Broker : SaslBroker
     {
         protected override SaslOptions Options => new() { SessionMs = SessionMs };
