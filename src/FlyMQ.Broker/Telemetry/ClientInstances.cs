@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using FlyMQ.Protocol;
 
 namespace FlyMQ.Broker.Telemetry;
 
@@ -11,7 +12,7 @@ internal sealed class ClientInstances(int max, TimeProvider time)
     // Silent clients are looked for when another one comes, but not each time.
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
 
-    private readonly Dictionary<Guid, LinkedListNode<ClientInstance>> _byId = [];
+    private readonly Dictionary<Guid, LinkedListNode<ClientInstance>> _byId = new(SeededComparer<Guid>.Instance);
     private readonly LinkedList<ClientInstance> _byLastHeard = [];
     private long? _looked;
 

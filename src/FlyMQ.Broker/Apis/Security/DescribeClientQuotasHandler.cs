@@ -19,7 +19,17 @@ internal sealed class DescribeClientQuotasHandler(IMetadataQuorum metadata) : IA
     public ValueTask<DescribeClientQuotasResponse> HandleAsync(DescribeClientQuotasRequest request, RequestContext context) => ValueTask.FromResult(
         !context.May(AclOperation.DescribeConfigs, Resource.Cluster) ? new DescribeClientQuotasResponse { ErrorCode = ErrorCode.ClusterAuthorizationFailed }
         : Refusal(request.Components) is var (error, message) ? new DescribeClientQuotasResponse { ErrorCode = error, ErrorMessage = message }
-        : new DescribeClientQuotasResponse { Entries = [.. metadata.Image.Quotas.Where(q => Matches(q.Key, request)).Select(q => Describe(q.Key, q.Value))] });
+        : new DescribeClientQuotasResponse { Entries = Matching(request) });
+
+    private List<DescribeClientQuotasResponse.EntryData> Matching(DescribeClientQuotasRequest request)
+    {
+        foreach (var address in request.Components.Where(c => c is { EntityType: QuotaTypes.Ip, MatchType: Exactly }))
+        {
+            address.Match = QuotaRules.AddressOf(address.Match!);
+        }
+
+        return [.. metadata.Image.Quotas.Where(q => Matches(q.Key, request)).Select(q => Describe(q.Key, q.Value))];
+    }
 
     private static (ErrorCode Error, string Message)? Refusal(List<Component> components)
     {
@@ -58,7 +68,7 @@ internal sealed class DescribeClientQuotasHandler(IMetadataQuorum metadata) : IA
         var matched = 0;
         foreach (var (type, name) in entity.Parts())
         {
-            matched += request.Components.Exists(c => c.EntityType == type && c.MatchType switch { Exactly => name.Length > 0 && (type == QuotaTypes.Ip ? QuotaRules.AddressOf(c.Match!) : c.Match) == name, TheDefault => name.Length == 0, _ => true }) ? 1 : 0;
+            matched += request.Components.Exists(c => c.EntityType == type && c.MatchType switch { Exactly => name.Length > 0 && c.Match == name, TheDefault => name.Length == 0, _ => true }) ? 1 : 0;
         }
 
         // As in Kafka, a strict question about nothing finds nothing.
