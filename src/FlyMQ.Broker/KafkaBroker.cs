@@ -87,7 +87,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         Telemetry = new ClientTelemetry(parts.Metadata, parts.Telemetry, parts.NodeId, parts.ClientMetrics, _heavy, parts.Time, Guid.NewGuid, parts.Loggers);
         _memory = new ConnectionMemory(parts.Network);
         var lookup = new PartitionLookup(_partitions, parts.Metadata);
-        _producing = new ProduceServices(lookup, parts.Logs, _heavy, new HeavyMemory(parts.Network.RequestMemoryBytes / HeavyPart), parts.Time, parts.Tracing);
+        _producing = new ProduceServices(lookup, parts.Logs, _heavy, new MemoryBudget(parts.Network.RequestMemoryBytes / HeavyPart), parts.Time, parts.Tracing);
         _fetching = new FetchServices(lookup, _groups.Metrics.Owners, parts.Fetch, new WaitingPartitions(_memory), parts.Time);
         _sessions = new FetchSessions(parts.Fetch.MaxSessions, parts.Time, Random.Shared);
         _apis = Apis(parts);

@@ -44,6 +44,8 @@ internal sealed class MemoryLog : IPartitionLog
     public int Reads { get; private set; }
     /// <summary>Called in the middle of a search by time.</summary>
     public Action? Searching { get; set; }
+    /// <summary>Called in the middle of a read.</summary>
+    public Action? Reading { get; set; }
     /// <summary>Called in the middle of an append.</summary>
     public Action? Appending { get; set; }
 
@@ -136,6 +138,7 @@ internal sealed class MemoryLog : IPartitionLog
     public LogRead Read(Offset from, Offset upTo, int maxBytes, bool atLeastOneBatch)
     {
         Reads++;
+        Reading?.Invoke();
         if (FenceReason is not null)
         {
             return new LogRead(LogFault.Fenced, null, false, from);

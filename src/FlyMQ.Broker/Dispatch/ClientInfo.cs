@@ -63,9 +63,6 @@ public sealed class ClientInfo(long connectionId, string listener, IPEndPoint re
     /// </summary>
     internal bool MayWait { get; set; } = true;
 
-    /// <summary>True if the request that the connection has started last has taken a turn, which other clients' requests wait for.</summary>
-    internal bool TookTurn { get; set; }
-
     /// <summary>The client as the audit trail names it.</summary>
     public AuditOrigin Origin(string? clientId) => new(Principal.Name, Host[1..], clientId, Listener);
 

@@ -50,13 +50,15 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
 
     private static bool IsOfReplica(FetchRequest request) => request.ReplicaId >= 0 || request.ReplicaState is { ReplicaId: >= 0 };
 
+    private static bool IsInFile(Partition? partition, long offset) => partition is not null && offset < partition.Log.TailStartOffset.Value && offset < partition.View.HighWatermark.Value;
+
     public bool ReadsFiles()
     {
         for (var i = 0; i < _slots.Length; i++)
         {
             var (key, asked) = fetch.Partitions[i];
             services.Lookup.Find(context.Version >= TopicIdsSince, key.TopicId, key.Topic, key.Partition, out var partition);
-            if (partition is not null && asked.FetchOffset < partition.Log.TailStartOffset.Value && asked.FetchOffset < partition.View.HighWatermark.Value)
+            if (IsInFile(partition, asked.FetchOffset))
             {
                 return true;
             }
@@ -108,9 +110,13 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
         for (var i = 0; i < _slots.Length; i++)
         {
             // Compare the partition's state instead of asking the waiter: more partitions may have changed since one of them woke this fetch.
-            ref readonly var slot = ref _slots[i];
-            if (slot.HasRecords || (slot.Partition is { } partition && !ReferenceEquals(partition.View, slot.Seen)))
+            if (_slots[i].Partition is { } partition && (_slots[i].HasRecords || !ReferenceEquals(partition.View, _slots[i].Seen)))
             {
+                if (IsInFile(partition, fetch.Partitions[i].Request.FetchOffset))
+                {
+                    await FileReaders.Shared.EnterAsync();
+                }
+
                 Read(i);
             }
         }

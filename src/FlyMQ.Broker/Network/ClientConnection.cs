@@ -4,6 +4,7 @@ using System.IO.Pipelines;
 using System.Net.Sockets;
 using System.Threading.Channels;
 using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Fetching;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Wire;
@@ -464,8 +465,8 @@ internal sealed class ClientConnection
         var line = answerBytes is null ? _memory.Turns.LineOf(RequestDispatcher.KeyOf(frame), frame.Length)
             : answerBytes > chargedBytes ? _memory.Turns.LineOfWideProduce(frame.Length)
             : null;
-        (_client.TookTurn, _leavesMuch) = (line is not null, line is { LeavesMuch: true });
-        if ((line is null ? Dispatch(frame, arrivedAt, share) : await DispatchInTurnAsync(line.Value, frame, arrivedAt, share).ConfigureAwait(false)) is not { } dispatched)
+        _leavesMuch = line is { LeavesMuch: true };
+        if ((line is null ? Dispatch(frame, arrivedAt, share, tookTurn: false) : await DispatchInTurnAsync(line.Value, frame, arrivedAt, share).ConfigureAwait(false)) is not { } dispatched)
         {
             return null;
         }
@@ -518,6 +519,7 @@ internal sealed class ClientConnection
     {
         // Earlier answers do not wait with it.
         await FlushIfOwnerAsync().ConfigureAwait(false);
+        using var inLine = line.Enter(frame.Length);
         using var turn = await line.Turns.TryTakeAsync(frame.Length, line.EndsWithClient ? _ending.Token : CancellationToken.None).ConfigureAwait(false);
         if (turn is null)
         {
@@ -525,30 +527,32 @@ internal sealed class ClientConnection
             return null;
         }
 
-        if (Socket is not null)
+        // A turn that is free comes at once, on the thread that polls other clients' sockets too.
+        if (Socket is not null && RequestDispatcher.KeyOf(frame) == ApiKey.Fetch)
         {
-            // A turn that is free comes at once, on the thread that polls other clients' sockets too.
+            await FileReaders.Shared.EnterAsync();
+        }
+        else if (Socket is not null)
+        {
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         }
 
-        var dispatched = Dispatch(frame, arrivedAt, share);
-        if (!line.LastsUntilStarted)
+        var dispatched = Dispatch(frame, arrivedAt, share, tookTurn: true);
+        if (!dispatched.NeedsFrame)
         {
-            return dispatched;
+            inLine?.Dispose();
         }
 
-        var starting = dispatched.Started.AsTask();
-        await ((Task)starting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return dispatched with { Started = new ValueTask<StartedRequest>(starting) };
+        return await line.EndTurnAsync(turn, dispatched).ConfigureAwait(false);
     }
 
     /// <summary>Whether a request may start while answers before it are not sent yet.</summary>
     /// <param name="answerBytes">The memory of its own answer. Null if it is not pipelined.</param>
     private bool MayStartBeforeAnswers(long? answerBytes) => answerBytes is { } bytes && Volatile.Read(ref _pendingBytes) + bytes <= MaxPendingBytes;
 
-    private Dispatched Dispatch(in ReadOnlySequence<byte> frame, long arrivedAt, RequestMemory.Share? share)
+    private Dispatched Dispatch(in ReadOnlySequence<byte> frame, long arrivedAt, RequestMemory.Share? share, bool tookTurn)
     {
-        var dispatched = _dispatcher.Start(frame, _client, arrivedAt, _ending.Token);
+        var dispatched = _dispatcher.Start(frame, _client, arrivedAt, tookTurn, _ending.Token);
         if (!dispatched.NeedsFrame && (share is not null || !dispatched.Started.IsCompleted))
         {
             // The request is decoded, and may wait for days: a fetch for records, a member for its group.

@@ -36,7 +36,7 @@ internal sealed class RequestMemory(long limit)
     public Leftovers Leftovers { get; } = new();
 
     /// <summary>Lets connections handle costly requests one after the other.</summary>
-    public RequestTurns Turns { get; } = new();
+    public RequestTurns Turns { get; } = new(limit);
 
     /// <summary>Requests and responses that wait for room.</summary>
     public int Waiting

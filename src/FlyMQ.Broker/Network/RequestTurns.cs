@@ -1,13 +1,22 @@
+using FlyMQ.Broker.Dispatch;
 using FlyMQ.Protocol;
 
 namespace FlyMQ.Broker.Network;
 
 /// <summary>
 /// Decides which requests take turns, and with which others. A request with a million names takes a thread for a second, and so may a small one that asks for everything. In turns they leave the other
-/// threads to other clients, and only one of them has its objects at a time. Safe to call from any thread.
+/// threads to other clients, and only one of a line has its objects at a time. Safe to call from any thread.
 /// </summary>
-internal sealed class RequestTurns
+/// <remarks>
+/// A request keeps its objects while its handler waits, for instance for a shard or the disk. So it gives up its turn then only if a budget has room for them. Otherwise its line stands still until it is
+/// done. The large requests in such lines have a budget too, because they must not take the memory that produces need.
+/// </remarks>
+/// <param name="requestMemoryBytes">The memory of all large requests. The budgets are parts of it.</param>
+internal sealed class RequestTurns(long requestMemoryBytes)
 {
+    /// <summary>The objects of a request up to this size are not counted. It waits for no larger one.</summary>
+    private const int TinyBytes = 1 << 10;
+
     /// <summary>Requests up to this size are worked on in a tenth of a second. They do not wait for larger ones, which may take seconds.</summary>
     private const int QuickBytes = 512 << 10;
 
@@ -15,7 +24,7 @@ internal sealed class RequestTurns
     private const int OrdinaryProduceBytes = 2 << 20;
 
     /// <summary>A small request to one of these costs little, and clients send them all the time. Add an API here only after measuring that it is cheap.</summary>
-    private static readonly ApiKey[] WithoutTurns = [ApiKey.Fetch, ApiKey.Heartbeat, ApiKey.OffsetCommit, ApiKey.ApiVersions, ApiKey.SaslHandshake, ApiKey.SaslAuthenticate];
+    private static readonly ApiKey[] WithoutTurns = [ApiKey.Fetch, ApiKey.Heartbeat, ApiKey.ApiVersions, ApiKey.SaslHandshake, ApiKey.SaslAuthenticate];
 
     /// <summary>Their answers grow with what the broker holds, and a client that has gone needs none.</summary>
     private static readonly ApiKey[] Listings =
@@ -24,45 +33,83 @@ internal sealed class RequestTurns
         ApiKey.DescribeClientQuotas, ApiKey.DescribeUserScramCredentials,
     ];
 
-    /// <summary>Requests to these wait for something at each name: a group's shard, a search, the disk. A push of metrics waits once, for its place among the heavy work.</summary>
-    private static readonly ApiKey[] WaitingAtNames =
-        [ApiKey.DescribeGroups, ApiKey.DeleteGroups, ApiKey.OffsetFetch, ApiKey.ListOffsets, ApiKey.DeleteRecords, ApiKey.Metadata, ApiKey.PushTelemetry];
-
-    private readonly Turns _quick = new(), _slow = new();
-
-    // Produces may wait for room in the tails, and nobody else has to wait with them.
-    private readonly Turns _quickProduces = new(), _slowProduces = new();
+    /// <summary>Requests to these wait for other clients, so they must not keep a turn. Their handlers count what they keep.</summary>
+    private static readonly ApiKey[] WaitingForClients = [ApiKey.Fetch, ApiKey.JoinGroup, ApiKey.SyncGroup];
 
     // Each API has its own, so that clients who need metadata do not wait behind those who describe everything.
-    private readonly Dictionary<ApiKey, Turns> _small = Enum.GetValues<ApiKey>().Except(WithoutTurns).ToDictionary(api => api, _ => new Turns());
-    private readonly Dictionary<ApiKey, Turns> _quickAtNames = WaitingAtNames.ToDictionary(api => api, _ => new Turns());
+    private readonly Dictionary<ApiKey, (Turns Tiny, Turns Small, Turns Quick)> _ofApi = Enum.GetValues<ApiKey>().ToDictionary(api => api, _ => (new Turns(), new Turns(), new Turns()));
+    private readonly Turns _slow = new(), _slowWaitingForClients = new(), _slowProduces = new();
+    private readonly MemoryBudget _ofWaitingHandlers = new(requestMemoryBytes / 8, takesLargerAlone: false);
+    private readonly MemoryBudget _ofQuickLines = new(requestMemoryBytes / 4), _ofSlowLine = new(requestMemoryBytes / 4);
 
     /// <summary>The line of a request that is not a produce. Null if it starts at once.</summary>
     public Line? LineOf(ApiKey api, long requestBytes)
     {
-        if (requestBytes <= BlockPool.BlockBytes)
+        if (!_ofApi.TryGetValue(api, out var turns))
         {
-            return _small.TryGetValue(api, out var turns) ? new Line(turns, LastsUntilStarted: false, EndsWithClient: Listings.Contains(api), LeavesMuch: false) : null;
+            return null;
         }
 
-        // Those that wait at their names keep the whole question and all answers in memory meanwhile. A consumer of thousands of partitions may commit and go.
-        return new Line(
-            IsQuick(requestBytes) ? _quickAtNames.GetValueOrDefault(api, _quick) : _slow,
-            LastsUntilStarted: _quickAtNames.ContainsKey(api),
-            EndsWithClient: api != ApiKey.OffsetCommit || !IsQuick(requestBytes),
-            LeavesMuch: !IsQuick(requestBytes));
+        var handlers = WaitingForClients.Contains(api) ? null : _ofWaitingHandlers;
+        // A consumer of thousands of partitions may commit and go.
+        return requestBytes switch
+        {
+            <= BlockPool.BlockBytes when WithoutTurns.Contains(api) => null,
+            <= TinyBytes => api == ApiKey.OffsetCommit ? null : new Line(turns.Tiny, EndsWithClient: Listings.Contains(api)),
+            <= BlockPool.BlockBytes => new Line(turns.Small, EndsWithClient: Listings.Contains(api)) { WaitingHandlers = handlers },
+            <= QuickBytes => new Line(turns.Quick, EndsWithClient: api != ApiKey.OffsetCommit) { WaitingHandlers = handlers, Frames = handlers is null ? null : _ofQuickLines },
+            _ when handlers is null => new Line(_slowWaitingForClients, EndsWithClient: true) { LeavesMuch = true },
+            _ => new Line(_slow, EndsWithClient: true) { WaitingHandlers = handlers, Frames = _ofSlowLine, LeavesMuch = true },
+        };
     }
 
     /// <summary>The line of a produce whose answer takes more memory than its own bytes, which are all that it is charged for. A producer without acks sends its last records and goes.</summary>
-    public Line LineOfWideProduce(long requestBytes) =>
-        new(IsQuick(requestBytes) ? _quickProduces : _slowProduces, LastsUntilStarted: true, EndsWithClient: false, LeavesMuch: requestBytes > OrdinaryProduceBytes);
-
-    private static bool IsQuick(long requestBytes) => requestBytes <= QuickBytes;
+    public Line LineOfWideProduce(long requestBytes) => new(requestBytes <= QuickBytes ? _ofApi[ApiKey.Produce].Quick : _slowProduces, EndsWithClient: false)
+    {
+        WaitingHandlers = _ofWaitingHandlers,
+        LeavesMuch = requestBytes > OrdinaryProduceBytes,
+    };
 
     /// <summary>The place where a request waits for its turn.</summary>
     /// <param name="Turns">Gives the turn.</param>
-    /// <param name="LastsUntilStarted">The request keeps its turn while its handler waits. Others give it up at their first wait.</param>
     /// <param name="EndsWithClient">The request is dropped if its client goes before it has its turn.</param>
-    /// <param name="LeavesMuch">Its objects are worth a collection (<see cref="Leftovers"/>).</param>
-    internal readonly record struct Line(Turns Turns, bool LastsUntilStarted, bool EndsWithClient, bool LeavesMuch);
+    internal readonly record struct Line(Turns Turns, bool EndsWithClient)
+    {
+        /// <summary>Counts the request's objects while its handler waits. Null if it gives up its turn then without being counted.</summary>
+        public MemoryBudget? WaitingHandlers { get; init; }
+
+        /// <summary>Counts the request's bytes while it waits for its turn. Null if the line never stands still, or the bytes are few.</summary>
+        public MemoryBudget? Frames { get; init; }
+
+        /// <summary>The request's objects are worth a collection (<see cref="Leftovers"/>).</summary>
+        public bool LeavesMuch { get; init; }
+
+        /// <summary>Counts a request that is about to wait for its turn. Dispose the result when its bytes are given back.</summary>
+        /// <exception cref="CloseConnectionException">Too many others wait already.</exception>
+        public MemoryBudget.Share? Enter(long requestBytes) => Frames is null
+            ? null
+            : Frames.TryHold(requestBytes) ?? throw new CloseConnectionException($"No memory for a request of {requestBytes} bytes: too many large ones wait for their turn (network.request_memory_bytes).");
+
+        /// <summary>Ends the turn of a request as soon as that leaves no objects uncounted.</summary>
+        /// <returns>The request. Its handler may still wait, if the line does not count it.</returns>
+        public async ValueTask<Dispatched> EndTurnAsync(Turns.Turn turn, Dispatched dispatched)
+        {
+            if (WaitingHandlers is null || dispatched.Started.IsCompleted)
+            {
+                turn.Dispose();
+                return dispatched;
+            }
+
+            using var counted = WaitingHandlers.TryHold(dispatched.Context!.MemoryBytes);
+            if (counted is not null)
+            {
+                turn.Dispose();
+            }
+
+            var starting = dispatched.Started.AsTask();
+            await ((Task)starting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            turn.Dispose();
+            return dispatched with { Started = new ValueTask<StartedRequest>(starting) };
+        }
+    }
 }

@@ -86,6 +86,9 @@ internal sealed class ResponseParts(MemoryPool<byte> pool) : IRecordsOutput, IDi
     /// <summary>Whether the next bytes are records that can be sent straight from their file.</summary>
     public bool IsFileNext => _part < _parts.Count && _parts[_part].Records is { IsInFile: true };
 
+    /// <summary>Whether the next bytes may have to be read from the disk. Records that have released their memory may be in a segment by now.</summary>
+    public bool MayReadFile => _releasedMemory || IsFileNext;
+
     /// <summary>Sends the next records from their file to a socket that has taken all before them.</summary>
     /// <returns>The number of bytes sent, and whether the socket is full: then the next bytes have to be copied, to wait for room.</returns>
     public (int Sent, bool IsFull) SendNext(SafeHandle socket)

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Fetching;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Data;
@@ -37,8 +38,6 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
     // Null when the connection is encrypted: then everything goes through the pipe.
     private readonly SocketWriter? _socket = pipe as SocketWriter;
     private int _unflushed;
-    // After a wait for the client the writer runs on the thread of the sockets, which must not wait for a disk.
-    private bool _isOnSocketThread;
     // The time that the present response has waited for its client.
     private TimeSpan _waited;
     private long _waitingSince;
@@ -155,10 +154,10 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
                 return false;
             }
 
-            if (_isOnSocketThread && parts.IsFileNext)
+            if (parts.MayReadFile)
             {
-                await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-                _isOnSocketThread = false;
+                // After a wait for the client the writer runs on the thread of the sockets.
+                await FileReaders.Shared.EnterAsync();
             }
 
             int moved;
@@ -261,7 +260,6 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
         finally
         {
             Volatile.Write(ref _waitingSince, 0);
-            _isOnSocketThread = true;
         }
     }
 

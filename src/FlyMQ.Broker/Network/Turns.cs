@@ -78,8 +78,11 @@ internal sealed class Turns
         public TaskCompletionSource<bool> Granted { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 
-    internal readonly struct Turn(Turns turns) : IDisposable
+    /// <summary>Disposing it twice is harmless.</summary>
+    internal sealed class Turn(Turns turns) : IDisposable
     {
-        public void Dispose() => turns.Next();
+        private Turns? _turns = turns;
+
+        public void Dispose() => Interlocked.Exchange(ref _turns, null)?.Next();
     }
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Tracing;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Partitions;
@@ -43,10 +44,13 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     private readonly ProduceResponse _response = new() { Responses = new List<ProduceResponse.TopicProduceResponse>(request.TopicData.Count) };
     private readonly BatchTracing? _tracing = services.Tracing is { } tracing ? new BatchTracing(tracing, context) : null;
     private List<Wait>? _waits;
-    private HeavyMemory.Share? _held;
+    private MemoryBudget.Share? _held;
     private long _excessBytes;
     private long _sparedExcessBytes;
     private int _refused;
+
+    // Small requests are in the connection's receive buffer, which is charged to nobody.
+    private int ChargedBytes => context.Bytes > BlockPool.BlockBytes ? context.Bytes : 0;
 
     /// <summary>Cancelled when nobody needs the records any more. A producer with acks=0 sends its last ones and goes, and they are written all the same.</summary>
     public static CancellationToken Abandoned(ProduceRequest request, RequestContext context) => request.Acks == 0 ? CancellationToken.None : context.Aborted;
@@ -112,7 +116,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         var answer = Append(topic, data, Math.Max(0, ExcessWithoutPlace - _excessBytes));
         var sparesWork = _excessBytes >= MaxExcess;
         // A request that has a turn waits for no place: those behind it would wait too, with all their bytes. Its client sends the refused batches again, in a narrower request.
-        if (answer.ErrorCode == ErrorCode.RequestTimedOut && !context.Client.TookTurn && _sparedExcessBytes < MaxExcess && (_held ??= services.HeavyMemory.TryHold(context.Bytes)) is not null)
+        if (answer.ErrorCode == ErrorCode.RequestTimedOut && !context.TookTurn && _sparedExcessBytes < MaxExcess && (_held ??= services.HeavyMemory.TryHold(ChargedBytes)) is not null)
         {
             // Here this error means only that the batch has more excess bytes than allowed. Nothing was appended, so it can be tried again.
             using var place = await WaitForPlaceAndRoomAsync().ConfigureAwait(false);

@@ -33,6 +33,23 @@ public sealed class ProduceTimeoutTests(ProduceTimeoutTests.StillBroker broker) 
         Assert.InRange(timeouts, 1, Partitions / 2);
     }
 
+    /// <summary>They took one turn for the whole wait, so each needed a flush of its own.</summary>
+    [Fact]
+    public async Task Produces_to_thousands_of_partitions_wait_for_the_same_flush()
+    {
+        await using Client first = await broker.ConnectAsync(), second = await broker.ConnectAsync();
+        var id = await first.CreateAsync("wide");
+        foreach (var client in (Client[])[first, second])
+        {
+            var request = Produce("wide", Batches.Of("a"));
+            request.TopicData[0].PartitionData.AddRange(Enumerable.Range(1, 2000).Select(i => new ProduceRequest.PartitionProduceData { Index = i }));
+            await client.SendAsync(request, 12);
+        }
+
+        await Until.TrueAsync(() => Task.FromResult(broker.EndOffsetOf(id) == 2), "the records of both clients");
+        broker.Flush();
+    }
+
     public sealed class StillBroker : TestBroker
     {
         internal FakeTimeProvider Clock { get; } = new(DateTimeOffset.UtcNow);

@@ -11,6 +11,7 @@ using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Records;
 using FlyMQ.Storage;
+using Microsoft.Extensions.Time.Testing;
 using static FlyMQ.Broker.Tests.Running.Words;
 
 namespace FlyMQ.Broker.Tests.Data;
@@ -35,7 +36,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
             all.Add(new Scene(rules, new MemoryLog { Id = new TopicIdPartition(topicId, i), Appending = Appending }).Partition);
         }
 
-        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, new HeavyWork(), new HeavyMemory(long.MaxValue), TimeProvider.System, Tracing: null));
+        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, new HeavyWork(), new MemoryBudget(long.MaxValue), TimeProvider.System, Tracing: null));
         var batch = codec == CompressionType.None ? Zeros(20_000, codec) : Zeros(2 << 20);
         // Each on a thread of its own, because those that open their batch keep it.
         var answers = await Task.WhenAll(Enumerable.Range(0, Clients).Select(i => Task.Factory.StartNew(() => SendAsync(i), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).Unwrap()));
@@ -77,7 +78,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         var all = new PartitionSet();
         all.Add(scene.Partition);
         var (logs, heavy) = (new HeldLogs((LogStore)broker.Logs) { Room = new TaskCompletionSource() }, new HeavyWork(places: 1));
-        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), logs, heavy, new HeavyMemory(long.MaxValue), TimeProvider.System, Tracing: null));
+        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), logs, heavy, new MemoryBudget(long.MaxValue), TimeProvider.System, Tracing: null));
         var batch = Zeros(2 << 20);
 
         var sending = SendAsync();
@@ -100,21 +101,38 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         var scene = new Scene();
         var all = new PartitionSet();
         all.Add(scene.Partition);
-        var (client, heavy) = (new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)) { TookTurn = true }, new HeavyWork(places: 1));
-        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, heavy, new HeavyMemory(long.MaxValue), TimeProvider.System, Tracing: null));
+        var (client, heavy) = (new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), new HeavyWork(places: 1));
+        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, heavy, new MemoryBudget(long.MaxValue), TimeProvider.System, Tracing: null));
         using (await heavy.WaitToDecompressAsync(client, CancellationToken.None))
         {
-            Assert.Equal(ErrorCode.RequestTimedOut, await SendAsync().WaitAsync(TimeSpan.FromSeconds(10)));
+            Assert.Equal(ErrorCode.RequestTimedOut, await SendAsync(tookTurn: true).WaitAsync(TimeSpan.FromSeconds(10)));
         }
 
-        client.TookTurn = false;
-        Assert.Equal((ErrorCode.None, 1), (await SendAsync(), scene.Log.EndOffset.Value));
+        Assert.Equal((ErrorCode.None, 1), (await SendAsync(tookTurn: false), scene.Log.EndOffset.Value));
 
-        async Task<ErrorCode> SendAsync()
+        async Task<ErrorCode> SendAsync(bool tookTurn)
         {
-            var started = await handler.StartAsync(Produce(scene.Log.Topic, Zeros(2 << 20), scene.Log.Id.Partition, acks: 1), new RequestContext(client, 12, "client", CancellationToken.None));
+            var started = await handler.StartAsync(Produce(scene.Log.Topic, Zeros(2 << 20), scene.Log.Id.Partition, acks: 1), new RequestContext(client, 12, "client", CancellationToken.None) { TookTurn = tookTurn });
             return Assert.IsType<ProduceResponse>(await started.Answer).Responses[0].PartitionResponses[0].ErrorCode;
         }
+    }
+
+    /// <summary>Its answer is counted until then, and no longer.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_request_that_has_a_turn_is_not_started_before_its_flush(bool tookTurn)
+    {
+        var scene = new Scene();
+        var all = new PartitionSet();
+        all.Add(scene.Partition);
+        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, new HeavyWork(), new MemoryBudget(long.MaxValue), new FakeTimeProvider(), Tracing: null));
+        var context = new RequestContext(new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), 12, "client", CancellationToken.None) { TookTurn = tookTurn };
+        var starting = handler.StartAsync(Produce(scene.Log.Topic, Batches.Of("a"), scene.Log.Id.Partition), context).AsTask();
+        Assert.Equal((tookTurn, 1), (!starting.IsCompleted, scene.Log.EndOffset.Value));
+
+        scene.Log.Flush();
+        Assert.Equal(ErrorCode.None, Assert.IsType<ProduceResponse>(await (await starting).Answer).Responses[0].PartitionResponses[0].ErrorCode);
     }
 
     [Fact]
@@ -123,7 +141,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         var scene = new Scene();
         var all = new PartitionSet();
         all.Add(scene.Partition);
-        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, new HeavyWork(), new HeavyMemory(long.MaxValue), TimeProvider.System, Tracing: null));
+        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, new HeavyWork(), new MemoryBudget(long.MaxValue), TimeProvider.System, Tracing: null));
         var gone = new RequestContext(new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), 12, "client", new CancellationToken(canceled: true));
         var started = await handler.StartAsync(Produce(scene.Log.Topic, Zeros(2 << 20), scene.Log.Id.Partition, acks: 0), gone);
         Assert.Null(await started.Answer);
@@ -172,7 +190,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         var all = new PartitionSet();
         all.Add(scene.Partition);
         var (client, heavy) = (new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), new HeavyWork(places: 1));
-        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, heavy, new HeavyMemory(limit), TimeProvider.System, Tracing: null));
+        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, heavy, new MemoryBudget(limit), TimeProvider.System, Tracing: null));
         var running = await heavy.WaitToDecompressAsync(client, CancellationToken.None);
 
         // A larger one goes alone.

@@ -39,6 +39,7 @@ public sealed class ReceivingTests : IDisposable
     private readonly LateAnswer _produce = new();
     private readonly Late<ListOffsetsRequest, ListOffsetsResponse> _offsets = new();
     private readonly Late<PushTelemetryRequest, PushTelemetryResponse> _push = new();
+    private readonly Late<ListGroupsRequest, ListGroupsResponse> _groups = new();
     private readonly PausingHandler _pausing = new();
     private readonly Heartbeat _heartbeat = new();
     private readonly CancellationTokenSource _closed = new();
@@ -95,12 +96,57 @@ public sealed class ReceivingTests : IDisposable
         await serving.WaitAsync(Patience);
     }
 
+    /// <summary>Any handler may wait, and keeps the request's objects meanwhile. They take many times its bytes.</summary>
+    [Theory]
+    [InlineData(500, false)]
+    [InlineData(5000, true)]
+    [InlineData(30_000, true)]
+    [InlineData(200_000, true)]
+    public async Task Request_whose_handler_waits_gives_up_its_turn_only_if_its_objects_can_be_counted(int names, bool keepsTurn)
+    {
+        var serving = Connection().RunAsync();
+        var request = Encoded(new ListGroupsRequest { StatesFilter = [.. Enumerable.Repeat("abc", names)] }, 4, correlationId: 1);
+        await SendAsync(request);
+
+        var line = _memory.Turns.LineOf(ApiKey.ListGroups, request.Length)!.Value;
+        var next = line.Turns.TakeAsync(request.Length, CancellationToken.None).AsTask();
+        Assert.Equal(keepsTurn, !next.IsCompleted);
+        using (var all = line.WaitingHandlers!.TryHold(_memory.Limit / 8))
+        {
+            Assert.Equal(keepsTurn, all is not null);
+        }
+
+        _groups.Answer.SetResult(new ListGroupsResponse());
+        (await next.WaitAsync(Patience)).Dispose();
+        Frame.ReadResponse<ListGroupsResponse>(await ReceiveAsync(), 4, out _);
+        Assert.NotNull(line.WaitingHandlers.TryHold(_memory.Limit / 8));
+        await _sent.Writer.CompleteAsync();
+        await serving.WaitAsync(Patience);
+    }
+
+    /// <summary>The line may stand still for as long as a handler waits. No produce of more than 64 KiB was read when its requests had all memory.</summary>
+    [Theory]
+    [InlineData(100_000)]
+    [InlineData(600_000)]
+    public async Task Large_request_is_refused_when_those_that_wait_for_their_turn_hold_a_quarter_of_the_memory(int bytes)
+    {
+        var request = Encoded(new PushTelemetryRequest { Metrics = new byte[bytes] }, 0, correlationId: 1);
+        var line = _memory.Turns.LineOf(ApiKey.PushTelemetry, request.Length)!.Value;
+        using var turn = await line.Turns.TakeAsync(request.Length, CancellationToken.None);
+        using var others = line.Enter(_memory.Limit / 4);
+        var serving = Connection().RunAsync();
+        await SendAsync(request);
+
+        await serving.WaitAsync(Patience);
+        Assert.Equal(0, _memory.Used);
+    }
+
     // Metrics of a megabyte are decoded by then, and thousands of clients may wait with theirs for a place among the heavy work.
     [Fact]
     public async Task Large_push_of_metrics_keeps_its_turn_until_it_is_answered()
     {
         var serving = Connection().RunAsync();
-        var large = Encoded(new PushTelemetryRequest { Metrics = new byte[100_000] }, 0, correlationId: 1);
+        var large = Encoded(new PushTelemetryRequest { Metrics = new byte[200_000] }, 0, correlationId: 1);
         await SendAsync(large);
 
         var next = _memory.Turns.LineOf(ApiKey.PushTelemetry, large.Length)!.Value.Turns.TakeAsync(large.Length, CancellationToken.None).AsTask();
@@ -126,7 +172,7 @@ public sealed class ReceivingTests : IDisposable
         await SendAsync(wide);
 
         var next = _memory.Turns.LineOfWideProduce(wide.Length).Turns.TakeAsync(wide.Length, CancellationToken.None).AsTask();
-        Assert.Equal((1, takesTurn), (_produce.Started, !next.IsCompleted));
+        Assert.Equal((1, takesTurn, takesTurn), (_produce.Started, !next.IsCompleted, _produce.TookTurn));
         _produce.Room.SetResult();
         (await next.WaitAsync(Patience)).Dispose();
         _produce.Answer.SetResult();
@@ -442,7 +488,7 @@ public sealed class ReceivingTests : IDisposable
     private ClientConnection Connection(Socket? socket = null)
     {
         var buckets = new LatencyBuckets(TimeSpan.FromSeconds(1));
-        var apis = new ApiRegistry(_time, buckets).Add(_produce).Add(new TopicCounter()).Add(_offsets).Add(_push).Add(_pausing);
+        var apis = new ApiRegistry(_time, buckets).Add(_produce).Add(new TopicCounter()).Add(_offsets).Add(_push).Add(_groups).Add(_pausing);
         var services = new ConnectionServices(new RequestDispatcher(apis, Door.Open, _time), _connectionMemory, _blocks, new SlowRequests(_time), new NetworkEvents(NullLogger.Instance), _time);
         _context = new Context(new Duplex(_sent.Reader, _answers.Writer), new Duplex(_answers.Reader, _sent.Writer)) { ConnectionClosed = _closed.Token };
         _context.Features.Set<IConnectionSocketFeature>(new Sockets(socket!));
@@ -501,6 +547,8 @@ public sealed class ReceivingTests : IDisposable
 
         public int Started { get; private set; }
 
+        public bool TookTurn { get; private set; }
+
         /// <summary>By all estimates of answers.</summary>
         public long BytesLookedThrough { get; private set; }
 
@@ -514,7 +562,7 @@ public sealed class ReceivingTests : IDisposable
 
         public async ValueTask<StartedRequest> StartAsync(ProduceRequest request, RequestContext context)
         {
-            Started++;
+            (Started, TookTurn) = (Started + 1, context.TookTurn);
             await (Room?.Task.WaitAsync(context.Aborted) ?? Task.CompletedTask);
             return new StartedRequest(AnswerAsync());
         }

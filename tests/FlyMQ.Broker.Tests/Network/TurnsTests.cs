@@ -52,7 +52,7 @@ public class TurnsTests
     [Fact]
     public async Task Request_of_some_thousand_names_does_not_wait_for_one_of_a_million()
     {
-        var turns = new RequestTurns();
+        var turns = new RequestTurns(256 << 20);
         using var million = await turns.LineOf(ApiKey.CreateTopics, 7 << 20)!.Value.Turns.TakeAsync(7 << 20, CancellationToken.None);
         var thousands = turns.LineOf(ApiKey.CreateTopics, 70_000)!.Value.Turns.TakeAsync(70_000, CancellationToken.None).AsTask();
         Assert.True(thousands.IsCompletedSuccessfully);
@@ -62,7 +62,7 @@ public class TurnsTests
     [Fact]
     public async Task Request_that_waits_at_its_names_keeps_only_those_of_its_kind_waiting()
     {
-        var turns = new RequestTurns();
+        var turns = new RequestTurns(256 << 20);
         using var search = await turns.LineOf(ApiKey.ListOffsets, 70_000)!.Value.Turns.TakeAsync(70_000, CancellationToken.None);
         Assert.False(turns.LineOf(ApiKey.ListOffsets, 70_000)!.Value.Turns.TakeAsync(70_000, CancellationToken.None).IsCompleted);
         foreach (var other in (ApiKey[])[ApiKey.SyncGroup, ApiKey.Metadata, ApiKey.OffsetFetch])
@@ -74,10 +74,26 @@ public class TurnsTests
     [Fact]
     public void Small_requests_start_at_once_only_if_they_are_known_to_cost_little()
     {
-        var turns = new RequestTurns();
+        var turns = new RequestTurns(256 << 20);
         var lines = Enum.GetValues<ApiKey>().ToLookup(api => turns.LineOf(api, 100)?.Turns);
         Assert.Equal([ApiKey.Fetch, ApiKey.OffsetCommit, ApiKey.Heartbeat, ApiKey.SaslHandshake, ApiKey.ApiVersions, ApiKey.SaslAuthenticate], lines[null]);
         Assert.All(lines.Where(line => line.Key is not null), line => Assert.Single(line));
+    }
+
+    [Fact]
+    public void Only_requests_that_wait_for_other_clients_or_are_tiny_may_wait_without_being_counted()
+    {
+        var turns = new RequestTurns(256 << 20);
+        foreach (var bytes in (int[])[1025, 70_000, 7 << 20])
+        {
+            Assert.Equal(
+                [ApiKey.JoinGroup, ApiKey.SyncGroup],
+                Enum.GetValues<ApiKey>().Where(api => api != ApiKey.Fetch && turns.LineOf(api, bytes) is { WaitingHandlers: null }));
+            // Their lines never stand still, and a tiny request waits for no larger one.
+            var mayStandStill = Enum.GetValues<ApiKey>().Select(api => turns.LineOf(api, bytes)).Where(line => line?.WaitingHandlers is not null).Select(line => line!.Value.Turns).ToList();
+            Assert.DoesNotContain(turns.LineOf(ApiKey.SyncGroup, bytes)!.Value.Turns, mayStandStill);
+            Assert.DoesNotContain(turns.LineOf(ApiKey.Metadata, 1024)!.Value.Turns, mayStandStill);
+        }
     }
 
     [Theory]
@@ -86,7 +102,7 @@ public class TurnsTests
     [InlineData(ApiKey.CreateTopics, 100, false)]
     [InlineData(ApiKey.Metadata, 100, true)]
     public void What_a_client_changes_before_it_goes_keeps_its_place(ApiKey api, int bytes, bool isDropped) =>
-        Assert.Equal(isDropped, new RequestTurns().LineOf(api, bytes)!.Value.EndsWithClient);
+        Assert.Equal(isDropped, new RequestTurns(256 << 20).LineOf(api, bytes)!.Value.EndsWithClient);
 
     private async Task ServeAsync(int bytes)
     {

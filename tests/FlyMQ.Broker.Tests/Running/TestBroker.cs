@@ -112,6 +112,12 @@ public class TestBroker : IAsyncLifetime
         await Metadata.ProposeAsync(new RegisterBroker(Guid.NewGuid(), NodeId, Guid.NewGuid(), broker.Endpoints, broker.Rack, StartFenced: false));
     }
 
+    /// <summary>The end of a topic's first partition, flushed or not.</summary>
+    internal long EndOffsetOf(Guid topicId) => _logs.Find(new TopicIdPartition(topicId, 0))!.EndOffset.Value;
+
+    /// <summary>For a broker that does not flush by itself.</summary>
+    internal void Flush() => _logs.FlushOnce();
+
     internal Task<Client> ConnectAsync() => Client.ConnectAsync(Address);
 
     /// <summary>Lets a test class change the parts of its broker.</summary>

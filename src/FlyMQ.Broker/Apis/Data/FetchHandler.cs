@@ -30,10 +30,10 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
     {
         var fetch = sessions.Enter(request, context.Version >= TopicIdsSince);
         // The fetch may wait for days, so free the request's lists. `fetch` or its session holds each partition to read, without duplicates.
-        (request.Topics, request.ForgottenTopicsData) = ([], []);
+        (request.Topics, request.ForgottenTopicsData, request.RackId, request.ClusterId) = ([], [], "", null);
         return fetch.Error != ErrorCode.None ? ValueTask.FromResult(new FetchResponse { ErrorCode = fetch.Error })
             : fetch.IsUnlisted ? FetchInTurnAsync(request, fetch, context)
-            : FetchAsync(request, fetch, context, hasTurn: false);
+            : FetchAsync(request, fetch, context);
     }
 
     private async ValueTask<FetchResponse> FetchInTurnAsync(FetchRequest request, FetchContext fetch, RequestContext context)
@@ -42,22 +42,21 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
         using (await _largeSessions.TakeAsync(fetch.Session!.Places, context.Aborted).ConfigureAwait(false))
         {
             // The turn lasts until the fetch is answered or waits for records. A free one comes on the thread that polls sockets.
-            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-            fetching = FetchAsync(request, fetch.Listed(), context, hasTurn: true);
+            await FileReaders.Shared.EnterAsync();
+            fetching = FetchAsync(request, fetch.Listed(), context);
         }
 
         return await fetching.ConfigureAwait(false);
     }
 
-    private async ValueTask<FetchResponse> FetchAsync(FetchRequest request, FetchContext fetch, RequestContext context, bool hasTurn)
+    private async ValueTask<FetchResponse> FetchAsync(FetchRequest request, FetchContext fetch, RequestContext context)
     {
         var round = new FetchRound(services, request, fetch, context, tracing);
         try
         {
-            if (!hasTurn && round.ReadsFiles())
+            if (!FileReaders.Shared.IsCurrent && round.ReadsFiles())
             {
-                // Reading files may wait for the disk, and this thread serves other connections too. So go on in the thread pool.
-                await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+                await FileReaders.Shared.EnterAsync();
             }
 
             round.ReadAll();

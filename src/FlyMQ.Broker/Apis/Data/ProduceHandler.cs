@@ -33,8 +33,8 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
         await round.AppendAllAsync().ConfigureAwait(false);
         if (request.Acks != 0)
         {
-            // Nothing but the turn bounds the memory of a wide produce's answer, so the turn includes the wait for the disk.
-            return new StartedRequest(context.Client.TookTurn ? ValueTask.FromResult(await round.AnswerAsync().ConfigureAwait(false)) : round.AnswerAsync());
+            // A wide produce's line counts the memory of its answer only until it is started. So the start includes the wait for the disk.
+            return new StartedRequest(context.TookTurn ? ValueTask.FromResult(await round.AnswerAsync().ConfigureAwait(false)) : round.AnswerAsync());
         }
 
         if (round.FirstError() is not { } error)

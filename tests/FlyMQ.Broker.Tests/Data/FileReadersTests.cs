@@ -1,0 +1,105 @@
+using System.Buffers;
+using System.Collections.Concurrent;
+using System.Net;
+using FlyMQ.Broker.Apis.Data;
+using FlyMQ.Broker.Coordinators;
+using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Fetching;
+using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Tests.Running;
+using FlyMQ.Broker.Topics;
+using FlyMQ.Metadata;
+using FlyMQ.Partitions;
+using FlyMQ.Partitions.Tests;
+using FlyMQ.Protocol.Messages;
+using FlyMQ.Protocol.Messages.Data;
+using FlyMQ.Records;
+using static FlyMQ.Broker.Tests.Running.Words;
+
+namespace FlyMQ.Broker.Tests.Data;
+
+/// <summary>A slow disk must not take the threads that answer producers.</summary>
+public sealed class FileReadersTests
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+
+    [Fact]
+    public async Task Reads_that_hang_take_a_bounded_number_of_threads_and_the_others_follow()
+    {
+        var readers = new FileReaders(mostThreads: 3);
+        using var disk = new ManualResetEventSlim();
+        var reading = new ConcurrentQueue<Thread>();
+        var reads = Enumerable.Range(0, 100).Select(ReadAsync).ToList();
+        await Until.TrueAsync(() => Task.FromResult(reading.Count == 3), "three reads at once");
+
+        disk.Set();
+        Assert.Equal(Enumerable.Range(0, 100), await Task.WhenAll(reads).WaitAsync(Patience));
+        Assert.Equal(3, reading.Distinct().Count());
+        Assert.DoesNotContain(reading, thread => thread.IsThreadPoolThread);
+
+        async Task<int> ReadAsync(int number)
+        {
+            await readers.EnterAsync();
+            reading.Enqueue(Thread.CurrentThread);
+            disk.Wait(Patience);
+            return number;
+        }
+    }
+
+    [Fact]
+    public async Task No_read_is_forgotten_while_threads_go_idle_and_wake()
+    {
+        var readers = new FileReaders(mostThreads: 2);
+        await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => Task.Run(async () =>
+        {
+            for (var i = 0; i < 2000; i++)
+            {
+                await readers.EnterAsync();
+                Assert.True(readers.IsCurrent);
+                await Task.Yield();
+            }
+        }))).WaitAsync(TimeSpan.FromSeconds(15));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_fetch_reads_segments_on_these_threads_also_after_it_has_waited(bool isSettled)
+    {
+        var scene = new Scene();
+        var all = new PartitionSet();
+        all.Add(scene.Partition);
+        var services = new FetchServices(
+            new PartitionLookup(all, new InMemoryMetadataQuorum()), new PartitionOwners(), new FetchLimits(), new WaitingPartitions(new ConnectionMemory(new NetworkLimits())), TimeProvider.System);
+        var handler = new FetchHandler(services, new FetchSessions(1, TimeProvider.System, new Random(1)), tracing: null);
+        var reads = new ConcurrentQueue<bool>();
+        scene.Log.Reading = () => reads.Enqueue(FileReaders.Shared.IsCurrent);
+        Append("a", settles: false);
+        var request = Fetch(scene.Log.Topic, 0, scene.Log.Id.Partition);
+        (request.MinBytes, request.MaxWaitMs) = (Batches.Of("a").Length + 1, 60_000);
+
+        // The test before this one may have ended on a reader's thread.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        var fetching = FetchAsync(request);
+        Append("b", isSettled);
+        Assert.Equal(["a", "b"], await fetching);
+        Assert.Equal(["b"], await Task.Run(() => FetchAsync(Fetch(scene.Log.Topic, 1, scene.Log.Id.Partition))));
+        Assert.Equal([false, isSettled, isSettled], reads);
+
+        async Task<string[]> FetchAsync(FetchRequest fetch)
+        {
+            var context = new RequestContext(new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), 12, "client", CancellationToken.None);
+            using var response = await handler.HandleAsync(fetch, context).AsTask().WaitAsync(Patience);
+            var bytes = new ArrayBufferWriter<byte>();
+            response.Responses[0].Partitions[0].Records!.CopyTo(bytes);
+            return new FetchResponse.PartitionData { Records = new SequenceRecordsSource(new ReadOnlySequence<byte>(bytes.WrittenMemory)) }.Values();
+        }
+
+        void Append(string value, bool settles)
+        {
+            scene.Partition.Append(new ReadOnlySequence<byte>(Batches.Of(value)), new AppendOptions(RequiredAcks: 1));
+            scene.Log.SettledOffset = settles ? scene.Log.EndOffset : default;
+            scene.Log.Flush();
+        }
+    }
+}
