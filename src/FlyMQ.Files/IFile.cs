@@ -23,6 +23,12 @@ public interface IFile : IDisposable
     void Write(IReadOnlyList<ReadOnlyMemory<byte>> sources, long position);
 
     /// <summary>
+    /// The same past the page cache (O_DIRECT), where the file system can. It returns when the disk has taken the bytes, and the next read of them waits for the disk. Only a <see cref="Flush"/> makes
+    /// them safe.
+    /// </summary>
+    void WriteDirect(IReadOnlyList<ReadOnlyMemory<byte>> sources, long position) => Write(sources, position);
+
+    /// <summary>
     /// Lets the operating system begin to write a range to the disk, so that a later <see cref="Flush"/> has less left to do. Does nothing where the system cannot. Waits for nothing and promises nothing.
     /// </summary>
     /// <param name="position">The beginning of the range.</param>

@@ -43,17 +43,9 @@ internal sealed class OsFile(string path, SafeFileHandle handle) : IFile
         }
     }
 
-    public void Write(IReadOnlyList<ReadOnlyMemory<byte>> sources, long position)
-    {
-        try
-        {
-            RandomAccess.Write(handle, sources, position);
-        }
-        catch (IOException e) when (IsFull(e))
-        {
-            throw new StorageFullException($"No room for more in {path}.", e);
-        }
-    }
+    public void Write(IReadOnlyList<ReadOnlyMemory<byte>> sources, long position) => Write(sources, position, isDirect: false);
+
+    public void WriteDirect(IReadOnlyList<ReadOnlyMemory<byte>> sources, long position) => Write(sources, position, isDirect: true);
 
     public void StartWriteBack(long position, long length) => _ = TrySyncRange(position, length, LibC.StartWriting);
 
@@ -92,6 +84,21 @@ internal sealed class OsFile(string path, SafeFileHandle handle) : IFile
     }
 
     public void Dispose() => handle.Dispose();
+
+    private void Write(IReadOnlyList<ReadOnlyMemory<byte>> sources, long position, bool isDirect)
+    {
+        try
+        {
+            if (!isDirect || !new DirectWrite(sources).TryWrite(handle, position))
+            {
+                RandomAccess.Write(handle, sources, position);
+            }
+        }
+        catch (IOException e) when (IsFull(e))
+        {
+            throw new StorageFullException($"No room for more in {path}.", e);
+        }
+    }
 
     // False where the system lacks the call (WSL1), or one of its flags (gVisor), or the file system does, or a seccomp filter forbids it. Nothing is lost then, and a flush does the work.
     private bool TrySyncRange(long position, long length, uint flags)

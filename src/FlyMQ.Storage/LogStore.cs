@@ -47,6 +47,7 @@ public sealed class LogStore : ILogStore
         LogFiles = new OpenLogFiles(options.OpenLogFiles, Events.LogFilesShared);
         Indexes = new IndexMemory(options.IndexMemoryBytes);
         SmallSegments = new SmallSegments(options.SmallSegments);
+        CacheBypass = new CacheBypass(options.DirectWrites, time);
         Files = new HandleSparingFiles(files, SpareHandle);
         _chunks = new ChunkPool(options.ChunkBytes, kept: (int)Math.Max(2, options.TailMemoryBytes / options.ChunkBytes));
         _room = new TailRoom(_chunks, options.TailMemoryBytes);
@@ -72,6 +73,11 @@ public sealed class LogStore : ILogStore
     /// appends, for memory is all that records would go to.
     /// </summary>
     internal bool IsOutOfMemory => Journal.LacksRoom && _room.IsTaken;
+
+    /// <inheritdoc cref="TailRoom.IsFilling"/>
+    internal bool TailsAreFilling => _room.IsFilling;
+
+    internal CacheBypass CacheBypass { get; }
 
     public bool LacksRoom => _queue.LacksRoom || Journal.LacksRoom;
 

@@ -21,6 +21,9 @@ public sealed record LogStoreOptions
     /// <summary>Memory for records that are not in their segments yet; past it producers wait.</summary>
     public long TailMemoryBytes { get; init; } = 256L << 20;
 
+    /// <summary>Lets a busy settler write large pieces past the page cache.</summary>
+    public bool DirectWrites { get; init; } = true;
+
     public int JournalFileBytes { get; init; } = 64 << 20;
 
     /// <summary>The most that the journal takes. On a disk with little room it takes an eighth of what is free at the start, and two files at least.</summary>

@@ -462,6 +462,7 @@ internal sealed class PartitionLog : IPartitionLog
     /// <returns>Null when no batch of the segment reaches beyond the offset.</returns>
     private LogRead? ReadSegment(Segment segment, Offset segmentEnd, Offset from, Offset upTo, int maxBytes, bool atLeastOneBatch)
     {
+        Settled.SegmentsReadAt = _store.Time.GetTimestamp();
         var handedOver = false;
         try
         {

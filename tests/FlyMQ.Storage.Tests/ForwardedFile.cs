@@ -9,11 +9,16 @@ internal abstract class ForwardedFile(IFile file) : IFile
 
     public long LastWriteMs => file.LastWriteMs;
 
+    protected IFile Inner => file;
+
     public virtual int Read(Span<byte> destination, long position) => file.Read(destination, position);
 
     public virtual void Write(ReadOnlySpan<byte> source, long position) => file.Write(source, position);
 
     public virtual void Write(IReadOnlyList<ReadOnlyMemory<byte>> sources, long position) => file.Write(sources, position);
+
+    // Through the other write, so that a test that watches or refuses writes gets both kinds.
+    public virtual void WriteDirect(IReadOnlyList<ReadOnlyMemory<byte>> sources, long position) => Write(sources, position);
 
     public virtual void StartWriteBack(long position, long length) => file.StartWriteBack(position, length);
 

@@ -27,6 +27,10 @@ internal static class StorageKeys
         "tail_memory_bytes", Long(8L * Mebi), Defaults.TailMemoryBytes,
         "The maximum memory for records that are in the journal and not yet in their segments, over all partitions. Above it produces wait.");
 
+    public static readonly OptionKey<bool> DirectWrites = Section.Key(
+        "direct_writes", OptionTypes.Boolean, Defaults.DirectWrites,
+        "Whether a busy broker writes segments past the page cache (O_DIRECT) for partitions that have no reader behind their newest records. That saves CPU time. A consumer that comes later reads from the disk.");
+
     public static readonly OptionKey<int> JournalFileBytes = Section.Key(
         "journal_file_bytes", Whole(Mebi, 1024 * Mebi), Defaults.JournalFileBytes, "The size of one file of the journal.");
 
@@ -44,6 +48,7 @@ internal static class StorageKeys
         SyncIntervalMs = values.Get(SyncIntervalMs),
         MinFreeBytes = values.Get(MinFreeBytes),
         TailMemoryBytes = values.Get(TailMemoryBytes),
+        DirectWrites = values.Get(DirectWrites),
         JournalFileBytes = values.Get(JournalFileBytes),
         JournalBytes = values.Get(JournalBytes),
         RetentionCheckIntervalMs = values.Get(RetentionCheckIntervalMs),

@@ -21,7 +21,19 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
     private const int SettlePieceBytes = 1 << 20;
     private const int SettlePieceBatches = 1024;
 
+    // Larger, because each piece leaves a part of a page at its end that needs a write of its own.
+    private const int DirectPieceBytes = 8 << 20;
+    private const long Never = long.MinValue;
+
     private int _queued;
+    private long _segmentsReadAt = Never;
+
+    /// <summary>When somebody last read records from a segment; null if nobody has. Any thread.</summary>
+    public long? SegmentsReadAt
+    {
+        get => Volatile.Read(ref _segmentsReadAt) is not Never and var at ? at : null;
+        set => Volatile.Write(ref _segmentsReadAt, value ?? Never);
+    }
 
     /// <summary>True for the one caller that may put this log into the settler's queue. Any thread.</summary>
     public bool TryQueue() => Interlocked.Exchange(ref _queued, 1) == 0;
@@ -33,7 +45,8 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
     }
 
     /// <summary>Moves flushed batches from the tail into segments.</summary>
-    public void Settle()
+    /// <param name="bypassesCache">True to write large pieces past the page cache.</param>
+    public void Settle(bool bypassesCache = false)
     {
         var batches = ArrayPool<TailBatch>.Shared.Rent(SettlePieceBatches);
         // Stop at what is flushed now. Otherwise a fast producer could keep the settler at this log while other logs wait.
@@ -41,10 +54,10 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
         var used = 0;
         try
         {
-            while (TakePiece(batches, flushed) is > 0 and var count)
+            while (TakePiece(batches, flushed, bypassesCache ? DirectPieceBytes : SettlePieceBytes) is > 0 and var count)
             {
                 used = Math.Max(used, count);
-                SettlePiece(batches.AsSpan(0, count));
+                SettlePiece(batches.AsSpan(0, count), bypassesCache);
             }
         }
         finally
@@ -296,12 +309,12 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
         }
     }
 
-    private int TakePiece(TailBatch[] batches, Offset upTo)
+    private int TakePiece(TailBatch[] batches, Offset upTo, int pieceBytes)
     {
         lock (state.Gate)
         {
             int count = 0, bytes = 0;
-            while (count < Math.Min(state.Tail.Count, SettlePieceBatches) && bytes < SettlePieceBytes)
+            while (count < Math.Min(state.Tail.Count, SettlePieceBatches) && bytes < pieceBytes)
             {
                 ref readonly var batch = ref state.Tail[count];
                 if (batch.NextOffset > upTo || (count > 0 && batch.StartsSegment))
@@ -317,7 +330,7 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
         }
     }
 
-    private void SettlePiece(ReadOnlySpan<TailBatch> batches)
+    private void SettlePiece(ReadOnlySpan<TailBatch> batches, bool bypassesCache)
     {
         var segment = batches[0].StartsSegment ? StartSegment(batches[0].BaseOffset) : state.Segments[^1];
         var (records, bytes) = (0L, 0L);
@@ -333,7 +346,7 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
 
         try
         {
-            segment.Append(settled, pieces, log.Config.IndexIntervalBytes);
+            segment.Append(settled, pieces, log.Config.IndexIntervalBytes, isDirect: bypassesCache && bytes >= CacheBypass.LeastBytes);
         }
         catch (DamagedLogException e)
         {

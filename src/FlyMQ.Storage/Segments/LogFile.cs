@@ -46,13 +46,25 @@ internal sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
     public LogFileUse? UseIfOpen() => TryEnter() ? new LogFileUse(this, _file!) : null;
 
     /// <summary>Settler. One gathering write.</summary>
-    public void Write(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position)
+    /// <param name="pieces">The bytes.</param>
+    /// <param name="position">The end of the segment.</param>
+    /// <param name="isDirect">True to write past the page cache.</param>
+    public void Write(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position, bool isDirect = false)
     {
         using var use = Use(toWrite: true);
         try
         {
-            use.File.Write(pieces, position);
-            StartWriteBack(use.File, position, pieces);
+            if (isDirect)
+            {
+                use.File.WriteDirect(pieces, position);
+                // The checkpoint flushes the few pages that went through the cache.
+                _writeBackEnd = long.MaxValue;
+            }
+            else
+            {
+                use.File.Write(pieces, position);
+                StartWriteBack(use.File, position, pieces);
+            }
         }
         finally
         {

@@ -151,13 +151,14 @@ internal sealed class Segment
     /// <param name="batches">The batches to write, as the indexes need to know them.</param>
     /// <param name="pieces">The bytes of the batches, in order.</param>
     /// <param name="indexIntervalBytes">Bytes between index entries.</param>
+    /// <param name="isDirect">True to write past the page cache.</param>
     /// <exception cref="DamagedLogException">The indexes are lost, and a damaged batch prevents new ones. Nothing was written.</exception>
-    public void Append(ReadOnlySpan<SettledBatch> batches, IReadOnlyList<ReadOnlyMemory<byte>> pieces, int indexIntervalBytes)
+    public void Append(ReadOnlySpan<SettledBatch> batches, IReadOnlyList<ReadOnlyMemory<byte>> pieces, int indexIntervalBytes, bool isDirect = false)
     {
         // Before the log file is written, after which its handle cannot be had for another file until it is flushed.
         LoadIndexesAsSettler();
         _indexes.RequireWhole();
-        _log.Write(pieces, _size);
+        _log.Write(pieces, _size, isDirect);
         IsDirty = true;
         var position = _size;
         foreach (var batch in batches)

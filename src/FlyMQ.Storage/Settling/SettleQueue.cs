@@ -74,7 +74,7 @@ internal sealed class SettleQueue(LogStore store, ConcurrentDictionary<TopicIdPa
             try
             {
                 checkpointer.Add(log);
-                log.Settled.Settle();
+                log.Settled.Settle(store.CacheBypass.Suits(log.Settled.SegmentsReadAt));
             }
             catch (StorageShortageException e)
             {

@@ -204,6 +204,11 @@ internal sealed class Settler : IDisposable
 
     private void TakeTurn()
     {
+        if (_store.TailsAreFilling)
+        {
+            _store.CacheBypass.NoteBusy();
+        }
+
         if (_checkpoints.IsFlushed || (_checkpoints.IsUnderWay && _store.Journal.IsOverLimit))
         {
             // Past its limit the journal's files have to become free before more is settled: then producers wait for it.

@@ -55,6 +55,7 @@ public sealed class OptionReachTests
         To(StorageKeys.SyncIntervalMs, o => o.Storage.SyncIntervalMs),
         To(StorageKeys.MinFreeBytes, o => o.Storage.MinFreeBytes),
         To(StorageKeys.TailMemoryBytes, o => o.Storage.TailMemoryBytes),
+        To(StorageKeys.DirectWrites, o => o.Storage.DirectWrites),
         To(StorageKeys.JournalFileBytes, o => o.Storage.JournalFileBytes),
         To(StorageKeys.JournalBytes, o => o.Storage.JournalBytes),
         To(StorageKeys.RetentionCheckIntervalMs, o => o.Storage.RetentionCheckIntervalMs),

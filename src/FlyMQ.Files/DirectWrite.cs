@@ -1,0 +1,91 @@
+#pragma warning disable RS0030 // This is the one place of the storage that touches the file system; everything else goes through IFiles.
+using System.Globalization;
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+
+namespace FlyMQ.Files;
+
+/// <summary>
+/// One gathering write past the page cache. O_DIRECT takes whole pages from aligned memory, so the bytes are copied into one buffer that each writing thread keeps. The parts of a page at both ends go
+/// through the cache. No page is written both ways.
+/// </summary>
+internal struct DirectWrite(IReadOnlyList<ReadOnlyMemory<byte>> sources)
+{
+    /// <summary>The buffer fits into a processor's second-level cache, and other writes wait for no more than it.</summary>
+    private const int BufferBytes = 1 << 20;
+
+    private static readonly int PageBytes = Environment.SystemPageSize;
+
+    [ThreadStatic]
+    private static ArraySegment<byte> _buffer;
+
+    // The source that is copied next, and the number of its bytes that are copied.
+    private int _source;
+    private int _copied;
+
+    // It begins at a page boundary and never moves.
+    private static Span<byte> Buffer
+    {
+        get
+        {
+            if (_buffer.Array is null)
+            {
+                var memory = GC.AllocateUninitializedArray<byte>(BufferBytes + PageBytes, pinned: true);
+                _buffer = new ArraySegment<byte>(memory, (int)(-Marshal.UnsafeAddrOfPinnedArrayElement(memory, 0) & (PageBytes - 1)), BufferBytes);
+            }
+
+            return _buffer;
+        }
+    }
+
+    /// <returns>False if the file system has no O_DIRECT, or the process has no handle left. Then some of the bytes may be written.</returns>
+    /// <exception cref="IOException"/>
+    public bool TryWrite(SafeFileHandle file, long position)
+    {
+        // A second handle, because readers use the first one meanwhile. The file's path may name another file by now.
+        var descriptor = LibC.Open(string.Create(CultureInfo.InvariantCulture, $"/proc/self/fd/{file.DangerousGetHandle()}"), LibC.ReadWrite | LibC.Direct | LibC.CloseOnExec, 0);
+        if (descriptor < 0)
+        {
+            return false;
+        }
+
+        using var direct = new SafeFileHandle(descriptor, ownsHandle: true);
+        var end = position + sources.Sum(static source => (long)source.Length);
+        var pagesBegin = Math.Min(end, (position + PageBytes - 1) & -PageBytes);
+        var pagesEnd = Math.Max(pagesBegin, end & -PageBytes);
+        try
+        {
+            Write(file, position, pagesBegin);
+            Write(direct, pagesBegin, pagesEnd);
+            Write(file, pagesEnd, end);
+            return true;
+        }
+        catch (IOException e) when ((e.HResult & 0xFFFF) == LibC.InvalidArgument)
+        {
+            // The disk's blocks are larger than a page.
+            return false;
+        }
+    }
+
+    private void Write(SafeFileHandle handle, long position, long end)
+    {
+        for (; position < end; position += BufferBytes)
+        {
+            var piece = Buffer[..(int)Math.Min(BufferBytes, end - position)];
+            Fill(piece);
+            RandomAccess.Write(handle, piece, position);
+        }
+    }
+
+    private void Fill(Span<byte> piece)
+    {
+        while (!piece.IsEmpty)
+        {
+            var left = sources[_source].Span[_copied..];
+            var count = Math.Min(left.Length, piece.Length);
+            left[..count].CopyTo(piece);
+            piece = piece[count..];
+            (_source, _copied) = count == left.Length ? (_source + 1, 0) : (_source, _copied + count);
+        }
+    }
+}

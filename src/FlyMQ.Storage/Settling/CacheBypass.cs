@@ -1,0 +1,28 @@
+namespace FlyMQ.Storage.Settling;
+
+/// <summary>
+/// Decides which pieces the settler writes past the page cache. That saves half of the broker's CPU time under heavy load, but a later reader has to wait for the disk. So it is done only while the store is
+/// busy, and only for logs whose readers, if there are any, find all they need in the tail. Used by the settler.
+/// </summary>
+/// <param name="isAllowed"><c>storage.direct_writes</c>.</param>
+/// <param name="time">The store's clock.</param>
+internal sealed class CacheBypass(bool isAllowed, TimeProvider time)
+{
+    /// <summary>The settler waits for each such write, so smaller ones would take longer than they save.</summary>
+    public const int LeastBytes = 256 << 10;
+
+    /// <summary>A busy store's tails are nearly empty after each turn of the settler.</summary>
+    public static readonly TimeSpan BusyFor = TimeSpan.FromSeconds(1);
+
+    /// <summary>A log whose segments were read this recently has a reader behind its tail.</summary>
+    public static readonly TimeSpan ReadFor = TimeSpan.FromMinutes(1);
+
+    private long? _busyAt;
+
+    /// <summary>The tails are filling faster than the settler's clock would empty them.</summary>
+    public void NoteBusy() => _busyAt = time.GetTimestamp();
+
+    /// <param name="segmentsReadAt">When somebody last read records from a segment of the log; null if nobody has.</param>
+    public bool Suits(long? segmentsReadAt) =>
+        isAllowed && _busyAt is { } busyAt && time.GetElapsedTime(busyAt) < BusyFor && (segmentsReadAt is not { } readAt || time.GetElapsedTime(readAt) >= ReadFor);
+}

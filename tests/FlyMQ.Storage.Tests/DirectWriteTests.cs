@@ -1,0 +1,153 @@
+using System.Collections.Concurrent;
+using FlyMQ.Files;
+using FlyMQ.Records;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+
+namespace FlyMQ.Storage.Tests;
+
+/// <summary>Writes past the page cache, on the machine's own file system.</summary>
+public sealed class DirectWriteTests : IDisposable
+{
+    private const int Mebi = 1 << 20, BatchBytes = 300_000;
+
+    private static readonly TopicIdPartition Orders = new(Guid.NewGuid(), 0);
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("flymq-storage-").FullName;
+    private readonly FakeTimeProvider _time = new(DateTimeOffset.UnixEpoch);
+    private readonly NotingFiles _files = new();
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public async Task A_reader_finds_each_byte_while_writes_of_both_kinds_begin_and_end_anywhere()
+    {
+        var random = new Random(1);
+        var content = new byte[24 * Mebi];
+        random.NextBytes(content);
+        using var file = OsFiles.Instance.Open(Path.Combine(_folder, "file"), FileOpenMode.CreateNew);
+        var written = 0;
+        var reading = Task.Factory.StartNew(ReadTheEnd, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        try
+        {
+            int[] lengths = [4096, 8192, 1, 4094, 1, 4097, 100, Mebi, Mebi + 4096, 3 * Mebi, 300_001];
+            for (var i = 0; written < content.Length; i++)
+            {
+                var piece = content.AsMemory(written, Math.Min(content.Length - written, lengths[i < lengths.Length ? i : random.Next(lengths.Length)]));
+                var cut = random.Next(piece.Length + 1);
+                ReadOnlyMemory<byte>[] sources = [piece[..cut], default, piece[cut..]];
+                if (i < lengths.Length || random.Next(3) > 0)
+                {
+                    file.WriteDirect(sources, written);
+                }
+                else
+                {
+                    file.Write(sources, written);
+                }
+
+                Assert.Equal(written + piece.Length, file.Length);
+                Volatile.Write(ref written, written + piece.Length);
+            }
+        }
+        finally
+        {
+            Volatile.Write(ref written, content.Length);
+        }
+
+        await reading;
+        file.Flush();
+        Assert.True(File.ReadAllBytes(Path.Combine(_folder, "file")).AsSpan().SequenceEqual(content));
+
+        void ReadTheEnd()
+        {
+            var read = new byte[200_000];
+            while (Volatile.Read(ref written) is var end && end < content.Length)
+            {
+                var from = Math.Max(0, end - read.Length);
+                Assert.Equal(end - from, file.Read(read.AsSpan(0, end - from), from));
+                Assert.True(read.AsSpan(0, end - from).SequenceEqual(content.AsSpan(from..end)), $"Wrong bytes before {end}.");
+            }
+        }
+    }
+
+    [Fact]
+    public async Task A_busy_store_writes_past_the_cache_until_somebody_reads_from_a_segment()
+    {
+        await using (var store = Open(directWrites: true))
+        {
+            var log = await store.CreateAsync(Orders, "orders", LogConfig.Default);
+            Assert.Contains(true, await LoadAsync(store, log));
+
+            log.Read(Offset.Zero, log.EndOffset, 1, atLeastOneBatch: true).Records!.Dispose();
+            Assert.DoesNotContain(true, await LoadAsync(store, log));
+
+            _time.Advance(Settling.CacheBypass.ReadFor);
+            Assert.Contains(true, await LoadAsync(store, log));
+
+            _time.Advance(Settling.CacheBypass.BusyFor);
+            Assert.False(Assert.Single(await LoadAsync(store, log, batches: 1)));
+        }
+
+        // Without a clean stop.
+        await using var reopened = Open(directWrites: true);
+        var batches = reopened.Find(Orders)!.ReadAll(Offset.Zero);
+        Assert.Equal(Enumerable.Range(0, 181).Select(i => (i, (byte)i)), batches.Select(batch => ((int)batch.Header.BaseOffset.Value, batch.Bytes[BatchBytes / 2])));
+    }
+
+    [Fact]
+    public async Task The_operator_can_send_everything_through_the_cache()
+    {
+        await using var store = Open(directWrites: false);
+        Assert.DoesNotContain(true, await LoadAsync(store, await store.CreateAsync(Orders, "orders", LogConfig.Default)));
+    }
+
+    /// <returns>For each write to a segment, whether it went past the cache.</returns>
+    private async Task<bool[]> LoadAsync(LogStore store, IPartitionLog log, int batches = 60)
+    {
+        _files.Writes.Clear();
+        for (var i = 0; i < batches; i++)
+        {
+            await store.WaitForRoomAsync(TestContext.Current.CancellationToken);
+            Assert.Equal(LogFault.None, log.Append(TestBatches.Batch(1, valueBytes: BatchBytes, fill: (byte)log.EndOffset.Value), new LeaderEpoch(1)).Fault);
+        }
+
+        Assert.True(SpinWait.SpinUntil(
+            () =>
+            {
+                store.SettleSoon();
+                return log.TailStartOffset == log.EndOffset;
+            },
+            TimeSpan.FromMinutes(1)));
+        // A deletion waits for the settler's next turn, so the last one is over.
+        await store.CreateAsync(Orders with { Partition = 1 }, "orders", LogConfig.Default);
+        await store.DeleteAsync(Orders with { Partition = 1 });
+        return [.. _files.Writes];
+    }
+
+    private LogStore Open(bool directWrites) => LogStore.Open(
+        _files, new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0, TailMemoryBytes = 12 * Mebi, JournalFileBytes = 4 * Mebi, DirectWrites = directWrites }, _ => LogConfig.Default, _time,
+        NullLogger.Instance);
+
+    private sealed class NotingFiles : ForwardedFiles
+    {
+        public ConcurrentQueue<bool> Writes { get; } = new();
+
+        public override IFile Open(string path, FileOpenMode mode, FileAccessHint hint = FileAccessHint.Buffered) =>
+            path.EndsWith(".log", StringComparison.Ordinal) ? new NotingFile(base.Open(path, mode, hint), Writes) : base.Open(path, mode, hint);
+
+        private sealed class NotingFile(IFile file, ConcurrentQueue<bool> writes) : ForwardedFile(file)
+        {
+            public override void Write(IReadOnlyList<ReadOnlyMemory<byte>> sources, long position)
+            {
+                writes.Enqueue(false);
+                base.Write(sources, position);
+            }
+
+            public override void WriteDirect(IReadOnlyList<ReadOnlyMemory<byte>> sources, long position)
+            {
+                writes.Enqueue(true);
+                Inner.WriteDirect(sources, position);
+            }
+        }
+    }
+}
