@@ -22,6 +22,9 @@ internal sealed class TailRoom
     /// <summary>True while producers have to wait.</summary>
     public bool IsTaken => _chunks.BytesOut > _limitBytes;
 
+    /// <summary>True when the settler does not keep up.</summary>
+    public bool IsHalfTaken => _chunks.BytesOut > _limitBytes / 2;
+
     /// <summary>True when the settler should not wait for its next turn.</summary>
     public bool IsFilling => _chunks.BytesOut > _limitBytes / 4;
 

@@ -23,6 +23,9 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     /// </summary>
     private const int MinFlushWaitMs = 5000;
 
+    /// <summary>The longest that the answer to acks=1 waits for a flush while the storage is behind. After it the records are acknowledged all the same.</summary>
+    private const int LongestPaceMs = 1000;
+
     /// <summary>At most so many refused batches of a request are answered with a reason. The others get only the error code, because reasons take more bytes than the smallest batches.</summary>
     private const int MaxReasons = 1000;
 
@@ -198,7 +201,8 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         }
 
         context.Latency.Add(partition.Traffic.ProduceLatency);
-        if (request.Acks == -1 && partition.View.HighWatermark < outcome.Required)
+        // With acks=1 the wait only slows the producer down, by as much as it sends. Otherwise producers would fill the tails, and then all wait for the settler at once.
+        if ((request.Acks == -1 || (request.Acks == 1 && services.Logs.IsBehind)) && partition.View.HighWatermark < outcome.Required)
         {
             (_waits ??= []).Add(new Wait(partition, outcome.Required, answer, _tracing?.Trace));
         }
@@ -213,12 +217,14 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     {
         // All partitions share one timeout, for the client waits for their one answer.
         var began = services.Time.GetTimestamp();
+        var isPaced = request.Acks == 1;
+        var timeoutMs = isPaced ? LongestPaceMs : Math.Max(MinFlushWaitMs, request.TimeoutMs);
         foreach (var (partition, required, answer, trace) in waits)
         {
-            var leftMs = Math.Max(MinFlushWaitMs, request.TimeoutMs) - services.Time.GetElapsedTime(began).TotalMilliseconds;
+            var leftMs = timeoutMs - services.Time.GetElapsedTime(began).TotalMilliseconds;
             var error = await partition.WaitForAsync(required, (int)Math.Max(0, leftMs), context.Aborted).ConfigureAwait(false);
             trace?.Waited();
-            if (error != ErrorCode.None)
+            if (error != ErrorCode.None && !(isPaced && error == ErrorCode.RequestTimedOut))
             {
                 trace?.Error = error;
                 answer.ErrorCode = error;
