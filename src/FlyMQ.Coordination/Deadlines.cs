@@ -1,3 +1,5 @@
+using FlyMQ.Protocol;
+
 namespace FlyMQ.Coordination;
 
 /// <summary>The next deadline of each entry of a shard, in order. Neither a request nor a tick has to look through all entries.</summary>
@@ -17,6 +19,7 @@ internal sealed class Deadlines
         if (_known.Remove(entry, out var before))
         {
             _ordered.Remove((before, entry));
+            _known.ShrinkIfSparse();
         }
 
         if (atMs != long.MaxValue)

@@ -459,6 +459,9 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
         }
 
         _changed.Clear();
+        _groups.ShrinkIfSparse();
+        _memberBytes.ShrinkIfSparse();
+        _offsets.ShrinkTables();
     }
 
     private bool IsUnused(ClassicGroup group) => group is { IsEmpty: true, Pending.Count: 0 } && _offsets.Of(group.Id).Count == 0;

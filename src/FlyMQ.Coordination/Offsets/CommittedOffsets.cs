@@ -217,6 +217,13 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
         }
     }
 
+    /// <summary>Gives back the room of groups and topics that are gone. Called between decisions.</summary>
+    public void ShrinkTables()
+    {
+        _byGroup.ShrinkIfSparse();
+        _groupsOf.ShrinkIfSparse();
+    }
+
     /// <summary>The shard ends here.</summary>
     public void Clear()
     {
