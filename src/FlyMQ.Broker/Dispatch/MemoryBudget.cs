@@ -1,31 +1,57 @@
 namespace FlyMQ.Broker.Dispatch;
 
-/// <summary>Limits the memory that requests of one kind hold while they wait for something else. Nobody waits for this memory. Safe to call from any thread.</summary>
+/// <summary>Limits the memory that requests of one kind hold while they wait for something else. Safe to call from any thread.</summary>
 /// <param name="limit">The bytes that all of them may hold.</param>
 /// <param name="takesLargerAlone">One request may hold more than that, if no other holds anything.</param>
 internal sealed class MemoryBudget(long limit, bool takesLargerAlone = true)
 {
     private readonly Lock _lock = new();
+    private readonly Dictionary<object, long> _ofHolder = [];
+    private TaskCompletionSource? _released;
     private long _held;
 
+    /// <summary>Completes when a request has given its bytes back. Read it before <see cref="TryHold"/>, so that no release is missed.</summary>
+    public Task NextRelease
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return (_released ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+            }
+        }
+    }
+
     /// <summary>Holds the bytes of a request until the result is disposed.</summary>
+    /// <param name="bytes">The request's.</param>
+    /// <param name="holder">Requests with equal holders get no more once they hold as much as is free. So there is always room left for others.</param>
     /// <returns>Null when there is no room.</returns>
-    public Share? TryHold(long bytes)
+    public Share? TryHold(long bytes, object? holder = null)
     {
         lock (_lock)
         {
-            if (bytes > 0 && _held + bytes > limit && (_held > 0 || !takesLargerAlone))
+            var own = holder is null ? 0 : _ofHolder.GetValueOrDefault(holder);
+            if (bytes > 0 && _held + bytes + own > limit && (_held > 0 || !takesLargerAlone))
             {
                 return null;
             }
 
-            _held += bytes;
-            return new Share(this, bytes);
+            Count(bytes, holder);
+            return new Share(this, bytes, holder);
+        }
+    }
+
+    private void Count(long bytes, object? holder)
+    {
+        _held += bytes;
+        if (holder is not null && (_ofHolder[holder] = _ofHolder.GetValueOrDefault(holder) + bytes) == 0)
+        {
+            _ofHolder.Remove(holder);
         }
     }
 
     /// <summary>Disposing it twice is harmless.</summary>
-    internal sealed class Share(MemoryBudget budget, long bytes) : IDisposable
+    internal sealed class Share(MemoryBudget budget, long bytes, object? holder) : IDisposable
     {
         private long _bytes = bytes;
 
@@ -33,8 +59,10 @@ internal sealed class MemoryBudget(long limit, bool takesLargerAlone = true)
         {
             lock (budget._lock)
             {
-                budget._held -= _bytes;
+                budget.Count(-_bytes, holder);
                 _bytes = 0;
+                budget._released?.SetResult();
+                budget._released = null;
             }
         }
     }

@@ -106,20 +106,36 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
             context.Times.Add(RequestStage.Purgatory, services.Time.GetElapsedTime(began));
         }
 
+        // Before anything is read: records of the tail hold memory that producers need.
+        if (ReadsFilesAgain())
+        {
+            await FileReaders.Shared.EnterAsync();
+        }
+
         (_bytes, _readableBytes) = (0, 0);
         for (var i = 0; i < _slots.Length; i++)
         {
-            // Compare the partition's state instead of asking the waiter: more partitions may have changed since one of them woke this fetch.
-            if (_slots[i].Partition is { } partition && (_slots[i].HasRecords || !ReferenceEquals(partition.View, _slots[i].Seen)))
+            if (HasToBeReadAgain(_slots[i]))
             {
-                if (IsInFile(partition, fetch.Partitions[i].Request.FetchOffset))
-                {
-                    await FileReaders.Shared.EnterAsync();
-                }
-
                 Read(i);
             }
         }
+    }
+
+    // Compares the partition's state instead of asking the waiter: more partitions may have changed since one of them woke this fetch.
+    private static bool HasToBeReadAgain(in Slot slot) => slot.HasRecords || (slot.Partition is { } partition && !ReferenceEquals(partition.View, slot.Seen));
+
+    private bool ReadsFilesAgain()
+    {
+        for (var i = 0; i < _slots.Length; i++)
+        {
+            if (HasToBeReadAgain(_slots[i]) && IsInFile(_slots[i].Partition, fetch.Partitions[i].Request.FetchOffset))
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     public FetchResponse Answer()

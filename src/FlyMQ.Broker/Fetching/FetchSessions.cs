@@ -55,6 +55,13 @@ internal sealed class FetchSessions(int places, TimeProvider time, Random ids)
             return FetchContext.Failed(ErrorCode.FetchSessionIdNotFound);
         }
 
+        if (request.Topics.Sum(static t => t.Partitions.Count) + request.ForgottenTopicsData.Sum(static t => t.Partitions.Count) > MostPartitions)
+        {
+            // The update would hold the session's lock for long, and another connection may wait for it on the thread of the sockets.
+            End(session.Id);
+            return FetchContext.Failed(ErrorCode.FetchSessionIdNotFound);
+        }
+
         FetchContext context;
         bool grew;
         lock (session.Lock)

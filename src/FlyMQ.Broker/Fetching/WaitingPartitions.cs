@@ -28,6 +28,12 @@ internal sealed class WaitingPartitions(int most, ConnectionMemory memory)
     {
     }
 
+    /// <summary>The most places that one fetch can get.</summary>
+    public int MostOfOne => most / 2;
+
+    /// <summary>Another count, for another kind of wait.</summary>
+    public WaitingPartitions WithSameLimits() => new(most, memory);
+
     /// <summary>Asks for the places of a fetch that is about to wait. Dispose the result when it no longer waits.</summary>
     /// <returns>Null when there is no room.</returns>
     public Wait? TryEnter(IPAddress client, int partitions)

@@ -4,7 +4,6 @@ using System.IO.Pipelines;
 using System.Net.Sockets;
 using System.Threading.Channels;
 using FlyMQ.Broker.Dispatch;
-using FlyMQ.Broker.Fetching;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Wire;
@@ -519,21 +518,17 @@ internal sealed class ClientConnection
     {
         // Earlier answers do not wait with it.
         await FlushIfOwnerAsync().ConfigureAwait(false);
-        using var inLine = line.Enter(frame.Length);
-        using var turn = await line.Turns.TryTakeAsync(frame.Length, line.EndsWithClient ? _ending.Token : CancellationToken.None).ConfigureAwait(false);
+        using var inLine = line.Enter(frame.Length, _client.Network, RequestDispatcher.KeyOf(frame));
+        using var turn = await line.Turns.TryTakeAsync(frame.Length, _client.Network, line.EndsWithClient ? _ending.Token : CancellationToken.None).ConfigureAwait(false);
         if (turn is null)
         {
             GiveBack(frame, share);
             return null;
         }
 
-        // A turn that is free comes at once, on the thread that polls other clients' sockets too.
-        if (Socket is not null && RequestDispatcher.KeyOf(frame) == ApiKey.Fetch)
+        if (Socket is not null)
         {
-            await FileReaders.Shared.EnterAsync();
-        }
-        else if (Socket is not null)
-        {
+            // A turn that is free comes at once, on the thread that polls other clients' sockets too.
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         }
 

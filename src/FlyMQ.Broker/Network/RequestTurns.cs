@@ -1,3 +1,4 @@
+using System.Net;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Protocol;
 
@@ -8,8 +9,8 @@ namespace FlyMQ.Broker.Network;
 /// threads to other clients, and only one of a line has its objects at a time. Safe to call from any thread.
 /// </summary>
 /// <remarks>
-/// A request keeps its objects while its handler waits, for instance for a shard or the disk. So it gives up its turn then only if a budget has room for them. Otherwise its line stands still until it is
-/// done. The large requests in such lines have a budget too, because they must not take the memory that produces need.
+/// A request keeps its objects while its handler waits, for instance for a shard or the disk. So it gives up its turn then only if a budget has room for them. Otherwise its line stands still until there
+/// is room or it is done. The large requests in such lines have a budget too, because they must not take the memory that produces need.
 /// </remarks>
 /// <param name="requestMemoryBytes">The memory of all large requests. The budgets are parts of it.</param>
 internal sealed class RequestTurns(long requestMemoryBytes)
@@ -85,10 +86,11 @@ internal sealed class RequestTurns(long requestMemoryBytes)
         public bool LeavesMuch { get; init; }
 
         /// <summary>Counts a request that is about to wait for its turn. Dispose the result when its bytes are given back.</summary>
-        /// <exception cref="CloseConnectionException">Too many others wait already.</exception>
-        public MemoryBudget.Share? Enter(long requestBytes) => Frames is null
+        /// <exception cref="CloseConnectionException">Too many others wait already. Those of one address to one API leave room for others.</exception>
+        public MemoryBudget.Share? Enter(long requestBytes, IPAddress client, ApiKey api) => Frames is null
             ? null
-            : Frames.TryHold(requestBytes) ?? throw new CloseConnectionException($"No memory for a request of {requestBytes} bytes: too many large ones wait for their turn (network.request_memory_bytes).");
+            : Frames.TryHold(requestBytes, (client, api))
+                ?? throw new CloseConnectionException($"No memory for a request of {requestBytes} bytes: too many large ones wait for their turn (network.request_memory_bytes).");
 
         /// <summary>Ends the turn of a request as soon as that leaves no objects uncounted.</summary>
         /// <returns>The request. Its handler may still wait, if the line does not count it.</returns>
@@ -100,16 +102,31 @@ internal sealed class RequestTurns(long requestMemoryBytes)
                 return dispatched;
             }
 
-            using var counted = WaitingHandlers.TryHold(dispatched.Context!.MemoryBytes);
-            if (counted is not null)
+            var starting = dispatched.Started.AsTask();
+            using (await CountAsync(WaitingHandlers, dispatched.Context!.MemoryBytes, starting).ConfigureAwait(false))
             {
                 turn.Dispose();
+                await ((Task)starting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
-            var starting = dispatched.Started.AsTask();
-            await ((Task)starting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            turn.Dispose();
             return dispatched with { Started = new ValueTask<StartedRequest>(starting) };
+        }
+
+        /// <returns>Null if the handler is done before there is room.</returns>
+        private static async ValueTask<MemoryBudget.Share?> CountAsync(MemoryBudget budget, long bytes, Task handling)
+        {
+            while (!handling.IsCompleted)
+            {
+                var released = budget.NextRelease;
+                if (budget.TryHold(bytes) is { } share)
+                {
+                    return share;
+                }
+
+                await Task.WhenAny(handling, released).ConfigureAwait(false);
+            }
+
+            return null;
         }
     }
 }

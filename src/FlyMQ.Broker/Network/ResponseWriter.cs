@@ -28,6 +28,9 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
     /// </summary>
     internal static readonly TimeSpan InMemory = TimeSpan.FromMilliseconds(20);
 
+    /// <summary>About the memory of one partition's records in a response that waits for its client.</summary>
+    private const int BytesOfRecordSource = 200;
+
     /// <summary>Send times are recorded for at most this many responses per flush. More are rare.</summary>
     private const int MostUnsent = 1024;
 
@@ -73,7 +76,8 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
         }
 
         var size = SizeOf(request, response);
-        if (size > UnchargedNow)
+        // A fetch may have been read on another thread before its connection came to wait for it.
+        if (size > UnchargedNow || (!FileReaders.Shared.IsCurrent && response is FetchResponse fetched && HasRecordsInFiles(fetched)))
         {
             return WriteInPiecesAsync(request, response, size, answeredAt);
         }
@@ -154,9 +158,10 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
                 return false;
             }
 
-            if (parts.MayReadFile)
+            if (parts.MayReadFile && !FileReaders.Shared.IsCurrent)
             {
-                // After a wait for the client the writer runs on the thread of the sockets.
+                // After a wait for the client the writer runs on the thread of the sockets. Producers must not wait with it for a reader's thread.
+                parts.ReleaseMemory();
                 await FileReaders.Shared.EnterAsync();
             }
 
@@ -187,6 +192,8 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
         return !flushed.IsCompleted;
     }
 
+    private static bool HasRecordsInFiles(FetchResponse response) => response.Responses.Exists(static topic => topic.Partitions.Exists(static p => p.Records is { IsInFile: true }));
+
     /// <summary>Frees the objects of an encoded response, which take several times its size, before the client reads it. The record sources are kept: they belong to the parts now.</summary>
     private static void FreeObjects(IResponseMessage response)
     {
@@ -201,11 +208,11 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
         response.Dispose();
     }
 
-    /// <summary>Waits until there is memory for the encoded fields of a response. Records need none, because they are copied from the log piece by piece.</summary>
+    /// <summary>Waits until there is memory for the encoded fields of a response, and for the objects that stand for its records. The records need none, because they are copied from the log piece by piece.</summary>
     private async ValueTask<RequestMemory.Share?> HoldAsync(IResponseMessage response, int size)
     {
         var records = response is FetchResponse fetched ? fetched.Responses.SelectMany(t => t.Partitions).Select(p => p.Records).OfType<IRecordsSource>() : null;
-        var encoded = size - (records?.Sum(r => r.Length) ?? 0);
+        var encoded = size - (records?.Sum(r => r.Length > 0 ? r.Length - BytesOfRecordSource : 0) ?? 0);
         if (records is not null && encoded <= UnchargedNow)
         {
             return null;

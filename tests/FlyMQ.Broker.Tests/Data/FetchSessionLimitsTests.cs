@@ -74,6 +74,14 @@ public sealed class FetchSessionLimitsTests
         Assert.InRange(session.Capacity, 1, 16);
     }
 
+    [Fact]
+    public void A_request_that_names_more_partitions_than_any_session_has_ends_its_session_without_an_update()
+    {
+        var session = Enter(0, 0, 0).Session!;
+        Assert.Equal(ErrorCode.FetchSessionIdNotFound, Enter(session.Id, 1, new int[FetchSessions.MostPartitions + 1]).Error);
+        Assert.Equal((1, 0), (session.Epoch, _sessions.Count));
+    }
+
     /// <summary>A fetch that waits holds its session, and a second connection can use the same one.</summary>
     [Theory]
     [InlineData("grows too large")]

@@ -61,6 +61,38 @@ public sealed class FileReadersTests
         }))).WaitAsync(TimeSpan.FromSeconds(15));
     }
 
+    /// <summary>Each fetch in the queue holds its objects, and any number of connections may send one.</summary>
+    [Fact]
+    public async Task A_wide_fetch_is_answered_without_records_while_too_many_partitions_wait_for_the_disk()
+    {
+        var scene = new Scene();
+        var all = new PartitionSet();
+        all.Add(scene.Partition);
+        scene.Partition.Append(new ReadOnlySequence<byte>(Batches.Of("a")), new AppendOptions(RequiredAcks: 1));
+        scene.Log.SettledOffset = scene.Log.EndOffset;
+        scene.Log.Flush();
+        var services = new FetchServices(
+            new PartitionLookup(all, new InMemoryMetadataQuorum()), new PartitionOwners(), new FetchLimits(), new WaitingPartitions(400, new ConnectionMemory(new NetworkLimits())), TimeProvider.System);
+        var handler = new FetchHandler(services, new FetchSessions(1, TimeProvider.System, new Random(1)), tracing: null);
+
+        using (services.Reading.TryEnter(IPAddress.Loopback, 200))
+        {
+            Assert.Equal((0, 100), await Task.Run(FetchAsync));
+        }
+
+        // It has more partitions than there are places.
+        Assert.Equal((Batches.Of("a").Length, 0), await Task.Run(FetchAsync));
+
+        async Task<(int Bytes, int PauseMs)> FetchAsync()
+        {
+            var request = Fetch(scene.Log.Topic, 0, scene.Log.Id.Partition);
+            request.Topics[0].Partitions.AddRange(Enumerable.Range(100, 500).Select(p => new FetchRequest.FetchPartition { Partition = p }));
+            var context = new RequestContext(new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), 12, "client", CancellationToken.None);
+            using var response = await handler.HandleAsync(request, context);
+            return (response.Responses.SelectMany(t => t.Partitions).Sum(p => p.Records!.Length), context.PauseMs);
+        }
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

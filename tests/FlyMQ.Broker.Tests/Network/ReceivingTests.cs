@@ -86,7 +86,7 @@ public sealed class ReceivingTests : IDisposable
             7, correlationId: 1);
         await SendAsync(large);
 
-        var next = _memory.Turns.LineOf(ApiKey.ListOffsets, large.Length)!.Value.Turns.TakeAsync(large.Length, CancellationToken.None).AsTask();
+        var next = _memory.Turns.LineOf(ApiKey.ListOffsets, large.Length)!.Value.Turns.TakeAsync(large.Length, IPAddress.Loopback, CancellationToken.None).AsTask();
         Assert.False(next.IsCompleted);
         _offsets.Answer.SetResult(new ListOffsetsResponse());
         (await next.WaitAsync(Patience)).Dispose();
@@ -109,7 +109,7 @@ public sealed class ReceivingTests : IDisposable
         await SendAsync(request);
 
         var line = _memory.Turns.LineOf(ApiKey.ListGroups, request.Length)!.Value;
-        var next = line.Turns.TakeAsync(request.Length, CancellationToken.None).AsTask();
+        var next = line.Turns.TakeAsync(request.Length, IPAddress.Loopback, CancellationToken.None).AsTask();
         Assert.Equal(keepsTurn, !next.IsCompleted);
         using (var all = line.WaitingHandlers!.TryHold(_memory.Limit / 8))
         {
@@ -124,6 +124,24 @@ public sealed class ReceivingTests : IDisposable
         await serving.WaitAsync(Patience);
     }
 
+    [Fact]
+    public async Task Request_that_keeps_its_turn_gives_it_up_when_another_has_made_room()
+    {
+        var request = Encoded(new ListGroupsRequest { StatesFilter = [.. Enumerable.Repeat("abc", 500)] }, 4, correlationId: 1);
+        var line = _memory.Turns.LineOf(ApiKey.ListGroups, request.Length)!.Value;
+        var other = line.WaitingHandlers!.TryHold(_memory.Limit / 8)!;
+        var serving = Connection().RunAsync();
+        await SendAsync(request);
+        var next = line.Turns.TakeAsync(request.Length, IPAddress.Loopback, CancellationToken.None).AsTask();
+        Assert.False(next.IsCompleted);
+
+        other.Dispose();
+        (await next.WaitAsync(Patience)).Dispose();
+        _groups.Answer.SetResult(new ListGroupsResponse());
+        await _sent.Writer.CompleteAsync();
+        await serving.WaitAsync(Patience);
+    }
+
     /// <summary>The line may stand still for as long as a handler waits. No produce of more than 64 KiB was read when its requests had all memory.</summary>
     [Theory]
     [InlineData(100_000)]
@@ -132,8 +150,8 @@ public sealed class ReceivingTests : IDisposable
     {
         var request = Encoded(new PushTelemetryRequest { Metrics = new byte[bytes] }, 0, correlationId: 1);
         var line = _memory.Turns.LineOf(ApiKey.PushTelemetry, request.Length)!.Value;
-        using var turn = await line.Turns.TakeAsync(request.Length, CancellationToken.None);
-        using var others = line.Enter(_memory.Limit / 4);
+        using var turn = await line.Turns.TakeAsync(request.Length, IPAddress.Loopback, CancellationToken.None);
+        using var others = line.Enter(_memory.Limit / 4, IPAddress.Any, ApiKey.ListOffsets);
         var serving = Connection().RunAsync();
         await SendAsync(request);
 
@@ -149,7 +167,7 @@ public sealed class ReceivingTests : IDisposable
         var large = Encoded(new PushTelemetryRequest { Metrics = new byte[200_000] }, 0, correlationId: 1);
         await SendAsync(large);
 
-        var next = _memory.Turns.LineOf(ApiKey.PushTelemetry, large.Length)!.Value.Turns.TakeAsync(large.Length, CancellationToken.None).AsTask();
+        var next = _memory.Turns.LineOf(ApiKey.PushTelemetry, large.Length)!.Value.Turns.TakeAsync(large.Length, IPAddress.Loopback, CancellationToken.None).AsTask();
         Assert.False(next.IsCompleted);
         _push.Answer.SetResult(new PushTelemetryResponse());
         (await next.WaitAsync(Patience)).Dispose();
@@ -171,7 +189,7 @@ public sealed class ReceivingTests : IDisposable
         _produce.Room = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await SendAsync(wide);
 
-        var next = _memory.Turns.LineOfWideProduce(wide.Length).Turns.TakeAsync(wide.Length, CancellationToken.None).AsTask();
+        var next = _memory.Turns.LineOfWideProduce(wide.Length).Turns.TakeAsync(wide.Length, IPAddress.Loopback, CancellationToken.None).AsTask();
         Assert.Equal((1, takesTurn, takesTurn), (_produce.Started, !next.IsCompleted, _produce.TookTurn));
         _produce.Room.SetResult();
         (await next.WaitAsync(Patience)).Dispose();
@@ -184,7 +202,7 @@ public sealed class ReceivingTests : IDisposable
     [Fact]
     public async Task Listing_of_a_client_that_has_gone_does_not_wait_for_its_turn_and_the_next_request_is_carried_out()
     {
-        using var taken = await _memory.Turns.LineOf(ApiKey.Metadata, 20)!.Value.Turns.TakeAsync(20, CancellationToken.None);
+        using var taken = await _memory.Turns.LineOf(ApiKey.Metadata, 20)!.Value.Turns.TakeAsync(20, IPAddress.Loopback, CancellationToken.None);
         var serving = Connection().RunAsync();
         await SendAsync((byte[])[.. Encoded(new MetadataRequest { Topics = [] }, 12, correlationId: 1), .. Encoded(new HeartbeatRequest(), 4, correlationId: 2)]);
         Assert.Equal(0, _pausing.Handled);

@@ -22,6 +22,9 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
     /// <summary>The longest time that a client is throttled when its fetch may not wait, because other fetches wait for too many partitions.</summary>
     private const int LongestPauseMs = 1000;
 
+    /// <summary>The time that a client is throttled when its fetch may not wait for the disk.</summary>
+    private const int BusyDiskPauseMs = 100;
+
     private readonly Turns _largeSessions = new();
 
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Read, AclResourceType.Topic), (AclOperation.ClusterAction, AclResourceType.Cluster));
@@ -39,10 +42,10 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
     private async ValueTask<FetchResponse> FetchInTurnAsync(FetchRequest request, FetchContext fetch, RequestContext context)
     {
         ValueTask<FetchResponse> fetching;
-        using (await _largeSessions.TakeAsync(fetch.Session!.Places, context.Aborted).ConfigureAwait(false))
+        using (await _largeSessions.TakeAsync(fetch.Session!.Places, context.Client.Network, context.Aborted).ConfigureAwait(false))
         {
-            // The turn lasts until the fetch is answered or waits for records. A free one comes on the thread that polls sockets.
-            await FileReaders.Shared.EnterAsync();
+            // The turn lasts until the fetch is answered or waits, for records or for the disk. A free one comes on the thread that polls sockets.
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             fetching = FetchAsync(request, fetch.Listed(), context);
         }
 
@@ -54,13 +57,18 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
         var round = new FetchRound(services, request, fetch, context, tracing);
         try
         {
-            if (!FileReaders.Shared.IsCurrent && round.ReadsFiles())
+            var places = fetch.Partitions.Sum(static p => p.Key.Places) + FetchKey.PlacesOf(context.ClientId ?? "");
+            if (FileReaders.Shared.IsCurrent || !round.ReadsFiles())
             {
-                await FileReaders.Shared.EnterAsync();
+                round.ReadAll();
+            }
+            else if (!await TryReadFilesAsync(round, context.Client.Network, places).ConfigureAwait(false))
+            {
+                context.PauseMs = Math.Max(context.PauseMs, BusyDiskPauseMs);
+                return sessions.AnswerWithoutRecords(fetch);
             }
 
-            round.ReadAll();
-            var mustPause = round.ShouldWait && !await TryWaitAsync(round, context.Client.Network, fetch.Partitions.Sum(static p => p.Key.Places) + FetchKey.PlacesOf(context.ClientId ?? "")).ConfigureAwait(false);
+            var mustPause = round.ShouldWait && !await TryWaitAsync(round, context.Client.Network, places).ConfigureAwait(false);
             if (!round.IsReplica && !context.Quotas.MayFetch(context, round.Bytes))
             {
                 round.ReleaseRecords();
@@ -80,6 +88,21 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
             round.ReleaseRecords();
             throw;
         }
+    }
+
+    /// <returns>False if nothing was read, because other fetches wait for the disk with too many partitions.</returns>
+    private async ValueTask<bool> TryReadFilesAsync(FetchRound round, IPAddress client, int places)
+    {
+        // Even the widest fetch can read when it is alone.
+        using var wait = services.Reading.TryEnter(client, Math.Min(places, services.Reading.MostOfOne));
+        if (wait is null)
+        {
+            return false;
+        }
+
+        await FileReaders.Shared.EnterAsync();
+        round.ReadAll();
+        return true;
     }
 
     /// <returns>False if the fetch may not wait, because other fetches already wait for too many partitions.</returns>
