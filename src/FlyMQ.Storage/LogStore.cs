@@ -74,8 +74,7 @@ public sealed class LogStore : ILogStore
     /// </summary>
     internal bool IsOutOfMemory => Journal.LacksRoom && _room.IsTaken;
 
-    /// <inheritdoc cref="TailRoom.IsFilling"/>
-    internal bool TailsAreFilling => _room.IsFilling;
+    internal TailRoom Room => _room;
 
     internal CacheBypass CacheBypass { get; }
 
@@ -264,7 +263,7 @@ public sealed class LogStore : ILogStore
         return _room.WaitAsync(_settler.Wake, cancellation);
     }
 
-    public bool IsBehind => Journal.IsBehind || _room.IsHalfTaken;
+    public bool IsBehind => Journal.IsBehind || _room.IsBehind;
 
     public bool TailsAreFull => _room.IsTaken && Failure is null;
 

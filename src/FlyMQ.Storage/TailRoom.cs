@@ -7,15 +7,19 @@ internal sealed class TailRoom
 {
     private const long LeastWriteBackBytes = 4 << 20;
 
+    /// <summary>Each write costs the same system calls, so the settler lets a log gather about this much if there is memory for it.</summary>
+    private const long GatheredBytesOfLog = 128 << 10;
+
     private readonly ChunkPool _chunks;
     private readonly long _limitBytes;
     private readonly Lock _lock = new();
     private TaskCompletionSource? _room;
     private bool _isOver;
+    private long _gatheredBytes;
 
     public TailRoom(ChunkPool chunks, long limitBytes)
     {
-        (_chunks, _limitBytes) = (chunks, limitBytes);
+        (_chunks, _limitBytes, _gatheredBytes) = (chunks, limitBytes, limitBytes / 4);
         chunks.Returned = OnChunkReturned;
     }
 
@@ -23,16 +27,23 @@ internal sealed class TailRoom
     public bool IsTaken => _chunks.BytesOut > _limitBytes;
 
     /// <summary>True when the settler does not keep up.</summary>
-    public bool IsHalfTaken => _chunks.BytesOut > _limitBytes / 2;
+    public bool IsBehind => SurplusBytes > _limitBytes / 4;
 
     /// <summary>True when the settler should not wait for its next turn.</summary>
-    public bool IsFilling => _chunks.BytesOut > _limitBytes / 4;
+    public bool IsFilling => SurplusBytes > 0;
 
     /// <summary>
     /// The most bytes that the settler may have on their way to the disk. Producers wait behind them, so it is little at first, and more the nearer the tails are to their limit, where producers would wait for
     /// the settler itself.
     /// </summary>
-    public long WriteBackBytes => LeastWriteBackBytes + Math.Max(0, (_chunks.BytesOut - (_limitBytes / 4)) / 16);
+    public long WriteBackBytes => LeastWriteBackBytes + Math.Max(0, SurplusBytes / 16);
+
+    // The bytes beyond those that the settler lets gather.
+    private long SurplusBytes => _chunks.BytesOut - Volatile.Read(ref _gatheredBytes);
+
+    /// <summary>Settler. Lets a quarter of the memory gather before the next turn, and up to a half if it is spread over many logs.</summary>
+    /// <param name="logs">The number of logs that have something to settle in this turn.</param>
+    public void NoteUnsettled(int logs) => Volatile.Write(ref _gatheredBytes, Math.Clamp(logs * GatheredBytesOfLog, _limitBytes / 4, _limitBytes / 2));
 
     /// <summary>Completes when there is room, or when nobody will make any (<see cref="EndWaits"/>).</summary>
     /// <param name="wakeSettler">Called once the wait has begun.</param>

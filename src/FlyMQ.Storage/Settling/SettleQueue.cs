@@ -24,6 +24,8 @@ internal sealed class SettleQueue(LogStore store, ConcurrentDictionary<TopicIdPa
 
     public bool IsEmpty => _toSettle.IsEmpty;
 
+    public int Count => _toSettle.Count;
+
     /// <summary>True when the last try had to leave batches in memory: there was no room on the disk, or no file handle. Settler.</summary>
     public bool IsStalled { get; private set; }
 

@@ -204,9 +204,10 @@ internal sealed class Settler : IDisposable
 
     private void TakeTurn()
     {
-        if (_store.TailsAreFilling)
+        if (_store.Room.IsFilling)
         {
             _store.CacheBypass.NoteBusy();
+            _store.Room.NoteUnsettled(_queue.Count);
         }
 
         if (_checkpoints.IsFlushed || (_checkpoints.IsUnderWay && _store.Journal.IsOverLimit))
