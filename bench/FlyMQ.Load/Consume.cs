@@ -15,8 +15,9 @@ internal sealed class Consume(Settings settings)
     public Result Run() => Result.Of(settings.Connections, RunConnection);
 
     /// <summary>Reads every partition once, to its high watermark.</summary>
+    /// <param name="latencies">Gets the time of each fetch.</param>
     /// <returns>Bytes of all batches.</returns>
-    public long ReadAll()
+    public long ReadAll(List<long>? latencies = null)
     {
         using var connection = new Connection(settings.Bootstrap);
         var bytes = 0L;
@@ -24,7 +25,9 @@ internal sealed class Consume(Settings settings)
         {
             for (var (offset, end) = (0L, long.MaxValue); offset < end;)
             {
+                var began = Stopwatch.GetTimestamp();
                 var response = Fetch(connection, [new FetchRequest.FetchPartition { Partition = partition, FetchOffset = offset, PartitionMaxBytes = 1 << 20 }]).Single();
+                latencies?.Add(Stopwatch.GetTimestamp() - began);
                 var (next, size) = Walk(response.Records, offset);
                 end = response.HighWatermark;
                 bytes += next > offset || next == end ? size : throw new IOException($"Partition {partition} has no records at {offset}, but its high watermark is {end}.");

@@ -6,6 +6,9 @@ namespace FlyMQ.Load;
 /// <summary>Records of the measured time, and the latency of each request in ticks of <see cref="Stopwatch"/>.</summary>
 internal sealed record Result(long Records, List<long> Latencies)
 {
+    /// <summary>The measured time of a load that ends with its records. Null if it ran for the time that its settings say.</summary>
+    public double? Seconds { get; init; }
+
     /// <summary>Runs each connection on a thread of its own. The first one that fails fails all.</summary>
     public static Result Of(int connections, Func<int, Result> run)
     {
@@ -17,7 +20,7 @@ internal sealed record Result(long Records, List<long> Latencies)
         return new Result(results.Sum(r => r.Records), latencies);
     }
 
-    public double MegabytesPerSecond(Settings settings) => Records / settings.Seconds * settings.RecordBytes / 1e6;
+    public double MegabytesPerSecond(Settings settings) => Records / (Seconds ?? settings.Seconds) * settings.RecordBytes / 1e6;
 
     /// <summary>The latency in ms that this share of the requests does not exceed. 1 is the slowest.</summary>
     public double LatencyMs(double quantile) => Latencies.Count == 0 ? 0 : Latencies[(int)((Latencies.Count - 1) * quantile)] * 1000.0 / Stopwatch.Frequency;

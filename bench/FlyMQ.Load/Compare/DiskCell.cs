@@ -4,7 +4,7 @@ using FlyMQ.Files;
 
 namespace FlyMQ.Load.Compare;
 
-/// <summary>The disk without a broker: one thread appends pieces of 1 MiB to a file, each flushed, as the journal writes them. No broker that flushes is quicker, or has shorter pauses.</summary>
+/// <summary>The disk without a broker: one thread appends pieces of 1 MiB to a file, each flushed, as the journal writes them. Its pauses are the disk's own.</summary>
 internal sealed class DiskCell(string name, string title, bool quick) : Cell(name, title, quick)
 {
     private const int PieceBytes = 1 << 20, PageBytes = 4096;
