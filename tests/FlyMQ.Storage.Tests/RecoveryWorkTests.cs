@@ -13,14 +13,15 @@ public sealed class RecoveryWorkTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Theory]
-    [InlineData(LogStoreOptions.ManyLogFiles)]
-    [InlineData(16)]
-    public async Task Many_logs_are_opened_at_once_and_have_all_their_records(int openLogFiles)
+    [InlineData(LogStoreOptions.ManyLogFiles, false)]
+    [InlineData(LogStoreOptions.ManyLogFiles, true)]
+    [InlineData(16, false)]
+    public async Task Many_logs_are_opened_and_indexed_at_once_and_have_all_their_records(int openLogFiles, bool meetsAtReads)
     {
         const int partitions = 200;
         await CrashAsync(partitions, checkpointed: 3, later: 2, valueBytes: 5000);
 
-        var files = new MeetingFiles();
+        var files = new MeetingFiles(meetsAtReads);
         await using var store = Open(files, new LogStoreOptions { DataDir = _folder, OpenLogFiles = openLogFiles });
         Assert.True(files.HaveMet);
         for (var p = 0; p < partitions; p++)
@@ -67,17 +68,33 @@ public sealed class RecoveryWorkTests : IDisposable
         }
     }
 
-    /// <summary>The first thread that opens a log file waits for a second one.</summary>
-    private sealed class MeetingFiles : ForwardedFiles
+    /// <summary>The first thread that opens a log file, or reads headers from one, waits for a second one.</summary>
+    private sealed class MeetingFiles(bool meetsAtReads) : ForwardedFiles
     {
         private readonly TaskCompletionSource _second = new();
-        private int _opened;
+        private int _came;
 
         public bool HaveMet { get; private set; }
 
         public override IFile Open(string path, FileOpenMode mode, FileAccessHint hint = FileAccessHint.Buffered)
         {
-            switch (path.EndsWith(".log", StringComparison.Ordinal) ? Interlocked.Increment(ref _opened) : 0)
+            if (!path.EndsWith(".log", StringComparison.Ordinal))
+            {
+                return base.Open(path, mode, hint);
+            }
+
+            if (meetsAtReads)
+            {
+                return new ReadFile(base.Open(path, mode, hint), Meet);
+            }
+
+            Meet();
+            return base.Open(path, mode, hint);
+        }
+
+        private void Meet()
+        {
+            switch (Interlocked.Increment(ref _came))
             {
                 case 1:
                     HaveMet = _second.Task.Wait(TimeSpan.FromSeconds(20));
@@ -88,8 +105,6 @@ public sealed class RecoveryWorkTests : IDisposable
                 default:
                     break;
             }
-
-            return base.Open(path, mode, hint);
         }
     }
 
@@ -98,15 +113,15 @@ public sealed class RecoveryWorkTests : IDisposable
         public int LogReads { get; private set; }
 
         public override IFile Open(string path, FileOpenMode mode, FileAccessHint hint = FileAccessHint.Buffered) =>
-            path.EndsWith(".log", StringComparison.Ordinal) ? new CountingFile(this, base.Open(path, mode, hint)) : base.Open(path, mode, hint);
+            path.EndsWith(".log", StringComparison.Ordinal) ? new ReadFile(base.Open(path, mode, hint), () => LogReads++) : base.Open(path, mode, hint);
+    }
 
-        private sealed class CountingFile(CountingFiles files, IFile file) : ForwardedFile(file)
+    private sealed class ReadFile(IFile file, Action beforeRead) : ForwardedFile(file)
+    {
+        public override int Read(Span<byte> destination, long position)
         {
-            public override int Read(Span<byte> destination, long position)
-            {
-                files.LogReads++;
-                return base.Read(destination, position);
-            }
+            beforeRead();
+            return base.Read(destination, position);
         }
     }
 }

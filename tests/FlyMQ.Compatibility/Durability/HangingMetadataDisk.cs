@@ -46,7 +46,7 @@ public sealed class HangingMetadataDisk
         await producer.VerifyAsync(broker);
     }
 
-    private static byte[] SetRetention(int ms, bool validateOnly)
+    internal static byte[] SetRetention(int ms, bool validateOnly)
     {
         const sbyte topic = 2, set = 0;
         return Frames.Header(Frames.IncrementalAlterConfigs, 0, 1)

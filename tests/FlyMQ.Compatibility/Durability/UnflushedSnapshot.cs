@@ -24,12 +24,9 @@ public sealed class UnflushedSnapshot
             var end = await Record.ExceptionAsync(async () =>
             {
                 using var raw = await RawConnection.OpenAsync(broker.Port, cancel);
-                const sbyte topic = 2, set = 0;
                 for (var i = 0; i < 60; i++, await Task.Delay(i < 25 ? 0 : 500, cancel))
                 {
-                    await raw.SendAsync(
-                        Frames.Header(Frames.IncrementalAlterConfigs, 0, i).Int32(1).Int8(topic).String(WordProducer.Topic).Int32(1).String("retention.ms").Int8(set).String($"{100_000_000 + i}").Int8(0).ToFrame(),
-                        cancel);
+                    await raw.SendAsync(HangingMetadataDisk.SetRetention(100_000_000 + i, validateOnly: false), cancel);
                     await raw.ReceiveAsync(cancel);
                 }
             });
