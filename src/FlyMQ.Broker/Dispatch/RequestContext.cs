@@ -51,8 +51,8 @@ public sealed record RequestContext(ClientInfo Client, short Version, string? Cl
     /// <summary>Bytes of the request, its size excluded.</summary>
     internal int Bytes { get; init; }
 
-    /// <summary>True if the request has taken a turn. Other clients' requests may have to wait until it is started.</summary>
-    internal bool TookTurn { get; init; }
+    /// <summary>The turn that the request has taken, if any. Other clients' requests may have to wait until it is started.</summary>
+    internal RequestTurn? Turn { get; init; }
 
     /// <summary>The elements of all its arrays, each array counted as one more.</summary>
     internal long Elements { get; set; }

@@ -58,11 +58,11 @@ internal sealed class RequestDispatcher(ApiRegistry apis, Door door, TimeProvide
     /// <param name="frame">Without its size. If the request <see cref="Dispatched.NeedsFrame"/>, it has to be valid until <see cref="Dispatched.Started"/> completes.</param>
     /// <param name="client">The client that sent the request.</param>
     /// <param name="arrivedAt">When the frame's last byte was seen, in the broker's timestamps.</param>
-    /// <param name="tookTurn">The request has a turn, which other clients' requests wait for.</param>
+    /// <param name="turn">Null if the request has taken none.</param>
     /// <param name="aborted">Cancelled when the connection is gone.</param>
     /// <exception cref="MalformedMessageException">The frame is not a request.</exception>
     /// <exception cref="CloseConnectionException">The API or its version is not supported.</exception>
-    public Dispatched Start(in ReadOnlySequence<byte> frame, ClientInfo client, long arrivedAt, bool tookTurn, CancellationToken aborted)
+    public Dispatched Start(in ReadOnlySequence<byte> frame, ClientInfo client, long arrivedAt, RequestTurn? turn, CancellationToken aborted)
     {
         var startedAt = time.GetTimestamp();
         var reader = new WireReader(frame, _names, WireReader.MaxElementsOfRequest);
@@ -85,7 +85,7 @@ internal sealed class RequestDispatcher(ApiRegistry apis, Door door, TimeProvide
         route.Metrics.Count(header.ApiVersion);
         var context = new RequestContext(client, header.ApiVersion, header.ClientId, aborted)
         {
-            Door = door, Quotas = _quotas, Needs = route.Needs, Metrics = route.Metrics, Bytes = (int)frame.Length, TookTurn = tookTurn, Clock = time,
+            Door = door, Quotas = _quotas, Needs = route.Needs, Metrics = route.Metrics, Bytes = (int)frame.Length, Turn = turn, Clock = time,
         };
         (context.Times.ArrivedAt, context.Times.StartedAt) = (arrivedAt, startedAt);
         var started = route.StartAsync(ref reader, context);

@@ -465,7 +465,7 @@ internal sealed class ClientConnection
             : answerBytes > chargedBytes ? _memory.Turns.LineOfWideProduce(frame.Length)
             : null;
         _leavesMuch = line is { LeavesMuch: true };
-        if ((line is null ? Dispatch(frame, arrivedAt, share, tookTurn: false) : await DispatchInTurnAsync(line.Value, frame, arrivedAt, share).ConfigureAwait(false)) is not { } dispatched)
+        if ((line is null ? Dispatch(frame, arrivedAt, share, turn: null) : await DispatchInTurnAsync(line.Value, frame, arrivedAt, share).ConfigureAwait(false)) is not { } dispatched)
         {
             return null;
         }
@@ -519,35 +519,35 @@ internal sealed class ClientConnection
         // Earlier answers do not wait with it.
         await FlushIfOwnerAsync().ConfigureAwait(false);
         using var inLine = line.Enter(frame.Length, _client.Network, RequestDispatcher.KeyOf(frame));
-        using var turn = await line.Turns.TryTakeAsync(frame.Length, _client.Network, line.EndsWithClient ? _ending.Token : CancellationToken.None).ConfigureAwait(false);
-        if (turn is null)
+        if (await line.Turns.TryTakeAsync(frame.Length, _client.Network, line.EndsWithClient ? _ending.Token : CancellationToken.None).ConfigureAwait(false) is not { } taken)
         {
             GiveBack(frame, share);
             return null;
         }
 
+        using var turn = new RequestTurn(taken, line.WaitingHandlers);
         if (Socket is not null)
         {
             // A turn that is free comes at once, on the thread that polls other clients' sockets too.
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         }
 
-        var dispatched = Dispatch(frame, arrivedAt, share, tookTurn: true);
+        var dispatched = Dispatch(frame, arrivedAt, share, turn);
         if (!dispatched.NeedsFrame)
         {
             inLine?.Dispose();
         }
 
-        return await line.EndTurnAsync(turn, dispatched).ConfigureAwait(false);
+        return await turn.EndAsync(dispatched).ConfigureAwait(false);
     }
 
     /// <summary>Whether a request may start while answers before it are not sent yet.</summary>
     /// <param name="answerBytes">The memory of its own answer. Null if it is not pipelined.</param>
     private bool MayStartBeforeAnswers(long? answerBytes) => answerBytes is { } bytes && Volatile.Read(ref _pendingBytes) + bytes <= MaxPendingBytes;
 
-    private Dispatched Dispatch(in ReadOnlySequence<byte> frame, long arrivedAt, RequestMemory.Share? share, bool tookTurn)
+    private Dispatched Dispatch(in ReadOnlySequence<byte> frame, long arrivedAt, RequestMemory.Share? share, RequestTurn? turn)
     {
-        var dispatched = _dispatcher.Start(frame, _client, arrivedAt, tookTurn, _ending.Token);
+        var dispatched = _dispatcher.Start(frame, _client, arrivedAt, turn, _ending.Token);
         if (!dispatched.NeedsFrame && (share is not null || !dispatched.Started.IsCompleted))
         {
             // The request is decoded, and may wait for days: a fetch for records, a member for its group.

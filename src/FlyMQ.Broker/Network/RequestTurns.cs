@@ -91,42 +91,5 @@ internal sealed class RequestTurns(long requestMemoryBytes)
             ? null
             : Frames.TryHold(requestBytes, (client, api))
                 ?? throw new CloseConnectionException($"No memory for a request of {requestBytes} bytes: too many large ones wait for their turn (network.request_memory_bytes).");
-
-        /// <summary>Ends the turn of a request as soon as that leaves no objects uncounted.</summary>
-        /// <returns>The request. Its handler may still wait, if the line does not count it.</returns>
-        public async ValueTask<Dispatched> EndTurnAsync(Turns.Turn turn, Dispatched dispatched)
-        {
-            if (WaitingHandlers is null || dispatched.Started.IsCompleted)
-            {
-                turn.Dispose();
-                return dispatched;
-            }
-
-            var starting = dispatched.Started.AsTask();
-            using (await CountAsync(WaitingHandlers, dispatched.Context!.MemoryBytes, starting).ConfigureAwait(false))
-            {
-                turn.Dispose();
-                await ((Task)starting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-
-            return dispatched with { Started = new ValueTask<StartedRequest>(starting) };
-        }
-
-        /// <returns>Null if the handler is done before there is room.</returns>
-        private static async ValueTask<MemoryBudget.Share?> CountAsync(MemoryBudget budget, long bytes, Task handling)
-        {
-            while (!handling.IsCompleted)
-            {
-                var released = budget.NextRelease;
-                if (budget.TryHold(bytes) is { } share)
-                {
-                    return share;
-                }
-
-                await Task.WhenAny(handling, released).ConfigureAwait(false);
-            }
-
-            return null;
-        }
     }
 }

@@ -118,8 +118,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         _tracing?.Begin(topic.Name, data.Index, data.Records ?? ReadOnlySequence<byte>.Empty);
         var answer = Append(topic, data, Math.Max(0, ExcessWithoutPlace - _excessBytes));
         var sparesWork = _excessBytes >= MaxExcess;
-        // A request that has a turn waits for no place: those behind it would wait too, with all their bytes. Its client sends the refused batches again, in a narrower request.
-        if (answer.ErrorCode == ErrorCode.RequestTimedOut && !context.TookTurn && _sparedExcessBytes < MaxExcess && (_held ??= services.HeavyMemory.TryHold(ChargedBytes)) is not null)
+        if (answer.ErrorCode == ErrorCode.RequestTimedOut && _sparedExcessBytes < MaxExcess && MayWaitForPlace())
         {
             // Here this error means only that the batch has more excess bytes than allowed. Nothing was appended, so it can be tried again.
             using var place = await WaitForPlaceAndRoomAsync().ConfigureAwait(false);
@@ -135,6 +134,9 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         _tracing?.Trace?.Error = answer.ErrorCode;
         return answer;
     }
+
+    // A request that keeps a turn waits for no place: those behind it would wait too, with all their bytes. Its client sends the refused batches again.
+    private bool MayWaitForPlace() => context.Turn?.TryEnd(context.MemoryBytes) != false && (_held ??= services.HeavyMemory.TryHold(ChargedBytes)) is not null;
 
     /// <summary>
     /// Waits until there is a place among the heavy work, and room in the tails for the batch. Nobody waits for room in a place, because searches need it. The batch is not refused instead:

@@ -96,7 +96,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
     }
 
     [Fact]
-    public async Task A_request_that_has_a_turn_waits_for_no_place_and_its_batch_is_taken_when_it_comes_alone()
+    public async Task A_request_that_has_to_keep_its_turn_waits_for_no_place_and_its_batch_is_taken_when_it_comes_alone()
     {
         var scene = new Scene();
         var all = new PartitionSet();
@@ -112,9 +112,35 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
 
         async Task<ErrorCode> SendAsync(bool tookTurn)
         {
-            var started = await handler.StartAsync(Produce(scene.Log.Topic, Zeros(2 << 20), scene.Log.Id.Partition, acks: 1), new RequestContext(client, 12, "client", CancellationToken.None) { TookTurn = tookTurn });
+            var started = await handler.StartAsync(Produce(scene.Log.Topic, Zeros(2 << 20), scene.Log.Id.Partition, acks: 1), new RequestContext(client, 12, "client", CancellationToken.None) { Bytes = 1, Turn = tookTurn ? TurnThatCannotEnd() : null });
             return Assert.IsType<ProduceResponse>(await started.Answer).Responses[0].PartitionResponses[0].ErrorCode;
         }
+    }
+
+    /// <summary>Their batches were refused on an idle broker, which closed the connection of a producer without acks.</summary>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task A_produce_to_thousands_of_partitions_is_taken_whole_by_a_topic_that_compresses_slowly(short acks)
+    {
+        await using var client = await broker.ConnectAsync();
+        var topic = $"wide-{acks}";
+        await client.CreateAsync(topic, 20, ("compression.type", "gzip"), ("compression.gzip.level", "9"));
+        var request = Produce(topic, [], acks: acks);
+        // Many batches for each partition make it as wide as thousands of partitions would.
+        request.TopicData[0].PartitionData =
+            [.. Enumerable.Range(0, 2000).Select(i => new ProduceRequest.PartitionProduceData { Index = i % 20, Records = new ReadOnlySequence<byte>(Batches.Of($"record {i}")) })];
+        if (acks == 0)
+        {
+            await client.SendAsync(request, 12);
+        }
+        else
+        {
+            Assert.All((await client.AskAsync(request, 12)).Responses[0].PartitionResponses, answer => Assert.Equal(ErrorCode.None, answer.ErrorCode));
+        }
+
+        Assert.Equal(100, (await client.ListOffsetAsync(topic, -1)).Offset);
+        Assert.Equal(Enumerable.Range(0, 100).Select(i => $"record {20 * i}"), (await client.FetchAsync(Fetch(topic, 0))).Values());
     }
 
     /// <summary>Its answer is counted until then, and no longer.</summary>
@@ -127,7 +153,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         var all = new PartitionSet();
         all.Add(scene.Partition);
         var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, new HeavyWork(), new MemoryBudget(long.MaxValue), new FakeTimeProvider(), Tracing: null));
-        var context = new RequestContext(new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), 12, "client", CancellationToken.None) { TookTurn = tookTurn };
+        var context = new RequestContext(new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), 12, "client", CancellationToken.None) { Bytes = 1, Turn = tookTurn ? TurnThatCannotEnd() : null };
         var starting = handler.StartAsync(Produce(scene.Log.Topic, Batches.Of("a"), scene.Log.Id.Partition), context).AsTask();
         Assert.Equal((tookTurn, 1), (!starting.IsCompleted, scene.Log.EndOffset.Value));
 
@@ -221,6 +247,8 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         Assert.All(answers.Take(1000), a => Assert.True(a is { ErrorMessage: not null, RecordErrors: [{ BatchIndex: 0 }] }));
         Assert.All(answers.Skip(1000), a => Assert.True(a is { ErrorMessage: null, RecordErrors: [] }));
     }
+
+    private static RequestTurn TurnThatCannotEnd() => new(Stream.Null, new MemoryBudget(0, takesLargerAlone: false));
 
     private static byte[] Zeros(int valueBytes, CompressionType codec = CompressionType.Zstd)
     {

@@ -29,7 +29,7 @@ public sealed class RequestSizeTests : IApiHandler<OffsetCommitRequest, OffsetCo
         Frame.WriteRequest(written, 8, 1, "client", request);
         var frame = new ReadOnlySequence<byte>(written.WrittenMemory[Frame.SizePrefix..]);
         var dispatcher = new RequestDispatcher(new ApiRegistry(TimeProvider.System, LatencyBuckets.Default).Add(this), Door.Open, TimeProvider.System);
-        Assert.True(dispatcher.Start(frame, new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), 0, tookTurn: false, CancellationToken.None).Started.IsCompletedSuccessfully);
+        Assert.True(dispatcher.Start(frame, new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), 0, turn: null, CancellationToken.None).Started.IsCompletedSuccessfully);
         // Beside the partitions: their array, the topic, and the array of topics.
         Assert.Equal(frame.Length + ((partitions + 3) * 200), _handled!.MemoryBytes);
     }

@@ -580,7 +580,7 @@ public sealed class ReceivingTests : IDisposable
 
         public async ValueTask<StartedRequest> StartAsync(ProduceRequest request, RequestContext context)
         {
-            (Started, TookTurn) = (Started + 1, context.TookTurn);
+            (Started, TookTurn) = (Started + 1, context.Turn is not null);
             await (Room?.Task.WaitAsync(context.Aborted) ?? Task.CompletedTask);
             return new StartedRequest(AnswerAsync());
         }

@@ -1,0 +1,59 @@
+namespace FlyMQ.Broker.Dispatch;
+
+/// <summary>
+/// The turn of one request, which other clients' requests wait for. A request keeps its objects while its handler waits. So it gives up its turn only when a budget has counted them, or when it is done.
+/// Safe to call from any thread.
+/// </summary>
+/// <param name="turn">Disposing it lets the next request begin. It may be disposed twice.</param>
+/// <param name="waitingHandlers">Counts the objects. Null if the handler counts them itself.</param>
+internal sealed class RequestTurn(IDisposable turn, MemoryBudget? waitingHandlers) : IDisposable
+{
+    private readonly Lock _lock = new();
+    private MemoryBudget.Share? _counted;
+    private bool _hasEnded;
+
+    /// <summary>Gives up the turn if the request's objects can be counted. They stay counted until this is disposed.</summary>
+    /// <returns>True when the request has no turn any more.</returns>
+    public bool TryEnd(long memoryBytes)
+    {
+        lock (_lock)
+        {
+            if (!_hasEnded && (waitingHandlers is null || (_counted = waitingHandlers.TryHold(memoryBytes)) is not null))
+            {
+                _hasEnded = true;
+                turn.Dispose();
+            }
+
+            return _hasEnded;
+        }
+    }
+
+    /// <summary>Gives up the turn as soon as it can, and waits for the handler while the request is counted.</summary>
+    /// <returns>The request. Its handler may still wait, if it counts its objects itself.</returns>
+    public async ValueTask<Dispatched> EndAsync(Dispatched dispatched)
+    {
+        if (waitingHandlers is null || dispatched.Started.IsCompleted)
+        {
+            return dispatched;
+        }
+
+        var starting = dispatched.Started.AsTask();
+        for (var released = waitingHandlers.NextRelease; !starting.IsCompleted && !TryEnd(dispatched.Context!.MemoryBytes); released = waitingHandlers.NextRelease)
+        {
+            await Task.WhenAny(starting, released).ConfigureAwait(false);
+        }
+
+        await ((Task)starting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return dispatched with { Started = new ValueTask<StartedRequest>(starting) };
+    }
+
+    public void Dispose()
+    {
+        lock (_lock)
+        {
+            _hasEnded = true;
+            turn.Dispose();
+            _counted?.Dispose();
+        }
+    }
+}
