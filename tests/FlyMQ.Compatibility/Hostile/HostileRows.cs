@@ -26,6 +26,7 @@ internal static class HostileRows
 
     private static readonly string Long = new('x', LongestString);
     private static readonly SemaphoreSlim Sending = new(1);
+    private static readonly Lazy<byte[]> ListOfManyStates = new(() => ListOfStates(300_000));
     private static readonly byte[] OneRecord = Frames.Batch([1]);
 
     public static IReadOnlyList<HostileRow> All { get; } =
@@ -87,8 +88,8 @@ internal static class HostileRows
         new("commits one offset half a million times", Reply.Answer, client => client.SendAsync(
             Frames.Header(OffsetCommit, 2, 1).String("group").Int32(-1).String("").Int64(-1).Int32(1).String(FullTopic).Int32(Million / 2)
                 .Each(Million / 2, (frame, _) => frame.Int32(0).Int64(1).String("")).ToFrame())),
-        new("lists the groups that are in one of a million states", Reply.Answer, client => client.SendAsync(
-            Frames.FlexibleHeader(ListGroups, 4, 1).CompactCount(Million).Each(Million, (frame, _) => frame.Compact("Stabel")).Int8(0).ToFrame())) { Clients = 4 },
+        new("lists the groups that are in one of a million states", Reply.Answer, client => client.SendAsync(ListOfStates(Million))),
+        new("lists the groups that are in one of 300,000 states, 40 times at once", AnswerOrClose, client => client.SendAsync(ListOfManyStates.Value)) { Clients = 40 },
         new("appends 10,000 names to each of 200 lists", Reply.Answer, AppendAsync),
         new("asks for the metadata of 100,000 topics, which creates them", Reply.Answer, client => client.SendAsync(
             Frames.Header(Frames.Metadata, 1, 1).Int32(100_000).Each(100_000, (frame, i) => frame.String($"t{i}")).ToFrame())),
@@ -158,6 +159,8 @@ internal static class HostileRows
         new("looks for the coordinator of something that has none", Reply.Answer, client => client.SendAsync(
             Frames.Header(FindCoordinator, 1, 1).String(FullTopic).Int8(77).ToFrame())),
     ];
+
+    private static byte[] ListOfStates(int states) => Frames.FlexibleHeader(ListGroups, 4, 1).CompactCount(states).Each(states, (frame, _) => frame.Compact("Stabel")).Int8(0).ToFrame();
 
     /// <summary>Writes a record to a topic, and names others that nobody has.</summary>
     private static byte[] WriteToLongNames(int names) =>
