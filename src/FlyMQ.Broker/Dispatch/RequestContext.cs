@@ -80,6 +80,10 @@ public sealed record RequestContext(ClientInfo Client, short Version, string? Cl
     /// <summary>The first error in the answer.</summary>
     internal ErrorCode FirstError { get; private set; }
 
+    /// <summary>Gives up the request's turn before a wait that may be long, if its objects can be counted.</summary>
+    /// <returns>False if other requests would have to wait with it.</returns>
+    internal bool TryEndTurn() => Turn?.TryEnd(MemoryBytes) ?? true;
+
     /// <summary>Called when the request is answered. Makes its spans.</summary>
     internal void EndTrace()
     {

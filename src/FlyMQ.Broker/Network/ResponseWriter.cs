@@ -29,7 +29,7 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
     internal static readonly TimeSpan InMemory = TimeSpan.FromMilliseconds(20);
 
     /// <summary>About the memory of one partition's records in a response that waits for its client.</summary>
-    private const int BytesOfRecordSource = 200;
+    private const int BytesOfRecordSource = 400;
 
     /// <summary>Send times are recorded for at most this many responses per flush. More are rare.</summary>
     private const int MostUnsent = 1024;

@@ -136,7 +136,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     }
 
     // A request that keeps a turn waits for no place: those behind it would wait too, with all their bytes. Its client sends the refused batches again.
-    private bool MayWaitForPlace() => context.Turn?.TryEnd(context.MemoryBytes) != false && (_held ??= services.HeavyMemory.TryHold(ChargedBytes)) is not null;
+    private bool MayWaitForPlace() => context.TryEndTurn() && (_held ??= services.HeavyMemory.TryHold(ChargedBytes)) is not null;
 
     /// <summary>
     /// Waits until there is a place among the heavy work, and room in the tails for the batch. Nobody waits for room in a place, because searches need it. The batch is not refused instead:

@@ -46,6 +46,27 @@ public sealed class SearchWorkTests
         Assert.InRange(most, 1, Math.Max(1, Environment.ProcessorCount / 2));
     }
 
+    [Theory]
+    [InlineData(0, ErrorCode.OffsetNotAvailable)]
+    [InlineData(1000, ErrorCode.None)]
+    public async Task A_request_waits_for_a_place_only_if_it_can_give_up_its_turn(int freeBytes, ErrorCode expected)
+    {
+        var scene = new Scene();
+        scene.Appended(Scene.Batch());
+        scene.Log.Flush();
+        var all = new PartitionSet();
+        all.Add(scene.Partition);
+        var heavy = new HeavyWork(places: 1);
+        var (place, turn) = (await heavy.WaitToSearchAsync(Client(1), CancellationToken.None), new MemoryStream());
+        var request = new ListOffsetsRequest { Topics = [new() { Name = scene.Log.Topic, Partitions = [new() { PartitionIndex = scene.Log.Id.Partition, CurrentLeaderEpoch = -1, Timestamp = 0 }] }] };
+        var context = new RequestContext(Client(1), 7, "client", CancellationToken.None) { Bytes = 1000, Turn = new RequestTurn(turn, new MemoryBudget(freeBytes, takesLargerAlone: false)) };
+
+        var answering = new ListOffsetsHandler(all, heavy).HandleAsync(request, context).AsTask();
+        await Running.Until.TrueAsync(() => Task.FromResult(answering.IsCompleted || !turn.CanRead), "the answer, or the end of the turn");
+        place.Dispose();
+        Assert.Equal(expected, (await answering).Topics[0].Partitions[0].ErrorCode);
+    }
+
     [Fact]
     public async Task A_search_waits_for_one_decompression_and_not_for_those_of_all_clients()
     {

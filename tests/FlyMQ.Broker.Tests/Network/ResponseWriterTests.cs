@@ -101,6 +101,20 @@ public sealed class ResponseWriterTests : IDisposable
         Assert.Equal(0, _memory.Used);
     }
 
+    /// <summary>Its fields take 90 kB, and the objects that stand for its records ten times as much.</summary>
+    [Fact]
+    public async Task A_response_with_records_of_thousands_of_partitions_is_counted_until_the_client_has_read_it()
+    {
+        var partitions = Enumerable.Range(0, 3000).Select(i => new FetchResponse.PartitionData { PartitionIndex = i, Records = new WatchedRecords(1000) });
+        var sending = SendAsync(Request(ApiTable.Fetch, 12, 1), new FetchResponse { Responses = [new() { Topic = "orders", Partitions = [.. partitions] }] });
+        Assert.InRange(_memory.Used, 1 << 20, 2 << 20);
+
+        var response = Frame.ReadResponse<FetchResponse>(new ReadOnlySequence<byte>(await ReceiveAsync()), 12, out _);
+        await sending;
+        Assert.Equal(Enumerable.Range(0, 3000).Select(i => (i, 1000)), response.Responses[0].Partitions.Select(p => (p.PartitionIndex, p.Records!.Length)));
+        Assert.Equal(0, _memory.Used);
+    }
+
     [Fact]
     public async Task The_errors_of_a_fetch_are_counted_like_other_large_responses()
     {

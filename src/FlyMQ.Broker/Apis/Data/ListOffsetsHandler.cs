@@ -34,6 +34,7 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
         var response = new ListOffsetsResponse { Topics = new List<ListOffsetsResponse.ListOffsetsTopicResponse>(request.Topics.Count) };
         var began = context.Clock.GetTimestamp();
         var hasSearched = false;
+        bool? maySearch = null;
         foreach (var topic in request.Topics)
         {
             var answer = new ListOffsetsResponse.ListOffsetsTopicResponse
@@ -44,7 +45,8 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
             foreach (var partition in duplicates.Count == 0 ? topic.Partitions : topic.Partitions.DistinctBy(p => p.PartitionIndex, SeededComparer<int>.Instance))
             {
                 var isSearch = IsSearch(partition) && !duplicates.Contains((topic.Name, partition.PartitionIndex));
-                if (isSearch && hasSearched && context.Clock.GetElapsedTime(began) > MostSearching)
+                // A request that has to keep its turn waits for no place, because clients that only ask where a log ends would wait behind it.
+                if (isSearch && ((hasSearched && context.Clock.GetElapsedTime(began) > MostSearching) || !(maySearch ??= context.TryEndTurn())))
                 {
                     answer.Partitions.Add(Later(partition, context.Version));
                     continue;
