@@ -75,7 +75,7 @@ internal sealed class PartitionOwners : IConsumptionAttribution
         var candidates = owners.CandidatesFor(clientId, clientHost);
         if (candidates.Length > MostCompared && candidates[^1].HasFetched)
         {
-            // The last one came last, so the loop below has been through all of them.
+            // The last candidate is the newest. If it has fetched, an earlier call has marked all the others.
             return;
         }
 

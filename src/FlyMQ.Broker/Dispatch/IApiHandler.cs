@@ -5,7 +5,7 @@ namespace FlyMQ.Broker.Dispatch;
 
 /// <summary>
 /// Answers one Kafka API. One instance serves all connections, so it keeps no state of a request. Requests of one connection are handled one
-/// after the other. It starts on the connection's own thread, which must never be blocked: work on files goes to the thread pool first.
+/// after the other. It starts on the connection's own thread, which must never be blocked: work on files goes to the thread pool first, or for a fetch to its own threads.
 /// </summary>
 /// <remarks>
 /// Expected failures are error codes in the response. An exception closes the connection with one log line.

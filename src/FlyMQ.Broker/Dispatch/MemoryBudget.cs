@@ -24,7 +24,7 @@ internal sealed class MemoryBudget(long limit, bool takesLargerAlone = true)
 
     /// <summary>Holds the bytes of a request until the result is disposed.</summary>
     /// <param name="bytes">The request's.</param>
-    /// <param name="holder">Requests with equal holders get no more once they hold as much as is free. So there is always room left for others.</param>
+    /// <param name="holder">Requests with equal holders get no more once they hold as much as is free. That leaves room for others, unless one request alone fills the budget.</param>
     /// <returns>Null when there is no room.</returns>
     public Share? TryHold(long bytes, object? holder = null)
     {

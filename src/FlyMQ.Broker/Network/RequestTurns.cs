@@ -6,7 +6,7 @@ namespace FlyMQ.Broker.Network;
 
 /// <summary>
 /// Decides which requests take turns, and with which others. A request with a million names takes a thread for a second, and so may a small one that asks for everything. In turns they leave the other
-/// threads to other clients, and only one of a line has its objects at a time. Safe to call from any thread.
+/// threads to other clients, and only one request of a line has uncounted objects at a time. Safe to call from any thread.
 /// </summary>
 /// <remarks>
 /// A request keeps its objects while its handler waits, for instance for a shard or the disk. So it gives up its turn then only if a budget has room for them. Otherwise its line stands still until there

@@ -76,7 +76,7 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
         }
 
         var size = SizeOf(request, response);
-        // A fetch may have been read on another thread before its connection came to wait for it.
+        // A fetch may finish before its connection awaits it. Then this is not a reader's thread, and it must not read files.
         if (size > UnchargedNow || (!FileReaders.Shared.IsCurrent && response is FetchResponse fetched && HasRecordsInFiles(fetched)))
         {
             return WriteInPiecesAsync(request, response, size, answeredAt);
@@ -160,7 +160,7 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
 
             if (parts.MayReadFile && !FileReaders.Shared.IsCurrent)
             {
-                // After a wait for the client the writer runs on the thread of the sockets. Producers must not wait with it for a reader's thread.
+                // After a wait for the client the writer runs on the thread of the sockets. It releases the tail's memory before it waits for a reader's thread, because producers need it.
                 parts.ReleaseMemory();
                 await FileReaders.Shared.EnterAsync();
             }

@@ -72,7 +72,7 @@ public sealed class SaslSession(Authenticator authenticator, long connectionId, 
     {
         var exchange = _exchange!;
         var most = authenticator.Options.MaxReceiveBytes;
-        // A client that authenticates again may send requests of any size.
+        // The limit on frames holds only before the first login, so a later token needs this check.
         var refusal = token.Length > most ? $"A token of {token.Length} bytes; accepted: at most {most} (security.sasl_max_receive_bytes)." : _refusal;
         SaslStep step;
         try
