@@ -389,7 +389,7 @@ public sealed class LogStore : ILogStore
         _queue.Add(log);
         if (_room.IsFilling)
         {
-            _settler.WakeOnce();
+            _settler.WakeToSettle();
         }
     }
 

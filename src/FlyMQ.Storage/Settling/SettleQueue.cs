@@ -19,12 +19,16 @@ internal sealed class SettleQueue(LogStore store, ConcurrentDictionary<TopicIdPa
     private readonly ConcurrentQueue<PartitionLog> _toCount = new();
     private volatile bool _handleWanted;
     private volatile bool _lacksRoom;
+    private volatile bool _isSettling;
     private IEnumerator<KeyValuePair<TopicIdPartition, PartitionLog>>? _nextIndexes;
     private bool _saidStalled;
 
     public bool IsEmpty => _toSettle.IsEmpty;
 
     public int Count => _toSettle.Count;
+
+    /// <summary>True during <see cref="SettleOnce"/>. Any thread.</summary>
+    public bool IsSettling => _isSettling;
 
     /// <summary>True when the last try had to leave batches in memory: there was no room on the disk, or no file handle. Settler.</summary>
     public bool IsStalled { get; private set; }
@@ -51,6 +55,19 @@ internal sealed class SettleQueue(LogStore store, ConcurrentDictionary<TopicIdPa
     /// <summary>Moves everything flushed into segments.</summary>
     /// <returns>False when there was nothing to do.</returns>
     public bool SettleOnce()
+    {
+        _isSettling = true;
+        try
+        {
+            return SettleQueued();
+        }
+        finally
+        {
+            _isSettling = false;
+        }
+    }
+
+    private bool SettleQueued()
     {
         var any = false;
         IsStalled = false;

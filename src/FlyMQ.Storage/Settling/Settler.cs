@@ -88,6 +88,15 @@ internal sealed class Settler : IDisposable
         }
     }
 
+    /// <summary>Called when the tails are filling. During a round of settling that is no news, and a second round at once would write small pieces.</summary>
+    public void WakeToSettle()
+    {
+        if (!_queue.IsSettling)
+        {
+            WakeOnce();
+        }
+    }
+
     /// <summary>Queues work for the settler's thread. Without that thread, runs it at once.</summary>
     public Task RunAsync(Action work)
     {
@@ -180,7 +189,7 @@ internal sealed class Settler : IDisposable
         while (!_stopping)
         {
             _store.Stepped();
-            _wake.Wait(_queue.IsEmpty ? IdleInterval : SettleInterval);
+            var isWoken = _wake.Wait(_queue.IsEmpty ? IdleInterval : SettleInterval);
             // Wake-ups that came together are one.
             while (_wake.CurrentCount > 0)
             {
@@ -189,6 +198,7 @@ internal sealed class Settler : IDisposable
 
             try
             {
+                NoteLoad(isWoken);
                 TakeTurn();
             }
             catch (StorageShortageException e)
@@ -202,14 +212,23 @@ internal sealed class Settler : IDisposable
         }
     }
 
-    private void TakeTurn()
+    private void NoteLoad(bool isWoken)
     {
-        if (_store.Room.IsFilling)
+        var isFilling = _store.Room.IsFilling;
+        if (isFilling)
         {
             _store.CacheBypass.NoteBusy();
-            _store.Room.NoteUnsettled(_queue.Count);
         }
 
+        // After another wake-up the queue may have had no time to fill.
+        if (isFilling || !isWoken)
+        {
+            _store.Room.NoteUnsettled(_queue.Count);
+        }
+    }
+
+    private void TakeTurn()
+    {
         if (_checkpoints.IsFlushed || (_checkpoints.IsUnderWay && _store.Journal.IsOverLimit))
         {
             // Past its limit the journal's files have to become free before more is settled: then producers wait for it.
@@ -237,6 +256,12 @@ internal sealed class Settler : IDisposable
         if (_store.Failure is null && _checkpoints.MayStart && (_checkpointWanted || _store.Journal.NeedsCheckpoint || _checkpoints.IsDue))
         {
             StartCheckpoint();
+        }
+
+        if (_store.Room.IsFilling && _store.Failure is null && _queue is { IsEmpty: false, IsStalled: false })
+        {
+            // A flush during the round has woken nobody, and producers that wait for room cause no further one.
+            WakeOnce();
         }
     }
 
