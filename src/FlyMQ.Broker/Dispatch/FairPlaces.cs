@@ -41,6 +41,17 @@ internal sealed class FairPlaces(int places)
         await granted.Task.ConfigureAwait(false);
     }
 
+    /// <summary>Takes a place if one is free.</summary>
+    public bool TryTake()
+    {
+        lock (_lock)
+        {
+            var isFree = _free > 0;
+            _free -= isFree ? 1 : 0;
+            return isFree;
+        }
+    }
+
     public void Release()
     {
         lock (_lock)

@@ -21,6 +21,23 @@ internal sealed class HeavyWork(int places)
     /// <summary>Waits for a place to search a log by time. Dispose it after each log, so that requests take turns.</summary>
     public ValueTask<Place> WaitToSearchAsync(ClientInfo client, CancellationToken aborted) => EnterAsync(_searches, client.Network, aborted);
 
+    /// <summary>A place to search a log by time, for a request that must not wait. Null if none is free.</summary>
+    public Place? TryToSearch()
+    {
+        if (!_searches.TryTake())
+        {
+            return null;
+        }
+
+        if (_places.Wait(0))
+        {
+            return new Place(_places, _searches);
+        }
+
+        _searches.Release();
+        return null;
+    }
+
     /// <summary>Waits for a place to read the records of a batch that is compressed far more than ordinary data. Dispose it after each batch.</summary>
     public ValueTask<Place> WaitToDecompressAsync(ClientInfo client, CancellationToken aborted) => EnterAsync(_decompressions, client.Network, aborted);
 

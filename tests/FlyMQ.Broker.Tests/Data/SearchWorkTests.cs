@@ -65,6 +65,8 @@ public sealed class SearchWorkTests
         await Running.Until.TrueAsync(() => Task.FromResult(answering.IsCompleted || !turn.CanRead), "the answer, or the end of the turn");
         place.Dispose();
         Assert.Equal(expected, (await answering).Topics[0].Partitions[0].ErrorCode);
+        // With a free place either is answered.
+        Assert.Equal(0, (await new ListOffsetsHandler(all, heavy).HandleAsync(request, context)).Topics[0].Partitions[0].Offset);
     }
 
     [Fact]

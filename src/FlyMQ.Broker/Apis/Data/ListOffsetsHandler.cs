@@ -34,7 +34,6 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
         var response = new ListOffsetsResponse { Topics = new List<ListOffsetsResponse.ListOffsetsTopicResponse>(request.Topics.Count) };
         var began = context.Clock.GetTimestamp();
         var hasSearched = false;
-        bool? maySearch = null;
         foreach (var topic in request.Topics)
         {
             var answer = new ListOffsetsResponse.ListOffsetsTopicResponse
@@ -45,16 +44,15 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
             foreach (var partition in duplicates.Count == 0 ? topic.Partitions : topic.Partitions.DistinctBy(p => p.PartitionIndex, SeededComparer<int>.Instance))
             {
                 var isSearch = IsSearch(partition) && !duplicates.Contains((topic.Name, partition.PartitionIndex));
-                // A request that has to keep its turn waits for no place, because clients that only ask where a log ends would wait behind it.
-                if (isSearch && ((hasSearched && context.Clock.GetElapsedTime(began) > MostSearching) || !(maySearch ??= context.TryEndTurn())))
+                var isLate = isSearch && hasSearched && context.Clock.GetElapsedTime(began) > MostSearching;
+                using var place = isSearch && !isLate ? await PlaceAsync(context).ConfigureAwait(false) : null;
+                if (isSearch && place is null)
                 {
                     answer.Partitions.Add(Later(partition, context.Version));
                     continue;
                 }
 
                 hasSearched |= isSearch;
-                // A search reads files and opens a batch. A place for each partition, so that a client with one does not wait for a client with thousands.
-                using var place = isSearch ? await heavy.WaitToSearchAsync(context.Client, context.Aborted).ConfigureAwait(false) : default;
                 answer.Partitions.Add(Answer(topic.Name, partition, request.IsolationLevel == 1, context.Version, duplicates));
             }
         }
@@ -66,6 +64,11 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
         }));
         return response;
     }
+
+    // A search reads files and opens a batch. It takes a place for each partition, so that a client with one does not wait for a client with thousands.
+    // A request that has to keep its turn waits for none, because clients that only ask where a log ends would wait behind it.
+    private async ValueTask<HeavyWork.Place?> PlaceAsync(RequestContext context) =>
+        context.TryEndTurn() ? await heavy.WaitToSearchAsync(context.Client, context.Aborted).ConfigureAwait(false) : heavy.TryToSearch();
 
     // OFFSET_NOT_AVAILABLE exists since version 5 (KIP-207). Older clients get LEADER_NOT_AVAILABLE, which they retry too.
     private static ListOffsetsResponse.ListOffsetsPartitionResponse Later(ListOffsetsRequest.ListOffsetsPartition asked, short version) =>
