@@ -22,6 +22,7 @@ public sealed class VerifyingLoadTests
         var data = "";
         var older = "";
         var acknowledgedBefore = 0L;
+        var wasRightUntilThen = false;
         Load? load = null;
         var options = Options with
         {
@@ -43,6 +44,7 @@ public sealed class VerifyingLoadTests
                     // A life may have ended before it took a record, and then nothing would be lost.
                     Directory.Move(data, Path.Combine(folder, "disk/newer"));
                     Directory.Move(older, data);
+                    wasRightUntilThen = !load.Findings.Kept.Any();
                 }
             },
         };
@@ -50,7 +52,9 @@ public sealed class VerifyingLoadTests
         await using (load)
         {
             await load.RunAsync();
-            Assert.Contains(load.Findings.Kept, f => f.Kind is Wrong.Lost or Wrong.EndWentBack or Wrong.Changed);
+            Assert.True(wasRightUntilThen);
+            // A search by time or an idempotent producer may be the first to miss a record.
+            Assert.Contains(load.Findings.Kept, f => f.Kind is Wrong.Lost or Wrong.EndWentBack or Wrong.Changed or Wrong.TimeLookup or Wrong.Sequence);
         }
 
         // The broker has ended now, and changes nothing in it any more.
