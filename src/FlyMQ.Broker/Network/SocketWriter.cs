@@ -82,10 +82,16 @@ internal sealed class SocketWriter(Socket socket, MemoryPool<byte> blocks) : Pip
             return ValueTask.FromResult(new FlushResult(isCanceled: false, _isOver));
         }
 
-        ValueTask<int> sending;
         try
         {
-            sending = _written.Count == 1 ? socket.SendAsync(_written[0], SocketFlags.None, cancellationToken) : new ValueTask<int>(socket.SendAsync(_written, SocketFlags.None));
+            var sending = _written.Count == 1 ? socket.SendAsync(_written[0], SocketFlags.None, cancellationToken) : new ValueTask<int>(socket.SendAsync(_written, SocketFlags.None));
+            if (!sending.IsCompletedSuccessfully)
+            {
+                return AwaitAsync(sending);
+            }
+
+            // This throws too, if the send fails at the moment when it is asked whether it has succeeded.
+            _ = sending.Result;
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
@@ -93,12 +99,6 @@ internal sealed class SocketWriter(Socket socket, MemoryPool<byte> blocks) : Pip
             return ValueTask.FromResult(new FlushResult(isCanceled: false, isCompleted: true));
         }
 
-        if (!sending.IsCompletedSuccessfully)
-        {
-            return AwaitAsync(sending);
-        }
-
-        _ = sending.Result;
         Clear();
         return ValueTask.FromResult(default(FlushResult));
     }
