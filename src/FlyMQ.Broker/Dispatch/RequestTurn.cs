@@ -1,3 +1,5 @@
+using System.Net;
+
 namespace FlyMQ.Broker.Dispatch;
 
 /// <summary>
@@ -6,7 +8,8 @@ namespace FlyMQ.Broker.Dispatch;
 /// </summary>
 /// <param name="turn">Disposing it lets the next request begin. It may be disposed twice.</param>
 /// <param name="waitingHandlers">Counts the objects. Null if the handler counts them itself.</param>
-internal sealed class RequestTurn(IDisposable turn, MemoryBudget? waitingHandlers) : IDisposable
+/// <param name="client">The requests of one address leave room in that budget for others.</param>
+internal sealed class RequestTurn(IDisposable turn, MemoryBudget? waitingHandlers, IPAddress? client = null) : IDisposable
 {
     private readonly Lock _lock = new();
     private MemoryBudget.Share? _counted;
@@ -18,7 +21,7 @@ internal sealed class RequestTurn(IDisposable turn, MemoryBudget? waitingHandler
     {
         lock (_lock)
         {
-            if (!_hasEnded && (waitingHandlers is null || (_counted = waitingHandlers.TryHold(memoryBytes)) is not null))
+            if (!_hasEnded && (waitingHandlers is null || (_counted = waitingHandlers.TryHold(memoryBytes, client)) is not null))
             {
                 _hasEnded = true;
                 turn.Dispose();

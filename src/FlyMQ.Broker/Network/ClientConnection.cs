@@ -460,6 +460,12 @@ internal sealed class ClientConnection
             await AllAnsweredAsync().ConfigureAwait(false);
         }
 
+        if (RequestDispatcher.KeyOf(frame) == ApiKey.Fetch)
+        {
+            // Its client may never take the earlier answers. A fetch that was done meanwhile would hold records and objects that nobody counts.
+            await FlushIfOwnerAsync().ConfigureAwait(false);
+        }
+
         share?.BeginHandling();
         var line = answerBytes is null ? _memory.Turns.LineOf(RequestDispatcher.KeyOf(frame), frame.Length)
             : answerBytes > chargedBytes ? _memory.Turns.LineOfWideProduce(frame.Length)
@@ -525,7 +531,7 @@ internal sealed class ClientConnection
             return null;
         }
 
-        using var turn = new RequestTurn(taken, line.WaitingHandlers);
+        using var turn = new RequestTurn(taken, line.WaitingHandlers, _client.Network);
         if (Socket is not null)
         {
             // A turn that is free comes at once, on the thread that polls other clients' sockets too.

@@ -18,6 +18,9 @@ internal sealed class RequestTurns(long requestMemoryBytes)
     /// <summary>The objects of a request up to this size are not counted. It waits for no larger one.</summary>
     private const int TinyBytes = 1 << 10;
 
+    /// <summary>A fetch of this size names about 500 partitions. Thousands of wider ones would keep the thread of the sockets for seconds.</summary>
+    private const int NarrowFetchBytes = 16 << 10;
+
     /// <summary>Requests up to this size are worked on in a tenth of a second. They do not wait for larger ones, which may take seconds.</summary>
     private const int QuickBytes = 512 << 10;
 
@@ -40,7 +43,7 @@ internal sealed class RequestTurns(long requestMemoryBytes)
     // Each API has its own, so that clients who need metadata do not wait behind those who describe everything.
     private readonly Dictionary<ApiKey, (Turns Tiny, Turns Small, Turns Quick)> _ofApi = Enum.GetValues<ApiKey>().ToDictionary(api => api, _ => (new Turns(), new Turns(), new Turns()));
     private readonly Turns _slow = new(), _slowWaitingForClients = new(), _slowProduces = new();
-    private readonly MemoryBudget _ofWaitingHandlers = new(requestMemoryBytes / 8, takesLargerAlone: false);
+    private readonly MemoryBudget _ofWaitingHandlers = new(requestMemoryBytes / 4, takesLargerAlone: false);
     private readonly MemoryBudget _ofQuickLines = new(requestMemoryBytes / 4), _ofSlowLine = new(requestMemoryBytes / 4);
 
     /// <summary>The line of a request that is not a produce. Null if it starts at once.</summary>
@@ -55,9 +58,9 @@ internal sealed class RequestTurns(long requestMemoryBytes)
         // A consumer of thousands of partitions may commit and go.
         return requestBytes switch
         {
-            <= BlockPool.BlockBytes when WithoutTurns.Contains(api) => null,
+            <= BlockPool.BlockBytes when WithoutTurns.Contains(api) && (api != ApiKey.Fetch || requestBytes <= NarrowFetchBytes) => null,
             <= TinyBytes => api == ApiKey.OffsetCommit ? null : new Line(turns.Tiny, EndsWithClient: Listings.Contains(api)),
-            <= BlockPool.BlockBytes => new Line(turns.Small, EndsWithClient: Listings.Contains(api)) { WaitingHandlers = handlers },
+            <= BlockPool.BlockBytes => new Line(turns.Small, EndsWithClient: api == ApiKey.Fetch || Listings.Contains(api)) { WaitingHandlers = handlers },
             <= QuickBytes => new Line(turns.Quick, EndsWithClient: api != ApiKey.OffsetCommit) { WaitingHandlers = handlers, Frames = handlers is null ? null : _ofQuickLines },
             _ when handlers is null => new Line(_slowWaitingForClients, EndsWithClient: true) { LeavesMuch = true },
             _ => new Line(_slow, EndsWithClient: true) { WaitingHandlers = handlers, Frames = _ofSlowLine, LeavesMuch = true },

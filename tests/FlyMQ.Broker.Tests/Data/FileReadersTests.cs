@@ -77,7 +77,7 @@ public sealed class FileReadersTests
 
         using (services.Reading.TryEnter(IPAddress.Loopback, 200))
         {
-            Assert.Equal((0, 100), await Task.Run(FetchAsync));
+            Assert.Equal((0, 500), await Task.Run(FetchAsync));
         }
 
         // It has more partitions than there are places.

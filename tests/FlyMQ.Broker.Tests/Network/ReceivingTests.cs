@@ -40,6 +40,7 @@ public sealed class ReceivingTests : IDisposable
     private readonly Late<ListOffsetsRequest, ListOffsetsResponse> _offsets = new();
     private readonly Late<PushTelemetryRequest, PushTelemetryResponse> _push = new();
     private readonly Late<ListGroupsRequest, ListGroupsResponse> _groups = new();
+    private readonly Late<FetchRequest, FetchResponse> _fetches = new();
     private readonly PausingHandler _pausing = new();
     private readonly Heartbeat _heartbeat = new();
     private readonly CancellationTokenSource _closed = new();
@@ -111,7 +112,7 @@ public sealed class ReceivingTests : IDisposable
         var line = _memory.Turns.LineOf(ApiKey.ListGroups, request.Length)!.Value;
         var next = line.Turns.TakeAsync(request.Length, IPAddress.Loopback, CancellationToken.None).AsTask();
         Assert.Equal(keepsTurn, !next.IsCompleted);
-        using (var all = line.WaitingHandlers!.TryHold(_memory.Limit / 8))
+        using (var all = line.WaitingHandlers!.TryHold(_memory.Limit / 4))
         {
             Assert.Equal(keepsTurn, all is not null);
         }
@@ -119,7 +120,39 @@ public sealed class ReceivingTests : IDisposable
         _groups.Answer.SetResult(new ListGroupsResponse());
         (await next.WaitAsync(Patience)).Dispose();
         Frame.ReadResponse<ListGroupsResponse>(await ReceiveAsync(), 4, out _);
-        Assert.NotNull(line.WaitingHandlers.TryHold(_memory.Limit / 8));
+        Assert.NotNull(line.WaitingHandlers.TryHold(_memory.Limit / 4));
+        await _sent.Writer.CompleteAsync();
+        await serving.WaitAsync(Patience);
+    }
+
+    [Fact]
+    public async Task Requests_of_one_address_leave_half_of_the_room_for_waiting_handlers_to_others()
+    {
+        var request = Encoded(new ListGroupsRequest { StatesFilter = [.. Enumerable.Repeat("abc", 500)] }, 4, correlationId: 1);
+        var line = _memory.Turns.LineOf(ApiKey.ListGroups, request.Length)!.Value;
+        using var earlier = line.WaitingHandlers!.TryHold(_memory.Limit / 8, IPAddress.Loopback);
+        var serving = Connection().RunAsync();
+        await SendAsync(request);
+
+        Assert.NotNull(line.WaitingHandlers.TryHold(_memory.Limit / 8, IPAddress.IPv6Loopback));
+        _groups.Answer.SetResult(new ListGroupsResponse());
+        await _sent.Writer.CompleteAsync();
+        await serving.WaitAsync(Patience);
+    }
+
+    /// <summary>The second fetch was done while its connection waited for the client, and held memory of the tails until the connection ended.</summary>
+    [Fact]
+    public async Task Fetch_does_not_start_before_the_client_has_taken_the_answers_before_it()
+    {
+        _answers = new Pipe(new PipeOptions(_blocks, pauseWriterThreshold: 2, resumeWriterThreshold: 1, useSynchronizationContext: false));
+        var serving = Connection().RunAsync();
+        await SendAsync((byte[])[.. Encoded(new MetadataRequest { Topics = [] }, 12, correlationId: 1), .. Encoded(Fetch("orders", 0), 12, correlationId: 2)]);
+        Assert.Equal(0, _fetches.Handled);
+
+        Frame.ReadResponse<MetadataResponse>(await ReceiveAsync(), 12, out _);
+        _fetches.Answer.SetResult(new FetchResponse());
+        Frame.ReadResponse<FetchResponse>(await ReceiveAsync(), 12, out var answered);
+        Assert.Equal((2, 1), (answered, _fetches.Handled));
         await _sent.Writer.CompleteAsync();
         await serving.WaitAsync(Patience);
     }
@@ -129,7 +162,7 @@ public sealed class ReceivingTests : IDisposable
     {
         var request = Encoded(new ListGroupsRequest { StatesFilter = [.. Enumerable.Repeat("abc", 500)] }, 4, correlationId: 1);
         var line = _memory.Turns.LineOf(ApiKey.ListGroups, request.Length)!.Value;
-        var other = line.WaitingHandlers!.TryHold(_memory.Limit / 8)!;
+        var other = line.WaitingHandlers!.TryHold(_memory.Limit / 4)!;
         var serving = Connection().RunAsync();
         await SendAsync(request);
         var next = line.Turns.TakeAsync(request.Length, IPAddress.Loopback, CancellationToken.None).AsTask();
@@ -164,7 +197,7 @@ public sealed class ReceivingTests : IDisposable
     public async Task Large_push_of_metrics_keeps_its_turn_until_it_is_answered()
     {
         var serving = Connection().RunAsync();
-        var large = Encoded(new PushTelemetryRequest { Metrics = new byte[200_000] }, 0, correlationId: 1);
+        var large = Encoded(new PushTelemetryRequest { Metrics = new byte[300_000] }, 0, correlationId: 1);
         await SendAsync(large);
 
         var next = _memory.Turns.LineOf(ApiKey.PushTelemetry, large.Length)!.Value.Turns.TakeAsync(large.Length, IPAddress.Loopback, CancellationToken.None).AsTask();
@@ -506,7 +539,7 @@ public sealed class ReceivingTests : IDisposable
     private ClientConnection Connection(Socket? socket = null)
     {
         var buckets = new LatencyBuckets(TimeSpan.FromSeconds(1));
-        var apis = new ApiRegistry(_time, buckets).Add(_produce).Add(new TopicCounter()).Add(_offsets).Add(_push).Add(_groups).Add(_pausing);
+        var apis = new ApiRegistry(_time, buckets).Add(_produce).Add(new TopicCounter()).Add(_offsets).Add(_push).Add(_groups).Add(_fetches).Add(_pausing);
         var services = new ConnectionServices(new RequestDispatcher(apis, Door.Open, _time), _connectionMemory, _blocks, new SlowRequests(_time), new NetworkEvents(NullLogger.Instance), _time);
         _context = new Context(new Duplex(_sent.Reader, _answers.Writer), new Duplex(_answers.Reader, _sent.Writer)) { ConnectionClosed = _closed.Token };
         _context.Features.Set<IConnectionSocketFeature>(new Sockets(socket!));
@@ -600,7 +633,13 @@ public sealed class ReceivingTests : IDisposable
 
         public TaskCompletionSource<TResponse> Answer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public ValueTask<TResponse> HandleAsync(TRequest request, RequestContext context) => new(Answer.Task);
+        public int Handled { get; private set; }
+
+        public ValueTask<TResponse> HandleAsync(TRequest request, RequestContext context)
+        {
+            Handled++;
+            return new(Answer.Task);
+        }
     }
 
     private sealed class PausingHandler : IApiHandler<HeartbeatRequest, HeartbeatResponse>

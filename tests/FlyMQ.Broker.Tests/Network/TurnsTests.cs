@@ -129,6 +129,7 @@ public class TurnsTests
 
     [Theory]
     [InlineData(ApiKey.OffsetCommit, 200_000, false)]
+    [InlineData(ApiKey.Fetch, 20_000, true)]
     [InlineData(ApiKey.LeaveGroup, 100, false)]
     [InlineData(ApiKey.CreateTopics, 100, false)]
     [InlineData(ApiKey.Metadata, 100, true)]

@@ -23,7 +23,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
     private const int LongestPauseMs = 1000;
 
     /// <summary>The time that a client is throttled when its fetch may not wait for the disk.</summary>
-    private const int BusyDiskPauseMs = 100;
+    private const int BusyDiskPauseMs = 500;
 
     private readonly Turns _largeSessions = new();
 

@@ -70,7 +70,7 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
     private async ValueTask<HeavyWork.Place?> PlaceAsync(RequestContext context) =>
         context.TryEndTurn() ? await heavy.WaitToSearchAsync(context.Client, context.Aborted).ConfigureAwait(false) : heavy.TryToSearch();
 
-    // OFFSET_NOT_AVAILABLE exists since version 5 (KIP-207). Older clients get LEADER_NOT_AVAILABLE, which they retry too.
+    // OFFSET_NOT_AVAILABLE exists since version 5 (KIP-207). Older clients get LEADER_NOT_AVAILABLE, which is retriable too. Not every client retries it.
     private static ListOffsetsResponse.ListOffsetsPartitionResponse Later(ListOffsetsRequest.ListOffsetsPartition asked, short version) =>
         new() { PartitionIndex = asked.PartitionIndex, ErrorCode = version >= 5 ? ErrorCode.OffsetNotAvailable : ErrorCode.LeaderNotAvailable };
 
