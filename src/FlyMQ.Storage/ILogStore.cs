@@ -36,7 +36,7 @@ public interface ILogStore : ITailMemory, IAsyncDisposable
     /// <exception cref="IOException">Not all could be set aside; those that were not are still in <see cref="Logs"/>.</exception>
     ValueTask SetAsideAsync(IReadOnlyCollection<TopicIdPartition> ids);
 
-    /// <summary>True while appends are refused with <see cref="LogFault.StorageFull"/> (<c>storage.min_free_bytes</c>, or no room for the journal at all).</summary>
+    /// <summary>True while appends are refused with <see cref="LogFault.StorageFull"/> (<c>storage.min_free_bytes</c>, no room for the journal at all, or none for segments while the tails are full).</summary>
     bool IsFull { get; }
 
     /// <summary>Why that many logs more cannot be created now, in a sentence; null when there is room for them.</summary>
@@ -46,7 +46,7 @@ public interface ILogStore : ITailMemory, IAsyncDisposable
     string? Failure { get; }
 
     /// <summary>
-    /// Completes at once while the tails have room, else when the settler has made some. Called before a produce is appended: the bound on
+    /// Completes at once while the tails have room, else when the settler has made some or has found the disk full. Called before a produce is appended: the bound on
     /// tail memory is the back-pressure.
     /// </summary>
     ValueTask WaitForRoomAsync(CancellationToken cancellation);

@@ -66,7 +66,7 @@ public sealed class LogStore : ILogStore
 
     public IReadOnlyCollection<IPartitionLog> Logs => [.. _logs.Values];
 
-    public bool IsFull => _space.IsFull || Journal.LacksRoom;
+    public bool IsFull => _space.IsFull || Journal.LacksRoom || (_queue.LacksRoom && _room.IsTaken);
 
     /// <summary>
     /// True while the journal cannot be written and what waits for it has filled the memory that tails may take (<c>storage.tail_memory_bytes</c>): then nobody
@@ -254,7 +254,8 @@ public sealed class LogStore : ILogStore
 
     public ValueTask WaitForRoomAsync(CancellationToken cancellation)
     {
-        if (!_room.IsTaken || Failure is not null || !_options.Threads)
+        // While segments have no room nobody can say when the wait would end. The append is refused instead.
+        if (!_room.IsTaken || _queue.LacksRoom || Failure is not null || !_options.Threads)
         {
             return ValueTask.CompletedTask;
         }

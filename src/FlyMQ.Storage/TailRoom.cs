@@ -80,11 +80,15 @@ internal sealed class TailRoom
 
     private void OnChunkReturned()
     {
-        if (IsTaken)
+        if (!IsTaken)
         {
-            return;
+            WakeAll();
         }
+    }
 
+    /// <summary>Ends the waits that there are now, whether there is room or not.</summary>
+    public void WakeAll()
+    {
         TaskCompletionSource? room;
         lock (_lock)
         {
