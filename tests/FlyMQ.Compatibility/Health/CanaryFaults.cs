@@ -41,7 +41,7 @@ public sealed class CanaryFaults
     [Fact]
     public async Task Producers_that_wait_for_memory_all_the_time_do_not_fail_the_canary()
     {
-        await using var broker = await StartAsync("FLYMQ_STORAGE_TAIL_MEMORY_BYTES=16777216");
+        await using var broker = await StartAsync("FLYMQ_STORAGE_TAIL_MEMORY_BYTES=8388608");
         await RoundsAsync(broker, 1);
         using var over = new CancellationTokenSource();
         var producers = Enumerable.Range(0, 32).Select(_ => FloodAsync(broker, over.Token)).ToList();
