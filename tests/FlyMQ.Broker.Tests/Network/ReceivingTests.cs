@@ -356,9 +356,15 @@ public sealed class ReceivingTests : IDisposable
 
         _heartbeat.Beat();
         Assert.False(_context!.IsAborted);
-        _time.Advance(TimeSpan.FromSeconds(16));
-        _heartbeat.Beat();
-        Assert.True(_context.IsAborted);
+        // The answer loop may not have begun to wait for the client yet.
+        await Running.Until.TrueAsync(
+            () =>
+            {
+                _time.Advance(TimeSpan.FromSeconds(16));
+                _heartbeat.Beat();
+                return Task.FromResult(_context.IsAborted);
+            },
+            "the end of the connection");
         await _answers.Reader.CompleteAsync();
         await _sent.Writer.CompleteAsync();
         await waiting.WaitAsync(Patience);
