@@ -27,7 +27,11 @@ public interface IPipelinedApiHandler<TRequest, TResponse>
 
 /// <summary>A request that has started, and its answer.</summary>
 /// <param name="Answer">Completes when the request is answered; null for no answer.</param>
-public readonly record struct StartedRequest(ValueTask<IResponseMessage?> Answer);
+public readonly record struct StartedRequest(ValueTask<IResponseMessage?> Answer)
+{
+    /// <summary>The memory of the answer beyond its estimate. The reasons for a refusal do not show in the request.</summary>
+    public long ExtraBytes { get; init; }
+}
 
 /// <summary>The connection has to end, for a reason that its client caused and one log line tells.</summary>
 public sealed class CloseConnectionException(string reason) : Exception(reason);

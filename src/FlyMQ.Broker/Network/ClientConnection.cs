@@ -516,7 +516,7 @@ internal sealed class ClientConnection
             context.Quotas.Count(context, dispatched.Api.Key);
         }
 
-        return new Pending(dispatched, started.Answer, answerBytes ?? 0);
+        return new Pending(dispatched, started.Answer, (answerBytes ?? 0) + started.ExtraBytes);
     }
 
     /// <returns>Null when the request was dropped. What its client sent after it is carried out all the same, such as a last commit.</returns>

@@ -26,7 +26,10 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     /// <summary>The longest that the answer to acks=1 waits for a flush while the storage is behind. After it the records are acknowledged all the same.</summary>
     private const int LongestPaceMs = 1000;
 
-    /// <summary>At most so many refused batches of a request are answered with a reason. The others get only the error code, because reasons take more bytes than the smallest batches.</summary>
+    /// <summary>
+    /// At most so many refused batches of a request are answered with a reason. The others get only the error code, because reasons take more bytes than the smallest batches. After as many invalid
+    /// records, a batch names only its first.
+    /// </summary>
     private const int MaxReasons = 1000;
 
     /// <summary>A request may decompress so many bytes beyond ordinary data (<see cref="AppendOutcome.ExcessBytes"/>) before it has to wait for a place among the <see cref="HeavyWork"/>. A client's batch of zeros stays about within it.</summary>
@@ -51,6 +54,10 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     private long _excessBytes;
     private long _sparedExcessBytes;
     private int _refused;
+    private int _recordErrors;
+
+    /// <summary>About the memory of the reasons that the answer gives for refused batches and records.</summary>
+    public long ReasonBytes { get; private set; }
 
     // Small requests are in the connection's receive buffer, which is charged to nobody.
     private int ChargedBytes => context.Bytes > BlockPool.BlockBytes ? context.Bytes : 0;
@@ -125,14 +132,31 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
             answer = Append(topic, data, long.MaxValue, sparesWork);
         }
 
-        if (answer.ErrorCode != ErrorCode.None && ++_refused > MaxReasons)
+        if (answer.ErrorCode != ErrorCode.None)
         {
-            answer.ErrorMessage = null;
-            answer.RecordErrors = [];
+            LimitReasons(answer);
         }
 
         _tracing?.Trace?.Error = answer.ErrorCode;
         return answer;
+    }
+
+    private void LimitReasons(PartitionProduceResponse answer)
+    {
+        if (++_refused > MaxReasons)
+        {
+            (answer.ErrorMessage, answer.RecordErrors) = (null, []);
+            return;
+        }
+
+        if (answer.RecordErrors.Count > 1 && (_recordErrors += answer.RecordErrors.Count) > MaxReasons)
+        {
+            answer.RecordErrors = [answer.RecordErrors[0]];
+        }
+
+        ReasonBytes += BytesOf(answer.ErrorMessage) + answer.RecordErrors.Sum(static error => BytesOf(error.BatchIndexErrorMessage));
+
+        static long BytesOf(string? reason) => 64 + (sizeof(char) * (reason?.Length ?? 0));
     }
 
     // A request that keeps a turn waits for no place: those behind it would wait too, with all their bytes. Its client sends the refused batches again.

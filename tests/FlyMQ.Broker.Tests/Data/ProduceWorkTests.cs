@@ -248,6 +248,23 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         Assert.All(answers.Skip(1000), a => Assert.True(a is { ErrorMessage: null, RecordErrors: [] }));
     }
 
+    /// <summary>A small request had an answer of a megabyte, and a hundred of them waited uncounted for a client that did not read.</summary>
+    [Fact]
+    public async Task Only_the_first_thousand_invalid_records_of_a_request_are_named_and_their_memory_is_told()
+    {
+        var scene = new Scene(new PartitionRules { TimestampAfterMaxMs = 1000 });
+        var all = new PartitionSet();
+        all.Add(scene.Partition);
+        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, new HeavyWork(), new MemoryBudget(long.MaxValue), TimeProvider.System, Tracing: null));
+        var request = Produce(scene.Log.Topic, Batches.At([.. Enumerable.Repeat(long.MaxValue / 2, 100)]), scene.Log.Id.Partition);
+        request.TopicData[0].PartitionData = [.. Enumerable.Repeat(request.TopicData[0].PartitionData[0], 150)];
+
+        var started = await handler.StartAsync(request, new RequestContext(new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), 12, "client", CancellationToken.None));
+        var answers = Assert.IsType<ProduceResponse>(await started.Answer).Responses[0].PartitionResponses;
+        Assert.Equal([.. Enumerable.Repeat(100, 10), .. Enumerable.Repeat(1, 140)], answers.Select(answer => answer.RecordErrors.Count));
+        Assert.InRange(started.ExtraBytes, 1140 * 64, 1 << 20);
+    }
+
     private static RequestTurn TurnThatCannotEnd() => new(Stream.Null, new MemoryBudget(0, takesLargerAlone: false));
 
     private static byte[] Zeros(int valueBytes, CompressionType codec = CompressionType.Zstd)

@@ -296,6 +296,23 @@ public sealed class ReceivingTests : IDisposable
     }
 
     [Fact]
+    public async Task Produces_wait_while_the_answers_before_them_have_many_reasons()
+    {
+        _produce.ExtraBytes = 150_000;
+        var serving = Connection().RunAsync();
+        for (var id = 1; id <= 4; id++)
+        {
+            await SendAsync(Encoded(ProduceTo(6), 8, id));
+        }
+
+        Assert.Equal(2, _produce.Started);
+        _produce.Answer.SetResult();
+        await AreAnsweredAsync(4);
+        await _sent.Writer.CompleteAsync();
+        await serving.WaitAsync(Patience);
+    }
+
+    [Fact]
     public async Task Large_produce_with_a_large_answer_takes_no_memory_before_the_answers_to_earlier_requests_are_sent()
     {
         var serving = Connection().RunAsync();
@@ -604,6 +621,8 @@ public sealed class ReceivingTests : IDisposable
 
         public int Started { get; private set; }
 
+        public long ExtraBytes { get; set; }
+
         public bool TookTurn { get; private set; }
 
         /// <summary>By all estimates of answers.</summary>
@@ -621,7 +640,7 @@ public sealed class ReceivingTests : IDisposable
         {
             (Started, TookTurn) = (Started + 1, context.Turn is not null);
             await (Room?.Task.WaitAsync(context.Aborted) ?? Task.CompletedTask);
-            return new StartedRequest(AnswerAsync());
+            return new StartedRequest(AnswerAsync()) { ExtraBytes = ExtraBytes };
         }
 
         private async ValueTask<IResponseMessage?> AnswerAsync()

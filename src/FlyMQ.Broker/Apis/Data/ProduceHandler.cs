@@ -34,7 +34,7 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
         if (request.Acks != 0)
         {
             // A wide produce's line counts the memory of its answer only until it is started. So the start includes the wait for the disk.
-            return new StartedRequest(context.Turn is null ? round.AnswerAsync() : ValueTask.FromResult(await round.AnswerAsync().ConfigureAwait(false)));
+            return new StartedRequest(context.Turn is null ? round.AnswerAsync() : ValueTask.FromResult(await round.AnswerAsync().ConfigureAwait(false))) { ExtraBytes = round.ReasonBytes };
         }
 
         if (round.FirstError() is not { } error)
