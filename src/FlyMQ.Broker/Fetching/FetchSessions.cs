@@ -17,8 +17,8 @@ internal sealed class FetchSessions(int places, TimeProvider time, Random ids)
     /// </summary>
     internal const int MostPartitions = 200_000;
 
-    /// <summary>About as many partitions as a small request can name. A fetch of a few bytes reads all that its session has.</summary>
-    internal const int SmallSession = 4096;
+    /// <summary>About as many partitions as a fetch without a turn can name. A fetch of a few bytes reads all that its session has.</summary>
+    internal const int SmallSession = 1024;
 
     private static readonly TimeSpan EvictableAfter = TimeSpan.FromMinutes(2);
 
