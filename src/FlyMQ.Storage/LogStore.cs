@@ -254,8 +254,8 @@ public sealed class LogStore : ILogStore
 
     public ValueTask WaitForRoomAsync(CancellationToken cancellation)
     {
-        // While segments have no room nobody can say when the wait would end. The append is refused instead.
-        if (!_room.IsTaken || _queue.LacksRoom || Failure is not null || !_options.Threads)
+        // While the disk has no room nobody can say when the wait would end. The append is refused instead.
+        if (!_room.IsTaken || LacksRoom || Failure is not null || !_options.Threads)
         {
             return ValueTask.CompletedTask;
         }

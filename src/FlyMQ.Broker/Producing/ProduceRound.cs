@@ -171,7 +171,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         for (var attempt = 1; ; attempt++)
         {
             var place = await services.Heavy.WaitToDecompressAsync(context.Client, Abandoned(request, context)).ConfigureAwait(false);
-            if (!services.Logs.TailsAreFull || attempt == MaxWaits)
+            if (!services.Logs.TailsAreFull || services.Logs.LacksRoom || attempt == MaxWaits)
             {
                 return place;
             }

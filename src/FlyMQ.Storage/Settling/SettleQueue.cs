@@ -185,11 +185,6 @@ internal sealed class SettleQueue(LogStore store, ConcurrentDictionary<TopicIdPa
     {
         IsStalled = true;
         _lacksRoom = cause is StorageFullException;
-        if (_lacksRoom)
-        {
-            store.Room.WakeAll();
-        }
-
         SayStalled(cause);
     }
 

@@ -244,6 +244,12 @@ internal sealed class Settler : IDisposable
         if (_store.Failure is null)
         {
             _queue.SettleOnce();
+            if (_store.LacksRoom)
+            {
+                // Producers that wait for memory are refused now.
+                _store.Room.WakeAll();
+            }
+
             _queue.CountOnce();
             PrepareJournal();
         }
