@@ -538,6 +538,12 @@ internal sealed class ClientConnection
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         }
 
+        if (line.LeavesMuch)
+        {
+            // The request before this one may have let go of its objects, and wait for minutes until it is answered.
+            _memory.Leftovers.Look();
+        }
+
         var dispatched = Dispatch(frame, arrivedAt, share, turn);
         if (!dispatched.NeedsFrame)
         {

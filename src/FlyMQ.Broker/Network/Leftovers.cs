@@ -27,7 +27,7 @@ internal sealed class Leftovers(Func<long> heapBytes, Func<long> allocatedBytes,
     {
     }
 
-    /// <summary>Called when a large request is answered. Collects when as much as a quarter of the heap was allocated since the last time. So the work is worth what it frees, and the heap grows by a third at most.</summary>
+    /// <summary>Called before a large request is decoded, and when it is answered. Collects when as much as a quarter of the heap was allocated since the last time. So the work is worth what it frees, and the heap grows by a third at most.</summary>
     public void Look()
     {
         var before = Volatile.Read(ref _allocatedBefore);

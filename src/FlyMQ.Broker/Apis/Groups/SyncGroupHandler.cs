@@ -39,6 +39,7 @@ internal sealed class SyncGroupHandler(GroupCoordinator groups) : IApiHandler<Sy
             assignments[assignment.MemberId] = assignment.Assignment;
         }
 
+        request.Assignments = [];
         var synced = groups.AskAsync<SyncGroupResponse>(
             request.GroupId,
             (shard, effects, now, reply) =>
@@ -46,7 +47,6 @@ internal sealed class SyncGroupHandler(GroupCoordinator groups) : IApiHandler<Sy
                 shard.Sync(request.GroupId, request.GenerationId, request.MemberId, request.GroupInstanceId, request.ProtocolType, request.ProtocolName, assignments, reply, effects, now);
                 // A follower may wait for its leader for minutes. Assignments that it brought along are not needed, and nobody counts them.
                 assignments = [];
-                request.Assignments = [];
             },
             Refused,
             context);
