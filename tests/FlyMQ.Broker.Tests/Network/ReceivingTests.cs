@@ -466,6 +466,14 @@ public sealed class ReceivingTests : IDisposable
         var serving = Connection(socket).RunAsync();
         var request = Encoded(Produce("orders", new byte[600_000]), 8, correlationId: 1);
         await SendAsync(request.AsMemory(0, 300_000));
+        // The connection asks the socket whether all of the request has arrived.
+        var sending = client.SendAsync(request);
+        await using (var received = new NetworkStream(socket))
+        {
+            await received.ReadExactlyAsync(new byte[request.Length]);
+        }
+
+        await sending;
         client.Dispose();
         Assert.True(SpinWait.SpinUntil(() => Peers.HasGone(socket), Patience));
         _time.Advance(TimeSpan.FromSeconds(20));
