@@ -41,6 +41,9 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
 
     /// <summary>The changes whose callers wait for the disk.</summary>
     private readonly HashSet<Room> _waiting = [];
+
+    /// <summary>The entry that was queued last; null once it is on disk.</summary>
+    private Queued? _newest;
     private ChainHead _signed = ChainHead.Start;
     private ChainHead _head;
     private long _lost;
@@ -141,6 +144,15 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
         return await room.RecordOnDiskAsync([happened]).ConfigureAwait(false);
     }
 
+    /// <summary>Completes when the events that are queued now are on disk, or at once while the trail cannot be written. If it fails meanwhile the wait goes on, so the caller needs a time limit.</summary>
+    public Task CatchUpAsync()
+    {
+        lock (_gate)
+        {
+            return _newest is null || _failure is not null ? Task.CompletedTask : (_newest.OnDisk ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+        }
+    }
+
     /// <summary>Writes what is queued, signs the trail and closes it. A trail that cannot be written is given up.</summary>
     public async ValueTask DisposeAsync()
     {
@@ -223,7 +235,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
                 return Task.FromResult<string?>(failure);
             }
 
-            _queue.Enqueue(new Queued(lines, _time.GetUtcNow(), Repeats: null, room));
+            _queue.Enqueue(_newest = new Queued(lines, _time.GetUtcNow(), Repeats: null, room));
             Monitor.Pulse(_gate);
             if (failure is not null && room.GoesOn)
             {
@@ -251,7 +263,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
     private void Add(TrailEntry entry)
     {
         _ordinary++;
-        _queue.Enqueue(new Queued(entry.Event.Changes.Count == 0 ? [entry.Event] : EventLines.Of([entry.Event]), entry.Time, entry.Repeats, Room: null));
+        _queue.Enqueue(_newest = new Queued(entry.Event.Changes.Count == 0 ? [entry.Event] : EventLines.Of([entry.Event]), entry.Time, entry.Repeats, Room: null));
     }
 
     private void Lose(int events)
@@ -394,6 +406,8 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
         {
             foreach (var line in written)
             {
+                line.Ends?.OnDisk?.SetResult();
+                _newest = ReferenceEquals(line.Ends, _newest) ? null : _newest;
                 if (line.Ends?.Room is { } room)
                 {
                     _memory.GiveBack(room.Bytes);
@@ -531,6 +545,9 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
     {
         /// <summary>The number of events that the writer has taken.</summary>
         public int Taken { get; set; }
+
+        /// <summary>Readers of the trail wait for it; null if none does.</summary>
+        public TaskCompletionSource? OnDisk { get; set; }
     }
 
     /// <summary>A line of the writer's batch. <paramref name="Ends"/> is the queue's entry if this is its last line.</summary>

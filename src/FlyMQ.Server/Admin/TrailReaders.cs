@@ -1,11 +1,17 @@
+using FlyMQ.Security.Audit;
+
 namespace FlyMQ.Server.Admin;
 
 /// <summary>
 /// Lets clients read the audit trail, each on a thread of its own, because files are read with blocking calls. Half of the cores at most work for all of them, in turns, so messages flow on however
 /// much is read.
 /// </summary>
-internal sealed class TrailReaders
+/// <param name="trail">Null if the broker keeps none.</param>
+internal sealed class TrailReaders(AuditTrail? trail)
 {
+    /// <summary>An answer has the events from before its request, unless the disk takes longer than this to write them.</summary>
+    private static readonly TimeSpan LongestCatchUp = TimeSpan.FromSeconds(5);
+
     private readonly SemaphoreSlim _places = new(Math.Max(1, Environment.ProcessorCount / 2));
 
     /// <param name="read">Reads and answers. Gives its place up now and then.</param>
@@ -13,6 +19,7 @@ internal sealed class TrailReaders
     public Task RunAsync(Action<ReadingTurn> read, CancellationToken gone) => Task.Factory.StartNew(
         () =>
         {
+            _ = trail?.CatchUpAsync().Wait(LongestCatchUp, gone);
             using var turn = new ReadingTurn(_places, gone);
             read(turn);
         },

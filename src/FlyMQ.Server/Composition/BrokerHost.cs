@@ -226,7 +226,7 @@ internal sealed class BrokerHost : IRunningBroker
 
     private AdminListener AdminOf(BrokerOptions options, TimeProvider time, ILoggerFactory loggers)
     {
-        var (folder, readers) = (options.Audit.Enabled ? options.Audit.Folder : null, new TrailReaders());
+        var (folder, readers) = (options.Audit.Enabled ? options.Audit.Folder : null, new TrailReaders(_audit));
         var api = new AdminApi(
             remote => _broker.NewAdminClient(AdminKeys.Section.Name, remote),
             [new AuditEventsEndpoint(OsFiles.Instance, folder, readers), new AuditExportEndpoint(OsFiles.Instance, folder, readers), new AuditHeadEndpoint(_audit)], _adminCounts, time, loggers);

@@ -37,6 +37,28 @@ public sealed class TrailQueueTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_reader_can_wait_for_the_events_that_came_before_it()
+    {
+        Trail.Record(TrailFolder.Event("first"));
+        Trail.Record(TrailFolder.Event("second"));
+        var caughtUp = Trail.CatchUpAsync();
+        Assert.False(caughtUp.IsCompleted);
+
+        _disk.Release();
+        await caughtUp.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
+        Assert.Equal(["Topic:first", "Topic:second"], Topics());
+        Assert.True(Trail.CatchUpAsync().IsCompleted);
+    }
+
+    [Fact]
+    public async Task A_reader_does_not_wait_for_a_trail_that_cannot_be_written()
+    {
+        Trail.Record(TrailFolder.Event("waiting"));
+        await FailAsync();
+        Assert.True(Trail.CatchUpAsync().IsCompleted);
+    }
+
+    [Fact]
     public async Task A_refused_change_keeps_only_its_first_keys_while_it_waits()
     {
         Trail.Record(TrailFolder.Event("refused") with { Result = AuditResult.Failure, Changes = [.. Enumerable.Range(0, 100_000).Select(i => new AuditChange($"k{i}", null, "v"))] });
