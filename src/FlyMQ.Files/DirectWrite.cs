@@ -7,7 +7,7 @@ namespace FlyMQ.Files;
 
 /// <summary>
 /// One gathering write past the page cache. O_DIRECT takes whole pages from aligned memory, so the bytes are copied into one buffer that each writing thread keeps. The parts of a page at both ends go
-/// through the cache. No page is written both ways.
+/// through the cache.
 /// </summary>
 internal struct DirectWrite(IReadOnlyList<ReadOnlyMemory<byte>> sources)
 {

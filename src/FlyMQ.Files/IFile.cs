@@ -26,7 +26,13 @@ public interface IFile : IDisposable
     /// The same past the page cache (O_DIRECT), where the file system can. It returns when the disk has taken the bytes, and the next read of them waits for the disk. Only a <see cref="Flush"/> makes
     /// them safe.
     /// </summary>
-    void WriteDirect(IReadOnlyList<ReadOnlyMemory<byte>> sources, long position) => Write(sources, position);
+    /// <returns>False if the file cannot be written that way now. Some of the bytes may be written then, and the caller writes all of them through the cache.</returns>
+    bool TryWriteDirect(IReadOnlyList<ReadOnlyMemory<byte>> sources, long position) => false;
+
+    /// <summary>Lets the operating system reuse the memory of a range that is on the disk. The next read of it waits for the disk. Does nothing where the system cannot.</summary>
+    void DropFromCache(long position, long length)
+    {
+    }
 
     /// <summary>
     /// Lets the operating system begin to write a range to the disk, so that a later <see cref="Flush"/> has less left to do. Does nothing where the system cannot. Waits for nothing and promises nothing.

@@ -17,7 +17,7 @@ internal static partial class LibC
     /// <summary>Asks statx for the number of names and for the inode.</summary>
     private const uint Identity = 0x4 | 0x100;
 
-    public const int LockExclusive = 2, LockNonBlocking = 4, KeepSize = 1;
+    public const int LockExclusive = 2, LockNonBlocking = 4, KeepSize = 1, NotNeeded = 4;
     public const uint AwaitWriting = 1, StartWriting = 2;
     public const int NotPermitted = 1, AccessDenied = 13, InvalidArgument = 22, SystemFileLimit = 23, ProcessFileLimit = 24, NoSpace = 28, NotSeekable = 29, NotImplemented = 38, QuotaExceeded = 122;
 
@@ -44,6 +44,9 @@ internal static partial class LibC
 
     [LibraryImport("libc", EntryPoint = "sync_file_range", SetLastError = true)]
     public static partial int SyncFileRange(SafeHandle descriptor, long offset, long length, uint flags);
+
+    [LibraryImport("libc", EntryPoint = "posix_fadvise")]
+    public static partial int Advise(SafeHandle descriptor, long offset, long length, int advice);
 
     [LibraryImport("libc", EntryPoint = "fallocate", SetLastError = true)]
     public static partial int Fallocate(SafeHandle descriptor, int mode, long offset, long length);

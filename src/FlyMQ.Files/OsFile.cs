@@ -43,9 +43,32 @@ internal sealed class OsFile(string path, SafeFileHandle handle) : IFile
         }
     }
 
-    public void Write(IReadOnlyList<ReadOnlyMemory<byte>> sources, long position) => Write(sources, position, isDirect: false);
+    public void Write(IReadOnlyList<ReadOnlyMemory<byte>> sources, long position)
+    {
+        try
+        {
+            RandomAccess.Write(handle, sources, position);
+        }
+        catch (IOException e) when (IsFull(e))
+        {
+            throw NoRoom(e);
+        }
+    }
 
-    public void WriteDirect(IReadOnlyList<ReadOnlyMemory<byte>> sources, long position) => Write(sources, position, isDirect: true);
+    public bool TryWriteDirect(IReadOnlyList<ReadOnlyMemory<byte>> sources, long position)
+    {
+        try
+        {
+            return new DirectWrite(sources).TryWrite(handle, position);
+        }
+        catch (IOException e) when (IsFull(e))
+        {
+            throw NoRoom(e);
+        }
+    }
+
+    // Only advice: the pages stay if it fails.
+    public void DropFromCache(long position, long length) => _ = LibC.Advise(handle, position, length, LibC.NotNeeded);
 
     public void StartWriteBack(long position, long length) => _ = TrySyncRange(position, length, LibC.StartWriting);
 
@@ -85,20 +108,7 @@ internal sealed class OsFile(string path, SafeFileHandle handle) : IFile
 
     public void Dispose() => handle.Dispose();
 
-    private void Write(IReadOnlyList<ReadOnlyMemory<byte>> sources, long position, bool isDirect)
-    {
-        try
-        {
-            if (!isDirect || !new DirectWrite(sources).TryWrite(handle, position))
-            {
-                RandomAccess.Write(handle, sources, position);
-            }
-        }
-        catch (IOException e) when (IsFull(e))
-        {
-            throw new StorageFullException($"No room for more in {path}.", e);
-        }
-    }
+    private StorageFullException NoRoom(IOException cause) => new($"No room for more in {path}.", cause);
 
     // False where the system lacks the call (WSL1), or one of its flags (gVisor), or the file system does, or a seccomp filter forbids it. Nothing is lost then, and a flush does the work.
     private bool TrySyncRange(long position, long length, uint flags)

@@ -4,11 +4,15 @@ namespace FlyMQ.Storage;
 public sealed class LogStoreMetrics
 {
     private long _settledBytes;
+    private long _directBytes;
     private long _indexBytesWritten;
     private long _roomWaits;
 
     /// <summary>Bytes of batches that were moved into segments.</summary>
     public long SettledBytes => Volatile.Read(ref _settledBytes);
+
+    /// <summary>Those of them that were written past the page cache.</summary>
+    public long DirectBytes => Volatile.Read(ref _directBytes);
 
     /// <summary>Bytes written to offset and time indexes; one that is written anew counts again.</summary>
     public long IndexBytesWritten => Volatile.Read(ref _indexBytesWritten);
@@ -17,7 +21,11 @@ public sealed class LogStoreMetrics
     public long RoomWaits => Interlocked.Read(ref _roomWaits);
 
     /// <summary>By the settler alone.</summary>
-    internal void Settled(long bytes) => Volatile.Write(ref _settledBytes, _settledBytes + bytes);
+    internal void Settled(long bytes, bool isDirect)
+    {
+        Volatile.Write(ref _settledBytes, _settledBytes + bytes);
+        Volatile.Write(ref _directBytes, _directBytes + (isDirect ? bytes : 0));
+    }
 
     internal void WroteIndex(long bytes) => Interlocked.Add(ref _indexBytesWritten, bytes);
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Globalization;
 using FlyMQ.Files;
 using FlyMQ.Records;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -10,6 +11,7 @@ namespace FlyMQ.Storage.Tests;
 public sealed class DirectWriteTests : IDisposable
 {
     private const int Mebi = 1 << 20, BatchBytes = 300_000;
+    private const string ThreadCounters = "/proc/thread-self/io";
 
     private static readonly TopicIdPartition Orders = new(Guid.NewGuid(), 0);
 
@@ -36,11 +38,7 @@ public sealed class DirectWriteTests : IDisposable
                 var piece = content.AsMemory(written, Math.Min(content.Length - written, lengths[i < lengths.Length ? i : random.Next(lengths.Length)]));
                 var cut = random.Next(piece.Length + 1);
                 ReadOnlyMemory<byte>[] sources = [piece[..cut], default, piece[cut..]];
-                if (i < lengths.Length || random.Next(3) > 0)
-                {
-                    file.WriteDirect(sources, written);
-                }
-                else
+                if ((i >= lengths.Length && random.Next(3) == 0) || !file.TryWriteDirect(sources, written))
                 {
                     file.Write(sources, written);
                 }
@@ -101,6 +99,54 @@ public sealed class DirectWriteTests : IDisposable
         Assert.DoesNotContain(true, await LoadAsync(store, await store.CreateAsync(Orders, "orders", LogConfig.Default)));
     }
 
+    [Theory]
+    [InlineData(300_000, true, true, true)]
+    [InlineData(100_000, true, true, false)]
+    [InlineData(300_000, false, false, false)]
+    public async Task The_page_cache_keeps_only_what_it_should(int batchBytes, bool bypassesCache, bool leavesCache, bool isDirect)
+    {
+        Assert.SkipUnless(new DriveInfo(_folder).DriveType == DriveType.Fixed && File.Exists(ThreadCounters), "The temporary folder is on no disk, or Linux does not count reads.");
+        await using var store = LogStore.Open(
+            OsFiles.Instance, new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0, Threads = false }, _ => LogConfig.Default, _time, NullLogger.Instance);
+        store.LogFiles.WriteBack.LimitBytes = () => 0;
+        var log = await store.CreateAsync(Orders, "orders", LogConfig.Default);
+        if (bypassesCache)
+        {
+            store.CacheBypass.NoteBusy();
+        }
+
+        const int Batches = 40;
+        for (var i = 0; i < Batches; i++)
+        {
+            log.Append(TestBatches.Batch(1, valueBytes: batchBytes, fill: (byte)i), new LeaderEpoch(1));
+            store.FlushOnce();
+            store.SettleOnce();
+        }
+
+        var before = BytesReadFromDisk();
+        Assert.Equal(Enumerable.Range(0, Batches).Select(i => (byte)i), log.ReadAll(Offset.Zero).Select(batch => batch.Bytes[batchBytes / 2]));
+        Assert.Equal(leavesCache, BytesReadFromDisk() - before > log.SizeInBytes / 2);
+        Assert.Equal(isDirect ? log.SizeInBytes : 0, store.Metrics.DirectBytes);
+    }
+
+    [Fact]
+    public async Task A_file_system_without_direct_writes_gets_all_bytes_through_the_cache()
+    {
+        await using var store = LogStore.Open(
+            new NotingFiles { HasDirectWrites = false }, new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0, Threads = false }, _ => LogConfig.Default, _time, NullLogger.Instance);
+        var log = await store.CreateAsync(Orders, "orders", LogConfig.Default);
+        store.CacheBypass.NoteBusy();
+        log.Append(TestBatches.Batch(1, valueBytes: BatchBytes, fill: 7), new LeaderEpoch(1));
+        store.FlushOnce();
+        store.SettleOnce();
+
+        Assert.Equal((log.SizeInBytes, 0), (store.Metrics.SettledBytes, store.Metrics.DirectBytes));
+        Assert.Equal(7, Assert.Single(log.ReadAll(Offset.Zero)).Bytes[BatchBytes / 2]);
+    }
+
+    private static long BytesReadFromDisk() =>
+        long.Parse(File.ReadLines(ThreadCounters).Single(line => line.StartsWith("read_bytes:", StringComparison.Ordinal)).Split(' ')[1], CultureInfo.InvariantCulture);
+
     /// <returns>For each write to a segment, whether it went past the cache.</returns>
     private async Task<bool[]> LoadAsync(LogStore store, IPartitionLog log, int batches = 60)
     {
@@ -132,10 +178,12 @@ public sealed class DirectWriteTests : IDisposable
     {
         public ConcurrentQueue<bool> Writes { get; } = new();
 
-        public override IFile Open(string path, FileOpenMode mode, FileAccessHint hint = FileAccessHint.Buffered) =>
-            path.EndsWith(".log", StringComparison.Ordinal) ? new NotingFile(base.Open(path, mode, hint), Writes) : base.Open(path, mode, hint);
+        public bool HasDirectWrites { get; init; } = true;
 
-        private sealed class NotingFile(IFile file, ConcurrentQueue<bool> writes) : ForwardedFile(file)
+        public override IFile Open(string path, FileOpenMode mode, FileAccessHint hint = FileAccessHint.Buffered) =>
+            path.EndsWith(".log", StringComparison.Ordinal) ? new NotingFile(base.Open(path, mode, hint), Writes, HasDirectWrites) : base.Open(path, mode, hint);
+
+        private sealed class NotingFile(IFile file, ConcurrentQueue<bool> writes, bool hasDirectWrites) : ForwardedFile(file)
         {
             public override void Write(IReadOnlyList<ReadOnlyMemory<byte>> sources, long position)
             {
@@ -143,10 +191,10 @@ public sealed class DirectWriteTests : IDisposable
                 base.Write(sources, position);
             }
 
-            public override void WriteDirect(IReadOnlyList<ReadOnlyMemory<byte>> sources, long position)
+            public override bool TryWriteDirect(IReadOnlyList<ReadOnlyMemory<byte>> sources, long position)
             {
                 writes.Enqueue(true);
-                Inner.WriteDirect(sources, position);
+                return hasDirectWrites && Inner.TryWriteDirect(sources, position);
             }
         }
     }

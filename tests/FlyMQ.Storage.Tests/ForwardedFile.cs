@@ -18,7 +18,9 @@ internal abstract class ForwardedFile(IFile file) : IFile
     public virtual void Write(IReadOnlyList<ReadOnlyMemory<byte>> sources, long position) => file.Write(sources, position);
 
     // Through the other write, so that a test that watches or refuses writes gets both kinds.
-    public virtual void WriteDirect(IReadOnlyList<ReadOnlyMemory<byte>> sources, long position) => Write(sources, position);
+    public virtual bool TryWriteDirect(IReadOnlyList<ReadOnlyMemory<byte>> sources, long position) => false;
+
+    public virtual void DropFromCache(long position, long length) => file.DropFromCache(position, length);
 
     public virtual void StartWriteBack(long position, long length) => file.StartWriteBack(position, length);
 

@@ -29,7 +29,7 @@ internal static class StorageKeys
 
     public static readonly OptionKey<bool> DirectWrites = Section.Key(
         "direct_writes", OptionTypes.Boolean, Defaults.DirectWrites,
-        "Whether a busy broker writes segments past the page cache (O_DIRECT) for partitions that have no reader behind their newest records. That saves CPU time. A consumer that comes later reads from the disk.");
+        "Whether a busy broker keeps segments out of the page cache (large pieces by O_DIRECT) for partitions that have no reader behind their newest records. That saves CPU time. A consumer that comes later reads from the disk.");
 
     public static readonly OptionKey<int> JournalFileBytes = Section.Key(
         "journal_file_bytes", Whole(Mebi, 1024 * Mebi), Defaults.JournalFileBytes, "The size of one file of the journal.");

@@ -15,7 +15,7 @@ namespace FlyMQ.Storage.Journal;
 /// </remarks>
 internal sealed class Journal : IDisposable
 {
-    public const int BehindBytes = 4 << 20;
+    private const int BehindBytes = 4 << 20;
 
     private readonly JournalFiles _files;
     private readonly LogStoreOptions _options;

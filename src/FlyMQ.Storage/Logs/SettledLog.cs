@@ -45,7 +45,7 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
     }
 
     /// <summary>Moves flushed batches from the tail into segments.</summary>
-    /// <param name="bypassesCache">True to write large pieces past the page cache.</param>
+    /// <param name="bypassesCache">True if the page cache need not keep them.</param>
     public void Settle(bool bypassesCache = false)
     {
         var batches = ArrayPool<TailBatch>.Shared.Rent(SettlePieceBatches);
@@ -344,9 +344,10 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
             bytes += batches[i].Length;
         }
 
+        var isDirect = false;
         try
         {
-            segment.Append(settled, pieces, log.Config.IndexIntervalBytes, isDirect: bypassesCache && bytes >= CacheBypass.LeastBytes);
+            isDirect = segment.Append(settled, pieces, log.Config.IndexIntervalBytes, bypassesCache);
         }
         catch (DamagedLogException e)
         {
@@ -356,7 +357,7 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
             segment.Append(settled, pieces, log.Config.IndexIntervalBytes);
         }
 
-        metrics.Settled(bytes);
+        metrics.Settled(bytes, isDirect);
         lock (state.Gate)
         {
             for (var i = 0; i < batches.Length; i++)

@@ -14,11 +14,16 @@ internal sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
     /// <summary>Left to the next checkpoint, all would go to the disk at once, and the journal's rounds would wait behind it. In smaller pieces it would take more writes.</summary>
     private const int WriteBackBytes = 64 << 10;
 
+    /// <summary>The settler waits for each write past the page cache, so smaller ones would take longer than they save.</summary>
+    private const int LeastDirectBytes = 256 << 10;
+
     private readonly Lock _gate = new();
     // Held by whoever starts writes to the disk until an error of theirs is noted in _lost. Taken after the gate.
     private readonly Lock _starting = new();
     // The settler's: what lies below is on its way to the disk.
     private long _writeBackEnd = long.MaxValue;
+    // The settler's: the page cache need not keep what lies from here on.
+    private long _droppedFrom = long.MaxValue;
     private IFile? _file;
     private int _users = Closed;
     private bool _usedLately;
@@ -48,23 +53,30 @@ internal sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
     /// <summary>Settler. One gathering write.</summary>
     /// <param name="pieces">The bytes.</param>
     /// <param name="position">The end of the segment.</param>
-    /// <param name="isDirect">True to write past the page cache.</param>
-    public void Write(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position, bool isDirect = false)
+    /// <param name="bypassesCache">True if the page cache need not keep the bytes. A large piece is written past it, a small one leaves it once it is on the disk.</param>
+    /// <returns>True if the piece was written past the page cache.</returns>
+    public bool Write(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position, bool bypassesCache = false)
     {
+        var end = position;
+        for (var i = 0; i < pieces.Count; i++)
+        {
+            end += pieces[i].Length;
+        }
+
         using var use = Use(toWrite: true);
         try
         {
-            if (isDirect)
+            _droppedFrom = bypassesCache ? Math.Min(_droppedFrom, position) : long.MaxValue;
+            if (bypassesCache && end - position >= LeastDirectBytes && use.File.TryWriteDirect(pieces, position))
             {
-                use.File.WriteDirect(pieces, position);
                 // The checkpoint flushes the few pages that went through the cache.
-                _writeBackEnd = long.MaxValue;
+                _writeBackEnd = _droppedFrom = long.MaxValue;
+                return true;
             }
-            else
-            {
-                use.File.Write(pieces, position);
-                StartWriteBack(use.File, position, pieces);
-            }
+
+            use.File.Write(pieces, position);
+            WriteBackPages(use.File, position, end);
+            return false;
         }
         finally
         {
@@ -74,14 +86,8 @@ internal sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
     }
 
     // Whole pages only: the last one would be written twice.
-    private void StartWriteBack(IFile file, long position, IReadOnlyList<ReadOnlyMemory<byte>> pieces)
+    private void WriteBackPages(IFile file, long position, long end)
     {
-        var end = position;
-        for (var i = 0; i < pieces.Count; i++)
-        {
-            end += pieces[i].Length;
-        }
-
         end &= -ChunkPool.PageSize;
         _writeBackEnd = Math.Min(_writeBackEnd, position & -ChunkPool.PageSize);
         if (end - _writeBackEnd >= WriteBackBytes)
@@ -124,6 +130,11 @@ internal sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
         {
             // A file that was closed was flushed before.
             _file?.AwaitWriteBack(position, length);
+            if (position + length > _droppedFrom)
+            {
+                // With the ranges before it: the system drops only whole groups of pages, and a group may lie in two ranges.
+                _file?.DropFromCache(_droppedFrom, position + length - _droppedFrom);
+            }
         }
         catch (IOException e)
         {

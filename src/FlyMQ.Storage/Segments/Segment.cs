@@ -151,14 +151,15 @@ internal sealed class Segment
     /// <param name="batches">The batches to write, as the indexes need to know them.</param>
     /// <param name="pieces">The bytes of the batches, in order.</param>
     /// <param name="indexIntervalBytes">Bytes between index entries.</param>
-    /// <param name="isDirect">True to write past the page cache.</param>
+    /// <param name="bypassesCache">True if the page cache need not keep the batches.</param>
+    /// <returns>True if they were written past it.</returns>
     /// <exception cref="DamagedLogException">The indexes are lost, and a damaged batch prevents new ones. Nothing was written.</exception>
-    public void Append(ReadOnlySpan<SettledBatch> batches, IReadOnlyList<ReadOnlyMemory<byte>> pieces, int indexIntervalBytes, bool isDirect = false)
+    public bool Append(ReadOnlySpan<SettledBatch> batches, IReadOnlyList<ReadOnlyMemory<byte>> pieces, int indexIntervalBytes, bool bypassesCache = false)
     {
         // Before the log file is written, after which its handle cannot be had for another file until it is flushed.
         LoadIndexesAsSettler();
         _indexes.RequireWhole();
-        _log.Write(pieces, _size, isDirect);
+        var isDirect = _log.Write(pieces, _size, bypassesCache);
         IsDirty = true;
         var position = _size;
         foreach (var batch in batches)
@@ -169,6 +170,7 @@ internal sealed class Segment
         }
 
         Volatile.Write(ref _size, position);
+        return isDirect;
     }
 
     /// <summary>Settler. Notes what a checkpoint that begins now has to bring to disk.</summary>

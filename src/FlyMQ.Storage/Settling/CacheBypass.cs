@@ -8,9 +8,6 @@ namespace FlyMQ.Storage.Settling;
 /// <param name="time">The store's clock.</param>
 internal sealed class CacheBypass(bool isAllowed, TimeProvider time)
 {
-    /// <summary>The settler waits for each such write, so smaller ones would take longer than they save.</summary>
-    public const int LeastBytes = 256 << 10;
-
     /// <summary>A busy store's tails are nearly empty after each turn of the settler.</summary>
     public static readonly TimeSpan BusyFor = TimeSpan.FromSeconds(1);
 
