@@ -5,42 +5,62 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Storage.Tests;
 
-public sealed class TailRoomTests
+public sealed class TailRoomTests : IDisposable
 {
     private const int Mebi = 1 << 20;
 
+    private static readonly TopicIdPartition Orders = new(Guid.NewGuid(), 0);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("flymq-storage-").FullName;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
     /// <summary>They got no answer until there was room, and the broker could not stop meanwhile.</summary>
-    [Fact]
-    public async Task Producers_are_refused_while_the_tails_are_full_and_segments_have_no_room()
+    [Theory]
+    [InlineData("orders-0")]
+    [InlineData("journal")]
+    public async Task Producers_are_refused_while_the_tails_are_full_and_a_folder_has_no_room(string folder)
     {
-        var folder = Directory.CreateTempSubdirectory("flymq-storage-").FullName;
-        var files = new FullForSegments();
+        var files = new FullFolder(folder);
+        await using var store = Open(files, tailBytes: 4 * Mebi, threads: true);
+        var log = await store.CreateAsync(Orders, "orders", LogConfig.Default);
+        files.IsFull = true;
         try
         {
-            await using var store = LogStore.Open(
-                files, new LogStoreOptions { DataDir = folder, MinFreeBytes = 0, TailMemoryBytes = 4 * Mebi }, _ => LogConfig.Default, TimeProvider.System, NullLogger.Instance);
-            var log = await store.CreateAsync(new TopicIdPartition(Guid.NewGuid(), 0), "orders", LogConfig.Default);
-            while (await AppendAsync() == LogFault.None)
+            // Without a pause, so that the tails may be full before the store knows that the disk is.
+            while (!store.TailsAreFull && Append(log) == LogFault.None)
             {
                 Assert.InRange(log.EndOffset.Value, 1, 20);
             }
 
-            Assert.Equal(LogFault.StorageFull, await AppendAsync());
-            files.HasRoom = true;
-            Assert.True(SpinWait.SpinUntil(() => log.TailStartOffset == log.EndOffset, TimeSpan.FromSeconds(30)));
-            Assert.Equal(LogFault.None, await AppendAsync());
-            Assert.All(log.ReadAll(Offset.Zero), batch => Assert.Equal(batch.Header.BaseOffset.Value, batch.Bytes[1000]));
-
-            async Task<LogFault> AppendAsync()
-            {
-                await store.WaitForRoomAsync(CancellationToken.None).AsTask().WaitAsync(TimeSpan.FromSeconds(30));
-                return log.Append(TestBatches.Batch(1, valueBytes: Mebi / 2, fill: (byte)log.EndOffset.Value), new LeaderEpoch(1)).Fault;
-            }
+            await store.WaitForRoomAsync(CancellationToken.None).AsTask().WaitAsync(Patience, TestContext.Current.CancellationToken);
+            Assert.Equal(LogFault.StorageFull, Append(log));
         }
         finally
         {
-            Directory.Delete(folder, recursive: true);
+            files.IsFull = false;
         }
+
+        Assert.True(SpinWait.SpinUntil(() => log.TailStartOffset == log.EndOffset && !store.LacksRoom, Patience));
+        Assert.Equal(LogFault.None, Append(log));
+        Assert.All(log.ReadAll(Offset.Zero), batch => Assert.Equal(batch.Header.BaseOffset.Value, batch.Bytes[1000]));
+    }
+
+    [Fact]
+    public async Task The_store_is_behind_while_the_settler_is_although_the_journal_keeps_up()
+    {
+        await using var store = Open(OsFiles.Instance, tailBytes: 16 * Mebi, threads: false);
+        var log = await store.CreateAsync(Orders, "orders", LogConfig.Default);
+        while (!store.IsBehind && !store.TailsAreFull)
+        {
+            Append(log);
+            store.FlushOnce();
+        }
+
+        Assert.False(store.TailsAreFull);
+        store.SettleOnce();
+        Assert.False(store.IsBehind);
     }
 
     [Theory]
@@ -68,11 +88,28 @@ public sealed class TailRoomTests
         }
     }
 
-    private sealed class FullForSegments : ForwardedFiles
+    private static LogFault Append(IPartitionLog log) => log.Append(TestBatches.Batch(1, valueBytes: Mebi / 2, fill: (byte)log.EndOffset.Value), new LeaderEpoch(1)).Fault;
+
+    private LogStore Open(IFiles files, int tailBytes, bool threads) => LogStore.Open(
+        files, new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0, TailMemoryBytes = tailBytes, Threads = threads }, _ => LogConfig.Default, TimeProvider.System, NullLogger.Instance);
+
+    private sealed class FullFolder(string name) : ForwardedFiles
     {
-        public bool HasRoom { get; set; }
+        private volatile bool _isFull;
+
+        public bool IsFull
+        {
+            get => _isFull;
+            set => _isFull = value;
+        }
 
         public override IFile Open(string path, FileOpenMode mode, FileAccessHint hint = FileAccessHint.Buffered) =>
-            !HasRoom && path.EndsWith(".log", StringComparison.Ordinal) ? throw new StorageFullException("No room.") : base.Open(path, mode, hint);
+            Path.GetFileName(Path.GetDirectoryName(path)) == name ? new FullFile(this, base.Open(path, mode, hint)) : base.Open(path, mode, hint);
+
+        private sealed class FullFile(FullFolder folder, IFile file) : ForwardedFile(file)
+        {
+            public override void Write(IReadOnlyList<ReadOnlyMemory<byte>> sources, long position) =>
+                base.Write(folder.IsFull ? throw new StorageFullException("No room.") : sources, position);
+        }
     }
 }
