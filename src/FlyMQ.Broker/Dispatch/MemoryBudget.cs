@@ -2,7 +2,7 @@ namespace FlyMQ.Broker.Dispatch;
 
 /// <summary>Limits the memory that requests of one kind hold while they wait for something else. Safe to call from any thread.</summary>
 /// <param name="limit">The bytes that all of them may hold.</param>
-/// <param name="takesLargerAlone">One request may hold more than that, if no other holds anything.</param>
+/// <param name="takesLargerAlone">One request may hold more than that, if no other holds anything. Otherwise a holder never gets more than stays free.</param>
 internal sealed class MemoryBudget(long limit, bool takesLargerAlone = true)
 {
     private readonly Lock _lock = new();
@@ -24,13 +24,13 @@ internal sealed class MemoryBudget(long limit, bool takesLargerAlone = true)
 
     /// <summary>Holds the bytes of a request until the result is disposed.</summary>
     /// <param name="bytes">The request's.</param>
-    /// <param name="holder">Requests with equal holders get no more once they hold as much as is free. That leaves room for others, unless one request alone fills the budget.</param>
+    /// <param name="holder">Requests with equal holders get no more once they hold as much as is free. That leaves room for others.</param>
     /// <returns>Null when there is no room.</returns>
     public Share? TryHold(long bytes, object? holder = null)
     {
         lock (_lock)
         {
-            var own = holder is null ? 0 : _ofHolder.GetValueOrDefault(holder);
+            var own = holder is null ? 0 : _ofHolder.GetValueOrDefault(holder) + (takesLargerAlone ? 0 : bytes);
             if (bytes > 0 && _held + bytes + own > limit && (_held > 0 || !takesLargerAlone))
             {
                 return null;

@@ -134,7 +134,7 @@ public sealed class ReceivingTests : IDisposable
         var serving = Connection().RunAsync();
         await SendAsync(request);
 
-        Assert.NotNull(line.WaitingHandlers.TryHold(_memory.Limit / 8, IPAddress.IPv6Loopback));
+        Assert.NotNull(line.WaitingHandlers.TryHold(_memory.Limit / 16, IPAddress.IPv6Loopback));
         _groups.Answer.SetResult(new ListGroupsResponse());
         await _sent.Writer.CompleteAsync();
         await serving.WaitAsync(Patience);
