@@ -20,7 +20,7 @@ internal sealed class FileReaders(int mostThreads)
     private int _threads;
     private int _idle;
 
-    /// <summary>Those of this process. A disk is quickest with about 16 reads at a time.</summary>
+    /// <summary>Those of this process. There are enough that a few slow reads do not stop the others.</summary>
     public static FileReaders Shared { get; } = new(Math.Max(16, Environment.ProcessorCount));
 
     /// <summary>True on one of these threads.</summary>

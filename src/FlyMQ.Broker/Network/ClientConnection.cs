@@ -460,9 +460,9 @@ internal sealed class ClientConnection
             await AllAnsweredAsync().ConfigureAwait(false);
         }
 
-        if (RequestDispatcher.KeyOf(frame) == ApiKey.Fetch)
+        if (answerBytes is null)
         {
-            // Its client may never take the earlier answers. A fetch that was done meanwhile would hold records and objects that nobody counts.
+            // The client may never take the earlier answers. A request that was done meanwhile would hold records and objects that nobody counts. Only the answers of produces are counted.
             await FlushIfOwnerAsync().ConfigureAwait(false);
         }
 
