@@ -19,6 +19,8 @@ internal static class Cells
         new FirstReadCell("first-read", "one consumer reads once what was written at full speed, 1 KiB, 8 partitions", false, Sustained with { Partitions = 8 }),
         new RateCell("rate", "10,000 records/s, 1 KiB, 1 partition, end to end", true, Sustained with { BatchRecords = 10_000 / FixedRate.BatchesPerSecond }),
         new DiskCell("disk", "the disk alone, 1 MiB flushed at a time", true),
+        new BareCell("bare-1p", "journal and segments without a broker, 1 file", 1),
+        new BareCell("bare-1000p", "journal and segments without a broker, 1,000 files", 1000),
         new KillCell("kill", "ready after kill -9 under load, 1,000 partitions", true, Sustained with { Partitions = 1000 }),
         new StartCell("start", "start to the first acknowledged record, then idle", true, Sustained),
     ];
