@@ -1,17 +1,14 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using System.Text.RegularExpressions;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
+using FlyMQ.Metadata.Patterns;
 
 namespace FlyMQ.Broker.Telemetry;
 
 /// <summary>Every client-metrics resource of an image, read once. Two are the same object as long as no such resource changes. Safe to call from any thread.</summary>
 internal sealed class TelemetrySubscriptions
 {
-    /// <summary>How often the matching of one client may time out, over all patterns. Each time takes a millisecond of a core.</summary>
-    private const int MostTimeouts = 5;
-
     /// <summary>The most unions of subscriptions that clients share. Clients choose what they match, and could make up any number of unions.</summary>
     private const int MaxShared = 1000;
 
@@ -45,8 +42,7 @@ internal sealed class TelemetrySubscriptions
     /// <summary>The metrics that a client should send. Clients that match the same subscriptions get the same object, because it may have a thousand prefixes.</summary>
     public WantedMetrics WantedOf(ClientIdentity client)
     {
-        var timeouts = 0;
-        var matches = string.Concat(_selective.Select(s => s.Matches(client, ref timeouts) ? '+' : '-'));
+        var matches = string.Concat(_selective.Select(s => s.Matches(client) ? '+' : '-'));
         lock (_shared)
         {
             if (!_shared.TryGetValue(matches, out var wanted))
@@ -73,9 +69,9 @@ internal sealed class TelemetrySubscriptions
     // The image's own dictionaries, which are the same objects until they change.
     private readonly record struct Resource(string Name, ImmutableSortedDictionary<string, string> Configs);
 
-    private sealed record Subscription(IReadOnlyList<string> Prefixes, int IntervalMs, IReadOnlyDictionary<string, Regex> Patterns)
+    private sealed record Subscription(IReadOnlyList<string> Prefixes, int IntervalMs, IReadOnlyDictionary<string, TextPattern> Patterns)
     {
-        private static readonly IReadOnlyDictionary<string, Regex> NobodyMatches = new Dictionary<string, Regex> { [""] = new("") };
+        private static readonly IReadOnlyDictionary<string, TextPattern> NobodyMatches = new Dictionary<string, TextPattern> { [""] = TextPattern.Of("")! };
 
         public static Subscription Of(ImmutableSortedDictionary<string, string> configs)
         {
@@ -87,36 +83,6 @@ internal sealed class TelemetrySubscriptions
                 ClientMetricsConfigs.PatternsOf(Value(ClientMetricsConfigs.Match)) ?? NobodyMatches);
         }
 
-        /// <param name="timeouts">The matches of this client that took too long. After the last that it may have, no pattern matches it.</param>
-        public bool Matches(ClientIdentity client, ref int timeouts)
-        {
-            foreach (var (key, pattern) in Patterns)
-            {
-                if (client.Attribute(key) is not { } value || !Matches(pattern, value, ref timeouts))
-                {
-                    return false;
-                }
-            }
-
-            return true;
-        }
-
-        private static bool Matches(Regex pattern, string value, ref int timeouts)
-        {
-            // The time of a match goes on while its thread is paused, so one time-out says little.
-            while (timeouts < MostTimeouts)
-            {
-                try
-                {
-                    return pattern.IsMatch(value);
-                }
-                catch (RegexMatchTimeoutException)
-                {
-                    timeouts++;
-                }
-            }
-
-            return false;
-        }
+        public bool Matches(ClientIdentity client) => Patterns.All(p => client.Attribute(p.Key) is { } value && p.Value.IsMatch(value));
     }
 }

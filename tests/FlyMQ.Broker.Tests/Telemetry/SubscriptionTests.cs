@@ -109,7 +109,7 @@ public sealed class SubscriptionTests
     }
 
     [Fact]
-    public void A_name_that_makes_many_patterns_slow_is_given_up_for_all_of_them()
+    public void A_name_that_would_make_many_patterns_slow_still_matches_the_one_that_fits()
     {
         for (var i = 0; i < 60; i++)
         {
@@ -117,7 +117,7 @@ public sealed class SubscriptionTests
         }
 
         _bench.Configure("then", ("metrics", "*"), ("match", "client_id=a+"));
-        Assert.Empty(_bench.Ask(context: TelemetryBench.From(new string('a', 100))).RequestedMetrics);
+        Assert.Equal(["*"], _bench.Ask(context: TelemetryBench.From(new string('a', 100))).RequestedMetrics);
         Assert.Equal(["*"], _bench.Ask(context: TelemetryBench.From("aaa")).RequestedMetrics);
     }
 

@@ -20,7 +20,7 @@ public sealed class ClientMetricsConfigsTests
     [InlineData("match", "client_id=a)(b", false)]
     [InlineData("match", "client_id=*", false)]
     [InlineData("match", "client_id=(?=a)a", true)]
-    [InlineData("match", "client_id=(a)\\1", true)]
+    [InlineData("match", "client_id=(a)\\1", false)]
     [InlineData("match", "client_instance_id=[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", true)]
     [InlineData("match", "client_id=(){2000000000}", false)]
     [InlineData("match", "client_id=(((a?){1000}){1000}){1000}", false)]

@@ -1,0 +1,21 @@
+namespace FlyMQ.Metadata.Patterns;
+
+/// <summary>A part of a regular expression, as <see cref="PatternParser"/> has read it.</summary>
+internal abstract record PatternPart
+{
+    internal sealed record Character(CharacterSet Set) : PatternPart;
+
+    internal sealed record Sequence(List<PatternPart> Parts) : PatternPart;
+
+    internal sealed record Choice(List<PatternPart> Parts) : PatternPart;
+
+    /// <param name="Part">What is repeated.</param>
+    /// <param name="Least">The lowest count.</param>
+    /// <param name="Most">The highest count; null if there is none.</param>
+    internal sealed record Repetition(PatternPart Part, int Least, int? Most) : PatternPart;
+
+    internal sealed record Lookahead(PatternPart Part, bool IsNegated) : PatternPart;
+
+    /// <summary>The beginning or the end of the text.</summary>
+    internal sealed record Anchor(bool IsEnd) : PatternPart;
+}

@@ -1,0 +1,175 @@
+using static FlyMQ.Metadata.Patterns.PatternPart;
+
+namespace FlyMQ.Metadata.Patterns;
+
+/// <summary>
+/// A regular expression that a client has written. It is matched against whole texts, and never backtracks: each character costs at most <see cref="MostSteps"/> steps, whatever pattern and text
+/// are (docs/decisions/0025). Safe to call from any thread.
+/// </summary>
+/// <remarks>
+/// The pattern becomes states (Thompson's construction), and a match follows all ways through them at once. It reads the text backwards. So one pass finds all places where a lookahead holds.
+/// </remarks>
+public sealed class TextPattern
+{
+    /// <summary>The longest pattern, in characters.</summary>
+    public const int MostLength = 1000;
+
+    /// <summary>The most parts and ranges of characters, with all counts written out.</summary>
+    private const int MostSteps = 2000;
+
+    /// <summary>The state in which the pattern, or a lookahead, has matched.</summary>
+    private const int Matched = 0;
+
+    private readonly List<State> _states = [default];
+
+    // The first states of the lookaheads. One that is within another comes before it.
+    private readonly List<int> _lookaheads = [];
+    private readonly int _first;
+    private int _steps;
+
+    private TextPattern(PatternPart pattern) => _first = Add(pattern, Matched);
+
+    /// <summary>Null if the pattern is wrong or too large, or has something that is not supported.</summary>
+    public static TextPattern? Of(string pattern)
+    {
+        try
+        {
+            return pattern.Length <= MostLength ? new TextPattern(new PatternParser(pattern).Read()) : null;
+        }
+        catch (FormatException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Whether the whole text matches.</summary>
+    public bool IsMatch(string text)
+    {
+        var match = new Match(_states, text);
+        foreach (var lookahead in _lookaheads)
+        {
+            match.Lookaheads.Add(match.BeginningsOf(lookahead, mayEndAnywhere: true));
+        }
+
+        return match.BeginningsOf(_first, mayEndAnywhere: false)[0];
+    }
+
+    /// <param name="part">Becomes states.</param>
+    /// <param name="next">The state that follows them, which matches the text before the part.</param>
+    /// <returns>The first of them.</returns>
+    private int Add(PatternPart part, int next)
+    {
+        if ((_steps += part is Character { Set.Ranges.Length: var ranges } ? ranges : 1) > MostSteps)
+        {
+            throw new FormatException("The pattern is too large.");
+        }
+
+        switch (part)
+        {
+            case Sequence sequence:
+                return sequence.Parts.Aggregate(next, (before, inner) => Add(inner, before));
+            case Choice choice:
+                return choice.Parts.Select(inner => Add(inner, next)).Aggregate((one, other) => Add(new State(null, one, other)));
+            case Repetition repetition:
+                return Add(repetition, next);
+            case Lookahead lookahead:
+                _lookaheads.Add(Add(lookahead.Part, Matched));
+                return Add(new State(part, next, _lookaheads.Count - 1));
+            default:
+                return Add(new State(part, next, 0));
+        }
+    }
+
+    private int Add(Repetition repetition, int next)
+    {
+        var first = next;
+        if (repetition.Most is null)
+        {
+            first = Add(default(State));
+            var repeated = Add(repetition.Part, first);
+            _states[first] = new State(null, repeated, next);
+        }
+
+        for (var count = repetition.Least; count < repetition.Most; count++)
+        {
+            first = Add(new State(null, Add(repetition.Part, first), next));
+        }
+
+        for (var count = 0; count < repetition.Least; count++)
+        {
+            first = Add(repetition.Part, first);
+        }
+
+        return first;
+    }
+
+    private int Add(State state)
+    {
+        _states.Add(state);
+        return _states.Count - 1;
+    }
+
+    /// <param name="Part">A character, an anchor or a lookahead that has to be there. Null where two ways part.</param>
+    /// <param name="Next">The state after it.</param>
+    /// <param name="Other">The second way, or the number of the lookahead.</param>
+    private readonly record struct State(PatternPart? Part, int Next, int Other);
+
+    private sealed class Match(List<State> states, string text)
+    {
+        private readonly bool[] _isReached = new bool[states.Count];
+        private Stack<int> _here = new(), _before = new();
+
+        /// <summary>For each lookahead, the places in the text where its pattern begins.</summary>
+        public List<bool[]> Lookaheads { get; } = [];
+
+        /// <summary>For each place in the text, whether a match begins there.</summary>
+        public bool[] BeginningsOf(int first, bool mayEndAnywhere)
+        {
+            var beginnings = new bool[text.Length + 1];
+            for (var place = text.Length; place >= 0; place--)
+            {
+                if (mayEndAnywhere || place == text.Length)
+                {
+                    _here.Push(first);
+                }
+
+                Array.Clear(_isReached);
+                while (_here.TryPop(out var state))
+                {
+                    Follow(state, place);
+                }
+
+                beginnings[place] = _isReached[Matched];
+                (_here, _before) = (_before, _here);
+            }
+
+            return beginnings;
+        }
+
+        private void Follow(int state, int place)
+        {
+            var isNew = !_isReached[state];
+            _isReached[state] = true;
+            if (!isNew || state == Matched)
+            {
+                return;
+            }
+
+            var (part, next, other) = states[state];
+            switch (part)
+            {
+                case null:
+                    _here.Push(next);
+                    _here.Push(other);
+                    break;
+                case Character character when place > 0 && character.Set.Contains(text[place - 1]):
+                    _before.Push(next);
+                    break;
+                case Anchor anchor when place == (anchor.IsEnd ? text.Length : 0):
+                case Lookahead lookahead when Lookaheads[other][place] != lookahead.IsNegated:
+                    _here.Push(next);
+                    break;
+            }
+        }
+    }
+}
