@@ -281,6 +281,7 @@ internal sealed class ClientListeners : IAsyncDisposable
             }
 
             await _open.Task.ConfigureAwait(false);
+            context.Transport = new YieldingTransport(context.Transport, _services.Time);
             await next(context).ConfigureAwait(false);
         }
         finally

@@ -720,7 +720,5 @@ public sealed class ReceivingTests : IDisposable
         public override ValueTask DisposeAsync() => ValueTask.CompletedTask;
     }
 
-    private sealed record Duplex(PipeReader Input, PipeWriter Output) : IDuplexPipe;
-
     private sealed record Sockets(Socket Socket) : IConnectionSocketFeature;
 }

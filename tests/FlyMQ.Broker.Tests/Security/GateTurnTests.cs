@@ -82,6 +82,4 @@ public sealed class GateTurnTests
 
         public override long GetTimestamp() => Interlocked.Increment(ref _now);
     }
-
-    private sealed record Duplex(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 }

@@ -71,6 +71,4 @@ public sealed class HandshakeTransportTests
         socketThread.Start();
         socketThread.Join();
     }
-
-    private sealed record Duplex(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 }
