@@ -69,6 +69,40 @@ public sealed class WriteBackTests : IDisposable
         Assert.Equal(before, Checkpoint());
     }
 
+    /// <summary>The settler took it for a full disk and went on. Later it dropped the pages from the cache, and acknowledged records could not be read.</summary>
+    [Fact]
+    public async Task A_disk_that_had_no_blocks_for_written_pages_fails_the_store_at_once()
+    {
+        var files = new WatchedWriteBack { FailsNext = true, FailsAsFull = true };
+        await using var store = Open(files);
+        store.LogFiles.WriteBack.LimitBytes = () => 0;
+        store.CacheBypass.NoteBusy();
+        var log = await AppendAsync(store, batches: 20);
+        store.SettleOnce();
+        Assert.Contains("no space", store.Failure, StringComparison.Ordinal);
+        Assert.Equal(0, files.Dropped);
+        Assert.Equal(20, log.ReadAll(Offset.Zero).Count);
+    }
+
+    /// <summary>Each start ended at the first such file, so a thousand files needed a thousand starts.</summary>
+    [Fact]
+    public async Task An_error_that_the_process_before_never_heard_of_does_not_end_the_start()
+    {
+        await using (var crashed = Open(OsFiles.Instance))
+        {
+            await AppendAsync(crashed, batches: 3);
+            crashed.CheckpointOnce();
+            crashed.Find(Orders)!.Append(TestBatches.Batch(1, valueBytes: 10_000, fill: 7), new LeaderEpoch(1));
+            crashed.FlushOnce();
+            crashed.SettleOnce();
+        }
+
+        var files = new WatchedWriteBack { FailsNext = true, FailsAsFull = true };
+        await using var store = Open(files);
+        Assert.Equal((null, false), (store.Failure, files.FailsNext));
+        Assert.Equal(7, Assert.Single(store.Find(Orders)!.ReadAll(new Offset(3))).Bytes[5000]);
+    }
+
     /// <param name="error">A container's filter may forbid the call.</param>
     /// <param name="refusedFlags">gVisor has no wait without a second one (flag 1). WSL1 has no such call at all.</param>
     [Theory, InlineData(RefusedSystemCalls.NotImplemented, 1u), InlineData(RefusedSystemCalls.NotImplemented, null), InlineData(RefusedSystemCalls.NotPermitted, null)]
@@ -203,7 +237,13 @@ public sealed class WriteBackTests : IDisposable
 
         public int Confirmed { get; private set; }
 
+        public int Dropped { get; private set; }
+
+        /// <summary>A write of a log file has failed. The next one who waits for the file or flushes it gets the error.</summary>
         public bool FailsNext { get; set; }
+
+        /// <summary>That error is ENOSPC, as of a thin device without blocks.</summary>
+        public bool FailsAsFull { get; init; }
 
         /// <summary>The disk has no blocks for new pages. The one who starts to write them gets the error, and they are forgotten.</summary>
         public bool HasNoPlace { get; set; }
@@ -241,6 +281,7 @@ public sealed class WriteBackTests : IDisposable
                 if (path.EndsWith(".log", StringComparison.Ordinal))
                 {
                     files.WhileSyncing?.Invoke();
+                    TellError();
                     if (files.FlushFails)
                     {
                         throw new IOException("fdatasync: input/output error");
@@ -269,17 +310,24 @@ public sealed class WriteBackTests : IDisposable
             {
                 base.AwaitWriteBack(position, length);
                 files.UnderWay -= length;
-                if (files.FailsNext)
-                {
-                    files.FailsNext = false;
-                    throw new IOException("sync_file_range: input/output error");
-                }
+                TellError();
             }
+
+            public override void DropFromCache(long position, long length) => files.Dropped++;
 
             public override void ConfirmSync(string synced)
             {
                 base.ConfirmSync(synced);
                 files.Confirmed++;
+            }
+
+            private void TellError()
+            {
+                if (files.FailsNext)
+                {
+                    files.FailsNext = false;
+                    throw files.FailsAsFull ? new StorageFullException("no space") : new IOException("input/output error");
+                }
             }
         }
     }

@@ -110,8 +110,7 @@ internal sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
             }
             catch (IOException e)
             {
-                _lost = e.Message;
-                throw;
+                throw Lose(e);
             }
         }
     }
@@ -130,7 +129,8 @@ internal sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
         {
             // A file that was closed was flushed before.
             _file?.AwaitWriteBack(position, length);
-            if (position + length > _droppedFrom)
+            // The cache may have the only copy of what could not be written.
+            if (position + length > _droppedFrom && _lost is null)
             {
                 // With the ranges before it: the system drops only whole groups of pages, and a group may lie in two ranges.
                 _file?.DropFromCache(_droppedFrom, position + length - _droppedFrom);
@@ -138,8 +138,7 @@ internal sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
         }
         catch (IOException e)
         {
-            _lost = e.Message;
-            throw;
+            throw Lose(e);
         }
         finally
         {
@@ -211,7 +210,24 @@ internal sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
         }
     }
 
-    /// <summary>The same for what the process before wrote or cut, which does not show.</summary>
+    /// <summary>
+    /// Recovery, before it cuts off what no checkpoint covers. Linux reports a failed write of the process before to the next one that flushes the file. That error concerns only what is cut off, and would
+    /// end this start.
+    /// </summary>
+    public void TakeInheritedError()
+    {
+        using var use = Use(toWrite: true);
+        try
+        {
+            use.File.AwaitWriteBack(0, 0);
+        }
+        catch (IOException)
+        {
+            // The journal has those batches, and they are written again.
+        }
+    }
+
+    /// <summary>Flushes what the process before wrote or cut, which does not show.</summary>
     public void FlushInherited()
     {
         using var use = Use(toWrite: true);
@@ -348,6 +364,9 @@ internal sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
         return false;
     }
 
+    // Never a shortage, even if the disk had no room: a later try would not write those pages again. Only the journal has them, so the store has to fail.
+    private IOException Lose(IOException cause) => new(_lost = cause.Message, cause);
+
     private void RequireWhole()
     {
         if (_lost is not null)
@@ -371,8 +390,7 @@ internal sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
         }
         catch (IOException e)
         {
-            _lost = e.Message;
-            throw;
+            throw Lose(e);
         }
     }
 

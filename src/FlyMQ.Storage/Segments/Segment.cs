@@ -267,6 +267,11 @@ internal sealed class Segment
     public void CutFileOf(long length)
     {
         _isInherited = true;
+        if (length > _size)
+        {
+            _log.TakeInheritedError();
+        }
+
         Cut(length);
     }
 
