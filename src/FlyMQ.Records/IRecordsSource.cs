@@ -11,6 +11,9 @@ public interface IRecordsSource : IDisposable
 {
     int Length { get; }
 
+    /// <summary>The number of batches that the source holds in memory. Each takes as much to keep track of as a small one has bytes.</summary>
+    int HeldBatches => 0;
+
     /// <summary>Copies all of the bytes.</summary>
     /// <exception cref="IOException">The bytes could not be read.</exception>
     void CopyTo(IBufferWriter<byte> destination) => CopyTo(destination, 0, Length);

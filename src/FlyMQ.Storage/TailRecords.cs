@@ -10,6 +10,9 @@ namespace FlyMQ.Storage;
 /// </summary>
 internal sealed class TailRecords(PartitionLog log, TailBatch[] batches, int count, int length, Offset end) : IRecordsSource
 {
+    /// <summary>The most batches of one read. Each costs memory, and time under the log's lock, however small it is. A tail may have a million.</summary>
+    public const int MostBatches = 2048;
+
     /// <summary>The bytes that are found again at one time. A slow client takes about as much before it waits again.</summary>
     private const int ReadAgainBytes = 256 << 10;
 
@@ -26,6 +29,8 @@ internal sealed class TailRecords(PartitionLog log, TailBatch[] batches, int cou
     private bool _disposed;
 
     public int Length => length;
+
+    public int HeldBatches => _batches is null ? 0 : _count;
 
     public void CopyTo(IBufferWriter<byte> destination, int position, int count)
     {

@@ -20,6 +20,9 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
     /// <summary>The maximum number of unknown partitions in a fetch that waits. With more, the fetch is answered at once, because their names would stay in memory.</summary>
     private const int MostMissing = 1000;
 
+    /// <summary>An answer with so many batches of the tails is full, however few bytes they have.</summary>
+    private const int MostHeldBatches = 16_384;
+
     /// <summary>A fetch looks this often whether its client may still wait.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
 
@@ -28,6 +31,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
     private readonly long _began = services.Time.GetTimestamp();
     private FetchTrace? _trace = tracing?.Fetch(context, fetch.Partitions.Count);
     private int _bytes;
+    private int _heldBatches;
     private long _readableBytes;
     private bool _mustAnswerNow;
     private bool _foundPartitions;
@@ -112,7 +116,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
             await FileReaders.Shared.EnterAsync();
         }
 
-        (_bytes, _readableBytes) = (0, 0);
+        (_bytes, _heldBatches, _readableBytes) = (0, 0, 0);
         for (var i = 0; i < _slots.Length; i++)
         {
             if (HasToBeReadAgain(_slots[i]))
@@ -263,7 +267,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
         var readingSince = tracing?.Time.GetTimestamp() ?? 0;
         // Taken before the read: records that arrive in between may count twice, which wakes the fetch early. Taken after it, they could be missed.
         slot.Seen = partition.View;
-        var maxBytes = Math.Max(0, Math.Min(asked.PartitionMaxBytes, _maxBytes - _bytes));
+        var maxBytes = _heldBatches >= MostHeldBatches ? 0 : Math.Max(0, Math.Min(asked.PartitionMaxBytes, _maxBytes - _bytes));
         var read = partition.Read(new PartitionReadRequest(
             new Offset(asked.FetchOffset),
             maxBytes,
@@ -281,7 +285,8 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
         slot.Next = read.NextOffset;
         Fill(answer, read);
         Count(ref slot, read, new Offset(asked.FetchOffset), maxBytes);
-        _mustAnswerNow |= read.Error != ErrorCode.None || read.Diverging is not null;
+        _heldBatches += read.Records?.HeldBatches ?? 0;
+        _mustAnswerNow |= read.Error != ErrorCode.None || read.Diverging is not null || _heldBatches >= MostHeldBatches;
     }
 
     /// <summary>A partition that has more than the answer may hold counts as full, as in Kafka: waiting would not make it give more.</summary>

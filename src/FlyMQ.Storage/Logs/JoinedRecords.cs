@@ -24,6 +24,9 @@ internal sealed class JoinedRecords : IRecordsSource
 
     public int Length { get; private set; }
 
+    // Only the last part can be of the tail.
+    public int HeldBatches => _parts[^1].HeldBatches;
+
     /// <summary>Continues a read that ended with its segment.</summary>
     /// <param name="first">The first part. Its records belong to the returned read.</param>
     public static LogRead ReadOn(PartitionLog log, in LogRead first, Offset upTo, int maxBytes)
