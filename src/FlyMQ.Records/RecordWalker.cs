@@ -10,6 +10,8 @@ namespace FlyMQ.Records;
 /// </summary>
 public ref struct RecordWalker : IDisposable
 {
+    private const int MostBytesOfInt = 5;
+
     private readonly ReadOnlySequence<byte> _bytes;
     private readonly PieceReader? _decompressor;
     private readonly PooledBuffer? _compressed;
@@ -207,11 +209,13 @@ public ref struct RecordWalker : IDisposable
         return true;
     }
 
+    // A small number can be padded to any length. The Java client reads five bytes at most, and its consumers would never get past the batch.
     private bool TryReadInt(out int value)
     {
+        var begin = Consumed;
         var isRead = TryReadLong(out var wide);
         value = (int)wide;
-        return isRead && value == wide;
+        return isRead && value == wide && Consumed - begin <= MostBytesOfInt;
     }
 
     private bool TryReadLong(out long value)

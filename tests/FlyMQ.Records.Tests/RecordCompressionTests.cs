@@ -147,6 +147,60 @@ public class RecordCompressionTests
         Assert.Equal(RecordBatchFault.CorruptCompression, RecordCompression.TryDecompress(CompressionType.Lz4, frame, destination));
     }
 
+    [Theory]
+    [InlineData(CompressionType.Gzip)]
+    [InlineData(CompressionType.Snappy)]
+    [InlineData(CompressionType.Lz4)]
+    public void A_second_stream_or_other_bytes_after_the_first_are_a_fault_because_librdkafka_cannot_read_them(CompressionType codec)
+    {
+        var first = Compress(codec, "hello"u8);
+        Assert.All(
+            (byte[][])[[.. first, .. first], [.. first, 0], [.. first, .. first[^8..]]],
+            bytes => Assert.Equal(RecordBatchFault.CorruptCompression, FaultOf(codec, bytes)));
+    }
+
+    [Fact]
+    public void An_empty_gzip_member_before_the_records_is_a_fault()
+    {
+        byte[] empty = [0x1F, 0x8B, 8, 0, 0, 0, 0, 0, 0, 0, 3, 0, .. new byte[8]];
+        Assert.Equal(RecordBatchFault.None, FaultOf(CompressionType.Gzip, empty));
+        Assert.Equal(RecordBatchFault.CorruptCompression, FaultOf(CompressionType.Gzip, [.. empty, .. Compress(CompressionType.Gzip, "hello"u8)]));
+    }
+
+    [Fact]
+    public void Each_optional_field_of_a_gzip_header_is_read_and_each_checksum_is_verified()
+    {
+        var plain = Compress(CompressionType.Gzip, "hello"u8);
+        byte[] header = [.. plain[..3], 0x1E, .. plain[4..10], 2, 0, 0, 0, .. "name\0"u8, .. "comment\0"u8];
+        byte[] member = [.. header, .. BitConverter.GetBytes((ushort)Crc32.HashToUInt32(header)), .. plain[10..]];
+        Assert.Equal("hello"u8, Decompress(CompressionType.Gzip, member, 100));
+        foreach (var changed in Enumerable.Range(0, header.Length + 2).Concat(Enumerable.Range(member.Length - 8, 8)))
+        {
+            Assert.Equal(RecordBatchFault.CorruptCompression, FaultOf(CompressionType.Gzip, [.. member[..changed], (byte)(member[changed] ^ 0x20), .. member[(changed + 1)..]]));
+        }
+    }
+
+    [Theory]
+    [InlineData(new byte[] { 0, 0, 0, 0x80 })]
+    [InlineData(new byte[] { 1, 0, 0, 0, 0 })]
+    public void An_empty_lz4_block_is_a_fault_because_the_Java_client_cannot_read_it(byte[] block)
+    {
+        var frame = Compress(CompressionType.Lz4, "hello"u8);
+        Assert.Equal(RecordBatchFault.CorruptCompression, FaultOf(CompressionType.Lz4, [.. frame[..7], .. block, .. frame[7..]]));
+    }
+
+    [Theory]
+    [InlineData(5, RecordBatchFault.None)]
+    [InlineData(0, RecordBatchFault.None)]
+    [InlineData(4, RecordBatchFault.CorruptCompression)]
+    [InlineData(6, RecordBatchFault.CorruptCompression)]
+    public void An_lz4_frame_that_tells_its_size_must_tell_the_truth(long size, RecordBatchFault expected)
+    {
+        var frame = Compress(CompressionType.Lz4, "hello"u8);
+        byte[] descriptor = [(byte)(frame[4] | 0x08), frame[5], .. BitConverter.GetBytes(size)];
+        Assert.Equal(expected, FaultOf(CompressionType.Lz4, [.. frame[..4], .. descriptor, (byte)(XxHash32.HashToUInt32(descriptor) >> 8), .. frame[7..]]));
+    }
+
     [Fact]
     public void A_raw_block_that_would_take_more_memory_than_any_client_needs_is_not_opened()
     {
@@ -194,6 +248,19 @@ public class RecordCompressionTests
         }
 
         return stream.ToArray();
+    }
+
+    private static byte[] Compress(CompressionType codec, ReadOnlySpan<byte> bytes)
+    {
+        using var compressed = new PooledBuffer();
+        RecordCompression.Compress(codec, null, bytes, compressed);
+        return compressed.WrittenSpan.ToArray();
+    }
+
+    private static RecordBatchFault FaultOf(CompressionType codec, byte[] source)
+    {
+        using var destination = new PooledBuffer();
+        return RecordCompression.TryDecompress(codec, source, destination);
     }
 
     private static byte[] Decompress(CompressionType codec, ReadOnlySpan<byte> source, int limit)

@@ -30,6 +30,21 @@ public class RecordWalkerTests
             },
             iter: 2000);
 
+    [Theory]
+    [InlineData(5, RecordBatchFault.None)]
+    [InlineData(6, RecordBatchFault.MalformedRecords)]
+    public void A_number_may_be_padded_only_as_far_as_the_Java_client_reads(int bytesOfNumber, RecordBatchFault expected)
+    {
+        // Length, attributes, timestamp delta, offset delta, key length, value length, count of headers.
+        foreach (var padded in (int[])[0, 3, 4, 5, 6])
+        {
+            byte[] fields = [(byte)(2 * (padded == 0 ? 6 : 5 + bytesOfNumber)), 0, 0, 0, 1, 1, 0];
+            byte[] record = [.. fields[..padded], (byte)(fields[padded] | 0x80), .. Enumerable.Repeat((byte)0x80, bytesOfNumber - 2), 0, .. fields[(padded + 1)..]];
+            Assert.Equal($"{expected}", Walk(new ReadOnlySequence<byte>(record), 1)[^1]);
+            Assert.Equal($"{expected}", Walk(Pieces.Of(record, 1), 1)[^1]);
+        }
+    }
+
     private static List<string> Walk(ReadOnlySequence<byte> bytes, int count)
     {
         List<string> seen = [];

@@ -6,8 +6,8 @@ namespace FlyMQ.Records.Compression;
 
 /// <summary>
 /// The LZ4 frame format (1.6), one block at a time. Written here rather than taken from a stream class because old Kafka clients need a header checksum ignored.
-/// Content and block checksums are verified. Blocks that refer to each other and dictionaries are refused: Kafka's Java client cannot read them, and its
-/// consumers would never get past such a batch.
+/// Content and block checksums are verified. Consumers would never get past a batch that their client cannot read, so these are refused: blocks that refer to each other, dictionaries and
+/// empty blocks (Java), a wrong content size and bytes after the frame (librdkafka).
 /// </summary>
 internal sealed class Lz4Pieces(long maxBytes, Lz4HeaderChecksum headerChecksum) : PieceReader(maxBytes)
 {
@@ -31,25 +31,21 @@ internal sealed class Lz4Pieces(long maxBytes, Lz4HeaderChecksum headerChecksum)
             ReadHeader(source);
         }
 
-        while (!_ended)
+        if (_ended)
         {
-            var blockSize = ReadInt(source);
-            if (blockSize == 0)
-            {
-                _ended = true;
-                if (_contentChecksum is not null && (uint)ReadInt(source) != _contentChecksum.GetCurrentHashAsUInt32())
-                {
-                    throw Corrupt();
-                }
-            }
-            else if (ReadBlock(source, blockSize) is { IsEmpty: false } piece)
-            {
-                _contentChecksum?.Append(piece);
-                return piece;
-            }
+            return [];
         }
 
-        return [];
+        if (ReadInt(source) is not 0 and var blockSize)
+        {
+            var piece = ReadBlock(source, blockSize);
+            _contentChecksum?.Append(piece);
+            return piece;
+        }
+
+        _ended = true;
+        var isWhole = (_contentChecksum is null || (uint)ReadInt(source) == _contentChecksum.GetCurrentHashAsUInt32()) && (_frame.ContentSize == 0 || _frame.ContentSize == ReadBytes);
+        return isWhole && _position == source.Length ? [] : throw Corrupt();
     }
 
     private ReadOnlySpan<byte> ReadBlock(ReadOnlySpan<byte> source, int blockSize)
@@ -79,7 +75,7 @@ internal sealed class Lz4Pieces(long maxBytes, Lz4HeaderChecksum headerChecksum)
             block.CopyTo(target);
         }
 
-        return written < 0 ? throw Corrupt() : target[..written];
+        return written <= 0 ? throw Corrupt() : target[..written];
     }
 
     private void ReadHeader(ReadOnlySpan<byte> source)
@@ -103,7 +99,8 @@ internal sealed class Lz4Pieces(long maxBytes, Lz4HeaderChecksum headerChecksum)
             throw Corrupt();
         }
 
-        _frame = new Frame(HasBlockChecksums: (flags & 0x10) != 0, BlockMaxSize: 1 << (8 + (2 * blockSizeCode)));
+        _frame = new Frame(
+            HasBlockChecksums: (flags & 0x10) != 0, BlockMaxSize: 1 << (8 + (2 * blockSizeCode)), ContentSize: descriptorSize > 2 ? BinaryPrimitives.ReadInt64LittleEndian(source[6..]) : 0);
         _contentChecksum = (flags & 0x04) != 0 ? new XxHash32() : null;
         _block = Rent(_frame.BlockMaxSize);
         _position = 4 + descriptorSize + 1;
@@ -122,5 +119,6 @@ internal sealed class Lz4Pieces(long maxBytes, Lz4HeaderChecksum headerChecksum)
 
     private static InvalidDataException Corrupt() => new("not a whole lz4 frame");
 
-    private readonly record struct Frame(bool HasBlockChecksums, int BlockMaxSize);
+    // A content size of 0 is one that the frame does not tell.
+    private readonly record struct Frame(bool HasBlockChecksums, int BlockMaxSize, long ContentSize);
 }

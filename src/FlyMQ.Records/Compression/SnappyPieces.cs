@@ -34,16 +34,11 @@ internal sealed class SnappyPieces(long maxBytes) : PieceReader(maxBytes)
             return Decompress(source);
         }
 
+        // Only the first header is skipped. Java also skips one between blocks, but consumers with librdkafka would never get past it.
+        _position = Math.Max(_position, SnappyWriter.HeaderSize);
         while (_position < source.Length)
         {
             var rest = source[_position..];
-            // A concatenation of streams is a stream: xerial's reader skips a header between blocks.
-            if (SnappyWriter.HasHeader(rest))
-            {
-                _position += SnappyWriter.HeaderSize;
-                continue;
-            }
-
             if (!BinaryPrimitives.TryReadInt32BigEndian(rest, out var length) || length < 0 || length > rest.Length - sizeof(int))
             {
                 throw new InvalidDataException("a snappy block that is cut");

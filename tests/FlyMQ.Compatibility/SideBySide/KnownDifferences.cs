@@ -139,6 +139,14 @@ internal static class KnownDifferences
             "A batch with an unknown codec or of an old format is refused with the error for just that.",
             "Kafka answers an unknown error and an invalid record."),
         new(
+            ["wire: error of a batch that only Java reads*"], "87",
+            "Compressed records are refused unless they are exactly one gzip member, snappy stream or lz4 frame, with the right size and checksums.",
+            "Kafka takes what its Java client can read. Consumers with librdkafka would never get past such a batch, or miss records."),
+        new(
+            ["wire: error of a batch that is odd*"], "87",
+            "A batch is refused if it has unknown attributes, a delete horizon, bytes after it, lengths below −1, offsets that do not count up from 0, or a producer id without an epoch.",
+            "No client writes them, and clients read them in different ways. Kafka ignores or rewrites them."),
+        new(
             ["wire: Produce with append times:*"], "*",
             "A batch that claims to have append times is always refused.",
             "Only a broker knows them. Kafka refuses it in a topic with append times, and else takes them for create times."),

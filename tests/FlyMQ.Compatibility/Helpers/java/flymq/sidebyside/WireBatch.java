@@ -11,7 +11,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /** A record batch whose header can be made wrong. The checksum is right again after each change but that of itself. */
 final class WireBatch {
-    static final int BASE_OFFSET = 0, LENGTH = 8, MAGIC = 16, CHECKSUM = 17, ATTRIBUTES = 21, LAST_OFFSET_DELTA = 23, FIRST_SEQUENCE = 53, COUNT = 57;
+    static final int BASE_OFFSET = 0, LENGTH = 8, MAGIC = 16, CHECKSUM = 17, ATTRIBUTES = 21, LAST_OFFSET_DELTA = 23, FIRST_SEQUENCE = 53, COUNT = 57, RECORDS = 61;
     private final ByteBuffer bytes;
 
     private WireBatch(ByteBuffer bytes) {
@@ -50,6 +50,13 @@ final class WireBatch {
             bytes.putInt(CHECKSUM, (int) sum.getValue());
         }
         return this;
+    }
+
+    /** These bytes in place of its records. */
+    WireBatch withRecords(int codec, byte[]... parts) {
+        ByteBuffer all = ByteBuffer.allocate(RECORDS + Arrays.stream(parts).mapToInt(part -> part.length).sum()).put(bytes.array(), 0, RECORDS);
+        Arrays.stream(parts).forEach(all::put);
+        return new WireBatch(all).with(LENGTH, all.capacity() - LENGTH - Integer.BYTES).with(ATTRIBUTES, codec);
     }
 
     WireBatch and(WireBatch next) {

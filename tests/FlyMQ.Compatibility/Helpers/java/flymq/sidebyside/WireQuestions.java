@@ -1,7 +1,11 @@
 package flymq.sidebyside;
 
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.zip.GZIPOutputStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -37,8 +41,43 @@ final class WireQuestions {
         sequences();
         fetches();
         offsets();
-        // The last one: it is not appended everywhere.
+        // The last ones: they are not appended everywhere.
         produce("with append times", WireBatch.of(1).with(WireBatch.ATTRIBUTES, 8));
+        oddBatches();
+    }
+
+    private void oddBatches() throws Exception {
+        HexFormat hex = HexFormat.of();
+        // Records without key and value, and an lz4 frame around the first.
+        byte[] first = hex.parseHex("0c000000010100"), second = hex.parseHex("0c000002010100");
+        byte[] lz4 = hex.parseHex("04224d18604082"), block = hex.parseHex("07000080"), end = new byte[4];
+        errorOf("made by hand", WireBatch.of(2).withRecords(0, first, second));
+        errorOf("in lz4 made by hand", WireBatch.of(1).withRecords(3, lz4, block, first, end));
+        errorOf("in gzip made by hand", WireBatch.of(2).withRecords(1, gzip(first, second)));
+        errorOf("with a number of six bytes", WireBatch.of(1).withRecords(0, hex.parseHex("160000808080808000010100")));
+        errorOf("with an empty lz4 block", WireBatch.of(1).withRecords(3, lz4, hex.parseHex("00000080"), block, first, end));
+        errorOf("that only Java reads, with two gzip members", WireBatch.of(2).withRecords(1, gzip(first), gzip(second)));
+        errorOf("that only Java reads, with bytes after the lz4 frame", WireBatch.of(1).withRecords(3, lz4, block, first, end, end));
+        errorOf("that is odd, with a delete horizon", WireBatch.of(1).with(WireBatch.ATTRIBUTES, 0x40));
+        errorOf("that is odd, with an unknown attribute", WireBatch.of(1).with(WireBatch.ATTRIBUTES, 0x100));
+        errorOf("that is odd, with bytes after it", WireBatch.of(1).and(WireBatch.of(1).cut(3)));
+        errorOf("that is odd, with one offset twice", WireBatch.of(2).withRecords(0, first, first));
+        errorOf("that is odd, with a key of length -2", WireBatch.of(1).withRecords(0, hex.parseHex("0c000000030100")));
+    }
+
+    // Only the error, because the logs differ by now.
+    private void errorOf(String question, WireBatch batch) {
+        transcript.ask("wire: error of a batch " + question, () -> wire.ask(produceRequest(batch, -1, 10_000), 12).at("/responses/0/partitionResponses/0/errorCode").asInt());
+    }
+
+    private static byte[] gzip(byte[]... parts) throws IOException {
+        ByteArrayOutputStream compressed = new ByteArrayOutputStream();
+        try (GZIPOutputStream stream = new GZIPOutputStream(compressed)) {
+            for (byte[] part : parts) {
+                stream.write(part);
+            }
+        }
+        return compressed.toByteArray();
     }
 
     private void batches() {
