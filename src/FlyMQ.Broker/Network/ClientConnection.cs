@@ -1,8 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.IO.Pipelines;
 using System.Net.Sockets;
-using System.Threading.Channels;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
@@ -16,19 +14,13 @@ namespace FlyMQ.Broker.Network;
 
 /// <summary>
 /// One client's connection, which starts requests in order and answers them in order. It has two loops. The receive loop starts each request, and writes the answer if there is one at
-/// once. Otherwise it passes the request to the answer loop, which waits for the answer. Meanwhile the receive loop may start further produces. Any other request waits until all
-/// before it are answered, so a connection holds only one such response. The answer loop owns the output while it has requests, otherwise the receive loop does.
+/// once. Otherwise it passes the request to the loop of the <see cref="AnswerQueue"/>, which waits for the answer. Meanwhile the receive loop may start further produces. Any other request waits until all
+/// before it are answered, so a connection holds only one such response.
 /// </summary>
 internal sealed class ClientConnection
 {
     // Requests up to this size fit into the connection's receive buffer.
     private const int UnchargedRequestBytes = BlockPool.BlockBytes;
-
-    /// <summary>
-    /// The memory that the answers of started requests may take together. A request whose answer would take more waits until all before it are sent. A client that does not read can have as
-    /// many answers waiting as requests in flight.
-    /// </summary>
-    private const int MaxPendingBytes = 256 << 10;
 
     /// <summary>How long a client may take to read its last answers before the broker closes the connection.</summary>
     public static readonly TimeSpan LastAnswersTimeout = TimeSpan.FromSeconds(1);
@@ -46,16 +38,11 @@ internal sealed class ClientConnection
     private readonly NetworkEvents _events;
     private readonly TimeProvider _time;
     private readonly ResponseWriter _output;
-    private readonly TransferProgress _progress;
-    private readonly Channel<Pending> _pending;
+    private readonly AnswerQueue _answers;
+    private readonly LargeRequestReader _large;
     private readonly CancellationTokenSource _ending = new();
     private readonly CancellationTokenSource _receiving = new();
-    private volatile RequestMemory.Share? _arriving;
-    private TaskCompletionSource? _allAnswered;
-    private int _pendingCount;
-    private long _pendingBytes;
     private int _handling;
-    private int _waitingForMemory;
     private long _handled;
     private long _partReceivedAt;
     private long _lastActive;
@@ -79,23 +66,23 @@ internal sealed class ClientConnection
         _lastActive = _time.GetTimestamp();
         var patience = TimeSpan.FromMilliseconds(limits.RequestStallMs);
         _output = new ResponseWriter(SocketWriter.OutputOf(connection, services.Blocks), client, services, patience, _ending.Token);
-        _progress = new TransferProgress(_time, patience);
-        _pending = Channel.CreateBounded<Pending>(new BoundedChannelOptions(limits.MaxInFlightRequests) { SingleReader = true, SingleWriter = true });
+        _answers = new AnswerQueue(_output, limits.MaxInFlightRequests, _time, EndAsync, _ending.Token);
+        _large = new LargeRequestReader(this, connection.Transport.Input, _answers, _memory, new TransferProgress(_time, patience), _ending.Token, _receiving.Token);
     }
 
     public ClientInfo Client => _client;
 
     /// <summary>Requests that are started and not answered yet.</summary>
-    public int InFlight => Volatile.Read(ref _handling) + Volatile.Read(ref _pendingCount);
+    public int InFlight => Volatile.Read(ref _handling) + _answers.Count;
 
     /// <summary>One side has ended the connection, or it has failed. Its loops are about to end.</summary>
     public bool IsEnding => _ending.IsCancellationRequested;
 
     /// <summary>The client waits for the broker, or is in the middle of a large request.</summary>
-    public bool IsBusy => _progress.IsMoving || InFlight > 0 || Volatile.Read(ref _waitingForMemory) > 0;
+    public bool IsBusy => _large.IsBusy || InFlight > 0;
 
     /// <summary>The time since the last answer.</summary>
-    public TimeSpan Idle => _time.GetElapsedTime(Volatile.Read(ref _lastActive));
+    public TimeSpan Idle => _time.GetElapsedTime(Math.Max(Volatile.Read(ref _lastActive), _answers.LastSentAt));
 
     /// <summary>Null in tests without one.</summary>
     public Socket? Socket => _connection.Features.Get<IConnectionSocketFeature>()?.Socket;
@@ -104,18 +91,21 @@ internal sealed class ClientConnection
     public long Handled => Volatile.Read(ref _handled);
 
     /// <summary>Others wait for memory that the client's next request has taken. It goes on when the client has read the answers before it.</summary>
-    public bool HoldsUpByNotReading => _arriving is { Bytes: > 0 } && _memory.HasWaitingRequests;
+    public bool HoldsUpByNotReading => _large.HoldsUpOthers;
 
     /// <summary>The client is too slow with a large request, or holds memory with a part of a small one while it is short. Read once a second, by the heartbeat only.</summary>
-    public bool HasStalledRequest => _progress.HasStalled(_memory.HasWaitingRequests, _arriving is { HoldsUpAll: true })
+    public bool HasStalledRequest => _large.HasStalled
         || (_services.ConnectionMemory.IsShort && !IsBusy && Volatile.Read(ref _partReceivedAt) is not 0 and var since && _time.GetElapsedTime(since).TotalMilliseconds > _limits.RequestStallMs);
+
+    /// <summary>The heartbeat has found the request too slow that is arriving.</summary>
+    public bool IsStalled => _stalled;
 
     /// <summary>Serves the client until one side ends it. Never throws.</summary>
     public async Task RunAsync()
     {
         using var closed = _connection.ConnectionClosed.UnsafeRegister(static state => ((CancellationTokenSource)state!).Cancel(), _ending);
         _connection.Features.Get<IConnectionHeartbeatFeature>()?.OnHeartbeat(static state => ((ConnectionHeartbeat)state).Beat(), new ConnectionHeartbeat(this, _connection, _output, _limits, _services));
-        var answering = AnswerPendingAsync();
+        var answering = _answers.RunAsync();
         try
         {
             await ReceiveAsync().ConfigureAwait(false);
@@ -125,7 +115,7 @@ internal sealed class ClientConnection
             Report(e, "receiving");
         }
 
-        _pending.Writer.TryComplete();
+        _answers.Complete();
         await answering.ConfigureAwait(false);
         var isOver = await TrySendLastAsync().ConfigureAwait(false);
         await _ending.CancelAsync().ConfigureAwait(false);
@@ -181,7 +171,7 @@ internal sealed class ClientConnection
             {
                 // Nothing of the client is left to wait behind its next fetch.
                 _client.MayWait = true;
-                await FlushIfOwnerAsync().ConfigureAwait(false);
+                await _answers.FlushIfOwnerAsync().ConfigureAwait(false);
                 result = await input.ReadAsync().ConfigureAwait(false);
                 _turnBegan = _time.GetTimestamp();
             }
@@ -223,7 +213,7 @@ internal sealed class ClientConnection
                 // Nothing else is marked as examined, so that the next read returns at once with what is here.
                 input.AdvanceTo(buffer.Start, buffer.GetPosition(Math.Max(Frame.SizePrefix, examined)));
                 examined = 0;
-                await ReceiveLargeAsync(input, large).ConfigureAwait(false);
+                await ReceiveLargeAsync(large).ConfigureAwait(false);
                 if (_failed)
                 {
                     return;
@@ -258,131 +248,32 @@ internal sealed class ClientConnection
             }
         }
 
-        await FlushIfOwnerAsync().ConfigureAwait(false);
+        await _answers.FlushIfOwnerAsync().ConfigureAwait(false);
     }
 
     /// <summary>Reads a large request as fast as there is memory for its bytes, and starts it when all have arrived.</summary>
-    private async ValueTask ReceiveLargeAsync(PipeReader input, int size)
+    private async ValueTask ReceiveLargeAsync(int size)
     {
-        await FlushIfOwnerAsync().ConfigureAwait(false);
+        await _answers.FlushIfOwnerAsync().ConfigureAwait(false);
         using var share = _memory.Begin();
         Volatile.Write(ref _partReceivedAt, 0);
-        _arriving = share;
         (_stalled, _leavesMuch) = (false, false);
-        _progress.Begin();
-        // The answer is estimated again whenever twice as much of the request is here. A client may send its bytes one by one.
-        var estimatedFrom = Frame.SizePrefix + sizeof(short);
         try
         {
-            while (true)
+            if (await _large.ReadAsync(size, share, _dispatcher).ConfigureAwait(false) is { } frame)
             {
-                var result = await input.ReadAsync().ConfigureAwait(false);
-                var buffer = result.Buffer;
-                var received = (int)Math.Min(buffer.Length, Frame.SizePrefix + size);
-                if (received == Frame.SizePrefix + size)
-                {
-                    _progress.End();
-                    share.StopGrowing();
-                    await ServeAsync(buffer.Slice(Frame.SizePrefix, size), _time.GetTimestamp(), share).ConfigureAwait(false);
-                    _isFrameGivenBack = false;
-                    return;
-                }
-
-                var waitsForAnswers = false;
-                if (received >= estimatedFrom && Volatile.Read(ref _pendingCount) != 0)
-                {
-                    waitsForAnswers = !MayStartBeforeAnswers(_dispatcher.AnswerBytes(buffer.Slice(Frame.SizePrefix), MaxPendingBytes));
-                    estimatedFrom = (int)Math.Min(2L * received, int.MaxValue);
-                }
-
-                input.AdvanceTo(buffer.Start, buffer.End);
-                if (waitsForAnswers)
-                {
-                    // The request is handled after all before it are answered, and the client may not read their answers. Until then its bytes would take others' room.
-                    _progress.End();
-                    share.StopGrowing();
-                    await AllAnsweredAsync().ConfigureAwait(false);
-                    share.GoOn();
-                    _progress.Begin();
-                }
-
-                if (_draining)
-                {
-                    return;
-                }
-
-                if (_stalled)
-                {
-                    throw new CloseConnectionException($"A request of {size} bytes arrives too slowly: {received - Frame.SizePrefix} of them are here.");
-                }
-
-                if (result.IsCompleted)
-                {
-                    throw new CloseConnectionException($"The connection ended after {received} of the {Frame.SizePrefix + size} bytes of a request.");
-                }
-
-                _progress.Moved(received - share.Bytes, received);
-                var room = share.GrowAsync(received - share.Bytes, CancellationToken.None);
-                if (!room.IsCompletedSuccessfully)
-                {
-                    await WaitForMemoryAsync(room.AsTask(), input, received, Frame.SizePrefix + size).ConfigureAwait(false);
-                }
+                await ServeAsync(frame, _time.GetTimestamp(), share).ConfigureAwait(false);
+                _isFrameGivenBack = false;
             }
         }
         finally
         {
-            _progress.End();
             // A request that turns out malformed at its end leaves as much behind.
             if (_leavesMuch)
             {
                 _memory.Leftovers.Look();
             }
         }
-    }
-
-    /// <summary>
-    /// Waits until more of a large request may be read, or the broker stops. A client that has gone is not waited for if it left in the middle of the request. If all of the request is here,
-    /// it is handled like any other: a producer without acks sends its last records and goes.
-    /// </summary>
-    private async ValueTask WaitForMemoryAsync(Task room, PipeReader input, int received, int frameBytes)
-    {
-        // The client waits for the broker here: it is not idle.
-        _progress.End();
-        Volatile.Write(ref _waitingForMemory, 1);
-        using (var interrupted = CancellationTokenSource.CreateLinkedTokenSource(_ending.Token, _receiving.Token))
-        {
-            await room.WaitAsync(interrupted.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        if (!room.IsCompleted && HasLeftWithin(frameBytes))
-        {
-            throw new CloseConnectionException($"The client has gone after {received} of the {frameBytes} bytes of a request.");
-        }
-
-        if (!room.IsCompleted && !EndsWithin(input, received, frameBytes))
-        {
-            await room.WaitAsync(_receiving.Token).ConfigureAwait(false);
-        }
-
-        Volatile.Write(ref _waitingForMemory, 0);
-        _progress.Begin();
-    }
-
-    /// <summary>Whether the system says that the client has gone in the middle of a request. The transport does not notice it while it waits for the bytes before to be read.</summary>
-    private bool HasLeftWithin(int frameBytes) =>
-        Socket is { } socket && Peers.HasGone(socket) && Peers.TrafficOf(socket) is { } traffic && traffic.Received - _handled < frameBytes;
-
-    /// <summary>Whether the client has ended the connection in the middle of a request.</summary>
-    private static bool EndsWithin(PipeReader input, int received, int frameBytes)
-    {
-        if (!input.TryRead(out var result))
-        {
-            return false;
-        }
-
-        // The rest counts as not seen, so that the next read returns at once with it.
-        input.AdvanceTo(result.Buffer.Start, result.Buffer.GetPosition(received));
-        return result.IsCompleted && result.Buffer.Length < frameBytes;
     }
 
     private bool TryReadSize(in ReadOnlySequence<byte> buffer, out int size)
@@ -411,10 +302,10 @@ internal sealed class ClientConnection
         {
             if (await StartAsync(frame, arrivedAt, share).ConfigureAwait(false) is { } started)
             {
-                await AnswerAsync(started).ConfigureAwait(false);
+                await _answers.AddAsync(started).ConfigureAwait(false);
                 if (started.Request.Context is { PauseMs: > 0 and var pauseMs })
                 {
-                    await FlushIfOwnerAsync().ConfigureAwait(false);
+                    await _answers.FlushIfOwnerAsync().ConfigureAwait(false);
                     if (!_isFrameGivenBack)
                     {
                         // The request is done, and thousands of clients may pause.
@@ -433,7 +324,7 @@ internal sealed class ClientConnection
 
         if (_time.GetElapsedTime(_turnBegan) > Turn)
         {
-            await FlushIfOwnerAsync().ConfigureAwait(false);
+            await _answers.FlushIfOwnerAsync().ConfigureAwait(false);
             await Task.Yield();
             _turnBegan = _time.GetTimestamp();
         }
@@ -451,19 +342,19 @@ internal sealed class ClientConnection
 
     /// <param name="share">The memory that a large request is charged for. It is given back with the frame.</param>
     /// <returns>Null when the request was dropped, or has failed and the connection has to end.</returns>
-    private async ValueTask<Pending?> StartAsync(ReadOnlySequence<byte> frame, long arrivedAt, RequestMemory.Share? share)
+    private async ValueTask<AnswerQueue.Pending?> StartAsync(ReadOnlySequence<byte> frame, long arrivedAt, RequestMemory.Share? share)
     {
-        var chargedBytes = Math.Max(MaxPendingBytes, frame.Length);
+        var chargedBytes = Math.Max(AnswerQueue.MostBytes, frame.Length);
         var answerBytes = _dispatcher.AnswerBytes(frame, chargedBytes);
-        if (Volatile.Read(ref _pendingCount) != 0 && !MayStartBeforeAnswers(answerBytes))
+        if (!_answers.HasRoomFor(answerBytes))
         {
-            await AllAnsweredAsync().ConfigureAwait(false);
+            await _answers.AllAnsweredAsync().ConfigureAwait(false);
         }
 
         if (answerBytes is null)
         {
             // The client may never take the earlier answers. A request that was done meanwhile would hold records and objects that nobody counts. Only the answers of produces are counted.
-            await FlushIfOwnerAsync().ConfigureAwait(false);
+            await _answers.FlushIfOwnerAsync().ConfigureAwait(false);
         }
 
         share?.BeginHandling();
@@ -484,7 +375,7 @@ internal sealed class ClientConnection
         else
         {
             // Earlier answers must not wait for this request.
-            await FlushIfOwnerAsync().ConfigureAwait(false);
+            await _answers.FlushIfOwnerAsync().ConfigureAwait(false);
             try
             {
                 started = await dispatched.Started.ConfigureAwait(false);
@@ -516,14 +407,14 @@ internal sealed class ClientConnection
             context.Quotas.Count(context, dispatched.Api.Key);
         }
 
-        return new Pending(dispatched, started.Answer, (answerBytes ?? 0) + started.ExtraBytes);
+        return new AnswerQueue.Pending(dispatched, started.Answer, (answerBytes ?? 0) + started.ExtraBytes);
     }
 
     /// <returns>Null when the request was dropped. What its client sent after it is carried out all the same, such as a last commit.</returns>
     private async ValueTask<Dispatched?> DispatchInTurnAsync(RequestTurns.Line line, ReadOnlySequence<byte> frame, long arrivedAt, RequestMemory.Share? share)
     {
         // Earlier answers do not wait with it.
-        await FlushIfOwnerAsync().ConfigureAwait(false);
+        await _answers.FlushIfOwnerAsync().ConfigureAwait(false);
         using var inLine = line.Enter(frame.Length, _client.Network, RequestDispatcher.KeyOf(frame));
         if (await line.Turns.TryTakeAsync(frame.Length, _client.Network, line.EndsWithClient ? _ending.Token : CancellationToken.None).ConfigureAwait(false) is not { } taken)
         {
@@ -553,10 +444,6 @@ internal sealed class ClientConnection
         return await turn.EndAsync(dispatched).ConfigureAwait(false);
     }
 
-    /// <summary>Whether a request may start while answers before it are not sent yet.</summary>
-    /// <param name="answerBytes">The memory of its own answer. Null if it is not pipelined.</param>
-    private bool MayStartBeforeAnswers(long? answerBytes) => answerBytes is { } bytes && Volatile.Read(ref _pendingBytes) + bytes <= MaxPendingBytes;
-
     private Dispatched Dispatch(in ReadOnlySequence<byte> frame, long arrivedAt, RequestMemory.Share? share, RequestTurn? turn)
     {
         var dispatched = _dispatcher.Start(frame, _client, arrivedAt, turn, _ending.Token);
@@ -576,77 +463,6 @@ internal sealed class ClientConnection
         share?.Dispose();
     }
 
-    private async ValueTask AnswerAsync(Pending started)
-    {
-        if (Volatile.Read(ref _pendingCount) == 0 && started.Answer.IsCompletedSuccessfully)
-        {
-            await _output.WriteAsync(started.Request, started.Answer.Result, started.Request.Context?.Times.HandledAt ?? 0).ConfigureAwait(false);
-            return;
-        }
-
-        await FlushIfOwnerAsync().ConfigureAwait(false);
-        Interlocked.Add(ref _pendingBytes, started.AnswerBytes);
-        Interlocked.Increment(ref _pendingCount);
-        await _pending.Writer.WriteAsync(started).ConfigureAwait(false);
-    }
-
-    /// <summary>The answer loop. Never throws.</summary>
-    private async Task AnswerPendingAsync()
-    {
-        var reader = _pending.Reader;
-        while (await reader.WaitToReadAsync().ConfigureAwait(false))
-        {
-            var (answered, bytes) = (0, 0L);
-            while (reader.TryRead(out var pending))
-            {
-                if (answered > 0 && !pending.Answer.IsCompleted)
-                {
-                    await SendAnsweredAsync(answered, bytes).ConfigureAwait(false);
-                    (answered, bytes) = (0, 0);
-                }
-
-                answered++;
-                bytes += pending.AnswerBytes;
-                try
-                {
-                    var response = await pending.Answer.ConfigureAwait(false);
-                    if (_ending.IsCancellationRequested)
-                    {
-                        response?.Dispose();
-                        continue;
-                    }
-
-                    await _output.WriteAsync(pending.Request, response, _time.GetTimestamp()).ConfigureAwait(false);
-                }
-                catch (Exception e)
-                {
-                    await EndAsync(e, pending.Request.Api.Name).ConfigureAwait(false);
-                }
-            }
-
-            await SendAnsweredAsync(answered, bytes).ConfigureAwait(false);
-        }
-    }
-
-    private async ValueTask SendAnsweredAsync(int count, long bytes)
-    {
-        try
-        {
-            if (!_ending.IsCancellationRequested)
-            {
-                await _output.FlushAsync().ConfigureAwait(false);
-            }
-        }
-        catch (Exception e)
-        {
-            await EndAsync(e, "sending").ConfigureAwait(false);
-        }
-
-        Volatile.Write(ref _lastActive, _time.GetTimestamp());
-        Interlocked.Add(ref _pendingBytes, -bytes);
-        Answered(count);
-    }
-
     private async ValueTask EndAsync(Exception e, string api)
     {
         Report(e, api);
@@ -654,30 +470,6 @@ internal sealed class ClientConnection
         // The receive loop may be waiting for bytes that never arrive.
         Drain();
     }
-
-    /// <summary>Called by the answer loop when it has sent responses. After the last one the output belongs to the receive loop again.</summary>
-    private void Answered(int count)
-    {
-        if (Interlocked.Add(ref _pendingCount, -count) == 0)
-        {
-            Interlocked.Exchange(ref _allAnswered, null)?.SetResult();
-        }
-    }
-
-    private async ValueTask AllAnsweredAsync()
-    {
-        var answered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Interlocked.Exchange(ref _allAnswered, answered);
-        // The answer loop may have sent the last response before the field was set, and then completes nothing.
-        if (Volatile.Read(ref _pendingCount) != 0)
-        {
-            await answered.Task.ConfigureAwait(false);
-        }
-    }
-
-    /// <summary>Called by the receive loop. Sends what it has written, if it owns the output.</summary>
-    private ValueTask FlushIfOwnerAsync()
-        => _output.HasUnflushed && Volatile.Read(ref _pendingCount) == 0 ? _output.FlushAsync() : ValueTask.CompletedTask;
 
     /// <summary>
     /// Sends the answers that are left, and waits until the client's socket has taken them. Without the time-out a client that does not read would keep a socket that nobody counts any
@@ -705,7 +497,7 @@ internal sealed class ClientConnection
         {
             try
             {
-                await FlushIfOwnerAsync().ConfigureAwait(false);
+                await _answers.FlushIfOwnerAsync().ConfigureAwait(false);
                 await _connection.DisposeAsync().ConfigureAwait(false);
             }
             finally
@@ -750,6 +542,4 @@ internal sealed class ClientConnection
                 break;
         }
     }
-
-    private readonly record struct Pending(Dispatched Request, ValueTask<IResponseMessage?> Answer, long AnswerBytes);
 }

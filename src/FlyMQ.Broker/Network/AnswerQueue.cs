@@ -1,0 +1,135 @@
+using System.Threading.Channels;
+using FlyMQ.Broker.Dispatch;
+using FlyMQ.Protocol.Messages;
+
+namespace FlyMQ.Broker.Network;
+
+/// <summary>
+/// The requests of one connection that are started and not answered yet. The receive loop adds them, and the answer loop (<see cref="RunAsync"/>) sends their answers in order. The answer loop owns
+/// the output while it has requests, otherwise the receive loop does.
+/// </summary>
+/// <param name="output">Writes the answers.</param>
+/// <param name="mostRequests">The receive loop waits while there are so many.</param>
+/// <param name="time">The broker's clock.</param>
+/// <param name="fail">Is told of an error and of what was being done. It ends the connection.</param>
+/// <param name="ending">Cancelled when no answer is sent any more.</param>
+internal sealed class AnswerQueue(ResponseWriter output, int mostRequests, TimeProvider time, Func<Exception, string, ValueTask> fail, CancellationToken ending)
+{
+    /// <summary>
+    /// The memory that the answers of started requests may take together. A request whose answer would take more waits until all before it are sent. A client that does not read can have as
+    /// many answers waiting as requests in flight.
+    /// </summary>
+    public const int MostBytes = 256 << 10;
+
+    private readonly Channel<Pending> _pending = Channel.CreateBounded<Pending>(new BoundedChannelOptions(mostRequests) { SingleReader = true, SingleWriter = true });
+    private TaskCompletionSource? _allAnswered;
+    private int _count;
+    private long _bytes;
+    private long _lastSentAt = long.MinValue;
+
+    /// <summary>Any thread may read it.</summary>
+    public int Count => Volatile.Read(ref _count);
+
+    /// <summary>When the answer loop last sent answers. Any thread may read it.</summary>
+    public long LastSentAt => Volatile.Read(ref _lastSentAt);
+
+    /// <summary>Whether a request may start now, although answers before it may not be sent yet.</summary>
+    /// <param name="answerBytes">The memory of its own answer. Null if it is not pipelined.</param>
+    public bool HasRoomFor(long? answerBytes) => Count == 0 || (answerBytes is { } bytes && Volatile.Read(ref _bytes) + bytes <= MostBytes);
+
+    /// <summary>Writes the answer if it is there and is the next one. Otherwise passes the request to the answer loop.</summary>
+    public async ValueTask AddAsync(Pending started)
+    {
+        if (Count == 0 && started.Answer.IsCompletedSuccessfully)
+        {
+            await output.WriteAsync(started.Request, started.Answer.Result, started.Request.Context?.Times.HandledAt ?? 0).ConfigureAwait(false);
+            return;
+        }
+
+        await FlushIfOwnerAsync().ConfigureAwait(false);
+        Interlocked.Add(ref _bytes, started.AnswerBytes);
+        Interlocked.Increment(ref _count);
+        await _pending.Writer.WriteAsync(started, CancellationToken.None).ConfigureAwait(false);
+    }
+
+    /// <summary>No further request comes. The answer loop ends after those that it has.</summary>
+    public void Complete() => _pending.Writer.TryComplete();
+
+    /// <summary>Called by the receive loop. Sends what it has written, if it owns the output.</summary>
+    public ValueTask FlushIfOwnerAsync() => output.HasUnflushed && Count == 0 ? output.FlushAsync() : ValueTask.CompletedTask;
+
+    /// <summary>Called by the receive loop. Completes when it owns the output again.</summary>
+    public async ValueTask AllAnsweredAsync()
+    {
+        var answered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Interlocked.Exchange(ref _allAnswered, answered);
+        // The answer loop may have sent the last response before the field was set, and then completes nothing.
+        if (Count != 0)
+        {
+            await answered.Task.ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>The answer loop. Never throws.</summary>
+    public async Task RunAsync()
+    {
+        var reader = _pending.Reader;
+        while (await reader.WaitToReadAsync(CancellationToken.None).ConfigureAwait(false))
+        {
+            var (answered, bytes) = (0, 0L);
+            while (reader.TryRead(out var pending))
+            {
+                if (answered > 0 && !pending.Answer.IsCompleted)
+                {
+                    await SendAnsweredAsync(answered, bytes).ConfigureAwait(false);
+                    (answered, bytes) = (0, 0);
+                }
+
+                answered++;
+                bytes += pending.AnswerBytes;
+                try
+                {
+                    var response = await pending.Answer.ConfigureAwait(false);
+                    if (ending.IsCancellationRequested)
+                    {
+                        response?.Dispose();
+                        continue;
+                    }
+
+                    await output.WriteAsync(pending.Request, response, time.GetTimestamp()).ConfigureAwait(false);
+                }
+                catch (Exception e)
+                {
+                    await fail(e, pending.Request.Api.Name).ConfigureAwait(false);
+                }
+            }
+
+            await SendAnsweredAsync(answered, bytes).ConfigureAwait(false);
+        }
+    }
+
+    private async ValueTask SendAnsweredAsync(int count, long bytes)
+    {
+        try
+        {
+            if (!ending.IsCancellationRequested)
+            {
+                await output.FlushAsync().ConfigureAwait(false);
+            }
+        }
+        catch (Exception e)
+        {
+            await fail(e, "sending").ConfigureAwait(false);
+        }
+
+        Volatile.Write(ref _lastSentAt, time.GetTimestamp());
+        Interlocked.Add(ref _bytes, -bytes);
+        if (Interlocked.Add(ref _count, -count) == 0)
+        {
+            Interlocked.Exchange(ref _allAnswered, null)?.SetResult();
+        }
+    }
+
+    /// <summary>A request that has started.</summary>
+    internal readonly record struct Pending(Dispatched Request, ValueTask<IResponseMessage?> Answer, long AnswerBytes);
+}
