@@ -228,7 +228,9 @@ public sealed class KafkaBroker : IAsyncDisposable
             await _parts.Audit.RecordOnDiskAsync(new AuditEvent(AuditType.ClusterJoin, AuditOrigin.Broker, $"Broker:{_parts.NodeId}", "Register")).ConfigureAwait(false);
         }
 
+        var rules = _parts.Authorizer?.CatchUpAsync() ?? Task.CompletedTask;
         await _local.StartAsync(cancellation).ConfigureAwait(false);
+        await rules.WaitAsync(cancellation).ConfigureAwait(false);
         _arrivals.Start();
         _listeners.Open();
         _canary?.Start(Bound[0][0]);
@@ -340,8 +342,8 @@ public sealed class KafkaBroker : IAsyncDisposable
             .Add(new OffsetForLeaderEpochHandler(_partitions))
             .Add(new DescribeProducersHandler(_partitions))
             .Add(new DescribeAclsHandler(parts.Metadata, parts.Authorizer is not null))
-            .Add(Traced(new CreateAclsHandler(parts.Metadata, aclChanges, parts.Authorizer is not null, Guid.NewGuid)))
-            .Add(Traced(new DeleteAclsHandler(parts.Metadata, aclChanges, parts.Authorizer is not null, Guid.NewGuid)))
+            .Add(Traced(new CreateAclsHandler(parts.Metadata, aclChanges, parts.Authorizer, Guid.NewGuid)))
+            .Add(Traced(new DeleteAclsHandler(parts.Metadata, aclChanges, parts.Authorizer, Guid.NewGuid)))
             .Add(new SaslHandshakeHandler())
             .Add(new SaslAuthenticateHandler())
             .Add(new CreateDelegationTokenHandler())

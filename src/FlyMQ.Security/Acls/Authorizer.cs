@@ -6,25 +6,37 @@ using FlyMQ.Metadata.Acls;
 namespace FlyMQ.Security.Acls;
 
 /// <summary>
-/// Decides who may do what, as Kafka's StandardAuthorizer does: super users, then rules that deny, then rules that allow. It always decides by the rules of the image that
-/// holds now, so a rule is in force once its creation is answered. Thread-safe.
+/// Decides who may do what, as Kafka's StandardAuthorizer does: super users, then rules that deny, then rules that allow. A hundred thousand rules take seconds to compile,
+/// and the rules from before a change hold meanwhile. So a handler that changes rules awaits <see cref="CatchUpAsync"/> before it answers. Thread-safe.
 /// </summary>
 public sealed class Authorizer(AuthorizerOptions options, Func<ClusterImage> image)
 {
     // The name that Kafka asks about, to find out whether a client needs no rule.
     private const string NobodysName = "hardcode";
 
+    /// <summary>Up to so many rules are compiled in a millisecond or two, by the thread that asks.</summary>
+    private const int FewRules = 100;
+
     private readonly FrozenSet<Principal> _superUsers = options.SuperUsers.ToFrozenSet();
-    private readonly Lock _compiling = new();
-    private AclIndex _index = AclIndex.Compile([], options.OfRoles);
+    private readonly SemaphoreSlim _compiling = new(1);
+    private volatile AclIndex? _index;
 
     /// <summary>The compiled rules. Each change of a rule makes a new object, so callers can keep decisions as long as the object is the same.</summary>
     public AclIndex Index
     {
         get
         {
-            var index = Volatile.Read(ref _index);
-            return ReferenceEquals(index.Rules, image().Acls) ? index : Compile();
+            if (_index is null)
+            {
+                // No earlier rules can hold meanwhile. A broker has them compiled before it serves.
+                CatchUpAsync().GetAwaiter().GetResult();
+            }
+            else if (!ReferenceEquals(_index.Rules, image().Acls) && _compiling.CurrentCount > 0)
+            {
+                _ = CatchUpAsync();
+            }
+
+            return _index!;
         }
     }
 
@@ -45,18 +57,25 @@ public sealed class Authorizer(AuthorizerOptions options, Func<ClusterImage> ima
     public bool AllowsAny(Principal principal, IPAddress host, AclOperation operation, AclResourceType type) =>
         Allowed(principal, host, type, NobodysName).Contains(operation) || Index.AllowsAny(principal, host, operation, type);
 
-    // Once for each change, however many clients ask meanwhile.
-    private AclIndex Compile()
+    /// <summary>Completes when the rules of the image that holds now are in force. They are compiled once, however many callers wait.</summary>
+    public async Task CatchUpAsync()
     {
-        lock (_compiling)
+        await _compiling.WaitAsync().ConfigureAwait(false);
+        try
         {
             var rules = image().Acls;
-            if (!ReferenceEquals(_index.Rules, rules))
+            if (!ReferenceEquals(_index?.Rules, rules))
             {
-                Volatile.Write(ref _index, AclIndex.Compile(rules, options.OfRoles));
+                _index = rules.Count <= FewRules
+                    ? Compile()
+                    : await Task.Factory.StartNew(Compile, CancellationToken.None, TaskCreationOptions.LongRunning | TaskCreationOptions.RunContinuationsAsynchronously, TaskScheduler.Default).ConfigureAwait(false);
             }
 
-            return _index;
+            AclIndex Compile() => AclIndex.Compile(rules, options.OfRoles);
+        }
+        finally
+        {
+            _compiling.Release();
         }
     }
 }

@@ -1,4 +1,5 @@
 using FlyMQ.Broker.Tests.Authorization;
+using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Security;
@@ -38,6 +39,24 @@ public sealed class AclApisTests(GuardedBroker broker) : IClassFixture<GuardedBr
         });
         Assert.Equal(["User:ben", "", "User:anna User:ben"], deleted.FilterResults.Select(f => string.Join(' ', f.MatchingAcls.Select(a => a.Principal))));
         Assert.DoesNotContain(broker.Metadata.Image.Acls, a => a.ResourceName == "orders");
+    }
+
+    [Fact]
+    public async Task A_change_is_in_force_when_it_is_answered_also_among_many_rules()
+    {
+        await using var client = await broker.ConnectAsync();
+        await client.CreateAsync("among-many");
+        await client.AskAsync(new CreateAclsRequest { Creations = [.. Enumerable.Range(0, 5000).Select(i => Rule($"User:{i}", "many"))] });
+        var denial = Rule("User:ANONYMOUS", "among-many");
+        (denial.Operation, denial.PermissionType) = ((sbyte)AclOperation.Write, (sbyte)AclPermission.Deny);
+
+        await client.AskAsync(new CreateAclsRequest { Creations = [denial] });
+        Assert.Equal(ErrorCode.TopicAuthorizationFailed, (await client.ProduceAsync("among-many", Batches.Of("a"))).ErrorCode);
+        await DeleteAsync("among-many");
+        Assert.Equal(ErrorCode.None, (await client.ProduceAsync("among-many", Batches.Of("a"))).ErrorCode);
+        await DeleteAsync("many");
+
+        Task DeleteAsync(string name) => client.AskAsync(new DeleteAclsRequest { Filters = [new() { ResourceTypeFilter = 2, ResourceNameFilter = name, Operation = 1, PermissionType = 1 }] });
     }
 
     [Theory]

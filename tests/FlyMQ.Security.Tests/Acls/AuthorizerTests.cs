@@ -55,6 +55,31 @@ public class AuthorizerTests
         Assert.False(MayWrite());
     }
 
+    /// <summary>The thread that asked compiled them, and all others waited: seconds for each change.</summary>
+    [Fact]
+    public async Task Many_rules_are_compiled_on_another_thread_and_the_old_ones_hold_meanwhile()
+    {
+        var quorum = new InMemoryMetadataQuorum();
+        var authorizer = new Authorizer(new AuthorizerOptions([]), () => quorum.Image);
+        await CreateAsync("old");
+        Assert.True(MayWrite("old-0"));
+
+        await CreateAsync("new");
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        Assert.True(MayWrite("old-0"));
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 100_000);
+        await authorizer.CatchUpAsync();
+        Assert.True(MayWrite("new-0"));
+
+        bool MayWrite(string topic) => authorizer.Allowed(Principal.User("alice"), Local, AclResourceType.Topic, topic).Contains(AclOperation.Write);
+
+        async Task CreateAsync(string prefix)
+        {
+            var rules = Enumerable.Range(0, 2000).Select(i => new AclRule(AclResourceType.Topic, $"{prefix}-{i}", AclPatternType.Literal, "User:alice", "*", AclOperation.Write, AclPermission.Allow));
+            Assert.True((await quorum.ProposeAsync(new CreateAcls(Guid.NewGuid(), [.. rules]), TestContext.Current.CancellationToken)).IsOk);
+        }
+    }
+
     [Theory]
     [InlineData("admin", "Read Write Create Delete Alter Describe ClusterAction DescribeConfigs AlterConfigs IdempotentWrite CreateTokens DescribeTokens TwoPhaseCommit", true)]
     [InlineData("producer", "Write Create Describe", false)]

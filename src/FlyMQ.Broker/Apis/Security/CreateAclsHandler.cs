@@ -5,13 +5,14 @@ using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Security;
+using FlyMQ.Security.Acls;
 using Result = FlyMQ.Protocol.Messages.Security.CreateAclsResponse.AclCreationResult;
 
 namespace FlyMQ.Broker.Apis.Security;
 
 /// <summary>CreateAcls (KIP-140): each rule for itself. A rule that exists already is no error. The rules are in force when the answer is sent.</summary>
-/// <param name="isEnabled">Whether there is an authorizer that applies the rules.</param>
-internal sealed class CreateAclsHandler(IMetadataQuorum metadata, AclChanges changes, bool isEnabled, Func<Guid> newId) : IApiHandler<CreateAclsRequest, CreateAclsResponse>
+/// <param name="authorizer">Applies the rules. Null if there is none.</param>
+internal sealed class CreateAclsHandler(IMetadataQuorum metadata, AclChanges changes, Authorizer? authorizer, Func<Guid> newId) : IApiHandler<CreateAclsRequest, CreateAclsResponse>
 {
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Alter, AclResourceType.Cluster));
 
@@ -29,7 +30,7 @@ internal sealed class CreateAclsHandler(IMetadataQuorum metadata, AclChanges cha
             return All(ErrorCode.ClusterAuthorizationFailed, null);
         }
 
-        if (!isEnabled)
+        if (authorizer is null)
         {
             return All(ErrorCode.SecurityDisabled, null);
         }
@@ -52,6 +53,7 @@ internal sealed class CreateAclsHandler(IMetadataQuorum metadata, AclChanges cha
 
         var recorded = await changes.RecordExistingAsync(present.Select(a => a.Rule).Distinct(), context).ConfigureAwait(false);
         Answer(present, recorded.Error, recorded.Message);
+        await authorizer.CatchUpAsync().ConfigureAwait(false);
         return new CreateAclsResponse { Results = [.. asks.Select(a => a.Result)] };
     }
 

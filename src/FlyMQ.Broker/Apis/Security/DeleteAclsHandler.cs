@@ -5,13 +5,14 @@ using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Security;
+using FlyMQ.Security.Acls;
 using FilterResult = FlyMQ.Protocol.Messages.Security.DeleteAclsResponse.DeleteAclsFilterResult;
 
 namespace FlyMQ.Broker.Apis.Security;
 
 /// <summary>DeleteAcls (KIP-140): deletes the rules that each filter selects, and names them.</summary>
-/// <param name="isEnabled">Whether there is an authorizer that applies the rules.</param>
-internal sealed class DeleteAclsHandler(IMetadataQuorum metadata, AclChanges changes, bool isEnabled, Func<Guid> newId) : IApiHandler<DeleteAclsRequest, DeleteAclsResponse>
+/// <param name="authorizer">Applies the rules. Null if there is none.</param>
+internal sealed class DeleteAclsHandler(IMetadataQuorum metadata, AclChanges changes, Authorizer? authorizer, Func<Guid> newId) : IApiHandler<DeleteAclsRequest, DeleteAclsResponse>
 {
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Alter, AclResourceType.Cluster));
 
@@ -25,7 +26,7 @@ internal sealed class DeleteAclsHandler(IMetadataQuorum metadata, AclChanges cha
             return All(ErrorCode.ClusterAuthorizationFailed, null);
         }
 
-        if (!isEnabled)
+        if (authorizer is null)
         {
             return All(ErrorCode.SecurityDisabled, null);
         }
@@ -59,12 +60,11 @@ internal sealed class DeleteAclsHandler(IMetadataQuorum metadata, AclChanges cha
             return All(recorded.Error, recorded.Message);
         }
 
-        if (deleted.Count == 0)
-        {
-            return new DeleteAclsResponse { FilterResults = results };
-        }
-
-        var (error, message) = await changes.MakeAsync(new DeleteAcls(newId(), [.. deleted]), AclOperation.Delete, deleted, context).ConfigureAwait(false);
+        var (error, message) = deleted.Count == 0
+            ? (ErrorCode.None, null)
+            : await changes.MakeAsync(new DeleteAcls(newId(), [.. deleted]), AclOperation.Delete, deleted, context).ConfigureAwait(false);
+        // Also without a change: another client may just have deleted the same rules.
+        await authorizer.CatchUpAsync().ConfigureAwait(false);
         return error == ErrorCode.None ? new DeleteAclsResponse { FilterResults = results } : All(error, message);
     }
 
