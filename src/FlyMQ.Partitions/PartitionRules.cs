@@ -47,6 +47,9 @@ public sealed record ProducerOptions
     /// <summary>A producer that appended nothing for so long, by this node's clock, is forgotten (<c>producer.id.expiration.ms</c>).</summary>
     public TimeSpan Expiration { get; init; } = TimeSpan.FromDays(1);
 
+    /// <summary>Returns the expiration in ms if it can be changed while the node runs, and 0 while <see cref="Expiration"/> holds. Called for each batch, from any thread.</summary>
+    public Func<int>? ChangedExpirationMs { get; init; }
+
     /// <summary>The bound on the producers of one partition; past it the one that was silent longest is forgotten early.</summary>
     public int MaxProducers { get; init; } = 65_536;
 

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Protocol;
@@ -8,8 +9,14 @@ namespace FlyMQ.Broker.Producing;
 /// Producer ids that no other producer of the cluster ever gets: from a block that the metadata quorum gave this node (KIP-730), and the next block when it is
 /// used up. Safe to call from any thread.
 /// </summary>
+/// <remarks>
+/// Random bits follow the number from the block. Otherwise a client could write batches under the next ids, and the first batches of the producers that get them would count as duplicates.
+/// </remarks>
 internal sealed class ProducerIds(IMetadataQuorum metadata, int nodeId, Func<Guid> newId)
 {
+    /// <summary>A partition remembers 65,536 producers, which is a 256th of these. The other bits have room for 500 billion numbers.</summary>
+    private const int RandomBits = 24;
+
     private readonly SemaphoreSlim _refill = new(1);
     private readonly Lock _lock = new();
     private long _next;
@@ -57,7 +64,7 @@ internal sealed class ProducerIds(IMetadataQuorum metadata, int nodeId, Func<Gui
     {
         lock (_lock)
         {
-            return _next < _end ? _next++ : null;
+            return _next < _end ? (checked(_next++ * (1L << RandomBits)) | (uint)RandomNumberGenerator.GetInt32(1 << RandomBits)) : null;
         }
     }
 }

@@ -39,6 +39,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     private readonly ITimer _retry;
     private readonly int _nodeId;
     private ClusterImage _image = ClusterImage.Empty;
+    private volatile int _producerExpirationMs;
     private IDisposable? _subscription;
     private Task _following = Task.CompletedTask;
 
@@ -51,7 +52,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
         _logs = logs;
         _partitions = partitions;
         _configs = configs;
-        _producers = producers;
+        _producers = producers with { ChangedExpirationMs = () => _producerExpirationMs };
         _time = time;
         _loggers = loggers;
         _events = new TopicEvents(loggers.CreateLogger("FlyMQ.Topics"));
@@ -130,6 +131,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     private void Apply(ClusterChange change)
     {
         _image = change.After;
+        _producerExpirationMs = _image.Configs.IsEmpty ? 0 : _configs.BrokerInt(_image, "producer.id.expiration.ms");
         // Deleted before created: a topic that was created again has the folders of its predecessor's name.
         foreach (var id in change.Topics)
         {

@@ -13,7 +13,6 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerFigures of
     private const int BatchesWithoutProducers = 16, BatchesOfSnapshot = 1024, BytesOfSnapshot = 16 << 20;
 
     private readonly Dictionary<long, ProducerState> _states = new(SeededComparer<long>.Instance);
-    private readonly long _expirationMs = (long)options.Expiration.TotalMilliseconds;
     private ProducerState? _oldest;
     private ProducerState? _newest;
     private long _snapshotEntries;
@@ -26,6 +25,8 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerFigures of
 
     /// <summary>The size of <see cref="Snapshot"/> in its file.</summary>
     public long SnapshotBytes => _snapshotEntries * ProducerSnapshotEntry.Size;
+
+    private long ExpirationMs => options.ChangedExpirationMs?.Invoke() is > 0 and var changed ? changed : (long)options.Expiration.TotalMilliseconds;
 
     /// <summary>From a snapshot and every batch after it.</summary>
     public static ProducerStates Recover(ProducerOptions options, ProducerFigures ofNode, RecoveredProducers recovered, long nowMs)
@@ -154,7 +155,7 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerFigures of
 
     public void Expire(long nowMs)
     {
-        while (_oldest is { } state && nowMs - state.LastAppendMs >= _expirationMs)
+        while (_oldest is { } state && nowMs - state.LastAppendMs >= ExpirationMs)
         {
             Forget(state);
         }

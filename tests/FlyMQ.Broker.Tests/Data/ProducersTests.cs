@@ -27,6 +27,36 @@ public sealed class ProducersTests(TestBroker broker) : IClassFixture<TestBroker
     }
 
     [Fact]
+    public async Task Batches_under_guessed_ids_do_not_make_the_next_producers_batches_duplicates()
+    {
+        await using var client = await broker.ConnectAsync();
+        await client.CreateAsync("planted");
+        var (first, second) = ((await client.AskAsync(new InitProducerIdRequest())).ProducerId, (await client.AskAsync(new InitProducerIdRequest())).ProducerId);
+        await client.AppendAsync("planted", Batches.OfProducer(second + (second - first), 0, ["planted"]));
+
+        await client.AppendAsync("planted", Batches.OfProducer((await client.AskAsync(new InitProducerIdRequest())).ProducerId, 0, ["real"]));
+        Assert.Equal(["planted", "real"], (await client.FetchAsync(Words.Fetch("planted", 0))).Values());
+    }
+
+    [Fact]
+    public async Task The_expiration_of_producers_can_be_changed_while_the_broker_runs()
+    {
+        const sbyte Brokers = 4, Set = 0, Delete = 1;
+        await using var client = await broker.ConnectAsync();
+        await client.CreateAsync("forgets");
+        await client.AppendAsync("forgets", Batches.OfProducer(901, 0, 0));
+        Assert.Equal(ErrorCode.OutOfOrderSequenceNumber, await AfterGapAsync());
+
+        Assert.Equal(ErrorCode.None, await Configs.AlterConfigsTests.AlterAsync(client, Brokers, "", ("producer.id.expiration.ms", Set, "1")));
+        await Until.TrueAsync(async () => await AfterGapAsync() == ErrorCode.None, "the producer to be forgotten");
+        Assert.Equal(ErrorCode.None, await Configs.AlterConfigsTests.AlterAsync(client, Brokers, "", ("producer.id.expiration.ms", Delete, null)));
+        // The node follows changes in their order, so the next test has the default again.
+        await client.CreateAsync("after-forgets");
+
+        async Task<ErrorCode> AfterGapAsync() => (await client.ProduceAsync("forgets", Batches.OfProducer(901, 0, 7))).ErrorCode;
+    }
+
+    [Fact]
     public async Task Producer_that_names_an_id_gets_a_new_one_because_only_transactions_own_ids()
     {
         await using var client = await broker.ConnectAsync();
