@@ -201,6 +201,46 @@ public class RecordCompressionTests
         Assert.Equal(expected, FaultOf(CompressionType.Lz4, [.. frame[..4], .. descriptor, (byte)(XxHash32.HashToUInt32(descriptor) >> 8), .. frame[7..]]));
     }
 
+    /// <summary>The lz4 decoder left in the match's place what its buffer held before. So a producer could read records of other topics.</summary>
+    [Theory]
+    [InlineData(1, RecordBatchFault.None)]
+    [InlineData(0, RecordBatchFault.CorruptCompression)]
+    public void A_match_must_lie_in_the_batchs_own_bytes(byte offset, RecordBatchFault expected)
+    {
+        // A sequence with long lengths comes first.
+        byte[] block = [0xFF, 255, 0, .. new byte[270], 1, 0, 255, 3, 0x14, 7, offset, 0, 0xC0, .. new byte[12]];
+        byte[] frame = [.. Compress(CompressionType.Lz4, "hello"u8)[..7], .. BitConverter.GetBytes(block.Length), .. block, 0, 0, 0, 0];
+        Assert.Equal(expected, FaultOf(CompressionType.Lz4, frame));
+        Assert.Equal(expected, FaultOf(CompressionType.Snappy, [9, 0x00, 7, 0x11, offset]));
+        Assert.Equal(expected, FaultOf(CompressionType.Snappy, [109, 0x00, 7, 0x1E, offset, 0, 0xF0, 99, .. new byte[100]]));
+    }
+
+    [Theory]
+    [InlineData(27, RecordBatchFault.None)]
+    [InlineData(28, RecordBatchFault.CorruptCompression)]
+    public void A_small_zstd_frame_may_have_no_larger_window_than_the_Java_client_takes(int windowLog, RecordBatchFault expected)
+    {
+        // It tells its size, and has one raw block.
+        byte[] frame = [0x28, 0xB5, 0x2F, 0xFD, 0x80, (byte)((windowLog - 10) << 3), 5, 0, 0, 0, (5 << 3) | 1, 0, 0, .. "hello"u8];
+        Assert.Equal(expected, FaultOf(CompressionType.Zstd, frame));
+        Assert.Equal(expected, FaultOf(CompressionType.Zstd, [.. Compress(CompressionType.Zstd, "first"u8), .. frame]));
+    }
+
+    /// <param name="size">The content size that the frame tells.</param>
+    /// <param name="lastBlock">The header of an empty last block: 1 for a raw one, 5 for a compressed one.</param>
+    [Theory]
+    [InlineData(5, 1, RecordBatchFault.None)]
+    [InlineData(1 << 30, 1, RecordBatchFault.CorruptCompression)]
+    [InlineData(-2, 1, RecordBatchFault.CorruptCompression)]
+    [InlineData(5, 5, RecordBatchFault.CorruptCompression)]
+    public void A_zstd_frame_that_librdkafka_cannot_read_is_a_fault(long size, byte lastBlock, RecordBatchFault expected)
+    {
+        byte[] skippable = [0x53, 0x2A, 0x4D, 0x18, 1, 0, 0, 0, 7];
+        byte[] frame = [0x28, 0xB5, 0x2F, 0xFD, 0xC0, 0, .. BitConverter.GetBytes(size), 5 << 3, 0, 0, .. "hello"u8, lastBlock, 0, 0];
+        Assert.Equal(expected, FaultOf(CompressionType.Zstd, frame));
+        Assert.Equal(expected, FaultOf(CompressionType.Zstd, [.. skippable, .. Compress(CompressionType.Zstd, new byte[300]), .. frame, .. skippable]));
+    }
+
     [Fact]
     public void A_raw_block_that_would_take_more_memory_than_any_client_needs_is_not_opened()
     {

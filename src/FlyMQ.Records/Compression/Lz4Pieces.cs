@@ -68,7 +68,7 @@ internal sealed class Lz4Pieces(long maxBytes, Lz4HeaderChecksum headerChecksum)
         var written = blockSize;
         if (isCompressed)
         {
-            written = LZ4Codec.Decode(block, target);
+            written = HasOffsetZero(block) ? -1 : LZ4Codec.Decode(block, target);
         }
         else
         {
@@ -76,6 +76,46 @@ internal sealed class Lz4Pieces(long maxBytes, Lz4HeaderChecksum headerChecksum)
         }
 
         return written <= 0 ? throw Corrupt() : target[..written];
+    }
+
+    /// <summary>
+    /// Steps over the sequences of a block. A match at offset 0 is invalid, but the decoder takes it and leaves there what its buffer held before: records of other clients. It finds all other
+    /// faults.
+    /// </summary>
+    private static bool HasOffsetZero(ReadOnlySpan<byte> block)
+    {
+        for (var at = 0; at < block.Length;)
+        {
+            var token = block[at++];
+            var literals = ReadLength(block, ref at, token >> 4);
+            at += literals;
+            // The last sequence has no match.
+            if (at > block.Length - sizeof(ushort))
+            {
+                break;
+            }
+
+            if (BinaryPrimitives.ReadUInt16LittleEndian(block[at..]) == 0)
+            {
+                return true;
+            }
+
+            at += sizeof(ushort);
+            ReadLength(block, ref at, token & 0xF);
+        }
+
+        return false;
+
+        // A block has 4 MiB at most, so no length overflows.
+        static int ReadLength(ReadOnlySpan<byte> block, ref int at, int length)
+        {
+            for (var goesOn = length == 0xF; goesOn && at < block.Length; goesOn = block[at++] == byte.MaxValue)
+            {
+                length += block[at];
+            }
+
+            return length;
+        }
     }
 
     private void ReadHeader(ReadOnlySpan<byte> source)

@@ -19,7 +19,10 @@ internal sealed class ZstdPieces(long maxBytes) : PieceReader(maxBytes)
     private byte[] _piece = Rent(PieceSize);
     private int _position;
     private long _written;
-    private bool _frameEnded;
+    private ZstdFrame _frame;
+    private int _frameEnd;
+    private long _writtenBeforeFrame;
+    private bool _frameEnded = true;
 
     public override void Dispose()
     {
@@ -44,17 +47,26 @@ internal sealed class ZstdPieces(long maxBytes) : PieceReader(maxBytes)
     protected override ReadOnlySpan<byte> Read(ReadOnlySpan<byte> source)
     {
         // Frames may follow one another.
-        while (!_frameEnded || _position < source.Length)
+        while (_position == 0 || _position < source.Length || !_frameEnded)
         {
-            var status = _decompressor!.UnwrapStream(source[_position..], _piece, out var consumed, out var written);
-            if (status == OperationStatus.InvalidData || (consumed == 0 && written == 0))
+            var end = _frameEnd;
+            if (_frameEnded)
+            {
+                _frame = ZstdFrame.Read(source[_position..]);
+                (_frameEnd, _writtenBeforeFrame) = (_position + _frame.Length, _written);
+                // The first byte goes alone. The library decodes a frame that it has whole by a shortcut, which skips checks such as that of the window's size. The Java client makes them.
+                end = _position + 1;
+            }
+
+            var status = _decompressor!.UnwrapStream(source[_position..end], _piece, out var consumed, out var written);
+            _position += consumed;
+            _written += written;
+            _frameEnded = status == OperationStatus.Done;
+            if (status == OperationStatus.InvalidData || (consumed == 0 && written == 0) || (_frameEnded && _frame.ContentSize is { } size && size != (ulong)(_written - _writtenBeforeFrame)))
             {
                 throw new InvalidDataException("not a whole zstd frame");
             }
 
-            _position += consumed;
-            _written += written;
-            _frameEnded = status == OperationStatus.Done;
             if (written > 0)
             {
                 return _piece.AsSpan(0, written);

@@ -1,0 +1,59 @@
+using System.Buffers.Binary;
+
+namespace FlyMQ.Records.Compression;
+
+/// <summary>
+/// What the headers of a zstd frame and of its blocks say (RFC 8878). The library's stream takes a false content size and empty compressed blocks. Consumers with librdkafka would never get past
+/// either.
+/// </summary>
+/// <param name="Length">The frame's own bytes.</param>
+/// <param name="ContentSize">The bytes that it claims to become; null if it does not tell.</param>
+internal readonly record struct ZstdFrame(int Length, ulong? ContentSize)
+{
+    private const uint Magic = 0xFD2F_B528, SkippableMagic = 0x184D_2A50;
+    private const int RepeatedByteBlock = 1, CompressedBlock = 2, BlockHeaderSize = 3, LeastCompressedBlock = 2;
+
+    /// <summary>Reads the frame that the bytes begin with.</summary>
+    /// <exception cref="InvalidDataException">There is no whole one.</exception>
+    public static ZstdFrame Read(ReadOnlySpan<byte> source)
+    {
+        var rest = source;
+        var magic = Take(ref rest, sizeof(uint));
+        if ((magic & ~0xFu) == SkippableMagic)
+        {
+            var skipped = Take(ref rest, sizeof(uint));
+            Skip(ref rest, skipped);
+            return new ZstdFrame(source.Length - rest.Length, ContentSize: null);
+        }
+
+        var flags = magic == Magic ? (int)Take(ref rest, 1) : throw Corrupt();
+        var (hasWindow, hasChecksum) = ((flags & 0x20) == 0, (flags & 0x04) != 0);
+        var dictionaryIdSize = (1 << (flags & 3)) >> 1;
+        Skip(ref rest, (ulong)((hasWindow ? 1 : 0) + dictionaryIdSize));
+        var sizeOfSize = 1 << (flags >> 6);
+        ulong? contentSize = sizeOfSize == 1 && hasWindow ? null : Take(ref rest, sizeOfSize) + (sizeOfSize == 2 ? 256u : 0);
+        for (var isLast = false; !isLast;)
+        {
+            var header = Take(ref rest, BlockHeaderSize);
+            (isLast, var type, var size) = ((header & 1) != 0, (int)(header >> 1) & 3, header >> 3);
+            Skip(ref rest, type switch { RepeatedByteBlock => 1, CompressedBlock when size < LeastCompressedBlock => throw Corrupt(), _ => size });
+        }
+
+        Skip(ref rest, hasChecksum ? sizeof(uint) : 0u);
+        return new ZstdFrame(source.Length - rest.Length, contentSize);
+    }
+
+    private static ulong Take(ref ReadOnlySpan<byte> rest, int bytes)
+    {
+        var before = rest;
+        Skip(ref rest, (ulong)bytes);
+        Span<byte> number = stackalloc byte[sizeof(ulong)];
+        number.Clear();
+        before[..bytes].CopyTo(number);
+        return BinaryPrimitives.ReadUInt64LittleEndian(number);
+    }
+
+    private static void Skip(ref ReadOnlySpan<byte> rest, ulong bytes) => rest = bytes <= (ulong)rest.Length ? rest[(int)bytes..] : throw Corrupt();
+
+    private static InvalidDataException Corrupt() => new("not a whole zstd frame");
+}
