@@ -8,6 +8,9 @@ internal sealed class BearerExchange(BearerTokens tokens) : ISaslExchange
 {
     private const char Separator = '\u0001';
 
+    /// <summary>Tokens are made for HTTP headers, which have a few KiB. A stranger's larger one would only cost time and memory.</summary>
+    private const int MostBytes = 64 << 10;
+
     private bool _isRefused;
 
     public string? User { get; private set; }
@@ -19,6 +22,11 @@ internal sealed class BearerExchange(BearerTokens tokens) : ISaslExchange
         if (_isRefused)
         {
             return SaslStep.Fail("Authentication failed: the token is not accepted.");
+        }
+
+        if (token.Length > MostBytes)
+        {
+            return SaslStep.Fail($"Authentication failed: the OAUTHBEARER message has {token.Length} bytes; accepted: at most {MostBytes}.");
         }
 
         // n,[a=name],^Aauth=Bearer token^A[name=value^A]^A

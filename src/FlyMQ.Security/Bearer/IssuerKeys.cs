@@ -20,20 +20,23 @@ internal sealed class IssuerKeys(Func<CancellationToken, Task<string>> read, Act
     /// <returns>Null while the keys have never been read.</returns>
     public async ValueTask<IReadOnlyList<SecurityKey>?> FindAsync(string? keyId, CancellationToken cancellation)
     {
-        if (!IsDue(keyId))
+        if (IsDue(keyId))
         {
-            return _keys;
+            await ReadIfDueAsync(keyId, cancellation).WaitAsync(cancellation).ConfigureAwait(false);
         }
 
+        return _keys;
+    }
+
+    private async Task ReadIfDueAsync(string? keyId, CancellationToken cancellation)
+    {
         await _reading.WaitAsync(cancellation).ConfigureAwait(false);
         try
         {
             if (IsDue(keyId))
             {
-                await ReadAsync(cancellation).ConfigureAwait(false);
+                await ReadAsync().ConfigureAwait(false);
             }
-
-            return _keys;
         }
         finally
         {
@@ -48,13 +51,14 @@ internal sealed class IssuerKeys(Func<CancellationToken, Task<string>> read, Act
         _ => _keys is null || !_keys.Any(k => keyId is null || k.KeyId == keyId),
     };
 
-    private async Task ReadAsync(CancellationToken cancellation)
+    // It goes on when its client has gone. Otherwise clients that disconnect could have the keys read again and again.
+    private async Task ReadAsync()
     {
         try
         {
-            _keys = [.. new JsonWebKeySet(await read(cancellation).ConfigureAwait(false)).GetSigningKeys()];
+            _keys = [.. new JsonWebKeySet(await read(CancellationToken.None).ConfigureAwait(false)).GetSigningKeys()];
         }
-        catch (Exception e) when (e is not OperationCanceledException || !cancellation.IsCancellationRequested)
+        catch (Exception e)
         {
             failed(e.Message);
         }

@@ -16,6 +16,13 @@ public sealed class BearerExchangeTests
         Assert.NotNull((await exchange.NextAsync("\u0001"u8.ToArray(), CancellationToken.None)).Failure);
     }
 
+    [Fact]
+    public async Task A_huge_token_is_refused_unread()
+    {
+        var step = await New().NextAsync(Encoding.UTF8.GetBytes($"n,,\u0001auth=Bearer {new string('a', 64 << 10)}\u0001\u0001"), CancellationToken.None);
+        Assert.Contains("accepted: at most 65536", step.Failure, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("")]
     [InlineData("n,,")]
