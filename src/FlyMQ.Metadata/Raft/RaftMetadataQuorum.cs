@@ -15,6 +15,9 @@ namespace FlyMQ.Metadata.Raft;
 /// </summary>
 public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
 {
+    /// <summary>The time between two heartbeats, as a part of the election time-out.</summary>
+    private const double HeartbeatThreshold = 0.3;
+
     private readonly RaftOptions _options;
     private readonly TimeProvider _time;
     private readonly MetadataEvents _events;
@@ -279,27 +282,40 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
         ChunkSize = LogReserve.DataPageBytes,
     };
 
-    private static RaftCluster.TcpConfiguration ClusterOptions(RaftOptions options, ILoggerFactory loggers)
+    private static RaftCluster.NodeConfiguration ClusterOptions(RaftOptions options, ILoggerFactory loggers)
     {
         var voters = VotersOf(options);
-        // A single node has no peer. Whoever connects is a stranger, who could append commands that no access rule and no audit trail sees.
-        var tls = options.Tls ?? (voters.Count == 1 ? RaftTls.RefusingAll() : null);
+        if (voters.Count == 1)
+        {
+            return new RaftCluster.CustomTransportConfiguration(options.Listen, new NoPeers(), new NoPeers())
+            {
+                ConfigurationStorage = new StaticVoters(voters.Values),
+                PublicEndPoint = voters[options.NodeId],
+                ColdStart = true,
+                LowerElectionTimeout = options.ElectionTimeoutMinMs,
+                UpperElectionTimeout = options.ElectionTimeoutMaxMs,
+                HeartbeatThreshold = HeartbeatThreshold,
+                IsLeaderLeaseEnabled = false,
+                LoggerFactory = loggers,
+            };
+        }
+
         return new RaftCluster.TcpConfiguration(options.Listen)
         {
             ConfigurationStorage = new StaticVoters(voters.Values),
             PublicEndPoint = voters[options.NodeId],
-            ColdStart = voters.Count == 1,
+            ColdStart = false,
             LowerElectionTimeout = options.ElectionTimeoutMinMs,
             UpperElectionTimeout = options.ElectionTimeoutMaxMs,
             RequestTimeout = TimeSpan.FromMilliseconds(options.RequestTimeoutMs),
             ConnectTimeout = TimeSpan.FromMilliseconds(options.RequestTimeoutMs),
-            HeartbeatThreshold = 0.3,
+            HeartbeatThreshold = HeartbeatThreshold,
             AggressiveLeaderStickiness = true,
             // A stale lease was reported valid after SIGSTOP; reads take the barrier instead.
             IsLeaderLeaseEnabled = false,
             TransmissionBlockSize = 65_535,
             LoggerFactory = loggers,
-            SslOptions = tls is null ? null : new SslOptions { ServerOptions = tls.Server, ClientOptions = tls.Client },
+            SslOptions = options.Tls is not { } tls ? null : new SslOptions { ServerOptions = tls.Server, ClientOptions = tls.Client },
         };
     }
 }

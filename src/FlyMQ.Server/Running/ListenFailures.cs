@@ -26,7 +26,6 @@ internal static class ListenFailures
 
     private static IEnumerable<Listener> Listeners(BrokerOptions options) =>
         options.Listeners.Select(l => new Listener($"the listener {l.Name}, {l.Address}", BrokerKeys.Listeners.Name, l.Address))
-            .Append(new Listener(MetadataKeys.Listen.Name, MetadataKeys.Listen.Name, new ListenAddress(options.Metadata.Listen.Address.ToString(), options.Metadata.Listen.Port)))
             .Concat(options.Health.Enabled ? [new Listener(HealthKeys.Listen.Name, HealthKeys.Listen.Name, options.Health.Listen)] : []);
 
     private static string? Reason(Listener listener)

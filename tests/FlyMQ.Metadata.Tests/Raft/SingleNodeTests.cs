@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net.Security;
 using System.Net.Sockets;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Encoding;
@@ -36,29 +35,14 @@ public sealed class SingleNodeTests
     }
 
     [Fact]
-    public async Task A_single_node_obeys_nobody_who_connects_to_its_port()
+    public async Task Nobody_can_connect_to_a_single_node()
     {
-        // The library's whole message that makes a leader resign.
-        byte[] resign = [2];
-        var cancel = TestContext.Current.CancellationToken;
         using var folder = new TempFolder();
         await using var quorum = await Start(folder);
-        var address = Assert.Single(quorum.Voters).Address!;
 
-        using var plain = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        await plain.ConnectAsync(address, cancel);
-        await plain.SendAsync(resign, cancel);
-        var answered = 0;
-        // The node closes the connection, or resets it.
-        var reset = await Record.ExceptionAsync(async () => answered = await plain.ReceiveAsync(new byte[1], cancel));
-        Assert.True(reset is null or SocketException { SocketErrorCode: SocketError.ConnectionReset }, reset?.ToString());
-        Assert.Equal(0, answered);
-
-        using var encrypted = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        await encrypted.ConnectAsync(address, cancel);
-        await using var tls = new SslStream(new NetworkStream(encrypted));
-        await Assert.ThrowsAnyAsync<IOException>(() => tls.AuthenticateAsClientAsync("localhost"));
-
+        using var stranger = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        var refused = await Assert.ThrowsAsync<SocketException>(() => stranger.ConnectAsync(Assert.Single(quorum.Voters).Address!, TestContext.Current.CancellationToken).AsTask());
+        Assert.Equal(SocketError.ConnectionRefused, refused.SocketErrorCode);
         Assert.True((await quorum.ProposeAsync(_some.Broker(1))).IsOk);
         Assert.Equal(1, quorum.ElectionsTotal);
     }
