@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Security;
 using System.Security.Cryptography;
 using FlyMQ.Broker.Administration;
 using FlyMQ.Broker.Apis.Cluster;
@@ -34,6 +33,7 @@ using FlyMQ.Records;
 using FlyMQ.Security;
 using FlyMQ.Security.Audit;
 using FlyMQ.Security.Sasl;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace FlyMQ.Broker;
 
@@ -167,8 +167,8 @@ public sealed class KafkaBroker : IAsyncDisposable
     /// <param name="listener">The name by which the audit trail knows the API's address.</param>
     public AdminClient NewAdminClient(string listener, IPEndPoint remote) => new(_door, _authenticator, listener, remote);
 
-    /// <summary>The newest certificate, for the admin API. Only once the broker is started, and with <see cref="TlsOptions.ForAdmin"/>.</summary>
-    public SslServerAuthenticationOptions AdminTls => _listeners.TlsForHttp;
+    /// <summary>Adds TLS to the listener of the admin API. Only once the broker is started, and with <see cref="TlsOptions.ForAdmin"/>.</summary>
+    public void UseAdminTls(ListenOptions listen) => _listeners.UseTlsForHttp(listen);
 
     /// <summary>When the certificate of the listeners with TLS expires; null when no listener has one.</summary>
     public DateTimeOffset? CertificateExpiry => _listeners.CertificateExpiry;

@@ -1,17 +1,14 @@
 using System.Collections.Concurrent;
 using System.Net;
-using System.Net.Security;
 using System.Net.Sockets;
 using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Quotas;
 using FlyMQ.Security;
-using FlyMQ.Security.Users;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -43,8 +40,7 @@ internal sealed class ClientListeners : IAsyncDisposable
     private readonly ConcurrentDictionary<long, (ClientConnection Connection, Task Running)> _connections = new();
     private readonly ConcurrentDictionary<IPAddress, int> _perAddress = new();
     private readonly TaskCompletionSource _open = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    // Places for TLS handshakes. The other cores serve clients that are connected.
-    private readonly FairPlaces _firstSteps = new(Math.Max(1, Environment.ProcessorCount / 2)), _laterSteps = new(Math.Max(1, Environment.ProcessorCount / 4));
+    private readonly TlsTermination _termination;
     private readonly TlsOptions _tls;
     private readonly ClientQuotas _quotas;
     private TlsCertificates? _certificates;
@@ -69,6 +65,7 @@ internal sealed class ClientListeners : IAsyncDisposable
         _limits = limits;
         _loggers = loggers;
         _events = new NetworkEvents(loggers.CreateLogger("FlyMQ.Network"));
+        _termination = new TlsTermination(_events);
         _memory = memory;
         _blocks = new BlockPool(memory);
         _services = new ConnectionServices(dispatcher, _memory, _blocks, slow, _events, time) { Gate = gate };
@@ -88,8 +85,16 @@ internal sealed class ClientListeners : IAsyncDisposable
     /// <summary>When the first certificate of the broker's chain expires; null when no listener has one.</summary>
     public DateTimeOffset? CertificateExpiry => _certificates?.Expiry;
 
-    /// <summary>The newest certificate, for the admin API.</summary>
-    public SslServerAuthenticationOptions TlsForHttp => _certificates!.ForHttp;
+    /// <summary>Adds TLS to the listener of the admin API. Each connection gets the newest certificate.</summary>
+    public void UseTlsForHttp(ListenOptions listen)
+    {
+        listen.Use(next => connection =>
+        {
+            connection.Transport = new YieldingTransport(connection.Transport, _services.Time);
+            return next(connection);
+        });
+        _termination.Use(listen, _ => _certificates!.ForHttp);
+    }
 
     /// <summary>Requests that are started and not answered yet, of all connections.</summary>
     public int InFlight
@@ -128,6 +133,8 @@ internal sealed class ClientListeners : IAsyncDisposable
         builder.Services.AddSingleton(_loggers);
         builder.Services.AddSingleton(typeof(ILogger<>), typeof(Logger<>));
         builder.WebHost.UseKestrelCore();
+        var accepts = new PacedAccepts();
+        accepts.AddTo(builder.Services);
         builder.Services.Replace(ServiceDescriptor.Singleton<IMemoryPoolFactory<byte>>(new BlockPoolFactory(_blocks)));
         builder.Services.Configure<SocketTransportOptions>(o =>
         {
@@ -161,11 +168,12 @@ internal sealed class ClientListeners : IAsyncDisposable
                     kestrel.Listen(address, port, listen =>
                     {
                         bound.Add((listener, listen));
+                        accepts.Use(listen);
                         // A client counts before its TLS handshake, which takes the broker more work than the client.
                         listen.Use(next => connection => AdmitAsync(connection, binding.Protocol.IsEncrypted, next));
                         if (binding.Protocol.IsEncrypted)
                         {
-                            UseTls(listen, binding.Protocol.HasSasl);
+                            _termination.Use(listen, remote => _certificates!.ForClient(remote, binding.Protocol.HasSasl));
                         }
 
                         listen.Run(connection => ServeAsync(connection, NewClient(binding, connection)));
@@ -214,24 +222,6 @@ internal sealed class ClientListeners : IAsyncDisposable
 
         _certificates?.Dispose();
         _stopping.Dispose();
-    }
-
-    private void UseTls(ListenOptions listen, bool hasSasl)
-    {
-        listen.Use(next => connection =>
-        {
-            var remote = RemoteOf(connection);
-            var transport = new HandshakeTransport(connection.Transport, _firstSteps, _laterSteps, FailedLogins.NetworkOf(remote.Address), reason => _events.Refused(remote, reason));
-            connection.Transport = transport;
-            connection.Features.Set(transport);
-            return next(connection);
-        });
-        listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = hello => ValueTask.FromResult(_certificates!.ForClient(RemoteOf(hello.Connection), hasSasl)) });
-        listen.Use(next => connection =>
-        {
-            connection.Features.Get<HandshakeTransport>()!.EndHandshake();
-            return next(connection);
-        });
     }
 
     /// <summary>Lets a connection go on if there are not too many, once the broker is open.</summary>
@@ -295,7 +285,7 @@ internal sealed class ClientListeners : IAsyncDisposable
         }
     }
 
-    private static IPEndPoint RemoteOf(ConnectionContext context) => context.RemoteEndPoint as IPEndPoint ?? new IPEndPoint(IPAddress.None, 0);
+    internal static IPEndPoint RemoteOf(ConnectionContext context) => context.RemoteEndPoint as IPEndPoint ?? new IPEndPoint(IPAddress.None, 0);
 
     private ClientInfo NewClient(ListenerBinding listener, ConnectionContext context)
     {

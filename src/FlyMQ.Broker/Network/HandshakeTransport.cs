@@ -12,7 +12,7 @@ namespace FlyMQ.Broker.Network;
 /// <param name="first">The places for a handshake's first step, shared by all connections. A handshake has one while it computes, and never while it waits for its client.</param>
 /// <param name="later">The places for its other steps. Behind a crowd of new clients, handshakes that are nearly done would time out and begin again.</param>
 /// <param name="refused">Is told why the handshake has to end.</param>
-internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first, FairPlaces later, IPAddress network, Action<string> refused) : PipeReader, IDuplexPipe
+internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first, FairPlaces later, IPAddress network, Action<string> refused) : ForwardingTransport(transport)
 {
     /// <summary>Java's limit for a message of the handshake. The work grows with the number of certificates, and OpenSSL would take three times as many.</summary>
     private const int MostBytes = 32 << 10;
@@ -20,15 +20,10 @@ internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first
     [ThreadStatic]
     private static HandshakeTransport? _inPlace;
 
-    private readonly PipeReader _input = transport.Input;
     private ReadOnlySequence<byte> _lastRead;
     private long _taken;
     private bool _hasBegun;
     private bool _isOver;
-
-    public PipeReader Input => this;
-
-    public PipeWriter Output => transport.Output;
 
     public void EndHandshake() => (_isOver, _lastRead) = (true, default);
 
@@ -36,7 +31,7 @@ internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first
     {
         if (_isOver)
         {
-            return _input.ReadAsync(cancellationToken);
+            return Below.ReadAsync(cancellationToken);
         }
 
         if (_taken > MostBytes)
@@ -46,7 +41,7 @@ internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first
             return ValueTask.FromException<ReadResult>(new IOException(reason));
         }
 
-        var reading = _input.ReadAsync(cancellationToken);
+        var reading = Below.ReadAsync(cancellationToken);
         if (_inPlace == this && reading.IsCompletedSuccessfully)
         {
             return ValueTask.FromResult(Remember(reading.Result));
@@ -61,10 +56,8 @@ internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first
     {
         // Reads of the handshake have to wait for a place.
         result = default;
-        return _isOver && _input.TryRead(out result);
+        return _isOver && Below.TryRead(out result);
     }
-
-    public override void AdvanceTo(SequencePosition consumed) => AdvanceTo(consumed, consumed);
 
     public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
     {
@@ -73,12 +66,8 @@ internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first
             _taken += _lastRead.Slice(_lastRead.Start, consumed).Length;
         }
 
-        _input.AdvanceTo(consumed, examined);
+        Below.AdvanceTo(consumed, examined);
     }
-
-    public override void CancelPendingRead() => _input.CancelPendingRead();
-
-    public override void Complete(Exception? exception = null) => _input.Complete(exception);
 
     private ReadResult Remember(ReadResult result)
     {

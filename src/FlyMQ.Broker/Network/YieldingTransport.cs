@@ -7,23 +7,18 @@ namespace FlyMQ.Broker.Network;
 /// The bytes of a connection as they come from its socket. Their reader goes on on the thread that polls many sockets, and that thread receives again until this socket is empty. A client that sends
 /// without a pause would keep it, even with bytes that are never a request, such as new keys of TLS. So after a <see cref="ClientConnection.Turn"/> the reader moves to the end of the thread pool's queue.
 /// </summary>
-internal sealed class YieldingTransport(IDuplexPipe transport, TimeProvider time) : PipeReader, IDuplexPipe
+internal sealed class YieldingTransport(IDuplexPipe transport, TimeProvider time) : ForwardingTransport(transport)
 {
     /// <summary>Receiving bytes that are there already takes less. After a longer wait the thread has been elsewhere, and a new turn begins.</summary>
     internal static readonly TimeSpan LeastPause = TimeSpan.FromMicroseconds(200);
 
-    private readonly PipeReader _input = transport.Input;
     private long _turnBegan = time.GetTimestamp();
-
-    public PipeReader Input => this;
-
-    public PipeWriter Output => transport.Output;
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
     {
         var askedAt = time.GetTimestamp();
-        var result = await _input.ReadAsync(cancellationToken).ConfigureAwait(false);
+        var result = await Below.ReadAsync(cancellationToken).ConfigureAwait(false);
         var now = time.GetTimestamp();
         if (time.GetElapsedTime(askedAt, now) >= LeastPause)
         {
@@ -38,14 +33,4 @@ internal sealed class YieldingTransport(IDuplexPipe transport, TimeProvider time
 
         return result;
     }
-
-    public override bool TryRead(out ReadResult result) => _input.TryRead(out result);
-
-    public override void AdvanceTo(SequencePosition consumed) => _input.AdvanceTo(consumed);
-
-    public override void AdvanceTo(SequencePosition consumed, SequencePosition examined) => _input.AdvanceTo(consumed, examined);
-
-    public override void CancelPendingRead() => _input.CancelPendingRead();
-
-    public override void Complete(Exception? exception = null) => _input.Complete(exception);
 }

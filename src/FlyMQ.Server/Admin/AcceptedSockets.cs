@@ -10,8 +10,9 @@ namespace FlyMQ.Server.Admin;
 /// <summary>Gives Kestrel the sockets that <see cref="AdminListener"/> has accepted.</summary>
 internal sealed class AcceptedSockets(ChannelReader<Socket> sockets, ILoggerFactory loggers) : IConnectionListenerFactory, IConnectionListener
 {
-    // Connections run on the thread pool, without queues of their own.
-    private readonly SocketConnectionContextFactory _connections = new(new SocketConnectionFactoryOptions { IOQueueCount = 0 }, loggers.CreateLogger("Microsoft.AspNetCore.Server.Kestrel"));
+    // Connections run on the thread pool, without queues of their own. Requests have no body, so a connection need not read much ahead.
+    private readonly SocketConnectionContextFactory _connections = new(
+        new SocketConnectionFactoryOptions { IOQueueCount = 0, MaxReadBufferSize = 32 << 10 }, loggers.CreateLogger("Microsoft.AspNetCore.Server.Kestrel"));
     private readonly CancellationTokenSource _unbound = new();
 
     public EndPoint EndPoint { get; private set; } = new IPEndPoint(IPAddress.None, 0);

@@ -1,9 +1,9 @@
 using System.Net;
-using System.Net.Security;
 using System.Net.Sockets;
 using System.Threading.Channels;
 using FlyMQ.Server.Options;
 using FlyMQ.Server.Running;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Server.Admin;
@@ -17,7 +17,7 @@ internal sealed class AdminListener : IAsyncDisposable
     private static readonly TimeSpan RestAfterError = TimeSpan.FromMilliseconds(100);
 
     private readonly AdminApi _api;
-    private readonly Func<SslServerAuthenticationOptions>? _tls;
+    private readonly Action<ListenOptions>? _tls;
     private readonly ILoggerFactory _loggers;
     private readonly AdminEvents _events;
     private readonly IReadOnlyList<Socket> _listeners = [];
@@ -29,8 +29,8 @@ internal sealed class AdminListener : IAsyncDisposable
 
     /// <param name="address">The address to bind.</param>
     /// <param name="api">Answers the requests.</param>
-    /// <param name="tls">The certificate for each new connection; null without TLS.</param>
-    public AdminListener(ListenAddress address, AdminApi api, Func<SslServerAuthenticationOptions>? tls, ILoggerFactory loggers)
+    /// <param name="tls">Adds TLS to the listener; null without TLS.</param>
+    public AdminListener(ListenAddress address, AdminApi api, Action<ListenOptions>? tls, ILoggerFactory loggers)
     {
         (_api, _tls, _loggers) = (api, tls, loggers);
         _events = new AdminEvents(loggers.CreateLogger("FlyMQ.Admin"));

@@ -1,13 +1,12 @@
 using System.Diagnostics;
 using System.Net;
-using System.Net.Security;
 using System.Net.Sockets;
 using System.Threading.Channels;
+using FlyMQ.Broker.Network;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -27,16 +26,17 @@ internal sealed class AdminServer : IAsyncDisposable
     /// <param name="address">The address that clients connect to.</param>
     /// <param name="sockets">Clients that have connected.</param>
     /// <param name="api">Answers the requests.</param>
-    /// <param name="tls">The certificate for each new connection; null without TLS.</param>
+    /// <param name="tls">Adds TLS to the listener; null without TLS.</param>
     public static async Task<AdminServer> StartAsync(
-        IPEndPoint address, ChannelReader<Socket> sockets, AdminApi api, Func<SslServerAuthenticationOptions>? tls, ILoggerFactory loggers)
+        IPEndPoint address, ChannelReader<Socket> sockets, AdminApi api, Action<ListenOptions>? tls, ILoggerFactory loggers)
     {
         var connections = new AdminConnections(api.Counts);
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton(loggers);
         builder.Services.AddSingleton(typeof(ILogger<>), typeof(Logger<>));
         builder.WebHost.UseKestrelCore();
-        builder.Services.AddSingleton<IConnectionListenerFactory>(new AcceptedSockets(sockets, loggers));
+        var accepts = new PacedAccepts();
+        accepts.AddTo(builder.Services, new AcceptedSockets(sockets, loggers));
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
@@ -52,11 +52,9 @@ internal sealed class AdminServer : IAsyncDisposable
             {
                 // With HTTP/2 a connection could have many requests at once.
                 listen.Protocols = HttpProtocols.Http1;
+                accepts.Use(listen);
                 listen.Use(next => connection => ServeAsync(connection, next, connections, api));
-                if (tls is not null)
-                {
-                    listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => ValueTask.FromResult(tls()), HandshakeTimeout = HeaderTime });
-                }
+                tls?.Invoke(listen);
             });
         });
         var host = builder.Build();

@@ -230,7 +230,7 @@ internal sealed class BrokerHost : IRunningBroker
         var api = new AdminApi(
             remote => _broker.NewAdminClient(AdminKeys.Section.Name, remote),
             [new AuditEventsEndpoint(OsFiles.Instance, folder, readers), new AuditExportEndpoint(OsFiles.Instance, folder, readers), new AuditHeadEndpoint(_audit)], _adminCounts, time, loggers);
-        return new AdminListener(options.Admin.Listen, api, options.Admin.Tls ? () => _broker.AdminTls : null, loggers);
+        return new AdminListener(options.Admin.Listen, api, options.Admin.Tls ? _broker.UseAdminTls : null, loggers);
     }
 
     // Exporters read certificates from files. A wrong file must stop the start before clients connect.

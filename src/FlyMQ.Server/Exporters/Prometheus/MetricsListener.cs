@@ -1,3 +1,4 @@
+using FlyMQ.Broker.Network;
 using FlyMQ.Server.Options;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -25,6 +26,7 @@ internal sealed class MetricsListener : IAsyncDisposable
     private readonly ListenAddress _address;
     private readonly SharedPages _pages;
     private readonly ScraperConnections _connections = new(MostConnections, MostKeptBytes);
+    private readonly PacedAccepts _accepts = new();
     private readonly ILoggerFactory _loggers;
     private readonly MetricsEvents _events;
     private readonly Task _starting;
@@ -72,9 +74,11 @@ internal sealed class MetricsListener : IAsyncDisposable
         builder.Services.AddSingleton(_loggers);
         builder.Services.AddSingleton(typeof(ILogger<>), typeof(Logger<>));
         builder.WebHost.UseKestrelCore();
+        _accepts.AddTo(builder.Services);
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
+            kestrel.ConfigureEndpointDefaults(_accepts.Use);
             kestrel.Limits.MaxRequestBodySize = 0;
             Bind(kestrel);
         });

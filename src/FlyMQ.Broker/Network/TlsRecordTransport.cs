@@ -1,0 +1,126 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.IO.Pipelines;
+using System.Net.Sockets;
+using System.Runtime.CompilerServices;
+using Microsoft.AspNetCore.Connections;
+
+namespace FlyMQ.Broker.Network;
+
+/// <summary>
+/// Hands TLS one record at a time, and ends a connection whose records are not data once its handshake is over. Such records are cheap to send and costly to read: OpenSSL queues an uncounted alert
+/// for each new hello of TLS 1.2, and computes keys for each KeyUpdate of TLS 1.3. Used by one reader at a time.
+/// </summary>
+/// <param name="transport">The bytes below TLS.</param>
+/// <param name="refused">Is told why the connection has to end.</param>
+internal sealed class TlsRecordTransport(IDuplexPipe transport, Action<string> refused) : ForwardingTransport(transport)
+{
+    /// <summary>TLS 1.3 hides the type of a record, so those that bring no data are counted. A client may send so many, and one more after each <see cref="RecordsForNewKeys"/> with data.</summary>
+    internal const int MostEmptyRecords = 16;
+
+    /// <summary>Clients change their keys after millions of records, if ever.</summary>
+    internal const int RecordsForNewKeys = 1000;
+
+    private const int HeaderSize = 5;
+    private const byte Alert = 21, Data = 23;
+
+    private readonly byte[] _header = new byte[HeaderSize];
+    private ReadOnlySequence<byte> _lastRead;
+    // Of the record that is being read: the bytes of its header that TLS has taken, then those of its body that it has not.
+    private int _takenOfHeader;
+    private int _leftOfBody;
+    private long _records;
+    private long _emptyRecords;
+    private bool _isEstablished;
+    private bool _gaveData;
+
+    /// <summary>Called when the handshake is over.</summary>
+    /// <param name="decrypted">The bytes above TLS.</param>
+    /// <returns>The transport to use in their place.</returns>
+    public IDuplexPipe Establish(IDuplexPipe decrypted)
+    {
+        (_isEstablished, _gaveData) = (true, true);
+        return new Decrypted(decrypted, this);
+    }
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
+    {
+        var result = await Below.ReadAsync(cancellationToken).ConfigureAwait(false);
+        _lastRead = result.Buffer.Slice(0, Math.Min(result.Buffer.Length, LeftOfRecord(result.Buffer)));
+        if (_isEstablished && _leftOfBody == 0 && !_lastRead.IsEmpty && (_header[0] is not (Data or Alert) || _emptyRecords > MostEmptyRecords + (_records / RecordsForNewKeys)))
+        {
+            Below.AdvanceTo(result.Buffer.Start);
+            throw Refuse("the client sends records of TLS that are no data after its handshake.");
+        }
+
+        return new ReadResult(_lastRead, result.IsCanceled, result.IsCompleted && _lastRead.Length == result.Buffer.Length);
+    }
+
+    // TLS never asks this way.
+    public override bool TryRead(out ReadResult result)
+    {
+        result = default;
+        return false;
+    }
+
+    public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
+    {
+        var taken = (int)_lastRead.Slice(_lastRead.Start, consumed).Length;
+        _lastRead = default;
+        Below.AdvanceTo(consumed, examined);
+        if (_leftOfBody > 0)
+        {
+            _leftOfBody -= taken;
+        }
+        else if ((_takenOfHeader += taken) >= HeaderSize)
+        {
+            (_leftOfBody, _takenOfHeader) = (BodySize - (_takenOfHeader - HeaderSize), 0);
+            // TLS asks for a record only when it has given all data of the one before.
+            _records += _isEstablished ? 1 : 0;
+            _emptyRecords += _isEstablished && !_gaveData ? 1 : 0;
+            _gaveData = false;
+        }
+    }
+
+    private int BodySize => BinaryPrimitives.ReadUInt16BigEndian(_header.AsSpan(3));
+
+    // At least the bytes that are here, if they end within a header.
+    private int LeftOfRecord(in ReadOnlySequence<byte> received)
+    {
+        if (_leftOfBody > 0)
+        {
+            return _leftOfBody;
+        }
+
+        var leftOfHeader = HeaderSize - _takenOfHeader;
+        received.Slice(0, Math.Min(received.Length, leftOfHeader)).CopyTo(_header.AsSpan(_takenOfHeader));
+        return leftOfHeader + BodySize;
+    }
+
+    private ConnectionAbortedException Refuse(string reason)
+    {
+        refused(reason);
+        return new ConnectionAbortedException(reason);
+    }
+
+    private sealed class Decrypted(IDuplexPipe transport, TlsRecordTransport records) : ForwardingTransport(transport)
+    {
+        [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+        public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
+        {
+            try
+            {
+                var result = await Below.ReadAsync(cancellationToken).ConfigureAwait(false);
+                records._gaveData = true;
+                return result;
+            }
+            catch (IOException e) when (e.InnerException is not (null or SocketException))
+            {
+                // TLS wraps the end of a connection that is refused already. Anything else is the client's fault too, and no error of the broker.
+                var cause = e.GetBaseException();
+                throw cause is ConnectionAbortedException ? new ConnectionAbortedException(cause.Message, e) : records.Refuse($"a record of TLS cannot be decrypted. {cause.Message}");
+            }
+        }
+    }
+}

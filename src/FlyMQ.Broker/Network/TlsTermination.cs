@@ -1,0 +1,41 @@
+using System.Net;
+using System.Net.Security;
+using FlyMQ.Broker.Dispatch;
+using FlyMQ.Security.Users;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
+
+namespace FlyMQ.Broker.Network;
+
+/// <summary>Adds TLS to listeners, with the limits that keep strangers from taking the broker's threads and memory. The admin API has the same ones as Kafka's clients.</summary>
+internal sealed class TlsTermination(NetworkEvents events)
+{
+    // Places for handshakes. The other cores serve clients that are connected.
+    private readonly FairPlaces _firstSteps = new(Math.Max(1, Environment.ProcessorCount / 2)), _laterSteps = new(Math.Max(1, Environment.ProcessorCount / 4));
+
+    /// <param name="listen">The listener.</param>
+    /// <param name="optionsFor">Returns the certificate and the checks for a client.</param>
+    public void Use(ListenOptions listen, Func<IPEndPoint, SslServerAuthenticationOptions> optionsFor)
+    {
+        listen.Use(next => connection =>
+        {
+            var remote = ClientListeners.RemoteOf(connection);
+            var records = new TlsRecordTransport(connection.Transport, Refused);
+            var handshake = new HandshakeTransport(records, _firstSteps, _laterSteps, FailedLogins.NetworkOf(remote.Address), Refused);
+            connection.Transport = handshake;
+            connection.Features.Set(records);
+            connection.Features.Set(handshake);
+            return next(connection);
+
+            void Refused(string reason) => events.Refused(remote, reason);
+        });
+        listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = hello => ValueTask.FromResult(optionsFor(ClientListeners.RemoteOf(hello.Connection))) });
+        listen.Use(next => connection =>
+        {
+            connection.Features.Get<HandshakeTransport>()!.EndHandshake();
+            connection.Transport = connection.Features.Get<TlsRecordTransport>()!.Establish(connection.Transport);
+            return next(connection);
+        });
+    }
+}
