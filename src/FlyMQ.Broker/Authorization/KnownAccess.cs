@@ -25,7 +25,7 @@ internal sealed class KnownAccess(ConnectionMemory? memory)
     private const int BytesOfDecision = 80;
 
     private readonly Dictionary<Resource, Decision> _decisions = [];
-    private AclIndex? _index;
+    private object? _indexVersion;
     private Principal? _principal;
     private Decision _other;
     private RecordedAccesses? _recorded;
@@ -36,12 +36,12 @@ internal sealed class KnownAccess(ConnectionMemory? memory)
     /// <param name="isKept">Whether to remember a new one. A list of all topics would leave no place for those that the client writes.</param>
     public ref Decision Of(in Resource resource, Principal principal, AclIndex? index, bool isKept)
     {
-        if (!ReferenceEquals(index, _index) || !ReferenceEquals(principal, _principal))
+        if (!ReferenceEquals(index?.Version, _indexVersion) || !ReferenceEquals(principal, _principal))
         {
             _decisions.Clear();
             _decisions.ShrinkIfSparse();
             CountDecisions(-_bytesOfDecisions);
-            (_index, _principal) = (index, principal);
+            (_indexVersion, _principal) = (index?.Version, principal);
         }
 
         ref var known = ref CollectionsMarshal.GetValueRefOrNullRef(_decisions, resource);

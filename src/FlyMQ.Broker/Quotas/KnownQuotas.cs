@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using FlyMQ.Security;
 
 namespace FlyMQ.Broker.Quotas;
@@ -12,7 +13,8 @@ internal sealed class KnownQuotas
     private const int RememberedMs = 10_000, RememberedAfterChangeMs = 1000;
 
     private readonly Allowance[] _allowances = new Allowance[(int)QuotaKind.Connection];
-    private object? _quotas;
+    // Not the quotas themselves, which idle connections would keep in memory after each change. If two have the same hash, a change holds after the longer time.
+    private int _hashOfQuotas;
     private Principal? _principal;
     private string? _clientId;
     private long _lookedAtMs;
@@ -21,11 +23,12 @@ internal sealed class KnownQuotas
     /// <param name="quotas">Those of the image, which are another object after a change.</param>
     public ref Allowance Of(QuotaKind kind, object quotas, Principal principal, string clientId, long nowMs)
     {
-        var rememberedMs = ReferenceEquals(_quotas, quotas) ? RememberedMs : RememberedAfterChangeMs;
+        var hash = RuntimeHelpers.GetHashCode(quotas);
+        var rememberedMs = hash == _hashOfQuotas ? RememberedMs : RememberedAfterChangeMs;
         if (!ReferenceEquals(_principal, principal) || _clientId != clientId || nowMs - _lookedAtMs >= rememberedMs)
         {
             Array.Clear(_allowances);
-            (_quotas, _principal, _clientId, _lookedAtMs) = (quotas, principal, clientId, nowMs);
+            (_hashOfQuotas, _principal, _clientId, _lookedAtMs) = (hash, principal, clientId, nowMs);
         }
 
         return ref _allowances[(int)kind];

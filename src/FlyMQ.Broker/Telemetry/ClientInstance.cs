@@ -9,7 +9,7 @@ internal sealed class ClientInstance(ClientIdentity identity, TimeProvider time)
     /// <summary>The least time after which silence means that the client is gone, and how long the last numbers of one that ended can still be seen.</summary>
     private static readonly TimeSpan ShortestLife = TimeSpan.FromMinutes(1);
 
-    private TelemetrySubscriptions? _subscriptions;
+    private object? _subscriptionsVersion;
     private long? _asked;
     private long? _pushed;
     private bool _askedSincePush;
@@ -36,7 +36,7 @@ internal sealed class ClientInstance(ClientIdentity identity, TimeProvider time)
     public bool IsDead(long now) => now >= _diesAt;
 
     /// <summary>Whether the client is asked for what these subscriptions say.</summary>
-    public bool Follows(TelemetrySubscriptions subscriptions) => ReferenceEquals(subscriptions, _subscriptions);
+    public bool Follows(TelemetrySubscriptions subscriptions) => ReferenceEquals(subscriptions.Version, _subscriptionsVersion);
 
     /// <summary>It has been heard from: it lives on, and is asked for what the subscriptions now say.</summary>
     /// <param name="wanted">The metrics that the subscriptions want from this client.</param>
@@ -44,7 +44,7 @@ internal sealed class ClientInstance(ClientIdentity identity, TimeProvider time)
     {
         if (!Follows(subscriptions))
         {
-            _subscriptions = subscriptions;
+            _subscriptionsVersion = subscriptions.Version;
             Resubscribe(wanted);
         }
 

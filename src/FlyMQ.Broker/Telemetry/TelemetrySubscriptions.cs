@@ -29,6 +29,9 @@ internal sealed class TelemetrySubscriptions
 
     public static TelemetrySubscriptions None { get; } = new([]);
 
+    /// <summary>Stands for this instance. Clients remember it instead, because silent ones would keep all patterns in memory after each change.</summary>
+    public object Version { get; } = new();
+
     /// <summary>The subscriptions of an image; this instance if they have not changed.</summary>
     public TelemetrySubscriptions Of(ClusterImage image)
     {

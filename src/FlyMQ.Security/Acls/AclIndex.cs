@@ -28,6 +28,9 @@ public sealed class AclIndex
     /// <summary>The rules that clients have created.</summary>
     public ImmutableSortedSet<AclRule> Rules { get; }
 
+    /// <summary>Stands for this index. Connections remember it instead of the index, which idle ones would keep in memory after each change.</summary>
+    public object Version { get; } = new();
+
     /// <param name="rules">The rules that clients have created.</param>
     /// <param name="ofRoles">Rules that hold beside them. They are about everything, so they do not count in <see cref="HasRuleFor"/>.</param>
     public static AclIndex Compile(ImmutableSortedSet<AclRule> rules, ImmutableArray<AclRule> ofRoles = default) => new(rules, ofRoles.IsDefault ? [] : ofRoles);

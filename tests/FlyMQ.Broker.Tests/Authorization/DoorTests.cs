@@ -1,4 +1,5 @@
 using System.Net;
+using System.Runtime.CompilerServices;
 using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Network;
@@ -33,6 +34,26 @@ public sealed class DoorTests : IAuditTrail
         Assert.False(Ask(AclOperation.Read, Orders));
         await _quorum.ProposeAsync(new DeleteAcls(Guid.NewGuid(), [Rule(AclOperation.Write)]), TestContext.Current.CancellationToken);
         Assert.False(Ask(AclOperation.Write, Orders));
+    }
+
+    /// <summary>Each idle connection kept the compiled rules of its last request: 1.5 GB after 150 changes.</summary>
+    [Fact]
+    public async Task An_idle_connection_does_not_keep_old_rules_in_memory()
+    {
+        var authorizer = new Authorizer(new AuthorizerOptions([]), () => _quorum.Image);
+        var old = Remember(_client.Access, authorizer);
+        await _quorum.ProposeAsync(new CreateAcls(Guid.NewGuid(), [Rule(AclOperation.Write)]), TestContext.Current.CancellationToken);
+        await authorizer.CatchUpAsync();
+
+        GC.Collect();
+        Assert.False(old.IsAlive);
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        static WeakReference Remember(KnownAccess access, Authorizer authorizer)
+        {
+            access.Of(Orders, Principal.Anonymous, authorizer.Index, isKept: true).IsMade = true;
+            return new WeakReference(authorizer.Index);
+        }
     }
 
     [Fact]
