@@ -28,18 +28,21 @@ public sealed class TailRoomTests : IDisposable
         files.IsFull = true;
         try
         {
-            // Without a pause, so that the tails may be full before the store knows that the disk is.
-            while (!store.TailsAreFull && Append(log) == LogFault.None)
+            while (!store.TailsAreFull)
             {
-                Assert.InRange(log.EndOffset.Value, 1, 20);
+                Assert.Equal(LogFault.None, Append(log));
             }
 
-            await store.WaitForRoomAsync(CancellationToken.None).AsTask().WaitAsync(Patience, TestContext.Current.CancellationToken);
+            // The producer waits before the store knows that the disk is full.
+            var waiting = store.WaitForRoomAsync(CancellationToken.None).AsTask();
+            files.Tells.SetResult();
+            await waiting.WaitAsync(Patience, TestContext.Current.CancellationToken);
             Assert.Equal(LogFault.StorageFull, Append(log));
         }
         finally
         {
             files.IsFull = false;
+            files.Tells.TrySetResult();
         }
 
         Assert.True(SpinWait.SpinUntil(() => log.TailStartOffset == log.EndOffset && !store.LacksRoom, Patience));
@@ -103,13 +106,34 @@ public sealed class TailRoomTests : IDisposable
             set => _isFull = value;
         }
 
+        /// <summary>Writes to the full folder fail only after this.</summary>
+        public TaskCompletionSource Tells { get; } = new();
+
         public override IFile Open(string path, FileOpenMode mode, FileAccessHint hint = FileAccessHint.Buffered) =>
             Path.GetFileName(Path.GetDirectoryName(path)) == name ? new FullFile(this, base.Open(path, mode, hint)) : base.Open(path, mode, hint);
 
         private sealed class FullFile(FullFolder folder, IFile file) : ForwardedFile(file)
         {
-            public override void Write(IReadOnlyList<ReadOnlyMemory<byte>> sources, long position) =>
-                base.Write(folder.IsFull ? throw new StorageFullException("No room.") : sources, position);
+            public override void Write(ReadOnlySpan<byte> source, long position)
+            {
+                RequireRoom();
+                base.Write(source, position);
+            }
+
+            public override void Write(IReadOnlyList<ReadOnlyMemory<byte>> sources, long position)
+            {
+                RequireRoom();
+                base.Write(sources, position);
+            }
+
+            private void RequireRoom()
+            {
+                if (folder.IsFull)
+                {
+                    folder.Tells.Task.Wait();
+                    throw new StorageFullException("No room.");
+                }
+            }
         }
     }
 }

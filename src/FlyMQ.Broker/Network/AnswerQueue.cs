@@ -61,12 +61,16 @@ internal sealed class AnswerQueue(ResponseWriter output, int mostRequests, TimeP
     /// <summary>Called by the receive loop. Completes when it owns the output again.</summary>
     public async ValueTask AllAnsweredAsync()
     {
-        var answered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Interlocked.Exchange(ref _allAnswered, answered);
-        // The answer loop may have sent the last response before the field was set, and then completes nothing.
-        if (Count != 0)
+        // A loop, because the answer loop may complete this wait late, for requests that were answered before the newest came.
+        while (Count != 0)
         {
-            await answered.Task.ConfigureAwait(false);
+            var answered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            Interlocked.Exchange(ref _allAnswered, answered);
+            // The answer loop may have sent the last response before the field was set, and then completes nothing.
+            if (Count != 0)
+            {
+                await answered.Task.ConfigureAwait(false);
+            }
         }
     }
 

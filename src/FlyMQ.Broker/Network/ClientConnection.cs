@@ -78,6 +78,9 @@ internal sealed class ClientConnection
     /// <summary>One side has ended the connection, or it has failed. Its loops are about to end.</summary>
     public bool IsEnding => _ending.IsCancellationRequested;
 
+    /// <summary>No further request is started.</summary>
+    public bool IsDraining => _draining;
+
     /// <summary>The client waits for the broker, or is in the middle of a large request.</summary>
     public bool IsBusy => _large.IsBusy || InFlight > 0;
 

@@ -22,14 +22,15 @@ internal sealed class ConnectionHeartbeat(ClientConnection connection, Connectio
     {
         connection.EndSession();
         var stalled = output.Stalled;
+        // The client has closed its side, or the broker stops, and a loop may still wait for the client to read.
+        if ((connection.IsEnding || connection.IsDraining) && stalled > ClientConnection.LastAnswersTimeout)
+        {
+            context.Abort(new ConnectionAbortedException("The client does not read its last responses."));
+            return;
+        }
+
         if (connection.IsEnding)
         {
-            // The client has closed its side, and a loop may still wait for it to read.
-            if (stalled > ClientConnection.LastAnswersTimeout)
-            {
-                context.Abort(new ConnectionAbortedException("The client does not read its last responses."));
-            }
-
             return;
         }
 

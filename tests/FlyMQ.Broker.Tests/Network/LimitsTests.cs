@@ -40,6 +40,28 @@ public sealed class StartingTests
     }
 }
 
+public sealed class StoppingTests(TestBroker broker) : IClassFixture<TestBroker>
+{
+    /// <summary>The broker waited for it until its whole time was over, and ended with an error.</summary>
+    [Fact]
+    public async Task A_consumer_that_does_not_read_does_not_hold_up_the_stop()
+    {
+        await using var client = await broker.ConnectAsync();
+        await client.CreateAsync("unread");
+        for (var i = 0; i < 20; i++)
+        {
+            await client.AppendAsync("unread", Batches.OfSize(1_000_000));
+        }
+
+        await client.SendAsync(Fetch("unread", 0, maxBytes: 30 << 20, partitionMaxBytes: 30 << 20), 12);
+        await Until.TrueAsync(() => Task.FromResult(broker.Broker.Partitions.All.Sum(partition => partition.Log.Metrics.BytesRead) > 0), "the beginning of the answer");
+
+        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        await broker.Broker.StopAsync(patience.Token);
+        Assert.False(patience.IsCancellationRequested);
+    }
+}
+
 public sealed class IdleTests(ImpatientBroker broker) : IClassFixture<ImpatientBroker>
 {
     [Fact]
