@@ -26,7 +26,8 @@ public ref struct RecordWalker : IDisposable
     /// <param name="batch">The batch, its header included.</param>
     /// <param name="header">Its header, which has been judged.</param>
     /// <param name="maxBytes">The bound on the decompressed records.</param>
-    public RecordWalker(scoped in ReadOnlySequence<byte> batch, scoped in RecordBatchHeader header, long maxBytes)
+    /// <param name="boundsWork">True if the bound holds for <see cref="WorkBytes"/>, too.</param>
+    public RecordWalker(scoped in ReadOnlySequence<byte> batch, scoped in RecordBatchHeader header, long maxBytes, bool boundsWork = false)
         : this(batch.Slice(RecordBatchHeader.Size, header.SizeInBytes - RecordBatchHeader.Size), header.RecordCount)
     {
         if (header.Compression == CompressionType.None)
@@ -35,6 +36,7 @@ public ref struct RecordWalker : IDisposable
         }
 
         _decompressor = PieceReader.Open(header.Compression, maxBytes);
+        _decompressor?.BoundsWork = boundsWork;
         if (_decompressor is null)
         {
             Fault = RecordBatchFault.UnknownCompression;
@@ -73,6 +75,9 @@ public ref struct RecordWalker : IDisposable
 
     /// <summary>Bytes that were decompressed so far; 0 when the batch is not compressed.</summary>
     public readonly long DecompressedBytes => _decompressor?.ReadBytes ?? 0;
+
+    /// <summary>The decompressor's work so far, in the bytes that take as long. At least <see cref="DecompressedBytes"/>.</summary>
+    public readonly long WorkBytes => _decompressor?.WorkBytes ?? 0;
 
     private readonly long Consumed => _beforePiece + _position;
 

@@ -26,6 +26,29 @@ public sealed class ExcessBytesTests
         Assert.InRange(taken.ExcessBytes, ValueBytes - ordinary, ValueBytes - ordinary + 100);
     }
 
+    /// <summary>A MiB of such blocks took a second on the thread of the sockets, and became only 200 KB.</summary>
+    [Fact]
+    public void Tiny_zstd_blocks_that_each_need_tables_are_an_excess()
+    {
+        var scene = new Scene();
+        scene.Refused(ErrorCode.RequestTimedOut, TinyBlocks(1000), Scene.All with { MaxExcessBytes = 1 << 20 });
+        var taken = scene.Append(TinyBlocks(1000));
+        Assert.Equal(ErrorCode.None, taken.Error);
+        Assert.InRange(taken.ExcessBytes, 14 << 20, 16 << 20);
+        scene.Refused(ErrorCode.MessageTooLarge, TinyBlocks(60_000));
+
+        // Each block brings three tables, and repeats the last byte three times.
+        static byte[] TinyBlocks(int blocks)
+        {
+            using var builder = new RecordBatchBuilder();
+            var plain = builder.Append(Scene.Start, null, new byte[(3 * blocks) + 8]).Build();
+            var beginning = plain[RecordBatchHeader.Size..^(3 * blocks)];
+            var repeated = Enumerable.Range(0, blocks).SelectMany(_ => Convert.FromHexString("6c00000001a8f43ff31ff43f00000004"));
+            byte[] batch = [.. plain[..RecordBatchHeader.Size], .. Convert.FromHexString("28b52ffd0058"), (byte)(beginning.Length << 3), 0, 0, .. beginning, .. repeated, 1, 0, 0];
+            return Scene.Changed(batch, header => header with { Attributes = (short)CompressionType.Zstd, BatchLength = batch.Length - RecordBatchHeader.LogOverhead });
+        }
+    }
+
     [Fact]
     public void A_batch_that_the_topic_never_takes_is_refused_for_good_and_counts()
     {

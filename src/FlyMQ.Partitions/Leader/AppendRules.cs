@@ -71,14 +71,14 @@ internal static class AppendRules
             return AppendVerdict.PutOff();
         }
 
-        if (RecordRules.Check(batch, header, rules, mayOpen, nowMs, out var refused, out var maxTimestampMs, out var openedBytes, out var hasHeaders))
+        if (RecordRules.Check(batch, header, rules, mayOpen, nowMs, out var refused, out var maxTimestampMs, out var opened))
         {
             // It was not compressed.
-            return refused with { ExcessBytes = Math.Max(0, openedBytes - ordinary.Bytes) };
+            return refused with { ExcessBytes = Math.Max(0, opened.WorkBytes - ordinary.Bytes) };
         }
 
-        var recordBytes = plainBytes + openedBytes;
-        return Form(batch, header, recordBytes, rules, segmentBytes, nowMs, maxTimestampMs) with { ExcessBytes = ordinary.ExcessOf(recordBytes), HasHeaders = hasHeaders };
+        var recordBytes = plainBytes + opened.Bytes;
+        return Form(batch, header, recordBytes, rules, segmentBytes, nowMs, maxTimestampMs) with { ExcessBytes = ordinary.ExcessOf(plainBytes + opened.WorkBytes), HasHeaders = opened.HasHeaders };
     }
 
     private static AppendVerdict? RefuseToClients(in RecordBatchHeader header, in AppendOptions options)

@@ -16,12 +16,11 @@ internal static class RecordRules
 
     /// <param name="mayOpen">The decompressed bytes that may be read now. A batch that the topic allows to have more is refused for the time being.</param>
     /// <param name="maxTimestampMs">The greatest timestamp of the records, −1 when none has one.</param>
-    /// <param name="openedBytes">The decompressed bytes that were read; 0 when the batch is not compressed.</param>
-    /// <param name="hasHeaders">True if a record that was read has a header.</param>
+    /// <param name="opened">What was read.</param>
     /// <returns>True when <paramref name="refusal"/> has a reason.</returns>
     public static bool Check(
         in ReadOnlySequence<byte> batch, in RecordBatchHeader header, PartitionRules rules, long mayOpen, long nowMs, out AppendVerdict refusal, out long maxTimestampMs,
-        out long openedBytes, out bool hasHeaders)
+        out Opened opened)
     {
         var bounds = Bounds.Of(rules, nowMs);
         var compact = rules.Compact && !header.IsControl;
@@ -29,12 +28,12 @@ internal static class RecordRules
         string? untimely = null;
         var error = ErrorCode.InvalidRecord;
         maxTimestampMs = NoTimestamp;
-        using var walker = new RecordWalker(batch, header, Math.Min(mayOpen, rules.MaxOpenedBytes));
+        using var walker = new RecordWalker(batch, header, Math.Min(mayOpen, rules.MaxOpenedBytes), boundsWork: true);
         while (walker.MoveNext())
         {
             if (walker.OffsetDelta != walker.Index)
             {
-                (openedBytes, hasHeaders) = (walker.DecompressedBytes, walker.HasHeaders);
+                opened = new Opened(walker.DecompressedBytes, walker.WorkBytes, walker.HasHeaders);
                 refusal = AppendVerdict.Refuse(RecordBatchFault.MalformedRecords);
                 return true;
             }
@@ -52,7 +51,7 @@ internal static class RecordRules
             }
         }
 
-        (openedBytes, hasHeaders) = (walker.DecompressedBytes, walker.HasHeaders);
+        opened = new Opened(walker.DecompressedBytes, walker.WorkBytes, walker.HasHeaders);
         refusal = walker.Fault == RecordBatchFault.DecompressionLimitExceeded && mayOpen < rules.MaxOpenedBytes
                 ? AppendVerdict.PutOff()
             : walker.Fault != RecordBatchFault.None ? AppendVerdict.Refuse(walker.Fault)
@@ -72,6 +71,11 @@ internal static class RecordRules
             errors.Add(new RecordError(index, message));
         }
     }
+
+    /// <param name="Bytes">The decompressed bytes that were read; 0 when the batch is not compressed.</param>
+    /// <param name="WorkBytes">The decompressor's work, in the bytes that take as long.</param>
+    /// <param name="HasHeaders">True if a record that was read has a header.</param>
+    internal readonly record struct Opened(long Bytes, long WorkBytes, bool HasHeaders);
 
     private readonly record struct Bounds(long OldestMs, long NewestMs)
     {

@@ -11,12 +11,19 @@ internal abstract class PieceReader : IDisposable
     protected const int PieceSize = 64 * 1024;
 
     private readonly long _maxBytes;
+    private long _tableBytes;
 
     /// <param name="maxBytes">The bound on all pieces together.</param>
     protected PieceReader(long maxBytes) => _maxBytes = maxBytes;
 
     /// <summary>The bytes of all pieces so far.</summary>
     public long ReadBytes { get; private set; }
+
+    /// <summary>The work so far, in the decompressed bytes that take as long. It is more than <see cref="ReadBytes"/> if the codec has mostly built tables for tiny blocks.</summary>
+    public long WorkBytes => Math.Max(ReadBytes, _tableBytes);
+
+    /// <summary>True if the bound holds for <see cref="WorkBytes"/>, too.</summary>
+    public bool BoundsWork { get; set; }
 
     /// <summary>Null for a codec that does not exist.</summary>
     public static PieceReader? Open(CompressionType codec, long maxBytes) => codec switch
@@ -65,6 +72,11 @@ internal abstract class PieceReader : IDisposable
             throw new BufferLimitException((int)Math.Min(_maxBytes, int.MaxValue));
         }
     }
+
+    /// <summary>For a codec that is about to build tables, which take as long as decompressing so many bytes.</summary>
+    /// <exception cref="BufferLimitException">The work would pass the bound. It is not counted.</exception>
+    protected void BeginTables(long bytes) =>
+        _tableBytes += !BoundsWork || bytes <= _maxBytes - _tableBytes ? bytes : throw new BufferLimitException((int)Math.Min(_maxBytes, int.MaxValue));
 
     protected static byte[] Rent(int size) => ArrayPool<byte>.Shared.Rent(size);
 

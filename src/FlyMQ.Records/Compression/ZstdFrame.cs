@@ -8,8 +8,15 @@ namespace FlyMQ.Records.Compression;
 /// </summary>
 /// <param name="Length">The frame's own bytes.</param>
 /// <param name="ContentSize">The bytes that it claims to become; null if it does not tell.</param>
-internal readonly record struct ZstdFrame(int Length, ulong? ContentSize)
+/// <param name="TableBytes">The work for its tiny blocks, in the decompressed bytes that take as long.</param>
+internal readonly record struct ZstdFrame(int Length, ulong? ContentSize, long TableBytes)
 {
+    /// <summary>A block of 16 bytes can ask for three new tables. Building them takes as long as decompressing so many bytes, and so does beginning a frame.</summary>
+    public const int WorkOfTables = 16 << 10;
+
+    /// <summary>A larger block pays for its tables with its own bytes.</summary>
+    private const int TinyBlock = 256;
+
     private const uint Magic = 0xFD2F_B528, SkippableMagic = 0x184D_2A50;
     private const int RepeatedByteBlock = 1, CompressedBlock = 2, BlockHeaderSize = 3, LeastCompressedBlock = 2;
 
@@ -23,7 +30,7 @@ internal readonly record struct ZstdFrame(int Length, ulong? ContentSize)
         {
             var skipped = Take(ref rest, sizeof(uint));
             Skip(ref rest, skipped);
-            return new ZstdFrame(source.Length - rest.Length, ContentSize: null);
+            return new ZstdFrame(source.Length - rest.Length, ContentSize: null, TableBytes: 0);
         }
 
         var flags = magic == Magic ? (int)Take(ref rest, 1) : throw Corrupt();
@@ -32,15 +39,17 @@ internal readonly record struct ZstdFrame(int Length, ulong? ContentSize)
         Skip(ref rest, (ulong)((hasWindow ? 1 : 0) + dictionaryIdSize));
         var sizeOfSize = 1 << (flags >> 6);
         ulong? contentSize = sizeOfSize == 1 && hasWindow ? null : Take(ref rest, sizeOfSize) + (sizeOfSize == 2 ? 256u : 0);
+        var tinyBlocks = 0L;
         for (var isLast = false; !isLast;)
         {
             var header = Take(ref rest, BlockHeaderSize);
             (isLast, var type, var size) = ((header & 1) != 0, (int)(header >> 1) & 3, header >> 3);
+            tinyBlocks += type == CompressedBlock && size < TinyBlock ? 1 : 0;
             Skip(ref rest, type switch { RepeatedByteBlock => 1, CompressedBlock when size < LeastCompressedBlock => throw Corrupt(), _ => size });
         }
 
         Skip(ref rest, hasChecksum ? sizeof(uint) : 0u);
-        return new ZstdFrame(source.Length - rest.Length, contentSize);
+        return new ZstdFrame(source.Length - rest.Length, contentSize, TableBytes: Math.Max(0, tinyBlocks - 1) * WorkOfTables);
     }
 
     private static ulong Take(ref ReadOnlySpan<byte> rest, int bytes)

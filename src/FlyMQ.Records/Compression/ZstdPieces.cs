@@ -53,6 +53,7 @@ internal sealed class ZstdPieces(long maxBytes) : PieceReader(maxBytes)
             if (_frameEnded)
             {
                 _frame = ZstdFrame.Read(source[_position..]);
+                BeginTables(_frame.TableBytes + (_position > 0 ? ZstdFrame.WorkOfTables : 0));
                 (_frameEnd, _writtenBeforeFrame) = (_position + _frame.Length, _written);
                 // The first byte goes alone. The library decodes a frame that it has whole by a shortcut, which skips checks such as that of the window's size. The Java client makes them.
                 end = _position + 1;
