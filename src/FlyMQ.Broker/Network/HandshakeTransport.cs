@@ -11,19 +11,25 @@ namespace FlyMQ.Broker.Network;
 /// </summary>
 /// <param name="first">The places for a handshake's first step, shared by all connections. A handshake has one while it computes, and never while it waits for its client.</param>
 /// <param name="later">The places for its other steps. Behind a crowd of new clients, handshakes that are nearly done would time out and begin again.</param>
+/// <param name="large">The places for the steps of a client that has sent unusually much. Checking its certificates can take a second, and ordinary clients must not wait for that.</param>
 /// <param name="refused">Is told why the handshake has to end.</param>
-internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first, FairPlaces later, IPAddress network, Action<string> refused) : ForwardingTransport(transport)
+internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first, FairPlaces later, FairPlaces large, IPAddress network, Action<string> refused) : ForwardingTransport(transport)
 {
     /// <summary>Java's limit for a message of the handshake. The work grows with the number of certificates, and OpenSSL would take three times as many.</summary>
     private const int MostBytes = 32 << 10;
+
+    /// <summary>Room for a hello and a chain of four large certificates.</summary>
+    internal const int OrdinaryBytes = 8 << 10;
 
     [ThreadStatic]
     private static HandshakeTransport? _inPlace;
 
     private ReadOnlySequence<byte> _lastRead;
     private long _taken;
-    private bool _hasBegun;
+    private FairPlaces? _places;
     private bool _isOver;
+
+    private bool IsLarge => _taken + _lastRead.Length > OrdinaryBytes;
 
     public void EndHandshake() => (_isOver, _lastRead) = (true, default);
 
@@ -44,7 +50,11 @@ internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first
         var reading = Below.ReadAsync(cancellationToken);
         if (_inPlace == this && reading.IsCompletedSuccessfully)
         {
-            return ValueTask.FromResult(Remember(reading.Result));
+            reading = ValueTask.FromResult(Remember(reading.Result));
+            if (!IsLarge || _places == large)
+            {
+                return reading;
+            }
         }
 
         var read = new TaskCompletionSource<ReadResult>();
@@ -78,11 +88,11 @@ internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first
     private async Task CompleteInPlaceAsync(ValueTask<ReadResult> reading, TaskCompletionSource<ReadResult> read, CancellationToken cancellation)
     {
         ReadResult result;
-        var places = _hasBegun ? later : first;
-        _hasBegun = true;
+        FairPlaces places;
         try
         {
             result = Remember(await reading.ConfigureAwait(false));
+            _places = places = IsLarge ? large : _places is null ? first : later;
             await places.WaitAsync(network, cancellation).AsTask().ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         }
         catch (Exception e)
@@ -91,6 +101,19 @@ internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first
             return;
         }
 
+        if (places == large)
+        {
+            // The pool has about one thread for each core, and sends the answers to all producers.
+            await Task.Factory.StartNew(() => Compute(read, result, places), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).ConfigureAwait(false);
+        }
+        else
+        {
+            Compute(read, result, places);
+        }
+    }
+
+    private void Compute(TaskCompletionSource<ReadResult> read, ReadResult result, FairPlaces places)
+    {
         _inPlace = this;
         try
         {

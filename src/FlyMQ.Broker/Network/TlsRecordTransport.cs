@@ -15,11 +15,11 @@ namespace FlyMQ.Broker.Network;
 /// <param name="refused">Is told why the connection has to end.</param>
 internal sealed class TlsRecordTransport(IDuplexPipe transport, Action<string> refused) : ForwardingTransport(transport)
 {
-    /// <summary>TLS 1.3 hides the type of a record, so those that bring no data are counted. A client may send so many, and one more after each <see cref="RecordsForNewKeys"/> with data.</summary>
+    /// <summary>TLS 1.3 hides the type of a record, so those that bring no data are counted. A client may send so many, and one more after each <see cref="BytesForNewKeys"/>.</summary>
     internal const int MostEmptyRecords = 16;
 
-    /// <summary>Clients change their keys after millions of records, if ever.</summary>
-    internal const int RecordsForNewKeys = 1000;
+    /// <summary>Clients change their keys after gigabytes, if ever. Receiving so many bytes takes longer than computing new keys.</summary>
+    internal const int BytesForNewKeys = 256 << 10;
 
     private const int HeaderSize = 5;
     private const byte Alert = 21, Data = 23;
@@ -29,7 +29,7 @@ internal sealed class TlsRecordTransport(IDuplexPipe transport, Action<string> r
     // Of the record that is being read: the bytes of its header that TLS has taken, then those of its body that it has not.
     private int _takenOfHeader;
     private int _leftOfBody;
-    private long _records;
+    private long _bytes;
     private long _emptyRecords;
     private bool _isEstablished;
     private bool _gaveData;
@@ -48,7 +48,7 @@ internal sealed class TlsRecordTransport(IDuplexPipe transport, Action<string> r
     {
         var result = await Below.ReadAsync(cancellationToken).ConfigureAwait(false);
         _lastRead = result.Buffer.Slice(0, Math.Min(result.Buffer.Length, LeftOfRecord(result.Buffer)));
-        if (_isEstablished && _leftOfBody == 0 && !_lastRead.IsEmpty && (_header[0] is not (Data or Alert) || _emptyRecords > MostEmptyRecords + (_records / RecordsForNewKeys)))
+        if (_isEstablished && _leftOfBody == 0 && !_lastRead.IsEmpty && (_header[0] is not (Data or Alert) || _emptyRecords > MostEmptyRecords + (_bytes / BytesForNewKeys)))
         {
             Below.AdvanceTo(result.Buffer.Start);
             throw Refuse("the client sends records of TLS that are no data after its handshake.");
@@ -67,7 +67,7 @@ internal sealed class TlsRecordTransport(IDuplexPipe transport, Action<string> r
     public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
     {
         var taken = (int)_lastRead.Slice(_lastRead.Start, consumed).Length;
-        _lastRead = default;
+        (_lastRead, _bytes) = (default, _bytes + taken);
         Below.AdvanceTo(consumed, examined);
         if (_leftOfBody > 0)
         {
@@ -77,7 +77,6 @@ internal sealed class TlsRecordTransport(IDuplexPipe transport, Action<string> r
         {
             (_leftOfBody, _takenOfHeader) = (BodySize - (_takenOfHeader - HeaderSize), 0);
             // TLS asks for a record only when it has given all data of the one before.
-            _records += _isEstablished ? 1 : 0;
             _emptyRecords += _isEstablished && !_gaveData ? 1 : 0;
             _gaveData = false;
         }

@@ -12,7 +12,7 @@ namespace FlyMQ.Broker.Network;
 internal sealed class TlsTermination(NetworkEvents events)
 {
     // Places for handshakes. The other cores serve clients that are connected.
-    private readonly FairPlaces _firstSteps = new(Math.Max(1, Environment.ProcessorCount / 2)), _laterSteps = new(Math.Max(1, Environment.ProcessorCount / 4));
+    private readonly FairPlaces _firstSteps = new(Math.Max(1, Environment.ProcessorCount / 2)), _laterSteps = new(Math.Max(1, Environment.ProcessorCount / 4)), _largeSteps = new(1);
 
     /// <param name="listen">The listener.</param>
     /// <param name="optionsFor">Returns the certificate and the checks for a client.</param>
@@ -22,7 +22,7 @@ internal sealed class TlsTermination(NetworkEvents events)
         {
             var remote = ClientListeners.RemoteOf(connection);
             var records = new TlsRecordTransport(connection.Transport, Refused);
-            var handshake = new HandshakeTransport(records, _firstSteps, _laterSteps, FailedLogins.NetworkOf(remote.Address), Refused);
+            var handshake = new HandshakeTransport(records, _firstSteps, _laterSteps, _largeSteps, FailedLogins.NetworkOf(remote.Address), Refused);
             connection.Transport = handshake;
             connection.Features.Set(records);
             connection.Features.Set(handshake);

@@ -8,16 +8,16 @@ namespace FlyMQ.Broker.Tests.Security;
 public sealed class HandshakeTransportTests
 {
     private readonly Pipe _received = new(new PipeOptions(readerScheduler: PipeScheduler.Inline, useSynchronizationContext: false));
-    private readonly FairPlaces _places = new(1);
+    private readonly FairPlaces _places = new(1), _large = new(1);
     private readonly HandshakeTransport _transport;
 
-    public HandshakeTransportTests() => _transport = new HandshakeTransport(new Duplex(_received.Reader, new Pipe().Writer), _places, _places, IPAddress.Loopback, Assert.Fail);
+    public HandshakeTransportTests() => _transport = new HandshakeTransport(new Duplex(_received.Reader, new Pipe().Writer), _places, _places, _large, IPAddress.Loopback, Assert.Fail);
 
     [Fact]
     public async Task A_handshake_that_has_begun_does_not_wait_behind_new_ones()
     {
         var cancel = TestContext.Current.CancellationToken;
-        var transport = new HandshakeTransport(new Duplex(_received.Reader, new Pipe().Writer), _places, new FairPlaces(1), IPAddress.Loopback, Assert.Fail);
+        var transport = new HandshakeTransport(new Duplex(_received.Reader, new Pipe().Writer), _places, new FairPlaces(1), _large, IPAddress.Loopback, Assert.Fail);
         await _received.Writer.WriteAsync("hello"u8.ToArray(), cancel);
         transport.AdvanceTo((await transport.ReadAsync(cancel)).Buffer.End);
         // A new client takes the only place for first steps, and keeps it.
@@ -26,6 +26,40 @@ public sealed class HandshakeTransportTests
         var reading = transport.ReadAsync(cancel).AsTask();
         await _received.Writer.WriteAsync("finished"u8.ToArray(), cancel);
         Assert.Equal(8, (await reading.WaitAsync(TimeSpan.FromSeconds(30), cancel)).Buffer.Length);
+    }
+
+    /// <summary>Strangers with huge certificates from 16 addresses kept all other clients of TLS out.</summary>
+    [Fact]
+    public async Task A_client_that_sends_unusually_much_computes_in_another_place_than_ordinary_ones()
+    {
+        var cancel = TestContext.Current.CancellationToken;
+        Assert.Equal((true, false, true), await ReadAsync(HandshakeTransport.OrdinaryBytes));
+        Assert.Equal((false, true, false), await ReadAsync(1));
+
+        async Task<(bool HasOrdinary, bool HasLarge, bool IsOnPool)> ReadAsync(int bytes)
+        {
+            Assert.True(SpinWait.SpinUntil(() => !IsTaken(_places), TimeSpan.FromSeconds(30)));
+            var computing = ComputeAsync();
+            await _received.Writer.WriteAsync(new byte[bytes], cancel);
+            return await computing.WaitAsync(cancel).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        }
+
+        async Task<(bool, bool, bool)> ComputeAsync()
+        {
+            _transport.AdvanceTo((await _transport.ReadAsync(cancel).ConfigureAwait(false)).Buffer.End);
+            return (IsTaken(_places), IsTaken(_large), Thread.CurrentThread.IsThreadPoolThread);
+        }
+
+        static bool IsTaken(FairPlaces places)
+        {
+            var isFree = places.TryTake();
+            if (isFree)
+            {
+                places.Release();
+            }
+
+            return !isFree;
+        }
     }
 
     [Fact]

@@ -55,7 +55,7 @@ public sealed class TlsRecordTransportTests
     [Theory]
     [InlineData(0, true)]
     [InlineData(30, true)]
-    [InlineData(TlsRecordTransport.RecordsForNewKeys, false)]
+    [InlineData(TlsRecordTransport.BytesForNewKeys / 22, false)]
     public async Task Records_without_data_end_the_connection_unless_they_are_rare(int withData, bool ends)
     {
         var above = _records.Establish(new Duplex(_decrypted.Reader, new Pipe().Writer)).Input;
