@@ -58,9 +58,11 @@ dotnet msbuild FlyMQ.slnx -restore -p:Configuration=Release -v:quiet -tl:off || 
 results=$(mktemp -d)
 trap 'rm -rf "$results"' EXIT
 run() {
-  local name=$1 binary="tests/$1/bin/Release/net10.0/$1" without=()
+  local name=$1 binary="tests/$1/bin/Release/net10.0/$1" without=() limit=15m
+  [ "$name" = FlyMQ.Compatibility ] && limit=70m
   [ "$mode" = fast ] && without=(-trait- needs=processes)
-  "$binary" -noColor "${without[@]}" > "$results/$name.log" 2>&1 || true
+  # A test that hangs is named in the log, and ends its project's run.
+  timeout --foreground "$limit" "$binary" -noColor -diagnostics -longRunning 300 "${without[@]}" > "$results/$name.log" 2>&1 || true
   # A run that ended without a summary (a crash) counts as one failure.
   grep -E '^ +[^ ]+ +Total: [0-9]+' "$results/$name.log" > "$results/$name.sum" || echo "$name Total: 1, Errors: 1, Failed: 0, Skipped: 0, Not Run: 0" > "$results/$name.sum"
   echo "== $name: $(sed -E 's/^ +//' "$results/$name.sum")"
