@@ -228,7 +228,7 @@ public sealed class KafkaBroker : IAsyncDisposable
             await _parts.Audit.RecordOnDiskAsync(new AuditEvent(AuditType.ClusterJoin, AuditOrigin.Broker, $"Broker:{_parts.NodeId}", "Register")).ConfigureAwait(false);
         }
 
-        var rules = _parts.Authorizer?.CatchUpAsync() ?? Task.CompletedTask;
+        Task rules = _parts.Authorizer?.CatchUpAsync() ?? Task.CompletedTask;
         await _local.StartAsync(cancellation).ConfigureAwait(false);
         await rules.WaitAsync(cancellation).ConfigureAwait(false);
         _arrivals.Start();

@@ -26,17 +26,14 @@ public sealed class Authorizer(AuthorizerOptions options, Func<ClusterImage> ima
     {
         get
         {
-            if (_index is null)
+            if (_index is { } known && !ReferenceEquals(known.Rules, image().Acls) && _compiling.CurrentCount > 0)
             {
-                // No earlier rules can hold meanwhile. A broker has them compiled before it serves.
-                CatchUpAsync().GetAwaiter().GetResult();
-            }
-            else if (!ReferenceEquals(_index.Rules, image().Acls) && _compiling.CurrentCount > 0)
-            {
+                // If it fails there is no index, and the next caller gets the error.
                 _ = CatchUpAsync();
             }
 
-            return _index!;
+            // No earlier rules can hold meanwhile. A broker has them compiled before it serves.
+            return _index ?? CatchUpAsync().GetAwaiter().GetResult();
         }
     }
 
@@ -58,7 +55,7 @@ public sealed class Authorizer(AuthorizerOptions options, Func<ClusterImage> ima
         Allowed(principal, host, type, NobodysName).Contains(operation) || Index.AllowsAny(principal, host, operation, type);
 
     /// <summary>Completes when the rules of the image that holds now are in force. They are compiled once, however many callers wait.</summary>
-    public async Task CatchUpAsync()
+    public async Task<AclIndex> CatchUpAsync()
     {
         await _compiling.WaitAsync().ConfigureAwait(false);
         try
@@ -71,7 +68,15 @@ public sealed class Authorizer(AuthorizerOptions options, Func<ClusterImage> ima
                     : await Task.Factory.StartNew(Compile, CancellationToken.None, TaskCreationOptions.LongRunning | TaskCreationOptions.RunContinuationsAsynchronously, TaskScheduler.Default).ConfigureAwait(false);
             }
 
+            return _index!;
+
             AclIndex Compile() => AclIndex.Compile(rules, options.OfRoles);
+        }
+        catch
+        {
+            // Rights that were taken away must not stay in force.
+            _index = null;
+            throw;
         }
         finally
         {
