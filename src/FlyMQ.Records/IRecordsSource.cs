@@ -11,7 +11,7 @@ public interface IRecordsSource : IDisposable
 {
     int Length { get; }
 
-    /// <summary>The number of batches that the source holds in memory. Each takes as much to keep track of as a small one has bytes.</summary>
+    /// <summary>The number of batches that the source holds in memory. Tracking a batch costs about as much memory as a small batch itself.</summary>
     int HeldBatches => 0;
 
     /// <summary>Copies all of the bytes.</summary>

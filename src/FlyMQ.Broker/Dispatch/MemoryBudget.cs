@@ -2,7 +2,7 @@ namespace FlyMQ.Broker.Dispatch;
 
 /// <summary>Limits the memory that requests of one kind hold while they wait for something else. Safe to call from any thread.</summary>
 /// <param name="limit">The bytes that all of them may hold.</param>
-/// <param name="takesLargerAlone">One request may hold more than that, if no other holds anything. Otherwise a holder never gets more than stays free.</param>
+/// <param name="takesLargerAlone">One request may hold more than that, if no other holds anything. If false, a holder may hold only as much as remains free afterwards.</param>
 internal sealed class MemoryBudget(long limit, bool takesLargerAlone = true)
 {
     private readonly Lock _lock = new();

@@ -9,7 +9,7 @@ namespace FlyMQ.Broker.Network;
 
 /// <summary>
 /// Lets a server accept no faster than its connections begin. Kestrel accepts at once and queues each connection for the thread pool, and only there the server counts it. So a flood could take all
-/// file handles, and fill the queue in which other clients' answers wait. Now it waits in the socket's backlog. Safe to call from any thread.
+/// file handles, and fill the queue in which other clients' answers wait. With pacing, the flood waits in the socket's backlog. Safe to call from any thread.
 /// </summary>
 public sealed class PacedAccepts
 {

@@ -4,12 +4,12 @@ using System.Runtime.CompilerServices;
 namespace FlyMQ.Broker.Network;
 
 /// <summary>
-/// The bytes of a connection as they come from its socket. Their reader goes on on the thread that polls many sockets, and that thread receives again until this socket is empty. A client that sends
+/// The bytes of a connection as they come from its socket. Their reader runs on the thread that polls many sockets. That thread receives again until this socket is empty. A client that sends
 /// without a pause would keep it, even with bytes that are never a request, such as new keys of TLS. So after a <see cref="ClientConnection.Turn"/> the reader moves to the end of the thread pool's queue.
 /// </summary>
 internal sealed class YieldingTransport(IDuplexPipe transport, TimeProvider time) : ForwardingTransport(transport)
 {
-    /// <summary>Receiving bytes that are there already takes less. After a longer wait the thread has been elsewhere, and a new turn begins.</summary>
+    /// <summary>A read that waits this long has released the thread, so a new turn begins.</summary>
     internal static readonly TimeSpan LeastPause = TimeSpan.FromMicroseconds(200);
 
     private long _turnBegan = time.GetTimestamp();

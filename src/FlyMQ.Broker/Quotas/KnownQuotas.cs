@@ -13,7 +13,7 @@ internal sealed class KnownQuotas
     private const int RememberedMs = 10_000, RememberedAfterChangeMs = 1000;
 
     private readonly Allowance[] _allowances = new Allowance[(int)QuotaKind.Connection];
-    // Not the quotas themselves, which idle connections would keep in memory after each change. If two have the same hash, a change holds after the longer time.
+    // Not the quotas themselves, which idle connections would keep in memory after each change. After a collision of hashes, a change takes effect in 10 s instead of 1 s.
     private int _hashOfQuotas;
     private Principal? _principal;
     private string? _clientId;

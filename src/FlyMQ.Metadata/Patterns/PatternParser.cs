@@ -3,7 +3,7 @@ using static FlyMQ.Metadata.Patterns.PatternPart;
 
 namespace FlyMQ.Metadata.Patterns;
 
-/// <summary>Reads the part of Java's regular expressions that <see cref="TextPattern"/> can match. It refuses all else, so no pattern means something other than in Kafka.</summary>
+/// <summary>Reads the part of Java's regular expressions that <see cref="TextPattern"/> can match. It refuses all else. Unlike in Java, a surrogate pair is two characters, and <c>$</c> does not match before a last line break.</summary>
 internal sealed class PatternParser(string pattern)
 {
     private const int DeepestGroup = 20;

@@ -44,7 +44,7 @@ internal static class ConfigurationPage
             | port | for |
             |---|---|
             | 9092 | clients (`listeners`) |
-            | 9093 | the metadata quorum, Raft (`metadata.listen`) |
+            | 9093 | the metadata quorum, Raft (`metadata.listen`); a single node does not open it |
             | 9094 | metrics, HTTP (`observability.metrics.listen`) |
             | 9095 | health checks (`health.listen`) |
             | 8080 | the admin API, HTTP (`admin.listen`) |
