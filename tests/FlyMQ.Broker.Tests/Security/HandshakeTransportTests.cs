@@ -41,7 +41,10 @@ public sealed class HandshakeTransportTests
             Assert.True(SpinWait.SpinUntil(() => !IsTaken(_places), TimeSpan.FromSeconds(30)));
             var computing = ComputeAsync();
             await _received.Writer.WriteAsync(new byte[bytes], cancel);
-            return await computing.WaitAsync(cancel).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            var seen = await computing;
+            // The test may have gone on within the place.
+            await Task.Yield();
+            return seen;
         }
 
         async Task<(bool, bool, bool)> ComputeAsync()
