@@ -20,20 +20,23 @@ public sealed class Authorizer(AuthorizerOptions options, Func<ClusterImage> ima
     private readonly FrozenSet<Principal> _superUsers = options.SuperUsers.ToFrozenSet();
     private readonly SemaphoreSlim _compiling = new(1);
     private volatile AclIndex? _index;
+    private volatile Exception? _failure;
 
     /// <summary>The compiled rules. Each change of a rule makes a new object, so callers can keep decisions as long as the object is the same.</summary>
+    /// <exception cref="InvalidOperationException">The newest rules could not be compiled. Another attempt has begun.</exception>
     public AclIndex Index
     {
         get
         {
-            if (_index is { } known && !ReferenceEquals(known.Rules, image().Acls) && _compiling.CurrentCount > 0)
+            var isBehind = _index is { } known ? !ReferenceEquals(known.Rules, image().Acls) : _failure is not null;
+            if (isBehind && _compiling.CurrentCount > 0)
             {
-                // If it fails there is no index, and the next caller gets the error.
+                // If it fails, callers get the error from the field.
                 _ = CatchUpAsync();
             }
 
-            // No earlier rules can hold meanwhile. A broker has them compiled before it serves.
-            return _index ?? CatchUpAsync().GetAwaiter().GetResult();
+            // Without a failure this is the first call. A broker has its rules compiled before it serves.
+            return _index ?? (_failure is { } failure ? throw new InvalidOperationException("The access rules could not be compiled.", failure) : CatchUpAsync().GetAwaiter().GetResult());
         }
     }
 
@@ -72,9 +75,10 @@ public sealed class Authorizer(AuthorizerOptions options, Func<ClusterImage> ima
 
             AclIndex Compile() => AclIndex.Compile(rules, options.OfRoles);
         }
-        catch
+        catch (Exception e)
         {
             // Rights that were taken away must not stay in force.
+            _failure = e;
             _index = null;
             throw;
         }

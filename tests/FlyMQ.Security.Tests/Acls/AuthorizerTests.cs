@@ -80,6 +80,39 @@ public class AuthorizerTests
         }
     }
 
+    [Fact]
+    public async Task After_a_failed_compile_callers_are_refused_and_do_not_wait_for_the_next()
+    {
+        var quorum = new InMemoryMetadataQuorum();
+        var rule = new AclRule(AclResourceType.Topic, "orders", AclPatternType.Literal, "User:alice", "*", AclOperation.Write, AclPermission.Allow);
+        Assert.True((await quorum.ProposeAsync(new CreateAcls(Guid.NewGuid(), [rule]), TestContext.Current.CancellationToken)).IsOk);
+        using SemaphoreSlim begun = new(0), goOn = new(0);
+        Action? compiling = null;
+        var authorizer = new Authorizer(new AuthorizerOptions([]), () =>
+        {
+            Interlocked.Exchange(ref compiling, null)?.Invoke();
+            return quorum.Image;
+        });
+        Assert.True(MayWrite());
+
+        compiling = () => throw new InsufficientMemoryException();
+        await Assert.ThrowsAsync<InsufficientMemoryException>(authorizer.CatchUpAsync);
+        compiling = () =>
+        {
+            begun.Release();
+            goOn.Wait(TimeSpan.FromSeconds(5));
+        };
+        var next = Task.Run(authorizer.CatchUpAsync);
+        await begun.WaitAsync(TestContext.Current.CancellationToken);
+        Assert.IsType<InsufficientMemoryException>(Assert.Throws<InvalidOperationException>(() => MayWrite()).InnerException);
+
+        goOn.Release();
+        await next;
+        Assert.True(MayWrite());
+
+        bool MayWrite() => authorizer.Allowed(Principal.User("alice"), Local, AclResourceType.Topic, "orders").Contains(AclOperation.Write);
+    }
+
     [Theory]
     [InlineData("admin", "Read Write Create Delete Alter Describe ClusterAction DescribeConfigs AlterConfigs IdempotentWrite CreateTokens DescribeTokens TwoPhaseCommit", true)]
     [InlineData("producer", "Write Create Describe", false)]
