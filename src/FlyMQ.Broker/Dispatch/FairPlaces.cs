@@ -9,10 +9,7 @@ namespace FlyMQ.Broker.Dispatch;
 internal sealed class FairPlaces(int places)
 {
     private readonly Lock _lock = new();
-    private readonly Dictionary<IPAddress, Queue<TaskCompletionSource>> _waiting = [];
-
-    /// <summary>Each address that waits, once.</summary>
-    private readonly Queue<IPAddress> _turns = new();
+    private readonly FairQueue<IPAddress, TaskCompletionSource> _waiting = new();
     private int _free = places;
 
     /// <summary>Waits for a place. <see cref="Release"/> gives it back.</summary>
@@ -27,13 +24,7 @@ internal sealed class FairPlaces(int places)
                 return;
             }
 
-            if (!_waiting.TryGetValue(client, out var requests))
-            {
-                _waiting[client] = requests = new Queue<TaskCompletionSource>();
-                _turns.Enqueue(client);
-            }
-
-            requests.Enqueue(granted);
+            _waiting.Enqueue(client, granted);
         }
 
         // A client that has gone leaves its place in the queue, where it is passed over.
@@ -56,25 +47,9 @@ internal sealed class FairPlaces(int places)
     {
         lock (_lock)
         {
-            while (_turns.TryDequeue(out var client))
+            while (_waiting.TryDequeue(out var next))
             {
-                var requests = _waiting[client];
-                var isGranted = false;
-                while (!isGranted && requests.TryDequeue(out var next))
-                {
-                    isGranted = next.TrySetResult();
-                }
-
-                if (requests.Count > 0)
-                {
-                    _turns.Enqueue(client);
-                }
-                else
-                {
-                    _waiting.Remove(client);
-                }
-
-                if (isGranted)
+                if (next.TrySetResult())
                 {
                     return;
                 }

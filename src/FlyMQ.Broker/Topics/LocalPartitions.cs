@@ -204,7 +204,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
         _underWay.UnionWith(ids);
         _progress.Begin(topic.Id);
         var config = LogConfigOf(topic);
-        _files.Create(topic.Name, async () =>
+        _files.Create(topic.Name, _image.Version, async () =>
         {
             string? failure = null;
             try
@@ -351,7 +351,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     private void Delete(string topic, Guid topicId, TopicIdPartition[] ids)
     {
         _progress.Begin(topicId);
-        _files.Delete(topic, async () =>
+        _files.Delete(topic, _image.Version, async () =>
         {
             try
             {

@@ -25,6 +25,29 @@ public sealed class SlowFilesTests(SlowFilesTests.HoldingBroker broker) : IClass
     }
 
     [Fact]
+    public async Task A_request_with_many_topics_takes_turns_with_a_later_one()
+    {
+        await using var client = await broker.ConnectAsync();
+        string[] many = [.. Enumerable.Range(10, 40).Select(i => $"held-many-{i}")];
+        Assert.All((await client.AskAsync(Creation(many, partitions: 1, timeoutMs: 20))).Topics, t => Assert.Equal(ErrorCode.RequestTimedOut, t.ErrorCode));
+        await Until.TrueAsync(() => Task.FromResult(broker.Metadata.Image.TopicOrNull(many[0]) is not null), "the first request in the image");
+        var later = client.CreateAsync("after-many");
+        await Until.TrueAsync(() => Task.FromResult(broker.Metadata.Image.TopicOrNull("after-many") is not null), "the later request in the image");
+
+        // The first request still has more topics than run at once. Each round frees one place.
+        foreach (var topic in many[..20])
+        {
+            broker.Logs.Release(topic);
+            await Task.WhenAny(later, Task.Delay(200, TestContext.Current.CancellationToken));
+        }
+
+        await later;
+        Assert.Equal(0, await client.AppendAsync("after-many", Batches.Of("a")));
+        Array.ForEach(many, broker.Logs.Release);
+        await IsLedAsync(many[^1], 0);
+    }
+
+    [Fact]
     public async Task Topics_whose_deletion_takes_long_hold_up_no_new_one()
     {
         await using var client = await broker.ConnectAsync();
