@@ -86,15 +86,7 @@ internal sealed class ClientListeners : IAsyncDisposable
     public DateTimeOffset? CertificateExpiry => _certificates?.Expiry;
 
     /// <summary>Adds TLS to the listener of the admin API. Each connection gets the newest certificate.</summary>
-    public void UseTlsForHttp(ListenOptions listen)
-    {
-        listen.Use(next => connection =>
-        {
-            connection.Transport = new YieldingTransport(connection.Transport, _services.Time);
-            return next(connection);
-        });
-        _termination.Use(listen, _ => _certificates!.ForHttp);
-    }
+    public void UseTlsForHttp(ListenOptions listen) => _termination.Use(listen, _ => _certificates!.ForHttp);
 
     /// <summary>Requests that are started and not answered yet, of all connections.</summary>
     public int InFlight
@@ -133,7 +125,7 @@ internal sealed class ClientListeners : IAsyncDisposable
         builder.Services.AddSingleton(_loggers);
         builder.Services.AddSingleton(typeof(ILogger<>), typeof(Logger<>));
         builder.WebHost.UseKestrelCore();
-        var accepts = new PacedAccepts();
+        var accepts = new PacedAccepts(_services.Time);
         accepts.AddTo(builder.Services);
         builder.Services.Replace(ServiceDescriptor.Singleton<IMemoryPoolFactory<byte>>(new BlockPoolFactory(_blocks)));
         builder.Services.Configure<SocketTransportOptions>(o =>
@@ -271,7 +263,6 @@ internal sealed class ClientListeners : IAsyncDisposable
             }
 
             await _open.Task.ConfigureAwait(false);
-            context.Transport = new YieldingTransport(context.Transport, _services.Time);
             await next(context).ConfigureAwait(false);
         }
         finally

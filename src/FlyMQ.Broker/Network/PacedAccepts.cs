@@ -11,7 +11,7 @@ namespace FlyMQ.Broker.Network;
 /// Lets a server accept no faster than its connections begin. Kestrel accepts at once and queues each connection for the thread pool, and only there the server counts it. So a flood could take all
 /// file handles, and fill the queue in which other clients' answers wait. With pacing, the flood waits in the socket's backlog. Safe to call from any thread.
 /// </summary>
-public sealed class PacedAccepts
+public sealed class PacedAccepts(TimeProvider time)
 {
     /// <summary>The most connections that are accepted and have not begun. Each address holds one more.</summary>
     internal const int MostQueued = 16;
@@ -26,10 +26,11 @@ public sealed class PacedAccepts
         .AddSingleton<SocketTransportFactory>()
         .AddSingleton(provider => Over(transport ?? provider.GetRequiredService<SocketTransportFactory>()));
 
-    /// <summary>Call it before the listener gets any other middleware.</summary>
+    /// <summary>Paces a listener, and makes its connections take turns on their threads (<see cref="YieldingTransport"/>). Call it before the listener gets any other middleware.</summary>
     public void Use(ListenOptions listener) => listener.Use(next => connection =>
     {
         Begin();
+        connection.Transport = new YieldingTransport(connection.Transport, time);
         return next(connection);
     });
 

@@ -35,7 +35,7 @@ internal sealed class AdminServer : IAsyncDisposable
         builder.Services.AddSingleton(loggers);
         builder.Services.AddSingleton(typeof(ILogger<>), typeof(Logger<>));
         builder.WebHost.UseKestrelCore();
-        var accepts = new PacedAccepts();
+        var accepts = new PacedAccepts(TimeProvider.System);
         accepts.AddTo(builder.Services, new AcceptedSockets(sockets, loggers));
         builder.WebHost.ConfigureKestrel(kestrel =>
         {

@@ -26,7 +26,7 @@ internal sealed class MetricsListener : IAsyncDisposable
     private readonly ListenAddress _address;
     private readonly SharedPages _pages;
     private readonly ScraperConnections _connections = new(MostConnections, MostKeptBytes);
-    private readonly PacedAccepts _accepts = new();
+    private readonly PacedAccepts _accepts = new(TimeProvider.System);
     private readonly ILoggerFactory _loggers;
     private readonly MetricsEvents _events;
     private readonly Task _starting;

@@ -122,6 +122,8 @@ internal sealed class OtlpMetrics : IAsyncDisposable
     private async Task<bool> SendAsync(ReadOnlyMemory<byte> request, int points, CancellationToken cancellation)
     {
         var answer = await _endpoint.SendAsync(request, cancellation).ConfigureAwait(false);
+        // The answer arrives on a thread that polls clients' sockets too. The next part of the page must not be written there.
+        await Task.Yield();
         if (answer.Taken)
         {
             _counts.Sent(points, answer.RejectedPoints);
