@@ -26,7 +26,7 @@ internal sealed class TlsRecordTransport(IDuplexPipe transport, Action<string> r
 
     private readonly byte[] _header = new byte[HeaderSize];
     private ReadOnlySequence<byte> _lastRead;
-    // Of the record that is being read: the bytes of its header that TLS has taken, then those of its body that it has not.
+    // The position in the current record: the bytes of its header that TLS has taken, and the bytes of its body that are left.
     private int _takenOfHeader;
     private int _leftOfBody;
     private long _bytes;

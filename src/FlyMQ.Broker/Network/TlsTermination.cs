@@ -1,5 +1,7 @@
+using System.Formats.Asn1;
 using System.Net;
 using System.Net.Security;
+using System.Security.Cryptography;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Security.Users;
 using Microsoft.AspNetCore.Hosting;
@@ -18,7 +20,7 @@ internal sealed class TlsTermination(NetworkEvents events)
     /// <param name="optionsFor">Returns the certificate and the checks for a client.</param>
     public void Use(ListenOptions listen, Func<IPEndPoint, SslServerAuthenticationOptions> optionsFor)
     {
-        listen.Use(next => connection =>
+        listen.Use(next => async connection =>
         {
             var remote = ClientListeners.RemoteOf(connection);
             var records = new TlsRecordTransport(connection.Transport, Refused);
@@ -26,7 +28,14 @@ internal sealed class TlsTermination(NetworkEvents events)
             connection.Transport = handshake;
             connection.Features.Set(records);
             connection.Features.Set(handshake);
-            return next(connection);
+            try
+            {
+                await next(connection).ConfigureAwait(false);
+            }
+            catch (Exception e) when (e is CryptographicException or AsnContentException)
+            {
+                Refused($"the client's certificate is malformed: {e.Message}");
+            }
 
             void Refused(string reason) => events.Refused(remote, reason);
         });
