@@ -128,7 +128,8 @@ internal sealed class BrokerLogs : ILoggerFactory
             _output.Flush();
             return true;
         }
-        catch (IOException)
+        // A descriptor that is closed, or open only for reading, counts as denied access.
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             Interlocked.Add(ref _dropped, lines);
             return false;

@@ -118,9 +118,9 @@ internal sealed class BrokerProcess(BrokerOptions options, IReadOnlyList<string>
         {
             Banner.Write(options, broker, broker.MetricsPort.GetAwaiter().GetResult(), dataDir, output);
         }
-        catch (IOException error)
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            // Standard output may be a file on a full disk.
+            // Standard output may be closed, or a file on a full disk.
             _events.NoBanner(error.Message);
         }
     }

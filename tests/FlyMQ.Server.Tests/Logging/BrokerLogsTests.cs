@@ -94,10 +94,12 @@ public sealed partial class BrokerLogsTests
         Assert.Contains($"BrokerLogs: {lines - BrokerLogs.QueueLength} log lines were dropped", text, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task The_log_goes_on_after_its_disk_was_full_and_counts_what_it_lacks()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_log_goes_on_after_its_disk_was_full_and_counts_what_it_lacks(bool isClosedInstead)
     {
-        using var stream = new FullOnceStream();
+        using var stream = new FullOnceStream(isClosedInstead ? new UnauthorizedAccessException("Bad file descriptor") : new IOException("No space left on device"));
         using (var logs = new BrokerLogs(stream, new LoggingOptions(), terminal: false, TimeProvider.System))
         {
             var logger = logs.CreateLogger("Disk");
@@ -159,7 +161,7 @@ public sealed partial class BrokerLogsTests
         public override DateTimeOffset GetUtcNow() => new DateTimeOffset(2026, 1, 2, 3, 4, 5, 6, TimeSpan.Zero) + Later;
     }
 
-    private sealed class FullOnceStream : MemoryStream
+    private sealed class FullOnceStream(Exception error) : MemoryStream
     {
         public TaskCompletionSource Refused { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -167,7 +169,7 @@ public sealed partial class BrokerLogsTests
         {
             if (Refused.TrySetResult())
             {
-                throw new IOException("No space left on device");
+                throw error;
             }
 
             base.Write(buffer);
