@@ -87,6 +87,13 @@ public static class RecordBatchValidator
         };
     }
 
+    /// <summary>True if the bytes begin with a header that names a codec. Nothing else is checked.</summary>
+    public static bool IsCompressed(in ReadOnlySequence<byte> batch)
+    {
+        ValidateLayout(batch, out var header);
+        return header.Compression != CompressionType.None;
+    }
+
     /// <summary>Finds the faults that the header alone shows.</summary>
     public static RecordBatchFault ValidateHeader(in RecordBatchHeader header) => header switch
     {

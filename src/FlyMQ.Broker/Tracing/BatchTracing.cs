@@ -1,6 +1,7 @@
 using System.Buffers;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Partitions;
+using FlyMQ.Records;
 
 namespace FlyMQ.Broker.Tracing;
 
@@ -14,8 +15,8 @@ internal sealed class BatchTracing(RequestTracing tracing, RequestContext reques
     private bool _isDecided;
     private bool _isAccepted;
 
-    /// <summary>The trace of the present batch; null when it is not traced.</summary>
-    public ProduceTrace? Trace => Decide(mayHaveHeaders: true);
+    /// <summary>The trace of the present batch; null when it is not traced. A compressed batch is searched only once it is accepted, because the checks bound the work of opening it.</summary>
+    public ProduceTrace? Trace => _isDecided ? _trace : Decide(mayHaveHeaders: !RecordBatchValidator.IsCompressed(_batch.Bytes));
 
     public void Begin(string? topic, int partition, in ReadOnlySequence<byte> batch) => (_batch, _trace, _isDecided, _isAccepted) = ((topic, partition, batch), null, false, false);
 

@@ -49,6 +49,17 @@ public sealed class RequestTracingTests
         Assert.NotNull(Tracing(1).Produce(new(builder.Build()), Request()));
     }
 
+    /// <summary>Batches for a topic that does not exist kept all threads for half a minute. A batch that was not opened is traced although its client has decided against it.</summary>
+    [Theory]
+    [InlineData(CompressionType.Zstd, false)]
+    [InlineData(CompressionType.None, true)]
+    public void A_refused_batch_is_searched_only_if_it_is_not_compressed(CompressionType compression, bool isSearched)
+    {
+        var tracing = new BatchTracing(Tracing(1), Request());
+        tracing.Begin("unknown", 0, new(Of(compression, Parent(sampled: false))));
+        Assert.Equal(isSearched, tracing.Trace is null);
+    }
+
     [Fact]
     public void A_client_that_records_everything_gets_no_more_than_the_budget()
     {
