@@ -113,7 +113,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
         // Before anything is read: records of the tail hold memory that producers need.
         if (ReadsFilesAgain())
         {
-            await FileReaders.Shared.EnterAsync();
+            await WorkThreads.FileReaders.EnterAsync();
         }
 
         (_bytes, _heldBatches, _readableBytes) = (0, 0, 0);

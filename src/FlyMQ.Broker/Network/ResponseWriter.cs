@@ -77,7 +77,7 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
 
         var size = SizeOf(request, response);
         // A fetch may finish before its connection awaits it. Then this is not a reader's thread, and it must not read files.
-        if (size > UnchargedNow || (!FileReaders.Shared.IsCurrent && response is FetchResponse fetched && HasRecordsInFiles(fetched)))
+        if (size > UnchargedNow || (!WorkThreads.FileReaders.IsCurrent && response is FetchResponse fetched && HasRecordsInFiles(fetched)))
         {
             return WriteInPiecesAsync(request, response, size, answeredAt);
         }
@@ -158,11 +158,11 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
                 return false;
             }
 
-            if (parts.MayReadFile && !FileReaders.Shared.IsCurrent)
+            if (parts.MayReadFile && !WorkThreads.FileReaders.IsCurrent)
             {
                 // After a wait for the client the writer runs on the thread of the sockets. It releases the tail's memory before it waits for a reader's thread, because producers need it.
                 parts.ReleaseMemory();
-                await FileReaders.Shared.EnterAsync();
+                await WorkThreads.FileReaders.EnterAsync();
             }
 
             int moved;

@@ -41,6 +41,9 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     /// </summary>
     private const long MaxExcess = 1 << 30;
 
+    /// <summary>A compressed batch up to this size is checked on the thread that has received it. It becomes 16 MiB at most, which takes some tens of milliseconds.</summary>
+    private const int SmallCompressedBytes = 256 << 10;
+
     /// <summary>How often a batch may find the tails full again before it is appended all the same. Nobody waits for room any more when the logs are being closed.</summary>
     private const int MaxWaits = 1000;
 
@@ -123,12 +126,18 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     private async ValueTask<PartitionProduceResponse> AppendAsync(ProduceRequest.TopicProduceData topic, ProduceRequest.PartitionProduceData data)
     {
         _tracing?.Begin(topic.Name, data.Index, data.Records ?? ReadOnlySequence<byte>.Empty);
+        if (data.Records is { Length: > SmallCompressedBytes } large && RecordBatchValidator.IsCompressed(large))
+        {
+            await WorkThreads.Codecs.EnterAsync();
+        }
+
         var answer = Append(topic, data, Math.Max(0, ExcessWithoutPlace - _excessBytes));
         var sparesWork = _excessBytes >= MaxExcess;
         if (answer.ErrorCode == ErrorCode.RequestTimedOut && _sparedExcessBytes < MaxExcess && MayWaitForPlace())
         {
             // Here this error means only that the batch has more excess bytes than allowed. Nothing was appended, so it can be tried again.
             using var place = await WaitForPlaceAndRoomAsync().ConfigureAwait(false);
+            await WorkThreads.Heavy.EnterAsync();
             answer = Append(topic, data, long.MaxValue, sparesWork);
         }
 

@@ -106,8 +106,7 @@ public sealed class ClientTelemetry
         {
             // The interval between pushes bounds a client's work, but anybody can make up clients.
             using var place = request.Metrics.Length == 0 ? default : await _heavy.WaitToReadMetricsAsync(context.Client, context.Aborted).ConfigureAwait(false);
-            // Up to a megabyte of compressed bytes: not on the connection's thread.
-            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            await WorkThreads.Heavy.EnterAsync();
             error = Take(request, client!);
         }
 

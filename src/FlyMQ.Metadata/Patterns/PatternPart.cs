@@ -9,7 +9,7 @@ internal abstract record PatternPart
 
     internal sealed record Choice(List<PatternPart> Parts) : PatternPart;
 
-    /// <param name="Part">What is repeated.</param>
+    /// <param name="Part">The part that is repeated.</param>
     /// <param name="Least">The lowest count.</param>
     /// <param name="Most">The highest count; null if there is none.</param>
     internal sealed record Repetition(PatternPart Part, int Least, int? Most) : PatternPart;

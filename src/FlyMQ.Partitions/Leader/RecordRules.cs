@@ -16,7 +16,7 @@ internal static class RecordRules
 
     /// <param name="mayOpen">The decompressed bytes that may be read now. A batch that the topic allows to have more is refused for the time being.</param>
     /// <param name="maxTimestampMs">The greatest timestamp of the records, −1 when none has one.</param>
-    /// <param name="opened">What was read.</param>
+    /// <param name="opened">The amount that was decompressed, also for a refused batch.</param>
     /// <returns>True when <paramref name="refusal"/> has a reason.</returns>
     public static bool Check(
         in ReadOnlySequence<byte> batch, in RecordBatchHeader header, PartitionRules rules, long mayOpen, long nowMs, out AppendVerdict refusal, out long maxTimestampMs,

@@ -22,7 +22,7 @@ internal sealed class ZstdPieces(long maxBytes) : PieceReader(maxBytes)
     private ZstdFrame _frame;
     private int _frameEnd;
     private long _writtenBeforeFrame;
-    private bool _frameEnded = true;
+    private bool _isBetweenFrames = true;
 
     public override void Dispose()
     {
@@ -47,10 +47,10 @@ internal sealed class ZstdPieces(long maxBytes) : PieceReader(maxBytes)
     protected override ReadOnlySpan<byte> Read(ReadOnlySpan<byte> source)
     {
         // Frames may follow one another.
-        while (_position == 0 || _position < source.Length || !_frameEnded)
+        while (_position == 0 || _position < source.Length || !_isBetweenFrames)
         {
             var end = _frameEnd;
-            if (_frameEnded)
+            if (_isBetweenFrames)
             {
                 _frame = ZstdFrame.Read(source[_position..]);
                 BeginTables(_frame.TableBytes + (_position > 0 ? ZstdFrame.WorkOfTables : 0));
@@ -62,8 +62,8 @@ internal sealed class ZstdPieces(long maxBytes) : PieceReader(maxBytes)
             var status = _decompressor!.UnwrapStream(source[_position..end], _piece, out var consumed, out var written);
             _position += consumed;
             _written += written;
-            _frameEnded = status == OperationStatus.Done;
-            if (status == OperationStatus.InvalidData || (consumed == 0 && written == 0) || (_frameEnded && _frame.ContentSize is { } size && size != (ulong)(_written - _writtenBeforeFrame)))
+            _isBetweenFrames = status == OperationStatus.Done;
+            if (status == OperationStatus.InvalidData || (consumed == 0 && written == 0) || (_isBetweenFrames && _frame.ContentSize is { } size && size != (ulong)(_written - _writtenBeforeFrame)))
             {
                 throw new InvalidDataException("not a whole zstd frame");
             }

@@ -26,7 +26,7 @@ public sealed class FileReadersTests
     [Fact]
     public async Task Reads_that_hang_take_a_bounded_number_of_threads_and_the_others_follow()
     {
-        var readers = new FileReaders(mostThreads: 3);
+        var readers = new WorkThreads("reader", mostThreads: 3);
         using var disk = new ManualResetEventSlim();
         var reading = new ConcurrentQueue<Thread>();
         var reads = Enumerable.Range(0, 100).Select(ReadAsync).ToList();
@@ -49,7 +49,7 @@ public sealed class FileReadersTests
     [Fact]
     public async Task No_read_is_forgotten_while_threads_go_idle_and_wake()
     {
-        var readers = new FileReaders(mostThreads: 2);
+        var readers = new WorkThreads("reader", mostThreads: 2);
         await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => Task.Run(async () =>
         {
             for (var i = 0; i < 2000; i++)
@@ -105,7 +105,7 @@ public sealed class FileReadersTests
             new PartitionLookup(all, new InMemoryMetadataQuorum()), new PartitionOwners(), new FetchLimits(), new WaitingPartitions(new ConnectionMemory(new NetworkLimits())), TimeProvider.System);
         var handler = new FetchHandler(services, new FetchSessions(1, TimeProvider.System, new Random(1)), tracing: null);
         var reads = new ConcurrentQueue<bool>();
-        scene.Log.Reading = () => reads.Enqueue(FileReaders.Shared.IsCurrent);
+        scene.Log.Reading = () => reads.Enqueue(WorkThreads.FileReaders.IsCurrent);
         Append("a", settles: false);
         var request = Fetch(scene.Log.Topic, 0, scene.Log.Id.Partition);
         (request.MinBytes, request.MaxWaitMs) = (Batches.Of("a").Length + 1, 60_000);

@@ -26,8 +26,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
     [InlineData(CompressionType.None, 22)]
     public async Task Batches_with_excess_bytes_leave_half_of_the_cores_free_however_many_clients_send_them(CompressionType codec, int? levelOfTopic)
     {
-        int opened = 0, waiting = 0;
-        var settled = new CountdownEvent(Clients);
+        var (opening, most, threads) = (0, 0, new List<string?>());
         var all = new PartitionSet();
         var topicId = Guid.NewGuid();
         var rules = levelOfTopic is null ? new PartitionRules() : new PartitionRules { Compression = CompressionType.Zstd, CompressionLevel = levelOfTopic };
@@ -38,37 +37,56 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
 
         var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, new HeavyWork(), new MemoryBudget(long.MaxValue), TimeProvider.System, Tracing: null));
         var batch = codec == CompressionType.None ? Zeros(20_000, codec) : Zeros(2 << 20);
-        // Each on a thread of its own, because those that open their batch keep it.
-        var answers = await Task.WhenAll(Enumerable.Range(0, Clients).Select(i => Task.Factory.StartNew(() => SendAsync(i), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).Unwrap()));
+        var answers = await Task.WhenAll(Enumerable.Range(0, Clients).Select(SendAsync));
 
         Assert.All(answers, answer => Assert.Equal((ErrorCode.None, 0), (answer.ErrorCode, answer.BaseOffset)));
-        Assert.Equal((Math.Max(1, Environment.ProcessorCount / 2), Clients), (Clients - waiting, opened));
+        Assert.InRange(most, 1, Math.Max(1, Environment.ProcessorCount / 2));
+        Assert.Equal(Enumerable.Repeat("flymq-heavy", Clients), threads);
 
         async Task<ProduceResponse.PartitionProduceResponse> SendAsync(int partition)
         {
             var context = new RequestContext(new ClientInfo(partition, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), 12, "client", CancellationToken.None);
-            var starting = handler.StartAsync(Produce("orders", batch, partition, acks: 1), context);
-            if (!settled.IsSet)
-            {
-                // It waits for its turn to open the batch.
-                Interlocked.Increment(ref waiting);
-                settled.Signal();
-            }
-
-            var started = await starting;
+            var started = await handler.StartAsync(Produce("orders", batch, partition, acks: 1), context);
             return Assert.IsType<ProduceResponse>(await started.Answer).Responses[0].PartitionResponses[0];
         }
 
-        // Nobody goes on before each client either opens its batch or waits.
         void Appending()
         {
-            Interlocked.Increment(ref opened);
-            if (!settled.IsSet)
+            var now = Interlocked.Increment(ref opening);
+            lock (threads)
             {
-                settled.Signal();
-                settled.Wait();
+                most = Math.Max(most, now);
+                threads.Add(Thread.CurrentThread.Name);
             }
+
+            // Others have the time to come in, if they may.
+            Thread.Sleep(5);
+            Interlocked.Decrement(ref opening);
         }
+    }
+
+    /// <summary>A MiB of ordinary data may become 64, and all clients whose sockets the same thread polls would wait for it.</summary>
+    [Theory]
+    [InlineData(CompressionType.Gzip, 300_000, true)]
+    [InlineData(CompressionType.Gzip, 200_000, false)]
+    [InlineData(CompressionType.None, 300_000, false)]
+    public async Task A_large_compressed_batch_is_checked_on_another_thread_than_the_one_that_received_it(CompressionType codec, int valueBytes, bool isAside)
+    {
+        bool? wasAside = null;
+        var scene = new Scene(new PartitionRules(), new MemoryLog { Appending = () => wasAside = WorkThreads.Codecs.IsCurrent });
+        var all = new PartitionSet();
+        all.Add(scene.Partition);
+        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, new HeavyWork(), new MemoryBudget(0), TimeProvider.System, Tracing: null));
+        var value = new byte[valueBytes];
+        new Random(1).NextBytes(value);
+        using var builder = new RecordBatchBuilder { Compression = codec };
+        var batch = builder.Append(Batches.NowMs(), null, value).Build();
+
+        var context = new RequestContext(new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), 12, "client", CancellationToken.None);
+        var started = await handler.StartAsync(Produce(scene.Log.Topic, batch, scene.Log.Id.Partition, acks: 1), context);
+
+        Assert.Equal((ErrorCode.None, isAside), (Assert.IsType<ProduceResponse>(await started.Answer).Responses[0].PartitionResponses[0].ErrorCode, wasAside));
+        Assert.Equal(batch[RecordBatchHeader.Size..], Assert.Single(scene.Log.Batches)[RecordBatchHeader.Size..]);
     }
 
     [Fact]

@@ -30,6 +30,7 @@ public sealed class SearchWorkTests
                 most = Math.Max(most, now);
             }
 
+            Assert.True(WorkThreads.Heavy.IsCurrent, "The thread pool sends the answers to all producers.");
             // Others have the time to come in, if they may.
             Thread.Sleep(1);
             Interlocked.Decrement(ref searching);

@@ -58,7 +58,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
         try
         {
             var places = fetch.Partitions.Sum(static p => p.Key.Places) + FetchKey.PlacesOf(context.ClientId ?? "");
-            if (FileReaders.Shared.IsCurrent || !round.ReadsFiles())
+            if (WorkThreads.FileReaders.IsCurrent || !round.ReadsFiles())
             {
                 round.ReadAll();
             }
@@ -100,7 +100,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
             return false;
         }
 
-        await FileReaders.Shared.EnterAsync();
+        await WorkThreads.FileReaders.EnterAsync();
         round.ReadAll();
         return true;
     }

@@ -52,7 +52,12 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
                     continue;
                 }
 
-                hasSearched |= isSearch;
+                if (isSearch)
+                {
+                    hasSearched = true;
+                    await WorkThreads.Heavy.EnterAsync();
+                }
+
                 answer.Partitions.Add(Answer(topic.Name, partition, request.IsolationLevel == 1, context.Version, duplicates));
             }
         }

@@ -1,18 +1,19 @@
 using System.Runtime.CompilerServices;
 
-namespace FlyMQ.Broker.Fetching;
+namespace FlyMQ.Broker.Dispatch;
 
 /// <summary>
-/// The threads on which fetches read segments. Such a read may wait for the disk. The thread pool has about one thread for each core, and sends the answers to all producers, so it must not wait.
+/// Threads for one kind of long work, such as reads that wait for the disk. The thread pool has about one thread for each core, and sends the answers to all producers, so such work must not take it.
 /// Threads begin when they are needed, and end when they are idle. Each connection has at most one place in the queue. Safe to call from any thread.
 /// </summary>
-/// <param name="mostThreads">The most reads at a time.</param>
-internal sealed class FileReaders(int mostThreads)
+/// <param name="name">The name of the threads.</param>
+/// <param name="mostThreads">The most requests that are worked on at a time.</param>
+internal sealed class WorkThreads(string name, int mostThreads)
 {
     private static readonly TimeSpan LongestIdle = TimeSpan.FromSeconds(20);
 
     [ThreadStatic]
-    private static FileReaders? _ofThread;
+    private static WorkThreads? _ofThread;
 
     // A monitor, because idle threads wait on it.
     private readonly object _gate = new();
@@ -20,8 +21,14 @@ internal sealed class FileReaders(int mostThreads)
     private int _threads;
     private int _idle;
 
-    /// <summary>Those of this process. There are enough that a few slow reads do not stop the others.</summary>
-    public static FileReaders Shared { get; } = new(Math.Max(16, Environment.ProcessorCount));
+    /// <summary>The threads on which fetches read segments. There are enough that a few slow reads do not stop the others.</summary>
+    public static WorkThreads FileReaders { get; } = new("flymq-reader", Math.Max(16, Environment.ProcessorCount));
+
+    /// <summary>The threads on which produces check large compressed batches.</summary>
+    public static WorkThreads Codecs { get; } = new("flymq-codec", Environment.ProcessorCount);
+
+    /// <summary>The threads of requests that have a place among the <see cref="HeavyWork"/>. There are more threads than places, so such a request does not wait again.</summary>
+    public static WorkThreads Heavy { get; } = new("flymq-heavy", Environment.ProcessorCount + 1);
 
     /// <summary>True on one of these threads.</summary>
     public bool IsCurrent => _ofThread == this;
@@ -45,12 +52,12 @@ internal sealed class FileReaders(int mostThreads)
 
         try
         {
-            new Thread(Run) { Name = "flymq-reader", IsBackground = true }.UnsafeStart();
+            new Thread(Run) { Name = name, IsBackground = true }.UnsafeStart();
         }
         catch (OutOfMemoryException)
         {
             // The process may have no further thread. It borrows one, because no other may be there to do the work.
-            ThreadPool.UnsafeQueueUserWorkItem(static readers => readers.Run(TimeSpan.Zero), this, preferLocal: false);
+            ThreadPool.UnsafeQueueUserWorkItem(static threads => threads.Run(TimeSpan.Zero), this, preferLocal: false);
         }
     }
 
@@ -92,9 +99,9 @@ internal sealed class FileReaders(int mostThreads)
     }
 
     /// <summary>The result of <see cref="EnterAsync"/>, to be awaited.</summary>
-    internal readonly struct Entry(FileReaders readers) : ICriticalNotifyCompletion
+    internal readonly struct Entry(WorkThreads threads) : ICriticalNotifyCompletion
     {
-        public bool IsCompleted => readers.IsCurrent;
+        public bool IsCompleted => threads.IsCurrent;
 
         public Entry GetAwaiter() => this;
 
@@ -102,8 +109,8 @@ internal sealed class FileReaders(int mostThreads)
         {
         }
 
-        public void OnCompleted(Action continuation) => readers.Add(continuation);
+        public void OnCompleted(Action continuation) => threads.Add(continuation);
 
-        public void UnsafeOnCompleted(Action continuation) => readers.Add(continuation);
+        public void UnsafeOnCompleted(Action continuation) => threads.Add(continuation);
     }
 }
