@@ -31,12 +31,12 @@ public sealed record PartitionRules
     public bool Delete { get; init; } = true;
 
     /// <summary>
-    /// Bytes that the records of a batch may have decompressed: 64 for each byte of <see cref="MaxMessageBytes"/>, and 64 MiB in any case. Above it MESSAGE_TOO_LARGE,
-    /// which makes the Java client split the batch; the others bound a batch before they compress it, and do not come near.
+    /// The most bytes that the records of a batch may have when decompressed: 64 for each byte of <see cref="MaxMessageBytes"/>, between 64 and 256 MiB. Each search by time may read them again.
+    /// A larger batch gets MESSAGE_TOO_LARGE, which makes the Java client split it. Other clients bound a batch before they compress it, and do not come near.
     /// </summary>
     public int MaxOpenedBytes
     {
-        get => field > 0 ? field : (int)Math.Clamp(64L * MaxMessageBytes, 64 << 20, int.MaxValue);
+        get => field > 0 ? field : (int)Math.Clamp(64L * MaxMessageBytes, 64 << 20, 256 << 20);
         init;
     }
 }

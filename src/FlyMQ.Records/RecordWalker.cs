@@ -12,6 +12,10 @@ public ref struct RecordWalker : IDisposable
 {
     private const int MostBytesOfInt = 5;
 
+    /// <summary>Stepping over a record, or over a header, can take as long as decompressing so many bytes. A few KiB may become millions of them.</summary>
+    private const int WorkOfRecord = 64, WorkOfHeader = 32;
+
+    private readonly long _maxStepBytes;
     private readonly ReadOnlySequence<byte> _bytes;
     private readonly PieceReader? _decompressor;
     private readonly PooledBuffer? _compressed;
@@ -21,6 +25,7 @@ public ref struct RecordWalker : IDisposable
     private int _position;
     private long _beforePiece;
     private int _index;
+    private long _headers;
 
     /// <summary>Over the records of a whole batch, whatever its codec.</summary>
     /// <param name="batch">The batch, its header included.</param>
@@ -35,6 +40,7 @@ public ref struct RecordWalker : IDisposable
             return;
         }
 
+        _maxStepBytes = boundsWork ? maxBytes : long.MaxValue;
         _decompressor = PieceReader.Open(header.Compression, maxBytes);
         _decompressor?.BoundsWork = boundsWork;
         if (_decompressor is null)
@@ -71,13 +77,15 @@ public ref struct RecordWalker : IDisposable
     public int ValueLength { get; private set; }
 
     /// <summary>True if any record so far has a header.</summary>
-    public bool HasHeaders { get; private set; }
+    public readonly bool HasHeaders => _headers > 0;
 
     /// <summary>Bytes that were decompressed so far; 0 when the batch is not compressed.</summary>
     public readonly long DecompressedBytes => _decompressor?.ReadBytes ?? 0;
 
-    /// <summary>The decompressor's work so far, in the bytes that take as long. At least <see cref="DecompressedBytes"/>.</summary>
-    public readonly long WorkBytes => _decompressor?.WorkBytes ?? 0;
+    /// <summary>The work on a compressed batch so far, in the decompressed bytes that take as long. At least <see cref="DecompressedBytes"/>.</summary>
+    public readonly long WorkBytes => _decompressor is null ? 0 : Math.Max(_decompressor.WorkBytes, StepBytes);
+
+    private readonly long StepBytes => ((long)WorkOfRecord * _index) + (WorkOfHeader * _headers);
 
     private readonly long Consumed => _beforePiece + _position;
 
@@ -143,7 +151,7 @@ public ref struct RecordWalker : IDisposable
             return false;
         }
 
-        HasHeaders |= headers > 0;
+        _headers += headers;
         (TimestampDelta, OffsetDelta, KeyLength, ValueLength, _position) = (timestampDelta, offsetDelta, keyLength, valueLength, end);
         return true;
 
@@ -175,7 +183,7 @@ public ref struct RecordWalker : IDisposable
             return false;
         }
 
-        for (var i = 0; i < headers; i++)
+        for (var i = 0; i < headers; i++, _headers++)
         {
             if (!TryReadInt(out var headerKeyLength) || headerKeyLength < 0 || !TrySkip(headerKeyLength, end)
                 || !TryReadInt(out var headerValueLength) || headerValueLength < -1 || !TrySkip(headerValueLength, end))
@@ -184,7 +192,6 @@ public ref struct RecordWalker : IDisposable
             }
         }
 
-        HasHeaders |= headers > 0;
         TimestampDelta = timestampDelta;
         OffsetDelta = offsetDelta;
         KeyLength = keyLength;
@@ -260,7 +267,7 @@ public ref struct RecordWalker : IDisposable
         _piece = default;
         if (_decompressor is not null)
         {
-            Fault = _decompressor.TryRead(_compressed is null ? _bytes.FirstSpan : _compressed.WrittenSpan, out _piece);
+            Fault = StepBytes > _maxStepBytes ? RecordBatchFault.DecompressionLimitExceeded : _decompressor.TryRead(_compressed is null ? _bytes.FirstSpan : _compressed.WrittenSpan, out _piece);
             return Fault == RecordBatchFault.None && !_piece.IsEmpty;
         }
 

@@ -49,6 +49,27 @@ public sealed class ExcessBytesTests
         }
     }
 
+    /// <summary>A batch of 2 KB had 33 million headers. Each search by time took a second, and kept the place of all others.</summary>
+    [Theory]
+    [InlineData(1, 100_000, ErrorCode.None)]
+    [InlineData(1, 3_000_000, ErrorCode.MessageTooLarge)]
+    [InlineData(3000, 1000, ErrorCode.MessageTooLarge)]
+    [InlineData(1_100_000, 0, ErrorCode.MessageTooLarge)]
+    public void Empty_records_and_headers_count_as_the_work_that_they_are(int records, int headers, ErrorCode expected)
+    {
+        using var builder = new RecordBatchBuilder { Compression = CompressionType.Zstd };
+        var empty = Enumerable.Repeat(new RecordHeader("", null), headers).ToArray();
+        for (var i = 0; i < records; i++)
+        {
+            builder.Append(Scene.Start, null, null, empty);
+        }
+
+        var batch = builder.Build();
+        var outcome = new Scene(rules: new PartitionRules { MaxMessageBytes = batch.Length, MaxOpenedBytes = 64 << 20 }).Append(batch);
+        Assert.Equal(expected, outcome.Error);
+        Assert.True(headers == 0 || outcome.ExcessBytes > 2 << 20, $"{outcome.ExcessBytes} excess bytes");
+    }
+
     [Fact]
     public void A_batch_that_the_topic_never_takes_is_refused_for_good_and_counts()
     {

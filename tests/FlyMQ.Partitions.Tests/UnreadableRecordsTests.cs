@@ -98,8 +98,8 @@ public class UnreadableRecordsTests
     public void Limit_of_a_decompressed_batch_grows_with_the_topics_largest_batch()
     {
         Assert.Equal(64 << 20, new PartitionRules { MaxMessageBytes = 1000 }.MaxOpenedBytes);
-        Assert.Equal(640 << 20, new PartitionRules { MaxMessageBytes = 10 << 20 }.MaxOpenedBytes);
-        Assert.Equal(int.MaxValue, new PartitionRules { MaxMessageBytes = int.MaxValue }.MaxOpenedBytes);
+        Assert.Equal(192 << 20, new PartitionRules { MaxMessageBytes = 3 << 20 }.MaxOpenedBytes);
+        Assert.Equal(256 << 20, new PartitionRules { MaxMessageBytes = int.MaxValue }.MaxOpenedBytes);
     }
 
     [Fact]
