@@ -158,6 +158,50 @@ public class BoundsTests
         Assert.Equal(0, scene.Memory.Used);
     }
 
+    /// <summary>One connection filled the memory with sessions of half an hour, and no new consumer could join.</summary>
+    [Fact]
+    public void A_host_that_fills_the_memory_of_members_leaves_other_hosts_a_bounded_reserve()
+    {
+        var scene = new Scene();
+        var groups = 0;
+        while (Joins("greedy"))
+        {
+        }
+
+        Assert.InRange(scene.Memory.Used, scene.Memory.Limit - 10_000, scene.Memory.Limit);
+        Assert.True(Joins("modest"));
+        Assert.False(Joins("greedy"));
+        Assert.InRange(Enumerable.Range(0, 1000).Count(i => Joins($"host {i}")), 30, 50);
+        Assert.InRange(scene.Memory.Used, scene.Memory.Limit, scene.Memory.Limit * 5 / 4);
+        scene.Pass(100_000);
+        Assert.Equal(0, scene.Memory.Used);
+
+        bool Joins(string host)
+        {
+            scene.Host = host;
+            var client = scene.Client("client", $"group {groups++}");
+            Say(client, 5000);
+            client.Join();
+            return client.Waiting > 0;
+        }
+    }
+
+    [Fact]
+    public void A_host_that_fills_the_memory_of_offsets_keeps_no_other_host_from_committing()
+    {
+        var (scene, metadata) = (new Scene { Host = "greedy" }, new string('m', 2000));
+        var groups = 0;
+        while (scene.Commit($"group {groups++}", "orders", 0, 1, metadata) == ErrorCode.None)
+        {
+        }
+
+        scene.Host = "modest";
+        Assert.Equal(ErrorCode.None, scene.Commit("billing", "orders", 0, 7, metadata));
+        Assert.Equal(7, Assert.Single(scene.Shard.AllCommittedOffsets("billing", scene.Context)).Value.Offset);
+        scene.Reload();
+        Assert.Equal(ErrorCode.None, scene.Commit("shipping", "orders", 0, 7, metadata));
+    }
+
     [Fact]
     public void A_member_makes_no_room_by_joining_again_under_a_shorter_client_id()
     {

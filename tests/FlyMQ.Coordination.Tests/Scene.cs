@@ -42,6 +42,9 @@ internal sealed partial class Scene : ITopicLookup
     /// <summary>The default limit of a partition of <c>__consumer_offsets</c>.</summary>
     public int MaxRecordBytes { get; init; } = 1_048_588;
 
+    /// <summary>The host of the next joins and commits.</summary>
+    public string Host { get; set; } = "host";
+
     public GroupMemory Memory { get; } = new(1 << 20);
 
     public GroupMemory OffsetMemory { get; } = new(1 << 20);
@@ -178,7 +181,7 @@ internal sealed partial class Scene : ITopicLookup
     public ErrorCode Committed(string group, int generation, string memberId, string? instanceId, OffsetToCommit offset)
     {
         var problems = new ErrorCode[1];
-        var error = Decide(effects => Shard.CommitOffsets(group, generation, memberId, instanceId, [offset], problems, effects, Context));
+        var error = Decide(effects => Shard.CommitOffsets(group, generation, memberId, instanceId, [offset], problems, effects, Context, Host));
         return error == ErrorCode.None ? problems[0] : error;
     }
 
@@ -308,7 +311,7 @@ internal sealed class Client(Scene scene, string name, string group)
     {
         scene.Line($"{name} joins{(MemberId.Length == 0 ? "" : $" as {MemberId}")}");
         var request = new JoinRequest(
-            group, MemberId, InstanceId, name, "host", SessionTimeoutMs, RebalanceTimeoutMs, ProtocolType, Protocols, RequiresKnownMemberId, KnowsSkipAssignment);
+            group, MemberId, InstanceId, name, scene.Host, SessionTimeoutMs, RebalanceTimeoutMs, ProtocolType, Protocols, RequiresKnownMemberId, KnowsSkipAssignment);
         var reply = Once<JoinGroupResponse>(Joined);
         scene.Decide(effects => scene.Shard.Join(request, reply, effects, scene.Context));
     }

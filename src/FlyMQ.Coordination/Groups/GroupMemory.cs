@@ -3,9 +3,21 @@ namespace FlyMQ.Coordination.Groups;
 /// <summary>
 /// A bound on the memory that all groups of a node take for one purpose: for their members, or for their committed offsets. Every shard counts its own groups here. Safe to use from any thread.
 /// </summary>
+/// <remarks>
+/// One client can fill the memory for a long time. So each group is charged to a payer, the host that began it, and payers that hold little share a reserve above the limit.
+/// </remarks>
 public sealed class GroupMemory(long limit)
 {
+    /// <summary>The reserve is this part of the limit.</summary>
+    private const int ReservePart = 4;
+
+    /// <summary>A payer holds little up to this part of the limit.</summary>
+    private const int LittlePart = 64;
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<string, long> _ofPayer = new(StringComparer.Ordinal);
     private long _used;
+    private long _ofSmallPayers;
 
     public long Limit => limit;
 
@@ -16,7 +28,41 @@ public sealed class GroupMemory(long limit)
     /// <param name="isKnown">
     /// Whether they replace what a group has already. Then they may take twice the limit: a group that is refused there stands still, and newcomers may have filled the memory meanwhile.
     /// </param>
-    public bool HasRoomFor(long added, bool isKnown) => added <= 0 || (Used + added) / (isKnown ? 2 : 1) <= limit;
+    /// <param name="payer">The host that the group is charged to.</param>
+    public bool HasRoomFor(long added, bool isKnown, string payer)
+    {
+        if (added <= 0 || (Used + added) / (isKnown ? 2 : 1) <= limit)
+        {
+            return true;
+        }
 
-    internal void Change(long bytes) => Interlocked.Add(ref _used, bytes);
+        lock (_lock)
+        {
+            var reserve = limit / ReservePart;
+            return IsLittle(_ofPayer.GetValueOrDefault(payer) + added) && _ofSmallPayers + added <= reserve && (_used + added - reserve) / 2 <= limit;
+        }
+    }
+
+    internal void Change(long bytes, string payer)
+    {
+        if (bytes == 0)
+        {
+            return;
+        }
+
+        lock (_lock)
+        {
+            _ofPayer.Remove(payer, out var before);
+            var after = before + bytes;
+            if (after != 0)
+            {
+                _ofPayer.Add(payer, after);
+            }
+
+            _used += bytes;
+            _ofSmallPayers += (IsLittle(after) ? after : 0) - (IsLittle(before) ? before : 0);
+        }
+    }
+
+    private bool IsLittle(long bytes) => bytes <= limit / LittlePart;
 }

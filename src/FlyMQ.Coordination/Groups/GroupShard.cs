@@ -27,7 +27,7 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
     private readonly Dictionary<string, ClassicGroup> _groups = new(StringComparer.Ordinal);
     private readonly CommittedOffsets _offsets = new(options, offsetMemory ?? new GroupMemory(long.MaxValue));
     private readonly Deadlines _deadlines = new();
-    private readonly Dictionary<string, long> _memberBytes = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (long Bytes, string Payer)> _memberBytes = new(StringComparer.Ordinal);
 
     /// <summary>Groups whose members or deadlines may have changed since <see cref="TakeStock"/>. Heartbeats only move a deadline further away: it is computed again when it passes.</summary>
     private readonly HashSet<string> _changed = new(StringComparer.Ordinal);
@@ -125,7 +125,8 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
     /// from <paramref name="problems"/>, one for each. GROUP_ID_NOT_FOUND when a member names a group that is not there, INVALID_GROUP_ID when the id is too long for a new group.
     /// </summary>
     public ErrorCode CommitOffsets(
-        string groupId, int generation, string memberId, string? instanceId, IReadOnlyList<OffsetToCommit> offsets, ErrorCode[] problems, Effects effects, ShardContext context)
+        string groupId, int generation, string memberId, string? instanceId, IReadOnlyList<OffsetToCommit> offsets, ErrorCode[] problems, Effects effects, ShardContext context,
+        string clientHost = "")
     {
         var group = _groups.GetValueOrDefault(groupId);
         if (CommitProblem(groupId, group, generation, memberId, instanceId) is var error and not ErrorCode.None)
@@ -138,7 +139,7 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
             member.Seen(context.NowMs);
         }
 
-        return _offsets.Commit(groupId, offsets, problems, effects, context);
+        return _offsets.Commit(groupId, clientHost, offsets, problems, effects, context);
     }
 
     /// <summary>The number of offsets and members that a group has: a decision about all of them takes that long.</summary>
@@ -455,7 +456,7 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
             }
 
             _deadlines.Set(id, group is null ? long.MaxValue : ClassicProtocol.NextDeadline(group));
-            NoteMembers(id, group?.Bytes ?? 0);
+            NoteMembers(id, group?.Bytes ?? 0, group?.Payer ?? "");
         }
 
         _changed.Clear();
@@ -474,15 +475,19 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
         }
     }
 
-    private void NoteMembers(string groupId, long bytes)
+    private void NoteMembers(string groupId, long bytes, string payer)
     {
-        _memberBytes.Remove(groupId, out var before);
-        if (bytes > 0)
+        if (_memberBytes.Remove(groupId, out var before))
         {
-            _memberBytes.Add(groupId, bytes);
+            // In one step for the same payer, so that other shards see no room that is not there.
+            _memory.Change(before.Payer == payer ? bytes - before.Bytes : -before.Bytes, before.Payer);
         }
 
-        _memory.Change(bytes - before);
+        _memory.Change(before.Payer == payer ? 0 : bytes, payer);
+        if (bytes > 0)
+        {
+            _memberBytes.Add(groupId, (bytes, payer));
+        }
     }
 
     private static ErrorCode CommitProblem(string groupId, ClassicGroup? group, int generation, string memberId, string? instanceId)

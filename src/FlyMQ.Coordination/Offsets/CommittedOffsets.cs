@@ -38,6 +38,7 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
     public bool Has(GroupOffsets group, string topic, Guid current) => IsCounted(group, topic, current) || IsCounted(group, topic, Guid.Empty);
 
     /// <param name="group">The group's id.</param>
+    /// <param name="clientHost">Pays for the group's memory if these are its first offsets.</param>
     /// <param name="offsets">The offsets to commit.</param>
     /// <param name="problems">
     /// One for each offset: an offset that is refused does not keep the others from being committed. COORDINATOR_NOT_AVAILABLE, which clients try again, when there is no memory for an
@@ -48,9 +49,10 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
     /// <returns>
     /// UNKNOWN_SERVER_ERROR, as in Kafka, when the offsets fit no batch. Then there are no records: a request may name one partition a million times.
     /// </returns>
-    public ErrorCode Commit(string group, IReadOnlyList<OffsetToCommit> offsets, ErrorCode[] problems, Effects effects, ShardContext context)
+    public ErrorCode Commit(string group, string clientHost, IReadOnlyList<OffsetToCommit> offsets, ErrorCode[] problems, Effects effects, ShardContext context)
     {
         var (bytes, added) = (0L, 0L);
+        var payer = Find(group)?.Payer ?? clientHost;
         var committed = Of(group);
         for (var i = 0; i < offsets.Count; i++)
         {
@@ -81,7 +83,7 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
             };
             var before = committed.GetValueOrDefault((offset.Topic, offset.Partition));
             var more = SizeOf(value) - SizeOf(before);
-            if (more > 0 && !memory.HasRoomFor(added + more, isKnown: before is not null))
+            if (more > 0 && !memory.HasRoomFor(added + more, isKnown: before is not null, payer))
             {
                 problems[i] = ErrorCode.CoordinatorNotAvailable;
                 continue;
@@ -89,7 +91,7 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
 
             // Room that an entry frees does not count. The request may name its partition again, and take it back.
             added += Math.Max(0, more);
-            effects.Records.Add(new OffsetRecord(group, offset.Topic, offset.Partition, value));
+            effects.Records.Add(new OffsetRecord(group, offset.Topic, offset.Partition, value) { Payer = payer });
         }
 
         return ErrorCode.None;
@@ -176,8 +178,8 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
         {
             if (!_byGroup.TryGetValue(record.Group, out var group))
             {
-                _byGroup.Add(record.Group, group = new GroupOffsets(record.Group, this));
-                memory.Change(SizeOf(record.Group));
+                _byGroup.Add(record.Group, group = new GroupOffsets(record.Group, record.Payer, this));
+                memory.Change(SizeOf(record.Group), group.Payer);
             }
 
             var before = group.All.GetValueOrDefault((record.Topic, record.Partition));
@@ -188,17 +190,17 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
             }
 
             group.All[(_groupsOf[(record.Topic, value.TopicId)].Name, record.Partition)] = value;
-            NoteSizes(record.Group, record.Topic, before, value);
+            NoteSizes(group, record.Topic, before, value);
         }
         else if (_byGroup.TryGetValue(record.Group, out var group) && group.All.Remove((record.Topic, record.Partition), out var deleted))
         {
             Count(group, record.Topic, deleted.TopicId, -1);
-            NoteSizes(record.Group, record.Topic, deleted, null);
+            NoteSizes(group, record.Topic, deleted, null);
             group.All.ShrinkIfSparse();
             if (group.All.Count == 0)
             {
                 _byGroup.Remove(record.Group);
-                memory.Change(-SizeOf(record.Group));
+                memory.Change(-SizeOf(record.Group), group.Payer);
             }
         }
     }
@@ -208,11 +210,11 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
     {
         if (_byGroup.Remove(group, out var known))
         {
-            memory.Change(-SizeOf(group));
+            memory.Change(-SizeOf(group), known.Payer);
             foreach (var ((topic, _), value) in known.All)
             {
                 Count(known, topic, value.TopicId, -1);
-                NoteSizes(group, topic, value, null);
+                NoteSizes(known, topic, value, null);
             }
         }
     }
@@ -236,10 +238,10 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
     private long ExpiryOf(OffsetCommitValue value, long emptySinceMs) =>
         value.ExpiresAtMs >= 0 ? value.ExpiresAtMs : long.CreateSaturating((Int128)Math.Max(emptySinceMs, value.CommitTimestamp) + options.OffsetsRetentionMs);
 
-    private void NoteSizes(string group, string topic, OffsetCommitValue? before, OffsetCommitValue? after)
+    private void NoteSizes(GroupOffsets group, string topic, OffsetCommitValue? before, OffsetCommitValue? after)
     {
-        memory.Change(SizeOf(after) - SizeOf(before));
-        RecordBytes += (after is null ? 0 : OffsetRecord.SizeOf(group, topic, after)) - (before is null ? 0 : OffsetRecord.SizeOf(group, topic, before));
+        memory.Change(SizeOf(after) - SizeOf(before), group.Payer);
+        RecordBytes += (after is null ? 0 : OffsetRecord.SizeOf(group.Id, topic, after)) - (before is null ? 0 : OffsetRecord.SizeOf(group.Id, topic, before));
     }
 
     private static long SizeOf(OffsetCommitValue? value) => value is null ? 0 : OffsetBytes + (sizeof(char) * (long)value.Metadata.Length);

@@ -7,9 +7,12 @@ public sealed class GroupOffsets
 {
     private readonly CommittedOffsets _shard;
 
-    internal GroupOffsets(string id, CommittedOffsets shard) => (Id, _shard) = (id, shard);
+    internal GroupOffsets(string id, string payer, CommittedOffsets shard) => (Id, Payer, _shard) = (id, payer, shard);
 
     internal string Id { get; }
+
+    /// <summary>The <see cref="OffsetRecord.Payer"/> of the group's first offset.</summary>
+    internal string Payer { get; }
 
     internal Dictionary<(string Topic, int Partition), OffsetCommitValue> All { get; } = [];
 

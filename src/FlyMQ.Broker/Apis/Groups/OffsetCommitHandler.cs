@@ -72,7 +72,7 @@ internal sealed class OffsetCommitHandler(GroupCoordinator groups, IMetadataQuor
         var committed = groups.AskAsync(
             request.GroupId,
             (shard, effects, now) => shard.CommitOffsets(
-                request.GroupId, request.GenerationIdOrMemberEpoch, request.MemberId, request.GroupInstanceId, offsets, problems, effects, now),
+                request.GroupId, request.GenerationIdOrMemberEpoch, request.MemberId, request.GroupInstanceId, offsets, problems, effects, now, context.Client.Host),
             static error => error,
             context);
         var error = await context.WaitAsync(RequestStage.FlushWait, committed).ConfigureAwait(false);

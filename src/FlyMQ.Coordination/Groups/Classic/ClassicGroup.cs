@@ -65,6 +65,9 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
 
     public string? LeaderId { get; set; }
 
+    /// <summary>The host of the group's first member. The group's memory is charged to it (<see cref="GroupMemory"/>).</summary>
+    public string Payer { get; private set; } = "";
+
     public Dictionary<string, Member> Members { get; } = new(StringComparer.Ordinal);
 
     /// <summary>
@@ -163,6 +166,7 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
     public void Add(Member member)
     {
         LeaderId = Members.Count == 0 ? LeaderId ?? member.Id : LeaderId;
+        Payer = Members.Count == 0 ? member.ClientHost : Payer;
         Members[member.Id] = member;
         ForgetAnswers();
         member.CountIn(_totals);

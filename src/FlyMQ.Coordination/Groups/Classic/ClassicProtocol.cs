@@ -307,7 +307,7 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
         member.Assignment = before?.Assignment ?? [];
         var others = group.LeastRecordBytes - (before?.LeastRecordBytes ?? 0);
         return others + member.LeastRecordBytes > context.MaxRecordBytes ? ErrorCode.GroupMaxSizeReached
-            : !memory.HasRoomFor(member.Bytes - (before?.Bytes ?? 0), isKnown: before is not null) ? ErrorCode.CoordinatorNotAvailable
+            : !memory.HasRoomFor(member.Bytes - (before?.Bytes ?? 0), isKnown: before is not null, group.Members.Count == 0 ? request.ClientHost : group.Payer) ? ErrorCode.CoordinatorNotAvailable
             : ErrorCode.None;
     }
 
@@ -316,7 +316,7 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
     {
         var before = group.Members.Values.Sum(m => (long)m.Assignment.Length);
         // The group's last record takes memory until the new assignments replace it. A group whose members are all new must not stand still because of that.
-        return memory.HasRoomFor(assignments.Values.Sum(a => (long)a.Length) - before, isKnown: group.Recorded is { Members.Count: > 0 });
+        return memory.HasRoomFor(assignments.Values.Sum(a => (long)a.Length) - before, isKnown: group.Recorded is { Members.Count: > 0 }, group.Payer);
     }
 
     // Member ids that were handed out but never used do not count towards the maximum. A client that lost our answer asks for a new id, and a refusal would be fatal to it.
