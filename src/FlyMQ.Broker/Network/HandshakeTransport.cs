@@ -21,6 +21,8 @@ internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first
     /// <summary>Room for a hello and a chain of four large certificates.</summary>
     internal const int OrdinaryBytes = 8 << 10;
 
+    private static readonly WorkThreads LargeHandshakes = new("flymq-handshake", mostThreads: 1);
+
     [ThreadStatic]
     private static HandshakeTransport? _inPlace;
 
@@ -103,13 +105,10 @@ internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first
 
         if (places == large)
         {
-            // The pool has about one thread for each core, and sends the answers to all producers.
-            await Task.Factory.StartNew(() => Compute(read, result, places), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).ConfigureAwait(false);
+            await LargeHandshakes.EnterAsync();
         }
-        else
-        {
-            Compute(read, result, places);
-        }
+
+        Compute(read, result, places);
     }
 
     private void Compute(TaskCompletionSource<ReadResult> read, ReadResult result, FairPlaces places)
