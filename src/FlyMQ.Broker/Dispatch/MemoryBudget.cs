@@ -10,6 +10,8 @@ internal sealed class MemoryBudget(long limit, bool takesLargerAlone = true)
     private TaskCompletionSource? _released;
     private long _held;
 
+    public long Held => Volatile.Read(ref _held);
+
     /// <summary>Completes when a request has given its bytes back. Read it before <see cref="TryHold"/>, so that no release is missed.</summary>
     public Task NextRelease
     {

@@ -1,3 +1,4 @@
+using System.Net;
 using FlyMQ.Broker.Dispatch;
 
 namespace FlyMQ.Broker.Network;
@@ -12,7 +13,8 @@ namespace FlyMQ.Broker.Network;
 /// request went to the end of the line, it would keep what it has taken past the limit, and the next one would take more.
 /// <para>
 /// Responses take at most half of the limit, or a larger one goes alone. They do not wait for requests, and requests always have the other half. So clients that do not read stop no
-/// requests, and clients that send slowly stop no responses. Requests take at most the limit and two more requests. Responses come on top of that.
+/// requests, and clients that send slowly stop no responses. Requests take at most the limit and two more requests. Responses come on top of that. A few slow readers of huge
+/// responses can take their half. So responses of ordinary size have a reserve, of which each address gets only a share.
 /// </para>
 /// </remarks>
 internal sealed class RequestMemory(long limit)
@@ -20,7 +22,11 @@ internal sealed class RequestMemory(long limit)
     /// <summary>Waiting responses may be this part of the limit at most, because their objects take several times their bytes.</summary>
     private const int WaitingPart = 8;
 
+    /// <summary>The reserve is this part of the limit, and a response in it has this part of the reserve at most.</summary>
+    private const int ReservePart = 8;
+
     private readonly Lock _lock = new();
+    private readonly MemoryBudget _reserve = new(limit / ReservePart, takesLargerAlone: false);
     private readonly LinkedList<Share> _growing = [];
     private readonly LinkedList<Share> _waitingRequests = [], _waitingResponses = [];
     private long _requests;
@@ -28,7 +34,7 @@ internal sealed class RequestMemory(long limit)
     private long _waitingToAnswer;
     private long _handled;
 
-    public long Used => Volatile.Read(ref _requests) + Volatile.Read(ref _responses);
+    public long Used => Volatile.Read(ref _requests) + Volatile.Read(ref _responses) + _reserve.Held;
 
     public long Limit => limit;
 
@@ -75,11 +81,12 @@ internal sealed class RequestMemory(long limit)
     }
 
     /// <summary>Waits until there is room for a large response. Dispose the share when the client has read the response.</summary>
+    /// <param name="client">The client's network. Without it the response does not use the reserve.</param>
     /// <exception cref="CloseConnectionException">Too many other responses are waiting already.</exception>
-    public async ValueTask<Share> HoldAsync(int bytes, CancellationToken cancellation)
+    public async ValueTask<Share> HoldAsync(int bytes, IPAddress? client, CancellationToken cancellation)
     {
         // Not among those that grow: the oldest of them may pass the limit, and most often a response would be the only one.
-        var share = new Share(this) { IsResponse = true };
+        var share = new Share(this) { IsResponse = true, Client = client };
         try
         {
             await share.GrowAsync(bytes, cancellation).ConfigureAwait(false);
@@ -99,6 +106,11 @@ internal sealed class RequestMemory(long limit)
             if ((share.Place == _growing.First && MayPassLimit) || (WaitingWith(share).Count == 0 && HasRoomFor(share, bytes)))
             {
                 Charge(share, bytes);
+                return ValueTask.CompletedTask;
+            }
+
+            if (share.Client is not null && bytes <= limit / ReservePart / ReservePart && (share.Reserved = _reserve.TryHold(bytes, share.Client)) is not null)
+            {
                 return ValueTask.CompletedTask;
             }
 
@@ -163,6 +175,7 @@ internal sealed class RequestMemory(long limit)
                 StopWaiting(share);
             }
 
+            share.Reserved?.Dispose();
             _handled -= share.IsHandled ? share.Bytes : 0;
             Charge(share, -share.Bytes);
             GrantWaiting();
@@ -234,6 +247,12 @@ internal sealed class RequestMemory(long limit)
 
         /// <summary>It wants its room at once, and holds the response's objects while it waits.</summary>
         public bool IsResponse { get; init; }
+
+        /// <summary>The network of a response's client.</summary>
+        public IPAddress? Client { get; init; }
+
+        /// <summary>The room of a response in the reserve. Then it has no <see cref="Bytes"/>.</summary>
+        public MemoryBudget.Share? Reserved { get; set; }
 
         /// <summary>The request is being handled, and gives its bytes back without any help of its client.</summary>
         public bool IsHandled { get; set; }

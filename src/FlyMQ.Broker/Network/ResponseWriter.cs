@@ -218,7 +218,7 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
             return null;
         }
 
-        var holding = services.Memory.HoldAsync(encoded, ending);
+        var holding = services.Memory.HoldAsync(encoded, client.Network, ending);
         if (!holding.IsCompleted)
         {
             foreach (var source in records ?? [])

@@ -531,8 +531,8 @@ public sealed class ReceivingTests : IDisposable
     {
         var serving = Connection().RunAsync();
         await SendAsync(new byte[] { 5, 245, 225, 0, 0, 0, 0, 12 });
-        using var unread = await _memory.HoldAsync((int)_memory.Limit, CancellationToken.None);
-        var response = _memory.HoldAsync(1, CancellationToken.None);
+        using var unread = await _memory.HoldAsync((int)_memory.Limit, client: null, CancellationToken.None);
+        var response = _memory.HoldAsync(1, client: null, CancellationToken.None);
         Assert.False(response.IsCompleted);
 
         for (var i = 0; i < 4; i++)

@@ -1,3 +1,4 @@
+using System.Net;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Network;
 
@@ -11,13 +12,35 @@ public class SharedMemoryTests
     [Fact]
     public async Task Responses_that_nobody_reads_wait_for_room()
     {
-        var first = await _memory.HoldAsync(800, CancellationToken.None);
-        var second = _memory.HoldAsync(800, CancellationToken.None);
+        var first = await _memory.HoldAsync(800, client: null, CancellationToken.None);
+        var second = _memory.HoldAsync(800, client: null, CancellationToken.None);
         Assert.False(second.IsCompleted, $"{_memory.Used} of {_memory.Limit} bytes are held");
         // Each that waits has its objects in memory: there is an end to that too.
-        await Assert.ThrowsAsync<CloseConnectionException>(async () => await _memory.HoldAsync(800, CancellationToken.None));
+        await Assert.ThrowsAsync<CloseConnectionException>(async () => await _memory.HoldAsync(800, client: null, CancellationToken.None));
         first.Dispose();
         (await second).Dispose();
+        Assert.Equal((0, 0), (_memory.Used, _memory.Waiting));
+    }
+
+    /// <summary>Two slow readers of 68 MB each closed the connection of every wide fetch and of every leader of a large group.</summary>
+    [Fact]
+    public async Task Slow_readers_leave_room_for_ordinary_responses_to_other_addresses()
+    {
+        IPAddress slow = IPAddress.Parse("10.0.0.1"), other = IPAddress.Parse("10.0.0.2");
+        List<RequestMemory.Share> held = [await _memory.HoldAsync(800, slow, CancellationToken.None)];
+        var waiting = _memory.HoldAsync(800, slow, CancellationToken.None);
+        await Assert.ThrowsAsync<CloseConnectionException>(async () =>
+        {
+            while (held.Count < 100)
+            {
+                held.Add(await _memory.HoldAsync(10, slow, CancellationToken.None));
+            }
+        });
+
+        held.Add(await _memory.HoldAsync(15, other, CancellationToken.None));
+        Assert.Equal(800 + 60 + 15, _memory.Used);
+        held.ForEach(share => share.Dispose());
+        (await waiting).Dispose();
         Assert.Equal((0, 0), (_memory.Used, _memory.Waiting));
     }
 
@@ -58,8 +81,8 @@ public class SharedMemoryTests
     [Fact]
     public async Task A_response_past_the_limit_goes_alone()
     {
-        var before = await _memory.HoldAsync(10, CancellationToken.None);
-        var large = _memory.HoldAsync(5000, CancellationToken.None);
+        var before = await _memory.HoldAsync(10, client: null, CancellationToken.None);
+        var large = _memory.HoldAsync(5000, client: null, CancellationToken.None);
         Assert.False(large.IsCompleted);
         before.Dispose();
         (await large).Dispose();
@@ -69,8 +92,8 @@ public class SharedMemoryTests
     [Fact]
     public async Task Responses_that_nobody_reads_leave_half_of_the_memory_to_requests()
     {
-        using var read = await _memory.HoldAsync(400, CancellationToken.None);
-        var response = _memory.HoldAsync(500, CancellationToken.None);
+        using var read = await _memory.HoldAsync(400, client: null, CancellationToken.None);
+        var response = _memory.HoldAsync(500, client: null, CancellationToken.None);
         Assert.False(response.IsCompleted, "Responses take more than half.");
 
         // The oldest may go on without room, so the second shows that there is some.
@@ -84,7 +107,7 @@ public class SharedMemoryTests
     [Fact]
     public async Task A_response_past_the_limit_leaves_half_of_the_memory_to_requests_too()
     {
-        using var large = await _memory.HoldAsync(5000, CancellationToken.None);
+        using var large = await _memory.HoldAsync(5000, client: null, CancellationToken.None);
         using var oldest = _memory.Begin();
         using var request = _memory.Begin();
         Assert.True(request.GrowAsync(500, CancellationToken.None).IsCompletedSuccessfully);
@@ -96,7 +119,7 @@ public class SharedMemoryTests
     {
         using var request = _memory.Begin();
         await request.GrowAsync(1000, CancellationToken.None);
-        var response = _memory.HoldAsync(500, CancellationToken.None);
+        var response = _memory.HoldAsync(500, client: null, CancellationToken.None);
         Assert.True(response.IsCompletedSuccessfully);
         (await response).Dispose();
     }
