@@ -37,6 +37,9 @@ public sealed class ClientInfo(long connectionId, string listener, IPEndPoint re
     /// <inheritdoc cref="SoftwareName"/>
     public string SoftwareVersion { get; set => field = Kept(value); } = "unknown";
 
+    /// <summary>Cancelled when the client has been gone for so long that the broker drops the requests that it has left.</summary>
+    internal CancellationToken GivenUp { get; set; }
+
     /// <summary>The kind of the listener.</summary>
     public SecurityProtocol Protocol { get; init; }
 

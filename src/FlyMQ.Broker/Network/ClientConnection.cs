@@ -42,6 +42,7 @@ internal sealed class ClientConnection
     private readonly LargeRequestReader _large;
     private readonly CancellationTokenSource _ending = new();
     private readonly CancellationTokenSource _receiving = new();
+    private readonly CancellationTokenSource _givenUp = new();
     private int _handling;
     private long _handled;
     private long _partReceivedAt;
@@ -50,6 +51,8 @@ internal sealed class ClientConnection
     // About the request that the receive loop has served last: whether the input is already past its frame, and whether it leaves many objects behind.
     private bool _isFrameGivenBack;
     private bool _leavesMuch;
+    // The client has gone, and an answer to it was left out. It could not use any later one.
+    private bool _lacksAnswer;
     private volatile bool _draining;
     private volatile bool _failed;
     private volatile bool _stalled;
@@ -63,6 +66,7 @@ internal sealed class ClientConnection
         _services = services;
         (_dispatcher, _memory, _events, _time) = (services.Dispatcher, services.Memory, services.Events, services.Time);
         client.Sasl?.Renewed = OnRenewed;
+        client.GivenUp = _givenUp.Token;
         _lastActive = _time.GetTimestamp();
         var patience = TimeSpan.FromMilliseconds(limits.RequestStallMs);
         _output = new ResponseWriter(SocketWriter.OutputOf(connection, services.Blocks), client, services, patience, _ending.Token);
@@ -141,6 +145,16 @@ internal sealed class ClientConnection
 
     /// <summary>The client has gone, and the transport does not notice while requests wait to be read. Ends the wait for the answer to the one that is being handled.</summary>
     public void ClientHasGone() => _ = _ending.CancelAsync();
+
+    /// <summary>The client has gone long ago. Drops the requests that it has left, because they keep a place among the connections.</summary>
+    public void GiveUp()
+    {
+        if (!_givenUp.IsCancellationRequested)
+        {
+            Drain();
+            _ = _givenUp.CancelAsync();
+        }
+    }
 
     /// <summary>Ends the connection because of the request that is arriving.</summary>
     public void EndStalledRequest()
@@ -347,6 +361,12 @@ internal sealed class ClientConnection
     /// <returns>Null when the request was dropped, or has failed and the connection has to end.</returns>
     private async ValueTask<AnswerQueue.Pending?> StartAsync(ReadOnlySequence<byte> frame, long arrivedAt, RequestMemory.Share? share)
     {
+        if (_lacksAnswer && RequestTurns.OnlyAsks(RequestDispatcher.KeyOf(frame)))
+        {
+            GiveBack(frame, share);
+            return null;
+        }
+
         var chargedBytes = Math.Max(AnswerQueue.MostBytes, frame.Length);
         var answerBytes = _dispatcher.AnswerBytes(frame, chargedBytes);
         if (!_answers.HasRoomFor(answerBytes))
@@ -388,7 +408,7 @@ internal sealed class ClientConnection
             {
                 // The client has gone and waits for no answer. What it sent after this request is carried out all the same, as in Kafka: its last commit, and that it leaves its group.
                 // But no produce is written without the one before it, because the client will send both again.
-                started = default;
+                (started, _lacksAnswer) = (default, true);
             }
             catch (Exception e)
             {
@@ -419,8 +439,9 @@ internal sealed class ClientConnection
         // Earlier answers do not wait with it.
         await _answers.FlushIfOwnerAsync().ConfigureAwait(false);
         using var inLine = line.Enter(frame.Length, _client.Network, RequestDispatcher.KeyOf(frame));
-        if (await line.Turns.TryTakeAsync(frame.Length, _client.Network, line.EndsWithClient ? _ending.Token : CancellationToken.None).ConfigureAwait(false) is not { } taken)
+        if (await line.Turns.TryTakeAsync(frame.Length, _client.Network, line.EndsWithClient ? _ending.Token : _givenUp.Token).ConfigureAwait(false) is not { } taken)
         {
+            _lacksAnswer = true;
             GiveBack(frame, share);
             return null;
         }

@@ -10,8 +10,10 @@ internal sealed class ConnectionHeartbeat(ClientConnection connection, Connectio
     /// <summary>While connections are short of memory, a client has to take so many bytes of its answers in each period, or all there are. A connection holds eight times as many.</summary>
     private const int LeastTaken = ResponseWriter.PieceBytes / 8;
 
-    /// <summary>How long a client may wait, or leave an answer unread, before the heartbeat looks whether it is still there. Fetches wait for less most often.</summary>
-    private static readonly TimeSpan Unseen = TimeSpan.FromSeconds(1);
+    /// <summary>The time between two beats.</summary>
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    private long? _endingSince;
 
     // The bytes of its answers that the client had taken when it last had taken enough, and the time of that.
     private long? _taken;
@@ -21,6 +23,11 @@ internal sealed class ConnectionHeartbeat(ClientConnection connection, Connectio
     public void Beat()
     {
         connection.EndSession();
+        if (connection.IsEnding && services.Time.GetElapsedTime(_endingSince ??= services.Time.GetTimestamp()).TotalMilliseconds > limits.RequestStallMs)
+        {
+            connection.GiveUp();
+        }
+
         var stalled = output.Stalled;
         // The client has closed its side, or the broker stops, and a loop may still wait for the client to read.
         if ((connection.IsEnding || connection.IsDraining) && stalled > ClientConnection.LastAnswersTimeout)
@@ -56,17 +63,13 @@ internal sealed class ConnectionHeartbeat(ClientConnection connection, Connectio
 
         var idle = connection.Idle;
         // A client that waits for an answer is not idle, however long it takes. Nor is one that the broker waits for.
-        if (connection.IsBusy || stalled > TimeSpan.Zero)
+        var isWaiting = connection.IsBusy || stalled > TimeSpan.Zero;
+        // The transport does not notice the end while requests wait to be read. Their answers keep the connection from being idle.
+        if ((isWaiting || idle < Interval) && connection.Socket is { } socket && Peers.HasGone(socket))
         {
-            if (idle > Unseen && connection.Socket is { } socket && Peers.HasGone(socket))
-            {
-                connection.ClientHasGone();
-            }
-
-            return;
+            connection.ClientHasGone();
         }
-
-        if (limits.ConnectionsMaxIdleMs >= 0 && idle.TotalMilliseconds > limits.ConnectionsMaxIdleMs)
+        else if (!isWaiting && limits.ConnectionsMaxIdleMs >= 0 && idle.TotalMilliseconds > limits.ConnectionsMaxIdleMs)
         {
             services.Events.Idle(connection.Client.ConnectionId, connection.Client.Remote, (long)idle.TotalMilliseconds);
             connection.Drain();

@@ -46,6 +46,10 @@ internal sealed class RequestTurns(long requestMemoryBytes)
     private readonly MemoryBudget _ofWaitingHandlers = new(requestMemoryBytes / 4, takesLargerAlone: false);
     private readonly MemoryBudget _ofQuickLines = new(requestMemoryBytes / 4), _ofSlowLine = new(requestMemoryBytes / 4);
 
+    /// <summary>Whether a request is good for nothing but its answer.</summary>
+    public static bool OnlyAsks(ApiKey api) =>
+        api is ApiKey.Fetch or ApiKey.ListOffsets or ApiKey.OffsetFetch or ApiKey.DescribeGroups or ApiKey.ListGroups || Listings.Contains(api);
+
     /// <summary>The line of a request that is not a produce. Null if it starts at once.</summary>
     public Line? LineOf(ApiKey api, long requestBytes)
     {

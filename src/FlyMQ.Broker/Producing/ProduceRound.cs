@@ -65,8 +65,8 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     // Small requests are in the connection's receive buffer, which is charged to nobody.
     private int ChargedBytes => context.Bytes > BlockPool.BlockBytes ? context.Bytes : 0;
 
-    /// <summary>Cancelled when nobody needs the records any more. A producer with acks=0 sends its last ones and goes, and they are written all the same.</summary>
-    public static CancellationToken Abandoned(ProduceRequest request, RequestContext context) => request.Acks == 0 ? CancellationToken.None : context.Aborted;
+    /// <summary>Cancelled when nobody needs the records any more. A producer with acks=0 sends its last ones and goes, and they are written all the same, unless that takes too long.</summary>
+    public static CancellationToken Abandoned(ProduceRequest request, RequestContext context) => request.Acks == 0 ? context.Client.GivenUp : context.Aborted;
 
     /// <summary>Appends all batches. Those that wait for the disk are not waited for here.</summary>
     public async ValueTask AppendAllAsync()

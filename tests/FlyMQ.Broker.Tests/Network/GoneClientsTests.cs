@@ -5,6 +5,8 @@ using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Configs;
+using FlyMQ.Records;
+using FlyMQ.Storage;
 using static FlyMQ.Broker.Tests.Running.Words;
 
 namespace FlyMQ.Broker.Tests.Network;
@@ -29,6 +31,53 @@ public sealed class GoneClientsTests(GoneClientsTests.HurriedBroker broker) : IC
         }
 
         await Until.TrueAsync(() => Task.FromResult(broker.Broker.ActiveConnections == 1), "the place of the client that has gone");
+    }
+
+    /// <summary>Each answer made the connection look alive. Thousands of such clients kept every place for minutes.</summary>
+    [Fact]
+    public async Task A_client_that_leaves_many_short_fetches_frees_its_place_and_they_are_not_started()
+    {
+        const int fetches = 1000;
+        await using var admin = await broker.ConnectAsync();
+        await admin.CreateAsync("polled");
+        var before = Started(ApiKey.Fetch);
+        await using (var gone = await broker.ConnectAsync())
+        {
+            var request = Fetch("polled", 0);
+            (request.MinBytes, request.MaxWaitMs) = (1, 400);
+            await gone.SendBytesAsync(Enumerable.Range(0, fetches).SelectMany(_ => gone.Encode(request, 4).Frame).ToArray());
+            await Until.TrueAsync(() => Task.FromResult(Started(ApiKey.Fetch) > before), "the first fetch");
+        }
+
+        await Until.TrueAsync(() => Task.FromResult(broker.Broker.ActiveConnections == 1), "the place of the client that has gone");
+        Assert.InRange(Started(ApiKey.Fetch) - before, 1, fetches / 10);
+    }
+
+    [Fact]
+    public async Task A_producer_without_acks_that_has_gone_does_not_keep_its_place_for_as_long_as_its_records_wait()
+    {
+        await using var admin = await broker.ConnectAsync();
+        await admin.CreateAsync("left");
+        broker.Logs.Room = new TaskCompletionSource();
+        try
+        {
+            var before = Started(ApiKey.Produce);
+            await using (var gone = await broker.ConnectAsync())
+            {
+                // Zeros need a place among the heavy work, and room in the tails for that.
+                using var builder = new RecordBatchBuilder { Compression = CompressionType.Zstd };
+                await gone.SendBytesAsync(gone.Encode(Produce("left", builder.Append(Batches.NowMs(), null, new byte[4 << 20]).Build(), acks: 0), 9).Frame);
+                await Until.TrueAsync(() => Task.FromResult(Started(ApiKey.Produce) > before), "the produce");
+            }
+
+            await Until.TrueAsync(() => Task.FromResult(broker.Broker.ActiveConnections == 1), "the place of the client that has gone");
+        }
+        finally
+        {
+            broker.Logs.Room.SetResult();
+        }
+
+        Assert.Equal(0, await admin.AppendAsync("left", Batches.Of("first")));
     }
 
     [Fact]
@@ -84,10 +133,14 @@ public sealed class GoneClientsTests(GoneClientsTests.HurriedBroker broker) : IC
         Assert.InRange(received, 1, (count * answerBytes) - 1);
     }
 
-    private long Described() => broker.Broker.Requests.Single(a => a.Api.Key == ApiKey.DescribeConfigs).Requests().Sum(r => r.Count);
+    private long Described() => Started(ApiKey.DescribeConfigs);
+
+    private long Started(ApiKey api) => broker.Broker.Requests.Single(a => a.Api.Key == api).Requests().Sum(r => r.Count);
 
     public sealed class HurriedBroker : TestBroker
     {
-        protected override BrokerParts Change(BrokerParts parts) => parts with { Network = new NetworkLimits { RequestStallMs = 300 } };
+        internal HeldLogs Logs { get; private set; } = null!;
+
+        protected override BrokerParts Change(BrokerParts parts) => parts with { Network = new NetworkLimits { RequestStallMs = 300 }, Logs = Logs = new HeldLogs((LogStore)parts.Logs) };
     }
 }
