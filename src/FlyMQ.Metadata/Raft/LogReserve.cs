@@ -81,12 +81,20 @@ internal sealed class LogReserve
     // Everything after the last byte that is not zero is free to be written.
     private static long EndOf(string folder, int pageBytes)
     {
+        // Whole pages would be large objects, and cause a collection at every start.
+        Span<byte> piece = stackalloc byte[32 << 10];
         foreach (var page in Directory.EnumerateFiles(folder).Select(Path.GetFileName).Select(name => long.TryParse(name, out var page) ? page : -1).Where(p => p >= 0).OrderDescending())
         {
-            var last = File.ReadAllBytes(PathOf(folder, page)).AsSpan().LastIndexOfAnyExcept((byte)0);
-            if (last >= 0)
+            using var file = File.OpenHandle(PathOf(folder, page));
+            var end = 0L;
+            for (var position = 0L; RandomAccess.Read(file, piece, position) is > 0 and var read; position += read)
             {
-                return (page * pageBytes) + last + 1;
+                end = piece[..read].LastIndexOfAnyExcept((byte)0) is >= 0 and var last ? position + last + 1 : end;
+            }
+
+            if (end > 0)
+            {
+                return (page * pageBytes) + end;
             }
         }
 
