@@ -41,8 +41,6 @@ public sealed class CategoryLevel
         Name = name;
         _levels = levels;
         _floor = name.StartsWith("FlyMQ.", StringComparison.Ordinal) ? LogLevel.Trace
-            // The host of a listener throws every failure that it logs, and the broker explains it in one line.
-            : name.StartsWith("Microsoft.Extensions.Hosting", StringComparison.Ordinal) ? LogLevel.None
             // Libraries log their ordinary work as information, which is no news to anybody who runs a broker.
             : LogLevel.Warning;
     }

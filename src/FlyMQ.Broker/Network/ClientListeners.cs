@@ -5,9 +5,7 @@ using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Quotas;
 using FlyMQ.Security;
-using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
@@ -44,7 +42,7 @@ internal sealed class ClientListeners : IAsyncDisposable
     private readonly TlsOptions _tls;
     private readonly ClientQuotas _quotas;
     private TlsCertificates? _certificates;
-    private WebApplication? _host;
+    private KestrelHost? _host;
     private long _lastConnectionId;
     private int _count;
     private long _refusedByLimit;
@@ -121,60 +119,18 @@ internal sealed class ClientListeners : IAsyncDisposable
     public async Task<IReadOnlyList<IReadOnlyList<IPEndPoint>>> StartAsync(IReadOnlyList<ListenerBinding> bindings, CancellationToken cancellation)
     {
         _certificates = _tls.ForAdmin || bindings.Any(b => b.Protocol.IsEncrypted) ? new TlsCertificates(_tls, _events, _services.Time) : null;
-        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.Services.AddSingleton(_loggers);
-        builder.Services.AddSingleton(typeof(ILogger<>), typeof(Logger<>));
-        builder.WebHost.UseKestrelCore();
-        var accepts = new PacedAccepts(_services.Time);
-        accepts.AddTo(builder.Services);
-        builder.Services.Replace(ServiceDescriptor.Singleton<IMemoryPoolFactory<byte>>(new BlockPoolFactory(_blocks)));
-        builder.Services.Configure<SocketTransportOptions>(o =>
-        {
-            o.IOQueueCount = 1;
-            o.UnsafePreferInlineScheduling = true;
-            o.NoDelay = true;
-            o.Backlog = 1024;
-            o.CreateBoundListenSocket = Peers.Listen;
-            // Limits of a connection's bytes. Received and not looked at: what one receive brings, and the rest waits in the socket. Encrypted and not sent: one record of TLS.
-            o.MaxReadBufferSize = BlockPool.SmallBytes / 2;
-            o.MaxWriteBufferSize = 2 * BlockPool.SmallBytes;
-        });
         var bound = new List<(int Listener, ListenOptions Options)>();
-        builder.WebHost.ConfigureKestrel(kestrel =>
-        {
-            kestrel.AddServerHeader = false;
-            for (var i = 0; i < bindings.Count; i++)
+        _host = new KestrelHost(
+            _loggers,
+            kestrel =>
             {
-                var binding = bindings[i];
-                var port = binding.Port;
-                var optional = binding.OptionalAddresses.Where(IsAvailable).ToList();
-                // Both addresses of localhost get the same port, so that either way in is the advertised one.
-                if (port == 0 && optional.Count > 0)
+                for (var i = 0; i < bindings.Count; i++)
                 {
-                    port = FreePort(binding.Address, optional);
+                    bound.AddRange(Listen(kestrel, bindings[i]).Select(options => (i, options)));
                 }
-
-                foreach (var address in optional.Prepend(binding.Address))
-                {
-                    var listener = i;
-                    kestrel.Listen(address, port, listen =>
-                    {
-                        bound.Add((listener, listen));
-                        accepts.Use(listen);
-                        // A client counts before its TLS handshake, which takes the broker more work than the client.
-                        listen.Use(next => connection => AdmitAsync(connection, binding.Protocol.IsEncrypted, next));
-                        if (binding.Protocol.IsEncrypted)
-                        {
-                            _termination.Use(listen, remote => _certificates!.ForClient(remote, binding.Protocol.HasSasl));
-                        }
-
-                        listen.Run(connection => ServeAsync(connection, NewClient(binding, connection)));
-                    });
-                }
-            }
-        });
-        _host = builder.Build();
-        await _host.StartAsync(cancellation).ConfigureAwait(false);
+            },
+            TuneSockets);
+        await _host.StartAsync(answer: null, cancellation).ConfigureAwait(false);
         return [.. bindings.Select((_, i) => (IReadOnlyList<IPEndPoint>)[.. bound.Where(b => b.Listener == i).Select(b => b.Options.IPEndPoint!)])];
     }
 
@@ -214,6 +170,46 @@ internal sealed class ClientListeners : IAsyncDisposable
 
         _certificates?.Dispose();
         _stopping.Dispose();
+    }
+
+    private void TuneSockets(IServiceCollection services) => services
+        .Replace(ServiceDescriptor.Singleton<IMemoryPoolFactory<byte>>(new BlockPoolFactory(_blocks)))
+        .Configure<SocketTransportOptions>(o =>
+        {
+            o.IOQueueCount = 1;
+            o.UnsafePreferInlineScheduling = true;
+            o.NoDelay = true;
+            o.Backlog = 1024;
+            o.CreateBoundListenSocket = Peers.Listen;
+            // Limits of a connection's bytes. Received and not looked at: what one receive brings, and the rest waits in the socket. Encrypted and not sent: one record of TLS.
+            o.MaxReadBufferSize = BlockPool.SmallBytes / 2;
+            o.MaxWriteBufferSize = 2 * BlockPool.SmallBytes;
+        });
+
+    /// <returns>The options of each of the listener's addresses.</returns>
+    private List<ListenOptions> Listen(KestrelServerOptions kestrel, ListenerBinding binding)
+    {
+        var optional = binding.OptionalAddresses.Where(IsAvailable).ToList();
+        // Both addresses of localhost get the same port, so that either way in is the advertised one.
+        var port = binding.Port == 0 && optional.Count > 0 ? FreePort(binding.Address, optional) : binding.Port;
+        List<ListenOptions> bound = [];
+        foreach (var address in optional.Prepend(binding.Address))
+        {
+            kestrel.Listen(address, port, listen =>
+            {
+                bound.Add(listen);
+                // A client counts before its TLS handshake, which takes the broker more work than the client.
+                listen.Use(next => connection => AdmitAsync(connection, binding.Protocol.IsEncrypted, next));
+                if (binding.Protocol.IsEncrypted)
+                {
+                    _termination.Use(listen, remote => _certificates!.ForClient(remote, binding.Protocol.HasSasl));
+                }
+
+                listen.Run(connection => ServeAsync(connection, NewClient(binding, connection)));
+            });
+        }
+
+        return bound;
     }
 
     /// <summary>Lets a connection go on if there are not too many, once the broker is open.</summary>

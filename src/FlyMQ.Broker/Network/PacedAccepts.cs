@@ -1,6 +1,5 @@
 using System.Net;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -11,14 +10,14 @@ namespace FlyMQ.Broker.Network;
 /// Lets a server accept no faster than its connections begin. Kestrel accepts at once and queues each connection for the thread pool, and only there the server counts it. So a flood could take all
 /// file handles, and fill the queue in which other clients' answers wait. With pacing, the flood waits in the socket's backlog. Safe to call from any thread.
 /// </summary>
-public sealed class PacedAccepts(TimeProvider time)
+internal sealed class PacedAccepts
 {
     /// <summary>The most connections that are accepted and have not begun. Each address holds one more.</summary>
     internal const int MostQueued = 16;
 
     private readonly SemaphoreSlim _places = new(MostQueued);
 
-    /// <summary>Makes a transport the server's only one, and paces it. Each of the server's listeners has to call <see cref="Use"/>.</summary>
+    /// <summary>Makes a transport the server's only one, and paces it. Each connection has to call <see cref="Begin"/> before anything else.</summary>
     /// <param name="services">The server's.</param>
     /// <param name="transport">Null for Kestrel's sockets.</param>
     public void AddTo(IServiceCollection services, IConnectionListenerFactory? transport = null) => services
@@ -26,17 +25,9 @@ public sealed class PacedAccepts(TimeProvider time)
         .AddSingleton<SocketTransportFactory>()
         .AddSingleton(provider => Over(transport ?? provider.GetRequiredService<SocketTransportFactory>()));
 
-    /// <summary>Paces a listener, and makes its connections take turns on their threads (<see cref="YieldingTransport"/>). Call it before the listener gets any other middleware.</summary>
-    public void Use(ListenOptions listener) => listener.Use(next => connection =>
-    {
-        Begin();
-        connection.Transport = new YieldingTransport(connection.Transport, time);
-        return next(connection);
-    });
-
     internal IConnectionListenerFactory Over(IConnectionListenerFactory transport) => new Factory(transport, _places);
 
-    internal void Begin() => _places.Release();
+    public void Begin() => _places.Release();
 
     private sealed class Factory(IConnectionListenerFactory transport, SemaphoreSlim places) : IConnectionListenerFactory
     {

@@ -1,13 +1,9 @@
-using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
 using FlyMQ.Broker.Network;
-using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Server.Admin;
@@ -19,9 +15,9 @@ internal sealed class AdminServer : IAsyncDisposable
 
     private static readonly TimeSpan HeaderTime = TimeSpan.FromSeconds(10), IdleTime = TimeSpan.FromMinutes(1), StopLimit = TimeSpan.FromSeconds(1);
 
-    private readonly WebApplication _host;
+    private readonly KestrelHost _host;
 
-    private AdminServer(WebApplication host) => _host = host;
+    private AdminServer(KestrelHost host) => _host = host;
 
     /// <param name="address">The address that clients connect to.</param>
     /// <param name="sockets">Clients that have connected.</param>
@@ -31,15 +27,13 @@ internal sealed class AdminServer : IAsyncDisposable
         IPEndPoint address, ChannelReader<Socket> sockets, AdminApi api, Action<ListenOptions>? tls, ILoggerFactory loggers)
     {
         var connections = new AdminConnections(api.Counts);
-        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.Services.AddSingleton(loggers);
-        builder.Services.AddSingleton(typeof(ILogger<>), typeof(Logger<>));
-        builder.WebHost.UseKestrelCore();
-        var accepts = new PacedAccepts(TimeProvider.System);
-        accepts.AddTo(builder.Services, new AcceptedSockets(sockets, loggers));
-        builder.WebHost.ConfigureKestrel(kestrel =>
+        var host = new KestrelHost(loggers, Listen, transport: new AcceptedSockets(sockets, loggers));
+        new RejectedRequests(api.Counts).Observe(host.Events);
+        await host.StartAsync(api.AnswerAsync, CancellationToken.None).ConfigureAwait(false);
+        return new AdminServer(host);
+
+        void Listen(KestrelServerOptions kestrel)
         {
-            kestrel.AddServerHeader = false;
             // Answers are written by threads that may wait for their client.
             kestrel.AllowSynchronousIO = true;
             kestrel.Limits.MaxRequestBodySize = 0;
@@ -52,16 +46,10 @@ internal sealed class AdminServer : IAsyncDisposable
             {
                 // With HTTP/2 a connection could have many requests at once.
                 listen.Protocols = HttpProtocols.Http1;
-                accepts.Use(listen);
                 listen.Use(next => connection => ServeAsync(connection, next, connections, api));
                 tls?.Invoke(listen);
             });
-        });
-        var host = builder.Build();
-        new RejectedRequests(api.Counts).Observe(host.Services.GetRequiredService<DiagnosticListener>());
-        host.Run(api.AnswerAsync);
-        await host.StartAsync().ConfigureAwait(false);
-        return new AdminServer(host);
+        }
     }
 
     public async ValueTask DisposeAsync()

@@ -10,7 +10,7 @@ public sealed class PacedAcceptsTests
     public async Task A_flood_is_accepted_only_as_fast_as_its_connections_begin()
     {
         var cancel = TestContext.Current.CancellationToken;
-        var accepts = new PacedAccepts(TimeProvider.System);
+        var accepts = new PacedAccepts();
         await using var listener = await accepts.Over(new Flood()).BindAsync(new IPEndPoint(IPAddress.Loopback, 0), cancel);
         for (var i = 0; i < PacedAccepts.MostQueued; i++)
         {

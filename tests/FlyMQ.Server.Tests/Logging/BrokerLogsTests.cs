@@ -63,8 +63,6 @@ public sealed partial class BrokerLogsTests
         using var logs = new BrokerLogs(new MemoryStream(), new LoggingOptions(), terminal: false, TimeProvider.System);
         Assert.False(logs.CreateLogger("Microsoft.AspNetCore.Server.Kestrel").IsEnabled(LogLevel.Information));
         Assert.True(logs.CreateLogger("Microsoft.AspNetCore.Server.Kestrel").IsEnabled(LogLevel.Warning));
-        // The broker explains in one line why a listener's host did not start.
-        Assert.False(logs.CreateLogger("Microsoft.Extensions.Hosting.Internal.Host").IsEnabled(LogLevel.Critical));
         Assert.True(logs.CreateLogger("FlyMQ.Server").IsEnabled(LogLevel.Information));
         Assert.False(logs.CreateLogger("FlyMQ.Server").IsEnabled(LogLevel.Debug));
     }

@@ -1,11 +1,8 @@
 using FlyMQ.Broker.Network;
 using FlyMQ.Server.Options;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Server.Exporters.Prometheus;
@@ -26,11 +23,10 @@ internal sealed class MetricsListener : IAsyncDisposable
     private readonly ListenAddress _address;
     private readonly SharedPages _pages;
     private readonly ScraperConnections _connections = new(MostConnections, MostKeptBytes);
-    private readonly PacedAccepts _accepts = new(TimeProvider.System);
     private readonly ILoggerFactory _loggers;
     private readonly MetricsEvents _events;
     private readonly Task _starting;
-    private WebApplication? _host;
+    private KestrelHost? _host;
 
     /// <param name="address">The address to bind.</param>
     /// <param name="write">Writes the page.</param>
@@ -68,27 +64,9 @@ internal sealed class MetricsListener : IAsyncDisposable
         await _host.DisposeAsync().ConfigureAwait(false);
     }
 
-    private WebApplication Build()
-    {
-        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.Services.AddSingleton(_loggers);
-        builder.Services.AddSingleton(typeof(ILogger<>), typeof(Logger<>));
-        builder.WebHost.UseKestrelCore();
-        _accepts.AddTo(builder.Services);
-        builder.WebHost.ConfigureKestrel(kestrel =>
-        {
-            kestrel.AddServerHeader = false;
-            kestrel.ConfigureEndpointDefaults(_accepts.Use);
-            kestrel.Limits.MaxRequestBodySize = 0;
-            Bind(kestrel);
-        });
-        var host = builder.Build();
-        host.Run(AnswerAsync);
-        return host;
-    }
-
     private void Bind(KestrelServerOptions kestrel)
     {
+        kestrel.Limits.MaxRequestBodySize = 0;
         if (_address is { Host: "localhost", Port: > 0 })
         {
             // 127.0.0.1 and, where the machine has it, ::1.
@@ -123,8 +101,8 @@ internal sealed class MetricsListener : IAsyncDisposable
     {
         try
         {
-            _host = Build();
-            await _host.StartAsync().ConfigureAwait(false);
+            _host = new KestrelHost(_loggers, Bind);
+            await _host.StartAsync(AnswerAsync, CancellationToken.None).ConfigureAwait(false);
             _events.Listening(_address.Port == 0 ? new Uri(_host.Urls.First()).Authority : _address.ToString());
         }
         catch (Exception error)
