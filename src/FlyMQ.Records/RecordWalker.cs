@@ -31,8 +31,9 @@ public ref struct RecordWalker : IDisposable
     /// <param name="batch">The batch, its header included.</param>
     /// <param name="header">Its header, which has been judged.</param>
     /// <param name="maxBytes">The bound on the decompressed records.</param>
-    /// <param name="boundsWork">True if the bound holds for <see cref="WorkBytes"/>, too.</param>
-    public RecordWalker(scoped in ReadOnlySequence<byte> batch, scoped in RecordBatchHeader header, long maxBytes, bool boundsWork = false)
+    /// <param name="boundsWork">True if the bound holds for the decompressor's work, too.</param>
+    /// <param name="maxStepBytes">The bound on the work of stepping over records and headers, in the decompressed bytes that take as long.</param>
+    public RecordWalker(scoped in ReadOnlySequence<byte> batch, scoped in RecordBatchHeader header, long maxBytes, bool boundsWork = false, long maxStepBytes = long.MaxValue)
         : this(batch.Slice(RecordBatchHeader.Size, header.SizeInBytes - RecordBatchHeader.Size), header.RecordCount)
     {
         if (header.Compression == CompressionType.None)
@@ -40,7 +41,7 @@ public ref struct RecordWalker : IDisposable
             return;
         }
 
-        _maxStepBytes = boundsWork ? maxBytes : long.MaxValue;
+        _maxStepBytes = maxStepBytes;
         _decompressor = PieceReader.Open(header.Compression, maxBytes);
         _decompressor?.BoundsWork = boundsWork;
         if (_decompressor is null)
@@ -224,6 +225,13 @@ public ref struct RecordWalker : IDisposable
     // A small number can be padded to any length. The Java client reads five bytes at most, and its consumers would never get past the batch.
     private bool TryReadInt(out int value)
     {
+        var at = _position;
+        if (Varint.TryReadShort(_piece, ref at, out value))
+        {
+            _position = at;
+            return true;
+        }
+
         var begin = Consumed;
         var isRead = TryReadLong(out var wide);
         value = (int)wide;

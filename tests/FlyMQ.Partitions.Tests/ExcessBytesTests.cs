@@ -49,13 +49,11 @@ public sealed class ExcessBytesTests
         }
     }
 
-    /// <summary>A batch of 2 KB had 33 million headers. Each search by time took a second, and kept the place of all others.</summary>
+    /// <summary>Stepping over them takes longer than decompressing them. But a Java producer with large batches sends millions too, and Kafka takes them.</summary>
     [Theory]
-    [InlineData(1, 100_000, ErrorCode.None)]
-    [InlineData(1, 3_000_000, ErrorCode.MessageTooLarge)]
-    [InlineData(3000, 1000, ErrorCode.MessageTooLarge)]
-    [InlineData(1_100_000, 0, ErrorCode.MessageTooLarge)]
-    public void Empty_records_and_headers_count_as_the_work_that_they_are(int records, int headers, ErrorCode expected)
+    [InlineData(1, 400_000)]
+    [InlineData(100_000, 22)]
+    public void A_batch_of_very_many_empty_headers_is_put_off_and_then_taken(int records, int headers)
     {
         using var builder = new RecordBatchBuilder { Compression = CompressionType.Zstd };
         var empty = Enumerable.Repeat(new RecordHeader("", null), headers).ToArray();
@@ -65,9 +63,9 @@ public sealed class ExcessBytesTests
         }
 
         var batch = builder.Build();
-        var outcome = new Scene(rules: new PartitionRules { MaxMessageBytes = batch.Length, MaxOpenedBytes = 64 << 20 }).Append(batch);
-        Assert.Equal(expected, outcome.Error);
-        Assert.True(headers == 0 || outcome.ExcessBytes > 2 << 20, $"{outcome.ExcessBytes} excess bytes");
+        var scene = new Scene();
+        scene.Refused(ErrorCode.RequestTimedOut, batch, Scene.All with { MaxExcessBytes = 1 << 20 });
+        Assert.Equal((ErrorCode.None, records), (scene.Append(batch).Error, scene.Log.EndOffset.Value));
     }
 
     [Fact]

@@ -28,7 +28,9 @@ internal static class RecordRules
         string? untimely = null;
         var error = ErrorCode.InvalidRecord;
         maxTimestampMs = NoTimestamp;
-        using var walker = new RecordWalker(batch, header, Math.Min(mayOpen, rules.MaxOpenedBytes), boundsWork: true);
+        var mayPutOff = mayOpen < rules.MaxOpenedBytes;
+        // Honest batches can have millions of headers. They wait for a place, but are not refused.
+        using var walker = new RecordWalker(batch, header, Math.Min(mayOpen, rules.MaxOpenedBytes), boundsWork: true, maxStepBytes: mayPutOff ? mayOpen : long.MaxValue);
         while (walker.MoveNext())
         {
             if (walker.OffsetDelta != walker.Index)
@@ -52,7 +54,7 @@ internal static class RecordRules
         }
 
         opened = new Opened(walker.DecompressedBytes, walker.WorkBytes, walker.HasHeaders);
-        refusal = walker.Fault == RecordBatchFault.DecompressionLimitExceeded && mayOpen < rules.MaxOpenedBytes
+        refusal = walker.Fault == RecordBatchFault.DecompressionLimitExceeded && mayPutOff
                 ? AppendVerdict.PutOff()
             : walker.Fault != RecordBatchFault.None ? AppendVerdict.Refuse(walker.Fault)
             : errors is null ? default
