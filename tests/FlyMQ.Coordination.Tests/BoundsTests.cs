@@ -200,6 +200,9 @@ public class BoundsTests
         Assert.Equal(7, Assert.Single(scene.Shard.AllCommittedOffsets("billing", scene.Context)).Value.Offset);
         scene.Reload();
         Assert.Equal(ErrorCode.None, scene.Commit("shipping", "orders", 0, 7, metadata));
+        Assert.Equal(ErrorCode.None, scene.Commit("billing", "orders", 1, 7, metadata));
+        Assert.Equal(GroupMemory.PayerOf("/2001:db8::1"), GroupMemory.PayerOf("/2001:db8::2:1"));
+        Assert.NotEqual(GroupMemory.PayerOf("/2001:db8::1"), GroupMemory.PayerOf("/2001:db8:0:1::1"));
     }
 
     [Fact]

@@ -1,3 +1,6 @@
+using System.Net;
+using System.Net.Sockets;
+
 namespace FlyMQ.Coordination.Groups;
 
 /// <summary>
@@ -22,6 +25,10 @@ public sealed class GroupMemory(long limit)
     public long Limit => limit;
 
     public long Used => Volatile.Read(ref _used);
+
+    /// <summary>The payer for a client's host, which is written as in Kafka: a slash and the address. A machine with IPv6 can choose among the addresses of its /64.</summary>
+    public static string PayerOf(string host) =>
+        IPAddress.TryParse(host.AsSpan().TrimStart('/'), out var address) && address.AddressFamily == AddressFamily.InterNetworkV6 ? Convert.ToHexString(address.GetAddressBytes(), 0, 8) : host;
 
     /// <summary>Shards that take something at the same moment may pass the limit by one request each.</summary>
     /// <param name="added">The bytes that are taken in addition. There is always room for less than before.</param>

@@ -38,7 +38,7 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
     public bool Has(GroupOffsets group, string topic, Guid current) => IsCounted(group, topic, current) || IsCounted(group, topic, Guid.Empty);
 
     /// <param name="group">The group's id.</param>
-    /// <param name="clientHost">Pays for the group's memory if these are its first offsets.</param>
+    /// <param name="clientHost">Pays for the group's memory if these are its first offsets, or the first since it was loaded.</param>
     /// <param name="offsets">The offsets to commit.</param>
     /// <param name="problems">
     /// One for each offset: an offset that is refused does not keep the others from being committed. COORDINATOR_NOT_AVAILABLE, which clients try again, when there is no memory for an
@@ -52,7 +52,7 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
     public ErrorCode Commit(string group, string clientHost, IReadOnlyList<OffsetToCommit> offsets, ErrorCode[] problems, Effects effects, ShardContext context)
     {
         var (bytes, added) = (0L, 0L);
-        var payer = Find(group)?.Payer ?? clientHost;
+        var payer = Find(group) is { Payer: not "" and var known } ? known : GroupMemory.PayerOf(clientHost);
         var committed = Of(group);
         for (var i = 0; i < offsets.Count; i++)
         {
@@ -178,8 +178,15 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
         {
             if (!_byGroup.TryGetValue(record.Group, out var group))
             {
-                _byGroup.Add(record.Group, group = new GroupOffsets(record.Group, record.Payer, this));
-                memory.Change(SizeOf(record.Group), group.Payer);
+                _byGroup.Add(record.Group, group = new GroupOffsets(record.Group, this));
+                Charge(group, SizeOf(record.Group));
+            }
+
+            if (group.Payer.Length == 0 && record.Payer.Length > 0)
+            {
+                memory.Change(group.Bytes, record.Payer);
+                memory.Change(-group.Bytes, group.Payer);
+                group.Payer = record.Payer;
             }
 
             var before = group.All.GetValueOrDefault((record.Topic, record.Partition));
@@ -200,7 +207,7 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
             if (group.All.Count == 0)
             {
                 _byGroup.Remove(record.Group);
-                memory.Change(-SizeOf(record.Group), group.Payer);
+                Charge(group, -SizeOf(record.Group));
             }
         }
     }
@@ -210,7 +217,7 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
     {
         if (_byGroup.Remove(group, out var known))
         {
-            memory.Change(-SizeOf(group), known.Payer);
+            Charge(known, -SizeOf(group));
             foreach (var ((topic, _), value) in known.All)
             {
                 Count(known, topic, value.TopicId, -1);
@@ -240,8 +247,14 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
 
     private void NoteSizes(GroupOffsets group, string topic, OffsetCommitValue? before, OffsetCommitValue? after)
     {
-        memory.Change(SizeOf(after) - SizeOf(before), group.Payer);
+        Charge(group, SizeOf(after) - SizeOf(before));
         RecordBytes += (after is null ? 0 : OffsetRecord.SizeOf(group.Id, topic, after)) - (before is null ? 0 : OffsetRecord.SizeOf(group.Id, topic, before));
+    }
+
+    private void Charge(GroupOffsets group, long bytes)
+    {
+        group.Bytes += bytes;
+        memory.Change(bytes, group.Payer);
     }
 
     private static long SizeOf(OffsetCommitValue? value) => value is null ? 0 : OffsetBytes + (sizeof(char) * (long)value.Metadata.Length);

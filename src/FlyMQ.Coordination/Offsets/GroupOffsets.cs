@@ -7,12 +7,15 @@ public sealed class GroupOffsets
 {
     private readonly CommittedOffsets _shard;
 
-    internal GroupOffsets(string id, string payer, CommittedOffsets shard) => (Id, Payer, _shard) = (id, payer, shard);
+    internal GroupOffsets(string id, CommittedOffsets shard) => (Id, _shard) = (id, shard);
 
     internal string Id { get; }
 
-    /// <summary>The <see cref="OffsetRecord.Payer"/> of the group's first offset.</summary>
-    internal string Payer { get; }
+    /// <summary>The <see cref="OffsetRecord.Payer"/> of the group's first offset that has one.</summary>
+    internal string Payer { get; set; } = "";
+
+    /// <summary>The memory that the payer is charged for.</summary>
+    internal long Bytes { get; set; }
 
     internal Dictionary<(string Topic, int Partition), OffsetCommitValue> All { get; } = [];
 

@@ -14,7 +14,7 @@ public sealed record OffsetRecord(string Group, string Topic, int Partition, Off
     /// <summary>The numbers of an offset in its key and its value, and what a batch adds to each record.</summary>
     private const int LeastBytes = 70;
 
-    /// <summary>The host that the group's memory is charged to. The log does not keep it, so all groups that were loaded have the same empty one.</summary>
+    /// <summary>The host that the group's memory is charged to. The log does not keep it, so it is empty in a record that was loaded.</summary>
     internal string Payer { get; init; } = "";
 
     public override long Bytes => SizeOf(Group, Topic, Value);

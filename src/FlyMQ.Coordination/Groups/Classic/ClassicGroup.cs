@@ -166,7 +166,7 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
     public void Add(Member member)
     {
         LeaderId = Members.Count == 0 ? LeaderId ?? member.Id : LeaderId;
-        Payer = Members.Count == 0 ? member.ClientHost : Payer;
+        Payer = Members.Count == 0 ? GroupMemory.PayerOf(member.ClientHost) : Payer;
         Members[member.Id] = member;
         ForgetAnswers();
         member.CountIn(_totals);

@@ -307,7 +307,7 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
         member.Assignment = before?.Assignment ?? [];
         var others = group.LeastRecordBytes - (before?.LeastRecordBytes ?? 0);
         return others + member.LeastRecordBytes > context.MaxRecordBytes ? ErrorCode.GroupMaxSizeReached
-            : !memory.HasRoomFor(member.Bytes - (before?.Bytes ?? 0), isKnown: before is not null, group.Members.Count == 0 ? request.ClientHost : group.Payer) ? ErrorCode.CoordinatorNotAvailable
+            : !memory.HasRoomFor(member.Bytes - (before?.Bytes ?? 0), isKnown: before is not null, group.Members.Count == 0 ? GroupMemory.PayerOf(request.ClientHost) : group.Payer) ? ErrorCode.CoordinatorNotAvailable
             : ErrorCode.None;
     }
 
