@@ -24,11 +24,8 @@ internal sealed class WorkThreads(string name, int mostThreads)
     /// <summary>The threads on which fetches read segments. There are enough that a few slow reads do not stop the others.</summary>
     public static WorkThreads FileReaders { get; } = new("flymq-reader", Math.Max(16, Environment.ProcessorCount));
 
-    /// <summary>The threads on which produces check large compressed batches.</summary>
-    public static WorkThreads Codecs { get; } = new("flymq-codec", Environment.ProcessorCount);
-
     /// <summary>The threads of requests that have a place among the <see cref="HeavyWork"/>. There are more threads than places, so such a request does not wait again.</summary>
-    public static WorkThreads Heavy { get; } = new("flymq-heavy", Environment.ProcessorCount + 1);
+    public static WorkThreads Heavy { get; } = new("flymq-heavy", Math.Max(16, Environment.ProcessorCount));
 
     /// <summary>True on one of these threads.</summary>
     public bool IsCurrent => _ofThread == this;

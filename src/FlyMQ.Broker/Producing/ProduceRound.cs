@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Net;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Tracing;
@@ -41,9 +42,6 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     /// </summary>
     private const long MaxExcess = 1 << 30;
 
-    /// <summary>A compressed batch up to this size is checked on the thread that has received it. It becomes 16 MiB at most, which takes some tens of milliseconds.</summary>
-    private const int SmallCompressedBytes = 256 << 10;
-
     /// <summary>How often a batch may find the tails full again before it is appended all the same. Nobody waits for room any more when the logs are being closed.</summary>
     private const int MaxWaits = 1000;
 
@@ -65,7 +63,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     // Small requests are in the connection's receive buffer, which is charged to nobody.
     private int ChargedBytes => context.Bytes > BlockPool.BlockBytes ? context.Bytes : 0;
 
-    /// <summary>Cancelled when nobody needs the records any more. A producer with acks=0 sends its last ones and goes, and they are written all the same, unless that takes too long.</summary>
+    /// <summary>Cancelled when nobody needs the records any more. A producer with acks=0 sends its last ones and goes, and they are written all the same, unless its connection is given up.</summary>
     public static CancellationToken Abandoned(ProduceRequest request, RequestContext context) => request.Acks == 0 ? context.Client.GivenUp : context.Aborted;
 
     /// <summary>Appends all batches. Those that wait for the disk are not waited for here.</summary>
@@ -125,22 +123,12 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
 
     private async ValueTask<PartitionProduceResponse> AppendAsync(ProduceRequest.TopicProduceData topic, ProduceRequest.PartitionProduceData data)
     {
-        _tracing?.Begin(topic.Name, data.Index, data.Records ?? ReadOnlySequence<byte>.Empty);
-        if (data.Records is { Length: > SmallCompressedBytes } large && RecordBatchValidator.IsCompressed(large))
-        {
-            await WorkThreads.Codecs.EnterAsync();
-        }
-
-        var answer = Append(topic, data, Math.Max(0, ExcessWithoutPlace - _excessBytes));
-        var sparesWork = _excessBytes >= MaxExcess;
-        if (answer.ErrorCode == ErrorCode.RequestTimedOut && _sparedExcessBytes < MaxExcess && MayWaitForPlace())
-        {
-            // Here this error means only that the batch has more excess bytes than allowed. Nothing was appended, so it can be tried again.
-            using var place = await WaitForPlaceAndRoomAsync().ConfigureAwait(false);
-            await WorkThreads.Heavy.EnterAsync();
-            answer = Append(topic, data, long.MaxValue, sparesWork);
-        }
-
+        var batch = data.Records ?? ReadOnlySequence<byte>.Empty;
+        _tracing?.Begin(topic.Name, data.Index, batch);
+        var (error, message) = Find(topic, data.Index, out var partition);
+        var answer = partition is null ? Failed(data.Index, error, message)
+            : partition.Rules.Compression is null && !RecordBatchValidator.IsCompressed(batch) ? Append(partition, batch, ExcessWithoutPlace)
+            : await AppendWithCodecAsync(partition, batch).ConfigureAwait(false);
         if (answer.ErrorCode != ErrorCode.None)
         {
             LimitReasons(answer);
@@ -149,6 +137,26 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         _tracing?.Trace?.Error = answer.ErrorCode;
         return answer;
     }
+
+    private async ValueTask<PartitionProduceResponse> AppendWithCodecAsync(Partition partition, ReadOnlySequence<byte> batch)
+    {
+        var answer = await services.Codecs.RunAsync(
+            batch.Length, (Round: this, partition, batch), static work => work.Round.NetworkToWaitIn(),
+            static work => work.Round.Append(work.partition, work.batch, Math.Max(0, ExcessWithoutPlace - work.Round._excessBytes)), Abandoned(request, context)).ConfigureAwait(false);
+        var sparesWork = _excessBytes >= MaxExcess;
+        if (answer.ErrorCode != ErrorCode.RequestTimedOut || _sparedExcessBytes >= MaxExcess || !MayWaitForPlace())
+        {
+            return answer;
+        }
+
+        // Here this error means only that the batch has more excess bytes than allowed. Nothing was appended, so it can be tried again.
+        using var place = await WaitForPlaceAndRoomAsync().ConfigureAwait(false);
+        await WorkThreads.Heavy.EnterAsync();
+        return Append(partition, batch, long.MaxValue, sparesWork);
+    }
+
+    // A request that keeps a turn waits in no line, because those behind it would wait too.
+    private IPAddress? NetworkToWaitIn() => context.TryEndTurn() ? context.Client.Network : null;
 
     private void LimitReasons(PartitionProduceResponse answer)
     {
@@ -169,7 +177,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     }
 
     // A request that keeps a turn waits for no place: those behind it would wait too, with all their bytes. Its client sends the refused batches again.
-    private bool MayWaitForPlace() => context.TryEndTurn() && (_held ??= services.HeavyMemory.TryHold(ChargedBytes)) is not null;
+    private bool MayWaitForPlace() => context.TryEndTurn() && (_held ??= services.HeavyMemory.TryHold(ChargedBytes, context.Client.Network)) is not null;
 
     /// <summary>
     /// Waits until there is a place among the heavy work, and room in the tails for the batch. Nobody waits for room in a place, because searches need it. The batch is not refused instead:
@@ -190,37 +198,39 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         }
     }
 
-    private PartitionProduceResponse Append(ProduceRequest.TopicProduceData topic, ProduceRequest.PartitionProduceData data, long maxExcessBytes, bool sparesWork = false)
+    /// <summary>Finds the partition that the client may append to, or says why there is none.</summary>
+    private (ErrorCode Error, string? Message) Find(ProduceRequest.TopicProduceData topic, int index, out Partition? partition)
     {
+        partition = null;
         if (request.TransactionalId is not null)
         {
-            return Failed(data.Index, ErrorCode.TransactionalIdAuthorizationFailed, "FlyMQ has no transactions yet.");
+            return (ErrorCode.TransactionalIdAuthorizationFailed, "FlyMQ has no transactions yet.");
         }
 
         if (context.Version < BatchesSince)
         {
-            return Failed(data.Index, ErrorCode.UnsupportedForMessageFormat, "Message formats v0 and v1 are not there yet.");
+            return (ErrorCode.UnsupportedForMessageFormat, "Message formats v0 and v1 are not there yet.");
         }
 
-        var error = services.Lookup.FindFor(context, AclOperation.Write, context.Version >= TopicIdsSince, topic.TopicId, topic.Name, data.Index, out var partition);
-        if (partition is null)
+        var error = services.Lookup.FindFor(context, AclOperation.Write, context.Version >= TopicIdsSince, topic.TopicId, topic.Name, index, out var found);
+        if (found is not null && services.Lookup.Metadata.Image.TopicOrNull(found.Id.TopicId) is { IsInternal: true })
         {
-            return Failed(data.Index, error, null);
+            return (ErrorCode.InvalidTopicException, $"{found.Topic} is the broker's own.");
         }
 
-        if (services.Lookup.Metadata.Image.TopicOrNull(partition.Id.TopicId) is { IsInternal: true })
-        {
-            return Failed(data.Index, ErrorCode.InvalidTopicException, $"{partition.Topic} is the broker's own.");
-        }
+        partition = found;
+        return (error, null);
+    }
 
+    private PartitionProduceResponse Append(Partition partition, in ReadOnlySequence<byte> batch, long maxExcessBytes, bool sparesWork = false)
+    {
         context.Topic ??= partition.Topic;
-        var outcome = partition.Append(
-            data.Records ?? ReadOnlySequence<byte>.Empty, new AppendOptions(request.Acks, context.Version >= ZstdSince, MaxExcessBytes: maxExcessBytes, SparesWork: sparesWork), _tracing);
+        var outcome = partition.Append(batch, new AppendOptions(request.Acks, context.Version >= ZstdSince, MaxExcessBytes: maxExcessBytes, SparesWork: sparesWork), _tracing);
         (sparesWork ? ref _sparedExcessBytes : ref _excessBytes) += outcome.ExcessBytes;
         _tracing?.Appended(partition, outcome);
         var answer = new PartitionProduceResponse
         {
-            Index = data.Index,
+            Index = partition.Id.Partition,
             ErrorCode = outcome.Error,
             ErrorMessage = outcome.Message,
             BaseOffset = outcome.BaseOffset.Value,

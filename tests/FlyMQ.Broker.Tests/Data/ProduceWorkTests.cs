@@ -68,12 +68,12 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
     /// <summary>A MiB of ordinary data may become 64, and all clients whose sockets the same thread polls would wait for it.</summary>
     [Theory]
     [InlineData(CompressionType.Gzip, 300_000, true)]
-    [InlineData(CompressionType.Gzip, 200_000, false)]
+    [InlineData(CompressionType.Gzip, 20_000, false)]
     [InlineData(CompressionType.None, 300_000, false)]
     public async Task A_large_compressed_batch_is_checked_on_another_thread_than_the_one_that_received_it(CompressionType codec, int valueBytes, bool isAside)
     {
         bool? wasAside = null;
-        var scene = new Scene(new PartitionRules(), new MemoryLog { Appending = () => wasAside = WorkThreads.Codecs.IsCurrent });
+        var scene = new Scene(new PartitionRules(), new MemoryLog { Appending = () => wasAside = Thread.CurrentThread.Name == "flymq-codec" });
         var all = new PartitionSet();
         all.Add(scene.Partition);
         var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, new HeavyWork(), new MemoryBudget(0), TimeProvider.System, Tracing: null));
@@ -83,7 +83,8 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         var batch = builder.Append(Batches.NowMs(), null, value).Build();
 
         var context = new RequestContext(new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), 12, "client", CancellationToken.None);
-        var started = await handler.StartAsync(Produce(scene.Log.Topic, batch, scene.Log.Id.Partition, acks: 1), context);
+        // From the thread pool, because the case before may have ended on a codec's thread.
+        var started = await Task.Run(() => handler.StartAsync(Produce(scene.Log.Topic, batch, scene.Log.Id.Partition, acks: 1), context).AsTask());
 
         Assert.Equal((ErrorCode.None, isAside), (Assert.IsType<ProduceResponse>(await started.Answer).Responses[0].PartitionResponses[0].ErrorCode, wasAside));
         Assert.Equal(batch[RecordBatchHeader.Size..], Assert.Single(scene.Log.Batches)[RecordBatchHeader.Size..]);
