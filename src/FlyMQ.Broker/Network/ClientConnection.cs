@@ -146,11 +146,12 @@ internal sealed class ClientConnection
     /// <summary>The client has gone, and the transport does not notice while requests wait to be read. Ends the wait for the answer to the one that is being handled.</summary>
     public void ClientHasGone() => _ = _ending.CancelAsync();
 
-    /// <summary>The client has gone long ago. Drops the requests that it has left, because they keep a place among the connections.</summary>
+    /// <summary>The client has gone long ago, and others need its place among the connections. Drops the requests that it has left.</summary>
     public void GiveUp()
     {
         if (!_givenUp.IsCancellationRequested)
         {
+            _events.GivenUp(_client.ConnectionId, _client.Remote);
             Drain();
             _ = _givenUp.CancelAsync();
         }
@@ -272,7 +273,7 @@ internal sealed class ClientConnection
     private async ValueTask ReceiveLargeAsync(int size)
     {
         await _answers.FlushIfOwnerAsync().ConfigureAwait(false);
-        using var share = _memory.Begin();
+        using var share = _memory.Begin(_client.Network, size);
         Volatile.Write(ref _partReceivedAt, 0);
         (_stalled, _leavesMuch) = (false, false);
         try

@@ -66,7 +66,7 @@ internal sealed class ClientListeners : IAsyncDisposable
         _termination = new TlsTermination(_events);
         _memory = memory;
         _blocks = new BlockPool(memory);
-        _services = new ConnectionServices(dispatcher, _memory, _blocks, slow, _events, time) { Gate = gate };
+        _services = new ConnectionServices(dispatcher, _memory, _blocks, slow, _events, time) { Gate = gate, ArePlacesShort = () => ActiveConnections > limits().MostConnections / 2 };
         _ownSlow = new SlowRequests(time);
     }
 

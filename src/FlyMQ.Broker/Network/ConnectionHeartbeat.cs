@@ -23,7 +23,8 @@ internal sealed class ConnectionHeartbeat(ClientConnection connection, Connectio
     public void Beat()
     {
         connection.EndSession();
-        if (connection.IsEnding && services.Time.GetElapsedTime(_endingSince ??= services.Time.GetTimestamp()).TotalMilliseconds > limits.RequestStallMs)
+        if (connection.IsEnding && services.Time.GetElapsedTime(_endingSince ??= services.Time.GetTimestamp()).TotalMilliseconds > limits.RequestStallMs
+            && (services.ArePlacesShort() || services.ConnectionMemory.IsShort))
         {
             connection.GiveUp();
         }

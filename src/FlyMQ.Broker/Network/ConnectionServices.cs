@@ -8,6 +8,9 @@ internal sealed record ConnectionServices(RequestDispatcher Dispatcher, Connecti
     /// <summary>Serves clients that have not authenticated; null where no listener has SASL.</summary>
     public AuthenticationGate? Gate { get; init; }
 
+    /// <summary>Tells whether more than half of the places for connections are taken.</summary>
+    public Func<bool> ArePlacesShort { get; init; } = static () => false;
+
     /// <summary>The memory of large requests and responses.</summary>
     public RequestMemory Memory => ConnectionMemory.Requests;
 }

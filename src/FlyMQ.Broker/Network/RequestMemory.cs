@@ -13,8 +13,10 @@ namespace FlyMQ.Broker.Network;
 /// request went to the end of the line, it would keep what it has taken past the limit, and the next one would take more.
 /// <para>
 /// Responses take at most half of the limit, or a larger one goes alone. They do not wait for requests, and requests always have the other half. So clients that do not read stop no
-/// requests, and clients that send slowly stop no responses. Requests take at most the limit and two more requests. Responses come on top of that. A few slow readers of huge
-/// responses can take their half. So responses of ordinary size have a reserve, of which each address gets only a share.
+/// requests, and clients that send slowly stop no responses. Requests take at most the limit and two more requests. Responses come on top of that.
+/// </para>
+/// <para>
+/// One address can take all of that, with slow readers or with requests that wait. So requests and responses of ordinary size have a reserve, of which each address gets only a share.
 /// </para>
 /// </remarks>
 internal sealed class RequestMemory(long limit)
@@ -22,7 +24,7 @@ internal sealed class RequestMemory(long limit)
     /// <summary>Waiting responses may be this part of the limit at most, because their objects take several times their bytes.</summary>
     private const int WaitingPart = 8;
 
-    /// <summary>The reserve is this part of the limit, and a response in it has this part of the reserve at most.</summary>
+    /// <summary>The reserve is this part of the limit, and a request or response that uses it has this part of the reserve at most.</summary>
     private const int ReservePart = 8;
 
     private readonly Lock _lock = new();
@@ -69,9 +71,11 @@ internal sealed class RequestMemory(long limit)
     }
 
     /// <summary>Called when a large request begins to arrive. Dispose the share when the request's bytes are no longer needed.</summary>
-    public Share Begin()
+    /// <param name="client">The client's network. Without it the request does not use the reserve.</param>
+    /// <param name="size">The size that the request announces.</param>
+    public Share Begin(IPAddress? client = null, int size = 0)
     {
-        var share = new Share(this);
+        var share = new Share(this) { Client = MayUseReserve(size) ? client : null };
         lock (_lock)
         {
             _growing.AddLast(share.Place);
@@ -86,7 +90,7 @@ internal sealed class RequestMemory(long limit)
     public async ValueTask<Share> HoldAsync(int bytes, IPAddress? client, CancellationToken cancellation)
     {
         // Not among those that grow: the oldest of them may pass the limit, and most often a response would be the only one.
-        var share = new Share(this) { IsResponse = true, Client = client };
+        var share = new Share(this) { IsResponse = true, Client = MayUseReserve(bytes) ? client : null };
         try
         {
             await share.GrowAsync(bytes, cancellation).ConfigureAwait(false);
@@ -109,8 +113,10 @@ internal sealed class RequestMemory(long limit)
                 return ValueTask.CompletedTask;
             }
 
-            if (share.Client is not null && bytes <= limit / ReservePart / ReservePart && (share.Reserved = _reserve.TryHold(bytes, share.Client)) is not null)
+            if (share.Client is not null && _reserve.TryHold(bytes, share.Client) is { } reserved)
             {
+                (share.Reserved ??= []).Add(reserved);
+                share.ReservedBytes += bytes;
                 return ValueTask.CompletedTask;
             }
 
@@ -175,7 +181,7 @@ internal sealed class RequestMemory(long limit)
                 StopWaiting(share);
             }
 
-            share.Reserved?.Dispose();
+            share.Reserved?.ForEach(static reserved => reserved.Dispose());
             _handled -= share.IsHandled ? share.Bytes : 0;
             Charge(share, -share.Bytes);
             GrantWaiting();
@@ -200,6 +206,8 @@ internal sealed class RequestMemory(long limit)
             Grant(next);
         }
     }
+
+    private bool MayUseReserve(int bytes) => bytes <= limit / ReservePart / ReservePart;
 
     // Requests may arrive faster than they are handled.
     private bool MayPassLimit => _handled <= limit;
@@ -248,11 +256,16 @@ internal sealed class RequestMemory(long limit)
         /// <summary>It wants its room at once, and holds the response's objects while it waits.</summary>
         public bool IsResponse { get; init; }
 
-        /// <summary>The network of a response's client.</summary>
+        /// <summary>The client's network; null if the share does not use the reserve.</summary>
         public IPAddress? Client { get; init; }
 
-        /// <summary>The room of a response in the reserve. Then it has no <see cref="Bytes"/>.</summary>
-        public MemoryBudget.Share? Reserved { get; set; }
+        /// <summary>The parts that are in the reserve. They are not among the <see cref="Bytes"/>.</summary>
+        public List<MemoryBudget.Share>? Reserved { get; set; }
+
+        public int ReservedBytes { get; set; }
+
+        /// <summary>All bytes that were granted.</summary>
+        public int Held => Bytes + ReservedBytes;
 
         /// <summary>The request is being handled, and gives its bytes back without any help of its client.</summary>
         public bool IsHandled { get; set; }

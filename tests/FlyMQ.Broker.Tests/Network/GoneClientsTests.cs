@@ -4,6 +4,7 @@ using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
+using FlyMQ.Protocol.Messages.Cluster;
 using FlyMQ.Protocol.Messages.Configs;
 using FlyMQ.Records;
 using FlyMQ.Storage;
@@ -54,11 +55,12 @@ public sealed class GoneClientsTests(GoneClientsTests.HurriedBroker broker) : IC
     }
 
     [Fact]
-    public async Task A_producer_without_acks_that_has_gone_does_not_keep_its_place_for_as_long_as_its_records_wait()
+    public async Task A_producer_without_acks_that_has_gone_keeps_its_place_only_while_places_are_plenty()
     {
         await using var admin = await broker.ConnectAsync();
         await admin.CreateAsync("left");
         broker.Logs.Room = new TaskCompletionSource();
+        List<Client> others = [];
         try
         {
             var before = Started(ApiKey.Produce);
@@ -70,10 +72,30 @@ public sealed class GoneClientsTests(GoneClientsTests.HurriedBroker broker) : IC
                 await Until.TrueAsync(() => Task.FromResult(Started(ApiKey.Produce) > before), "the produce");
             }
 
-            await Until.TrueAsync(() => Task.FromResult(broker.Broker.ActiveConnections == 1), "the place of the client that has gone");
+            // Some beats of the connection's heart.
+            await Task.Delay(3000);
+            Assert.Equal(2, broker.Broker.ActiveConnections);
+            while (others.Count < HurriedBroker.Places / 2)
+            {
+                others.Add(await broker.ConnectAsync());
+            }
+
+            await Until.TrueAsync(
+                async () =>
+                {
+                    // Each of the others is counted once it has been answered.
+                    await Task.WhenAll(others.Select(other => other.AskAsync(new ApiVersionsRequest { ClientSoftwareName = "test", ClientSoftwareVersion = "1" })));
+                    return broker.Broker.ActiveConnections == 1 + others.Count;
+                },
+                "the place of the client that has gone");
         }
         finally
         {
+            foreach (var other in others)
+            {
+                await other.DisposeAsync();
+            }
+
             broker.Logs.Room.SetResult();
         }
 
@@ -139,8 +161,10 @@ public sealed class GoneClientsTests(GoneClientsTests.HurriedBroker broker) : IC
 
     public sealed class HurriedBroker : TestBroker
     {
+        public const int Places = 16;
+
         internal HeldLogs Logs { get; private set; } = null!;
 
-        protected override BrokerParts Change(BrokerParts parts) => parts with { Network = new NetworkLimits { RequestStallMs = 300 }, Logs = Logs = new HeldLogs((LogStore)parts.Logs) };
+        protected override BrokerParts Change(BrokerParts parts) => parts with { Network = new NetworkLimits { RequestStallMs = 300, MaxConnections = Places }, Logs = Logs = new HeldLogs((LogStore)parts.Logs) };
     }
 }

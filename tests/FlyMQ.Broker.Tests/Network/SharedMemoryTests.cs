@@ -44,6 +44,25 @@ public class SharedMemoryTests
         Assert.Equal((0, 0), (_memory.Used, _memory.Waiting));
     }
 
+    [Fact]
+    public async Task Requests_that_hold_all_memory_leave_room_for_ordinary_requests_of_other_addresses()
+    {
+        using var handled = _memory.Begin(IPAddress.Loopback, 2000);
+        await handled.GrowAsync(2000, CancellationToken.None);
+        handled.StopGrowing();
+        handled.BeginHandling();
+        using var large = _memory.Begin(IPAddress.Any, 100);
+        Assert.False(large.GrowAsync(5, CancellationToken.None).IsCompleted);
+
+        using (var ordinary = _memory.Begin(IPAddress.Any, 15))
+        {
+            Assert.True(ordinary.GrowAsync(10, CancellationToken.None).IsCompletedSuccessfully && ordinary.GrowAsync(5, CancellationToken.None).IsCompletedSuccessfully);
+            Assert.Equal((15, 2015), (ordinary.Held, _memory.Used));
+        }
+
+        Assert.Equal(2000, _memory.Used);
+    }
+
     // Requests may arrive faster than they are handled. The oldest that still arrives may pass the limit, but not one after the other.
     [Fact]
     public async Task Requests_that_are_handled_hold_up_those_that_arrive()
