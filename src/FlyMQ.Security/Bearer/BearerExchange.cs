@@ -1,10 +1,11 @@
+using System.Net;
 using System.Text;
 using FlyMQ.Security.Sasl;
 
 namespace FlyMQ.Security.Bearer;
 
 /// <summary>OAUTHBEARER (RFC 7628, KIP-255): the client shows a token. The broker answers a bad token with an error in JSON. The exchange fails when the client has confirmed that answer.</summary>
-internal sealed class BearerExchange(BearerTokens tokens) : ISaslExchange
+internal sealed class BearerExchange(BearerTokens tokens, IPAddress address) : ISaslExchange
 {
     private const char Separator = '\u0001';
 
@@ -37,7 +38,7 @@ internal sealed class BearerExchange(BearerTokens tokens) : ISaslExchange
             return SaslStep.Fail("Invalid OAUTHBEARER client first message");
         }
 
-        var answer = await tokens.CheckAsync(bearer[scheme.Length..].Trim(), cancellation).ConfigureAwait(false);
+        var answer = await tokens.CheckAsync(address, bearer[scheme.Length..].Trim(), cancellation).ConfigureAwait(false);
         if (answer.LacksKeys)
         {
             return SaslStep.Fail("Authentication is not possible yet: the keys of the issuer could not be read (security.oauth.keys).") with { IsSilent = true };

@@ -1,3 +1,5 @@
+using System.Net;
+using FlyMQ.Security.Users;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 
@@ -13,8 +15,25 @@ public sealed class BearerTokens(BearerOptions options, Func<CancellationToken, 
 
     private readonly JsonWebTokenHandler _handler = new() { MapInboundClaims = false };
     private readonly IssuerKeys _keys = new(readKeys, failed, time);
+    private readonly NetworkLines _lines = new();
 
-    public async ValueTask<TokenAnswer> CheckAsync(string text, CancellationToken cancellation)
+    /// <summary>A stranger's token can take milliseconds to read. So the tokens of one network are checked one after the other, and not on a socket's thread.</summary>
+    public async ValueTask<TokenAnswer> CheckAsync(IPAddress address, string text, CancellationToken cancellation)
+    {
+        var network = FailedLogins.NetworkOf(address);
+        await _lines.EnterAsync(network, cancellation).ConfigureAwait(false);
+        try
+        {
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            return await CheckInTurnAsync(text, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            _lines.Leave(network);
+        }
+    }
+
+    private async ValueTask<TokenAnswer> CheckInTurnAsync(string text, CancellationToken cancellation)
     {
         JsonWebToken token;
         try

@@ -50,7 +50,7 @@ public sealed class Authenticator
             SaslOptions.Plain => new PlainExchange(_passwords, _failed, address),
             SaslOptions.Scram256 => Scram(ScramMechanism.Sha256, address),
             SaslOptions.Scram512 => Scram(ScramMechanism.Sha512, address),
-            SaslOptions.Bearer when _bearer is not null => new BearerExchange(_bearer),
+            SaslOptions.Bearer when _bearer is not null => new BearerExchange(_bearer, address),
             _ => null,
         };
 

@@ -5,7 +5,7 @@ namespace FlyMQ.Security.Tests.Bearer;
 
 public sealed class BearerExchangeTests
 {
-    private static BearerExchange New() => new(new BearerTokens(new BearerOptions(), _ => Task.FromResult("""{ "keys": [] }"""), _ => { }, TimeProvider.System));
+    private static BearerExchange New() => new(new BearerTokens(new BearerOptions(), _ => Task.FromResult("""{ "keys": [] }"""), _ => { }, TimeProvider.System), System.Net.IPAddress.Loopback);
 
     [Fact]
     public async Task A_refusal_is_told_first_and_fails_when_the_client_has_confirmed_it()

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using FlyMQ.Security.Bearer;
@@ -50,12 +51,27 @@ public sealed class BearerTokensTests : IDisposable
         });
     }
 
-    private async Task<string?> UserOfAsync(string token) => (await _tokens.CheckAsync(token, CancellationToken.None)).User;
+    private async Task<string?> UserOfAsync(string token) => (await _tokens.CheckAsync(IPAddress.Loopback, token, CancellationToken.None)).User;
+
+    /// <summary>A thousand strangers with tokens of nested arrays took the threads of all other clients.</summary>
+    [Fact]
+    public async Task The_tokens_of_one_network_are_read_one_after_the_other()
+    {
+        var keys = new TaskCompletionSource<string>();
+        var tokens = new BearerTokens(new BearerOptions { Issuer = "https://issuer.test", Audience = "flymq" }, _ => keys.Task, _failures.Add, _time);
+        var first = tokens.CheckAsync(IPAddress.Loopback, Token(), CancellationToken.None).AsTask();
+        var second = tokens.CheckAsync(IPAddress.Loopback, "rubbish", CancellationToken.None).AsTask();
+        Assert.Null((await tokens.CheckAsync(IPAddress.Any, "rubbish", CancellationToken.None)).User);
+        Assert.False(second.IsCompleted);
+
+        keys.SetResult(_keys);
+        Assert.Equal(("anna", null), ((await first).User, (await second).User));
+    }
 
     [Fact]
     public async Task A_good_token_names_its_user_for_as_long_as_it_is_good()
     {
-        Assert.Equal(new TokenAnswer("anna", TimeSpan.FromMinutes(10.5)), await _tokens.CheckAsync(Token(), CancellationToken.None));
+        Assert.Equal(new TokenAnswer("anna", TimeSpan.FromMinutes(10.5)), await _tokens.CheckAsync(IPAddress.Loopback, Token(), CancellationToken.None));
         _time.Advance(TimeSpan.FromMinutes(10.4));
         Assert.Equal("anna", await UserOfAsync(Token()));
         _time.Advance(TimeSpan.FromMinutes(0.2));
@@ -110,7 +126,7 @@ public sealed class BearerTokensTests : IDisposable
     {
         async Task<(bool IsComplete, bool IsSilent, string Answer)> LogInAsync(string token)
         {
-            var step = await new BearerExchange(_tokens).NextAsync(Encoding.UTF8.GetBytes($"n,,\u0001auth=Bearer {token}\u0001\u0001"), CancellationToken.None);
+            var step = await new BearerExchange(_tokens, IPAddress.Loopback).NextAsync(Encoding.UTF8.GetBytes($"n,,\u0001auth=Bearer {token}\u0001\u0001"), CancellationToken.None);
             return (step.IsComplete, step is { IsSilent: true, Failure: not null }, Encoding.UTF8.GetString(step.Token));
         }
 
