@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace FlyMQ.Server.Running;
 
-/// <summary>SIGTERM and SIGINT: the first one asks for an end, the second one is it.</summary>
+/// <summary>SIGTERM, SIGINT and SIGQUIT: the first one asks for an end, the second one is it.</summary>
 internal sealed partial class Signals : IDisposable
 {
     private readonly TaskCompletionSource<string> _asked = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -11,7 +11,7 @@ internal sealed partial class Signals : IDisposable
     private int _count;
 
     public Signals()
-        : this(ExitNow, PosixSignal.SIGTERM, PosixSignal.SIGINT)
+        : this(ExitNow, PosixSignal.SIGTERM, PosixSignal.SIGINT, PosixSignal.SIGQUIT)
     {
     }
 
@@ -43,7 +43,7 @@ internal sealed partial class Signals : IDisposable
         else
         {
             // Not Environment.Exit: that would wait for whatever is being waited for.
-            _end(128 + (context.Signal == PosixSignal.SIGINT ? 2 : 15));
+            _end(128 + context.Signal switch { PosixSignal.SIGINT => 2, PosixSignal.SIGQUIT => 3, _ => 15 });
         }
     }
 
