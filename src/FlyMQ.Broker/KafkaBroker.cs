@@ -45,9 +45,6 @@ public sealed class KafkaBroker : IAsyncDisposable
     /// <summary>How long requests that were appended may take to be acknowledged before their partitions close.</summary>
     private static readonly TimeSpan AppendsInFlight = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Produces that wait for heavy work may hold this part of the memory of requests.</summary>
-    private const int HeavyPart = 4;
-
     /// <summary>How long the end waits for the groups to be counted once more.</summary>
     private static readonly TimeSpan GroupsAtStop = TimeSpan.FromSeconds(1);
 
@@ -87,7 +84,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         Telemetry = new ClientTelemetry(parts.Metadata, parts.Telemetry, parts.NodeId, parts.ClientMetrics, _heavy, parts.Time, Guid.NewGuid, parts.Loggers);
         _memory = new ConnectionMemory(parts.Network);
         var lookup = new PartitionLookup(_partitions, parts.Metadata);
-        _producing = new ProduceServices(lookup, parts.Logs, _heavy, new MemoryBudget(parts.Network.RequestMemoryBytes / HeavyPart), parts.Time, parts.Tracing);
+        _producing = new ProduceServices(lookup, parts.Logs, _heavy, parts.Time, parts.Tracing);
         _fetching = new FetchServices(lookup, _groups.Metrics.Owners, parts.Fetch, new WaitingPartitions(_memory), parts.Time);
         _sessions = new FetchSessions(parts.Fetch.MaxSessions, parts.Time, Random.Shared);
         _apis = Apis(parts);

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Net;
 using FlyMQ.Broker.Dispatch;
-using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Tracing;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Partitions;
@@ -48,10 +47,13 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     /// <summary>How long a request may keep a thread. Then it is the turn of others.</summary>
     private static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(2);
 
+    /// <summary>How long a request that cannot give up its turn may work with codecs. Its client sends the other batches again.</summary>
+    private static readonly TimeSpan MostInTurn = TimeSpan.FromSeconds(1);
+
+    private readonly long _began = services.Time.GetTimestamp();
     private readonly ProduceResponse _response = new() { Responses = new List<ProduceResponse.TopicProduceResponse>(request.TopicData.Count) };
     private readonly BatchTracing? _tracing = services.Tracing is { } tracing ? new BatchTracing(tracing, context) : null;
     private List<Wait>? _waits;
-    private MemoryBudget.Share? _held;
     private long _excessBytes;
     private long _sparedExcessBytes;
     private int _refused;
@@ -60,28 +62,13 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     /// <summary>About the memory of the reasons that the answer gives for refused batches and records.</summary>
     public long ReasonBytes { get; private set; }
 
-    // Small requests are in the connection's receive buffer, which is charged to nobody.
-    private int ChargedBytes => context.Bytes > BlockPool.BlockBytes ? context.Bytes : 0;
-
     /// <summary>Cancelled when nobody needs the records any more. A producer with acks=0 sends its last ones and goes, and they are written all the same, unless its connection is given up.</summary>
     public static CancellationToken Abandoned(ProduceRequest request, RequestContext context) => request.Acks == 0 ? context.Client.GivenUp : context.Aborted;
 
     /// <summary>Appends all batches. Those that wait for the disk are not waited for here.</summary>
     public async ValueTask AppendAllAsync()
     {
-        try
-        {
-            await AppendEachAsync().ConfigureAwait(false);
-        }
-        finally
-        {
-            _held?.Dispose();
-        }
-    }
-
-    private async ValueTask AppendEachAsync()
-    {
-        var turnBegan = services.Time.GetTimestamp();
+        var turnBegan = _began;
         foreach (var topic in request.TopicData)
         {
             var answer = new ProduceResponse.TopicProduceResponse
@@ -140,11 +127,20 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
 
     private async ValueTask<PartitionProduceResponse> AppendWithCodecAsync(Partition partition, ReadOnlySequence<byte> batch)
     {
-        var answer = await services.Codecs.RunAsync(
-            batch.Length, (Round: this, partition, batch), static work => work.Round.NetworkToWaitIn(),
-            static work => work.Round.Append(work.partition, work.batch, Math.Max(0, ExcessWithoutPlace - work.Round._excessBytes)), Abandoned(request, context)).ConfigureAwait(false);
+        if (context.Turn is not null && services.Time.GetElapsedTime(_began) > MostInTurn && !context.TryEndTurn())
+        {
+            return Failed(partition.Id.Partition, ErrorCode.RequestTimedOut, "The request's batches take too long to decompress while others wait. Send this one again.");
+        }
+
+        PartitionProduceResponse? answer;
+        for (var attempt = 1; (answer = await TryAppendWithCodecAsync(partition, batch, attempt).ConfigureAwait(false)) is null; attempt++)
+        {
+            await services.Logs.WaitForRoomAsync(Abandoned(request, context)).ConfigureAwait(false);
+        }
+
         var sparesWork = _excessBytes >= MaxExcess;
-        if (answer.ErrorCode != ErrorCode.RequestTimedOut || _sparedExcessBytes >= MaxExcess || !MayWaitForPlace())
+        // A request that keeps a turn waits for no place: those behind it would wait too, with all their bytes. Its client sends the refused batches again.
+        if (answer.ErrorCode != ErrorCode.RequestTimedOut || _sparedExcessBytes >= MaxExcess || !context.TryEndTurn())
         {
             return answer;
         }
@@ -154,6 +150,14 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         await WorkThreads.Heavy.EnterAsync();
         return Append(partition, batch, long.MaxValue, sparesWork);
     }
+
+    /// <returns>Null when the tails are full at the batch's turn. The topic's codec may make 64 times as many bytes of it, so one look for the whole request is not enough.</returns>
+    private ValueTask<PartitionProduceResponse?> TryAppendWithCodecAsync(Partition partition, ReadOnlySequence<byte> batch, int attempt) => services.Codecs.RunAsync(
+        batch.Length, (Round: this, partition, batch, attempt), static work => work.Round.NetworkToWaitIn(),
+        static work => work.Round.MayAppend(work.attempt) ? work.Round.Append(work.partition, work.batch, Math.Max(0, ExcessWithoutPlace - work.Round._excessBytes)) : null,
+        Abandoned(request, context));
+
+    private bool MayAppend(int attempt) => !services.Logs.TailsAreFull || services.Logs.LacksRoom || attempt == MaxWaits;
 
     // A request that keeps a turn waits in no line, because those behind it would wait too.
     private IPAddress? NetworkToWaitIn() => context.TryEndTurn() ? context.Client.Network : null;
@@ -176,9 +180,6 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         static long BytesOf(string? reason) => 64 + (sizeof(char) * (reason?.Length ?? 0));
     }
 
-    // A request that keeps a turn waits for no place: those behind it would wait too, with all their bytes. Its client sends the refused batches again.
-    private bool MayWaitForPlace() => context.TryEndTurn() && (_held ??= services.HeavyMemory.TryHold(ChargedBytes, context.Client.Network)) is not null;
-
     /// <summary>
     /// Waits until there is a place among the heavy work, and room in the tails for the batch. Nobody waits for room in a place, because searches need it. The batch is not refused instead:
     /// later batches of a new producer could be appended before it.
@@ -188,7 +189,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         for (var attempt = 1; ; attempt++)
         {
             var place = await services.Heavy.WaitToDecompressAsync(context.Client, Abandoned(request, context)).ConfigureAwait(false);
-            if (!services.Logs.TailsAreFull || services.Logs.LacksRoom || attempt == MaxWaits)
+            if (MayAppend(attempt))
             {
                 return place;
             }

@@ -35,7 +35,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
             all.Add(new Scene(rules, new MemoryLog { Id = new TopicIdPartition(topicId, i), Appending = Appending }).Partition);
         }
 
-        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, new HeavyWork(), new MemoryBudget(long.MaxValue), TimeProvider.System, Tracing: null));
+        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, new HeavyWork(), TimeProvider.System, Tracing: null));
         var batch = codec == CompressionType.None ? Zeros(20_000, codec) : Zeros(2 << 20);
         var answers = await Task.WhenAll(Enumerable.Range(0, Clients).Select(SendAsync));
 
@@ -76,7 +76,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         var scene = new Scene(new PartitionRules(), new MemoryLog { Appending = () => wasAside = Thread.CurrentThread.Name == "flymq-codec" });
         var all = new PartitionSet();
         all.Add(scene.Partition);
-        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, new HeavyWork(), new MemoryBudget(0), TimeProvider.System, Tracing: null));
+        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, new HeavyWork(), TimeProvider.System, Tracing: null));
         var value = new byte[valueBytes];
         new Random(1).NextBytes(value);
         using var builder = new RecordBatchBuilder { Compression = codec };
@@ -97,7 +97,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         var all = new PartitionSet();
         all.Add(scene.Partition);
         var (logs, heavy) = (new HeldLogs((LogStore)broker.Logs) { Room = new TaskCompletionSource() }, new HeavyWork(places: 1));
-        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), logs, heavy, new MemoryBudget(long.MaxValue), TimeProvider.System, Tracing: null));
+        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), logs, heavy, TimeProvider.System, Tracing: null));
         var batch = Zeros(2 << 20);
 
         var sending = SendAsync();
@@ -114,6 +114,26 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         }
     }
 
+    /// <summary>One request of 22 MB put a GB into the tails.</summary>
+    [Fact]
+    public async Task Each_batch_that_its_topic_decompresses_waits_for_room_in_the_tails()
+    {
+        var logs = new HeldLogs((LogStore)broker.Logs);
+        var room = new TaskCompletionSource();
+        var scene = new Scene(new PartitionRules { Compression = CompressionType.None }, new MemoryLog { Appending = () => logs.Room = room });
+        var all = new PartitionSet();
+        all.Add(scene.Partition);
+        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), logs, new HeavyWork(), new FakeTimeProvider(), Tracing: null));
+        var request = Produce(scene.Log.Topic, Zeros(1000), scene.Log.Id.Partition, acks: 1);
+        request.TopicData[0].PartitionData = [.. Enumerable.Repeat(request.TopicData[0].PartitionData[0], 3)];
+
+        var starting = handler.StartAsync(request, new RequestContext(new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), 12, "client", CancellationToken.None));
+        Assert.Equal((false, 1), (starting.IsCompleted, scene.Log.EndOffset.Value));
+        room.SetResult();
+
+        Assert.Equal([0, 1, 2], Assert.IsType<ProduceResponse>(await (await starting).Answer).Responses[0].PartitionResponses.Select(p => p.BaseOffset));
+    }
+
     [Fact]
     public async Task A_request_that_has_to_keep_its_turn_waits_for_no_place_and_its_batch_is_taken_when_it_comes_alone()
     {
@@ -121,7 +141,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         var all = new PartitionSet();
         all.Add(scene.Partition);
         var (client, heavy) = (new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), new HeavyWork(places: 1));
-        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, heavy, new MemoryBudget(long.MaxValue), TimeProvider.System, Tracing: null));
+        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, heavy, TimeProvider.System, Tracing: null));
         using (await heavy.WaitToDecompressAsync(client, CancellationToken.None))
         {
             Assert.Equal(ErrorCode.RequestTimedOut, await SendAsync(tookTurn: true).WaitAsync(TimeSpan.FromSeconds(10)));
@@ -134,6 +154,28 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
             var started = await handler.StartAsync(Produce(scene.Log.Topic, Zeros(2 << 20), scene.Log.Id.Partition, acks: 1), new RequestContext(client, 12, "client", CancellationToken.None) { Bytes = 1, Turn = tookTurn ? TurnThatCannotEnd() : null });
             return Assert.IsType<ProduceResponse>(await started.Answer).Responses[0].PartitionResponses[0].ErrorCode;
         }
+    }
+
+    /// <summary>Sixty slow batches kept all other wide produces waiting for 35 s.</summary>
+    [Theory]
+    [InlineData(true, 2)]
+    [InlineData(false, 4)]
+    public async Task A_request_that_has_to_keep_its_turn_works_with_codecs_only_for_a_while(bool tookTurn, int appended)
+    {
+        var time = new FakeTimeProvider();
+        var scene = new Scene(new PartitionRules(), new MemoryLog { Appending = () => time.Advance(TimeSpan.FromMilliseconds(600)) });
+        var all = new PartitionSet();
+        all.Add(scene.Partition);
+        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, new HeavyWork(), time, Tracing: null));
+        var request = Produce(scene.Log.Topic, Zeros(100), scene.Log.Id.Partition, acks: 1);
+        request.TopicData[0].PartitionData = [.. Enumerable.Repeat(request.TopicData[0].PartitionData[0], 4)];
+        var client = new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242));
+
+        var started = await handler.StartAsync(request, new RequestContext(client, 12, "client", CancellationToken.None) { Bytes = 1, Turn = tookTurn ? TurnThatCannotEnd() : null });
+
+        var errors = Assert.IsType<ProduceResponse>(await started.Answer).Responses[0].PartitionResponses.Select(p => p.ErrorCode);
+        Assert.Equal(Enumerable.Range(0, 4).Select(i => i < appended ? ErrorCode.None : ErrorCode.RequestTimedOut), errors);
+        Assert.Equal(appended, scene.Log.EndOffset.Value);
     }
 
     /// <summary>Their batches were refused on an idle broker, which closed the connection of a producer without acks.</summary>
@@ -171,7 +213,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         var scene = new Scene();
         var all = new PartitionSet();
         all.Add(scene.Partition);
-        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, new HeavyWork(), new MemoryBudget(long.MaxValue), new FakeTimeProvider(), Tracing: null));
+        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, new HeavyWork(), new FakeTimeProvider(), Tracing: null));
         var context = new RequestContext(new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), 12, "client", CancellationToken.None) { Bytes = 1, Turn = tookTurn ? TurnThatCannotEnd() : null };
         var starting = handler.StartAsync(Produce(scene.Log.Topic, Batches.Of("a"), scene.Log.Id.Partition), context).AsTask();
         Assert.Equal((tookTurn, 1), (!starting.IsCompleted, scene.Log.EndOffset.Value));
@@ -186,7 +228,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         var scene = new Scene();
         var all = new PartitionSet();
         all.Add(scene.Partition);
-        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, new HeavyWork(), new MemoryBudget(long.MaxValue), TimeProvider.System, Tracing: null));
+        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, new HeavyWork(), TimeProvider.System, Tracing: null));
         var gone = new RequestContext(new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), 12, "client", new CancellationToken(canceled: true));
         var started = await handler.StartAsync(Produce(scene.Log.Topic, Zeros(2 << 20), scene.Log.Id.Partition, acks: 0), gone);
         Assert.Null(await started.Answer);
@@ -227,24 +269,22 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         Assert.All((await client.AskAsync(request, 12)).Responses[0].PartitionResponses, a => Assert.Equal((ErrorCode.None, 0), (a.ErrorCode, a.BaseOffset)));
     }
 
+    /// <summary>Of sixty honest producers on one host, a third were refused. Those without acks lost records, and those with acks=1 changed their order.</summary>
     [Fact]
-    public async Task Large_requests_that_wait_for_a_place_have_a_bound_of_memory_and_small_ones_wait_beside_them()
+    public async Task Large_requests_wait_for_a_place_however_many_they_are()
     {
-        const int limit = 1 << 20, large = 200_000, small = 1000;
         var scene = new Scene();
         var all = new PartitionSet();
         all.Add(scene.Partition);
         var (client, heavy) = (new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), new HeavyWork(places: 1));
-        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, heavy, new MemoryBudget(limit), TimeProvider.System, Tracing: null));
+        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, heavy, TimeProvider.System, Tracing: null));
         var running = await heavy.WaitToDecompressAsync(client, CancellationToken.None);
 
-        // A larger one goes alone.
-        Task<ErrorCode>[] waiting = [SendAsync(10 * limit), SendAsync(small)];
-        Assert.Equal(ErrorCode.RequestTimedOut, await SendAsync(large).WaitAsync(TimeSpan.FromSeconds(10)));
+        var waiting = Enumerable.Range(0, 100).Select(_ => SendAsync(1 << 20)).ToList();
         Assert.All(waiting, w => Assert.False(w.IsCompleted));
         running.Dispose();
-        Assert.Equal([ErrorCode.None, ErrorCode.None, ErrorCode.None], [await waiting[0], await waiting[1], await SendAsync(large)]);
-        Assert.Equal(3, scene.Log.EndOffset.Value);
+        Assert.All(await Task.WhenAll(waiting), error => Assert.Equal(ErrorCode.None, error));
+        Assert.Equal(100, scene.Log.EndOffset.Value);
 
         async Task<ErrorCode> SendAsync(int requestBytes)
         {
@@ -274,7 +314,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         var scene = new Scene(new PartitionRules { TimestampAfterMaxMs = 1000 });
         var all = new PartitionSet();
         all.Add(scene.Partition);
-        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, new HeavyWork(), new MemoryBudget(long.MaxValue), TimeProvider.System, Tracing: null));
+        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, new HeavyWork(), TimeProvider.System, Tracing: null));
         var request = Produce(scene.Log.Topic, Batches.At([.. Enumerable.Repeat(long.MaxValue / 2, 100)]), scene.Log.Id.Partition);
         request.TopicData[0].PartitionData = [.. Enumerable.Repeat(request.TopicData[0].PartitionData[0], 150)];
 
