@@ -30,6 +30,13 @@ internal sealed class AnswerQueue(ResponseWriter output, int mostRequests, TimeP
     /// <summary>Any thread may read it.</summary>
     public int Count => Volatile.Read(ref _count);
 
+    /// <summary>The client has ended its side, and an answer to it was left out. No later one is written, because a client may match answers by their order.</summary>
+    public bool HasGap
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>When the answer loop last sent answers. Any thread may read it.</summary>
     public long LastSentAt => Volatile.Read(ref _lastSentAt);
 
@@ -42,7 +49,14 @@ internal sealed class AnswerQueue(ResponseWriter output, int mostRequests, TimeP
     {
         if (Count == 0 && started.Answer.IsCompletedSuccessfully)
         {
-            await output.WriteAsync(started.Request, started.Answer.Result, started.Request.Context?.Times.HandledAt ?? 0).ConfigureAwait(false);
+            var response = started.Answer.Result;
+            if (HasGap)
+            {
+                response?.Dispose();
+                response = null;
+            }
+
+            await output.WriteAsync(started.Request, response, started.Request.Context?.Times.HandledAt ?? 0).ConfigureAwait(false);
             return;
         }
 
@@ -96,6 +110,7 @@ internal sealed class AnswerQueue(ResponseWriter output, int mostRequests, TimeP
                     var response = await pending.Answer.ConfigureAwait(false);
                     if (ending.IsCancellationRequested)
                     {
+                        HasGap = true;
                         response?.Dispose();
                         continue;
                     }
@@ -104,6 +119,7 @@ internal sealed class AnswerQueue(ResponseWriter output, int mostRequests, TimeP
                 }
                 catch (Exception e)
                 {
+                    HasGap = true;
                     await fail(e, pending.Request.Api.Name).ConfigureAwait(false);
                 }
             }

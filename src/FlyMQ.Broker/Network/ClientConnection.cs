@@ -51,8 +51,6 @@ internal sealed class ClientConnection
     // About the request that the receive loop has served last: whether the input is already past its frame, and whether it leaves many objects behind.
     private bool _isFrameGivenBack;
     private bool _leavesMuch;
-    // The client has gone, and an answer to it was left out. It could not use any later one.
-    private bool _lacksAnswer;
     private volatile bool _draining;
     private volatile bool _failed;
     private volatile bool _stalled;
@@ -362,7 +360,7 @@ internal sealed class ClientConnection
     /// <returns>Null when the request was dropped, or has failed and the connection has to end.</returns>
     private async ValueTask<AnswerQueue.Pending?> StartAsync(ReadOnlySequence<byte> frame, long arrivedAt, RequestMemory.Share? share)
     {
-        if (_lacksAnswer && RequestTurns.OnlyAsks(RequestDispatcher.KeyOf(frame)))
+        if (_answers.HasGap && RequestTurns.OnlyAsks(RequestDispatcher.KeyOf(frame)))
         {
             GiveBack(frame, share);
             return null;
@@ -409,7 +407,7 @@ internal sealed class ClientConnection
             {
                 // The client has gone and waits for no answer. What it sent after this request is carried out all the same, as in Kafka: its last commit, and that it leaves its group.
                 // But no produce is written without the one before it, because the client will send both again.
-                (started, _lacksAnswer) = (default, true);
+                (started, _answers.HasGap) = (default, true);
             }
             catch (Exception e)
             {
@@ -442,7 +440,7 @@ internal sealed class ClientConnection
         using var inLine = line.Enter(frame.Length, _client.Network, RequestDispatcher.KeyOf(frame));
         if (await line.Turns.TryTakeAsync(frame.Length, _client.Network, line.EndsWithClient ? _ending.Token : _givenUp.Token).ConfigureAwait(false) is not { } taken)
         {
-            _lacksAnswer = true;
+            _answers.HasGap = true;
             GiveBack(frame, share);
             return null;
         }

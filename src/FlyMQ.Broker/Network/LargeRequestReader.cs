@@ -84,8 +84,8 @@ internal sealed class LargeRequestReader(
                     throw new CloseConnectionException($"The connection ended after {received} of the {Frame.SizePrefix + size} bytes of a request.");
                 }
 
-                progress.Moved(received - share.Held, received);
-                var room = share.GrowAsync(received - share.Held, CancellationToken.None);
+                progress.Moved(received - share.Bytes, received);
+                var room = share.GrowAsync(received - share.Bytes, CancellationToken.None);
                 if (!room.IsCompletedSuccessfully)
                 {
                     await WaitForMemoryAsync(room.AsTask(), received, Frame.SizePrefix + size).ConfigureAwait(false);
@@ -104,7 +104,6 @@ internal sealed class LargeRequestReader(
         progress.End();
         share.StopGrowing();
         await answers.AllAnsweredAsync().ConfigureAwait(false);
-        share.GoOn();
         progress.Begin();
     }
 

@@ -8,15 +8,17 @@ namespace FlyMQ.Broker.Network;
 /// room, its connection waits before it reads more. A response is charged before it is encoded. Safe to call from any thread.
 /// </summary>
 /// <remarks>
-/// The oldest unfinished request may pass the limit, otherwise half-received requests could wait for one another for ever. It waits only while the requests that are being handled
-/// take more than the limit by themselves. While others wait, its client has one period for the rest of it (<see cref="TransferProgress"/>). A slow client is disconnected then. If its
-/// request went to the end of the line, it would keep what it has taken past the limit, and the next one would take more.
+/// The requests of one address get only as much as remains free for others, which is half of the limit at most. They wait in a line of their own.
 /// <para>
-/// Responses take at most half of the limit, or a larger one goes alone. They do not wait for requests, and requests always have the other half. So clients that do not read stop no
-/// requests, and clients that send slowly stop no responses. Requests take at most the limit and two more requests. Responses come on top of that.
+/// One unfinished request at a time may pass these bounds, otherwise half-received requests could wait for one another for ever. It is the first that waits, of an address that has none being handled. It waits only
+/// while the requests that are being handled take more than the limit by themselves. While others wait, its client has one period for the rest of it (<see cref="TransferProgress"/>). A slow
+/// client is disconnected then. If its request went to the end of the line, it would keep what it has taken past the limit, and the next one would take more.
+/// A few addresses can keep more than the limit in slow handlers. So one request of ordinary size may pass beside it, up to twice the limit.
 /// </para>
 /// <para>
-/// One address can take all of that, with slow readers or with requests that wait. So requests and responses of ordinary size have a reserve, of which each address gets only a share.
+/// Responses take at most half of the limit, or a larger one goes alone. They do not wait for requests, and requests always have the other half. So clients that do not read stop no
+/// requests, and clients that send slowly stop no responses. Requests take at most the limit and two more requests. Responses come on top of that. A few slow readers of huge
+/// responses can take their half. So responses of ordinary size have a reserve, of which each address gets only a share.
 /// </para>
 /// </remarks>
 internal sealed class RequestMemory(long limit)
@@ -24,13 +26,21 @@ internal sealed class RequestMemory(long limit)
     /// <summary>Waiting responses may be this part of the limit at most, because their objects take several times their bytes.</summary>
     private const int WaitingPart = 8;
 
-    /// <summary>The reserve is this part of the limit, and a request or response that uses it has this part of the reserve at most.</summary>
+    /// <summary>The reserve of responses is this part of the limit.</summary>
     private const int ReservePart = 8;
+
+    /// <summary>A request or response of ordinary size has this part of the limit at most.</summary>
+    private const int OrdinaryPart = 64;
 
     private readonly Lock _lock = new();
     private readonly MemoryBudget _reserve = new(limit / ReservePart, takesLargerAlone: false);
-    private readonly LinkedList<Share> _growing = [];
-    private readonly LinkedList<Share> _waitingRequests = [], _waitingResponses = [];
+    private readonly Dictionary<IPAddress, Account> _accounts = [];
+
+    /// <summary>The accounts that have waiting requests. The one that was served last is the last.</summary>
+    private readonly LinkedList<Account> _waitingAccounts = [];
+    private readonly LinkedList<Share> _waitingResponses = [];
+    private Share? _passing, _passingOrdinary;
+    private int _waitingRequests;
     private long _requests;
     private long _responses;
     private long _waitingToAnswer;
@@ -53,35 +63,29 @@ internal sealed class RequestMemory(long limit)
         {
             lock (_lock)
             {
-                return _waitingRequests.Count + _waitingResponses.Count;
+                return _waitingRequests + _waitingResponses.Count;
             }
         }
     }
 
     /// <summary>Whether requests are among those. Responses do not wait for requests.</summary>
-    public bool HasWaitingRequests
-    {
-        get
-        {
-            lock (_lock)
-            {
-                return _waitingRequests.Count > 0;
-            }
-        }
-    }
+    public bool HasWaitingRequests => Volatile.Read(ref _waitingRequests) > 0;
 
     /// <summary>Called when a large request begins to arrive. Dispose the share when the request's bytes are no longer needed.</summary>
-    /// <param name="client">The client's network. Without it the request does not use the reserve.</param>
+    /// <param name="client">The client's network.</param>
     /// <param name="size">The size that the request announces.</param>
-    public Share Begin(IPAddress? client = null, int size = 0)
+    public Share Begin(IPAddress client, int size = int.MaxValue)
     {
-        var share = new Share(this) { Client = MayUseReserve(size) ? client : null };
         lock (_lock)
         {
-            _growing.AddLast(share.Place);
-        }
+            if (!_accounts.TryGetValue(client, out var account))
+            {
+                _accounts[client] = account = new Account(client);
+            }
 
-        return share;
+            account.Shares++;
+            return new Share(this, account) { IsOrdinary = size <= limit / OrdinaryPart };
+        }
     }
 
     /// <summary>Waits until there is room for a large response. Dispose the share when the client has read the response.</summary>
@@ -89,11 +93,10 @@ internal sealed class RequestMemory(long limit)
     /// <exception cref="CloseConnectionException">Too many other responses are waiting already.</exception>
     public async ValueTask<Share> HoldAsync(int bytes, IPAddress? client, CancellationToken cancellation)
     {
-        // Not among those that grow: the oldest of them may pass the limit, and most often a response would be the only one.
-        var share = new Share(this) { IsResponse = true, Client = MayUseReserve(bytes) ? client : null };
+        var share = new Share(this, account: null);
         try
         {
-            await share.GrowAsync(bytes, cancellation).ConfigureAwait(false);
+            await HoldAsync(share, bytes, client).WaitAsync(cancellation).ConfigureAwait(false);
             return share;
         }
         catch
@@ -103,67 +106,66 @@ internal sealed class RequestMemory(long limit)
         }
     }
 
-    private ValueTask GrowAsync(Share share, int bytes, CancellationToken cancellation)
+    private Task HoldAsync(Share response, int bytes, IPAddress? client)
     {
         lock (_lock)
         {
-            if ((share.Place == _growing.First && MayPassLimit) || (WaitingWith(share).Count == 0 && HasRoomFor(share, bytes)))
+            if (_waitingResponses.Count == 0 && HasRoomFor(response, bytes))
             {
-                Charge(share, bytes);
-                return ValueTask.CompletedTask;
+                Charge(response, bytes);
+                return Task.CompletedTask;
             }
 
-            if (share.Client is not null && _reserve.TryHold(bytes, share.Client) is { } reserved)
+            if (client is not null && bytes <= limit / OrdinaryPart && (response.Reserved = _reserve.TryHold(bytes, client)) is not null)
             {
-                (share.Reserved ??= []).Add(reserved);
-                share.ReservedBytes += bytes;
-                return ValueTask.CompletedTask;
+                return Task.CompletedTask;
             }
 
-            if (share.IsResponse && _waitingToAnswer > 0 && _waitingToAnswer + bytes > limit / WaitingPart)
-            {
-                throw new CloseConnectionException($"No memory for a response of {bytes} bytes: too many clients do not read theirs (network.request_memory_bytes).");
-            }
-
-            _waitingToAnswer += share.IsResponse ? bytes : 0;
-            share.Wanted = bytes;
-            share.Granted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            WaitingWith(share).AddLast(share.WaitingPlace);
-            return new ValueTask(share.Granted.Task.WaitAsync(cancellation));
+            return _waitingToAnswer == 0 || _waitingToAnswer + bytes <= limit / WaitingPart
+                ? BeginWaiting(response, bytes)
+                : throw new CloseConnectionException($"No memory for a response of {bytes} bytes: too many clients do not read theirs (network.request_memory_bytes).");
         }
     }
 
-    private void StopGrowing(Share share)
+    private ValueTask GrowAsync(Share request, int bytes, CancellationToken cancellation)
     {
         lock (_lock)
         {
-            _growing.Remove(share.Place);
+            if (MayPass(request) || (request.Account!.Waiting.Count == 0 && HasRoomFor(request, bytes)))
+            {
+                Charge(request, bytes);
+                return ValueTask.CompletedTask;
+            }
+
+            var granted = BeginWaiting(request, bytes);
+            LetOnePass();
+            return new ValueTask(granted.WaitAsync(cancellation));
+        }
+    }
+
+    private void StopGrowing(Share request)
+    {
+        lock (_lock)
+        {
+            EndPassing(request);
             GrantWaiting();
         }
     }
 
-    private void GoOn(Share share)
+    private bool HoldsUpAll(Share request)
     {
         lock (_lock)
         {
-            _growing.AddLast(share.Place);
+            return (request == _passing || request == _passingOrdinary) && _waitingRequests > 0;
         }
     }
 
-    private bool HoldsUpAll(Share share)
+    private void BeginHandling(Share request)
     {
         lock (_lock)
         {
-            return share.Place == _growing.First && _waitingRequests.Count > 0;
-        }
-    }
-
-    private void BeginHandling(Share share)
-    {
-        lock (_lock)
-        {
-            share.IsHandled = true;
-            _handled += share.Bytes;
+            request.IsHandled = true;
+            CountHandled(request, request.Bytes);
         }
     }
 
@@ -171,52 +173,108 @@ internal sealed class RequestMemory(long limit)
     {
         lock (_lock)
         {
-            if (share.Place.List is not null)
+            if (share.HasEnded)
             {
-                _growing.Remove(share.Place);
+                return;
             }
 
+            share.HasEnded = true;
+            EndPassing(share);
             if (share.WaitingPlace.List is not null)
             {
                 StopWaiting(share);
             }
 
-            share.Reserved?.ForEach(static reserved => reserved.Dispose());
-            _handled -= share.IsHandled ? share.Bytes : 0;
+            if (share.IsHandled)
+            {
+                CountHandled(share, -share.Bytes);
+            }
+
+            share.Reserved?.Dispose();
             Charge(share, -share.Bytes);
+            if (share.Account is { } account && --account.Shares == 0)
+            {
+                _accounts.Remove(account.Network);
+            }
+
             GrantWaiting();
         }
     }
 
     private void GrantWaiting()
     {
-        if (MayPassLimit && _growing.First is { Value: { WaitingPlace.List: not null } oldest })
+        // An account that is served goes to the end, and is looked at again there.
+        for (var place = _waitingAccounts.First; place is not null;)
         {
-            Grant(oldest);
+            var (account, next) = (place.Value, place.Next);
+            if (account.Waiting.First!.Value is var first && HasRoomFor(first, first.Wanted))
+            {
+                Grant(first);
+                next ??= account.Waiting.Count > 0 ? place : null;
+            }
+
+            place = next;
         }
 
-        GrantFirst(_waitingRequests);
-        GrantFirst(_waitingResponses);
+        LetOnePass();
+        while (_waitingResponses.First is { Value: var response } && HasRoomFor(response, response.Wanted))
+        {
+            Grant(response);
+        }
     }
 
-    private void GrantFirst(LinkedList<Share> waiting)
+    private void LetOnePass()
     {
-        while (waiting.First is { Value: var next } && HasRoomFor(next, next.Wanted))
+        var isOverLimit = _handled > limit;
+        for (var place = _waitingAccounts.First; place is not null && (_passing is null || (isOverLimit && _passingOrdinary is null)); place = place.Next)
         {
-            Grant(next);
+            // An address whose requests are being handled gets memory back without that.
+            if (place.Value is { Handled: 0, Waiting.First.Value: var first })
+            {
+                _passing ??= first;
+                _passingOrdinary ??= isOverLimit && first.IsOrdinary ? first : null;
+            }
+        }
+
+        foreach (var request in (ReadOnlySpan<Share?>)[_passing, _passingOrdinary])
+        {
+            if (request is { WaitingPlace.List: not null } && MayPass(request))
+            {
+                Grant(request);
+            }
         }
     }
 
-    private bool MayUseReserve(int bytes) => bytes <= limit / ReservePart / ReservePart;
+    private void EndPassing(Share request) => (_passing, _passingOrdinary) = (_passing == request ? null : _passing, _passingOrdinary == request ? null : _passingOrdinary);
 
     // Requests may arrive faster than they are handled.
-    private bool MayPassLimit => _handled <= limit;
+    private bool MayPass(Share request) => (request == _passing && _handled <= limit) || (request == _passingOrdinary && _handled / 2 <= limit);
 
-    private bool HasRoomFor(Share share, int bytes) => share.IsResponse
-        ? _responses == 0 || _responses + bytes <= limit / 2
-        : _requests + Math.Min(_responses, limit / 2) + bytes <= limit;
+    private bool HasRoomFor(Share share, int bytes) => share.Account is { } account
+        ? _requests + Math.Min(_responses, limit / 2) + account.Held + bytes <= limit
+        : _responses == 0 || _responses + bytes <= limit / 2;
 
-    private LinkedList<Share> WaitingWith(Share share) => share.IsResponse ? _waitingResponses : _waitingRequests;
+    private Task BeginWaiting(Share share, int bytes)
+    {
+        share.Wanted = bytes;
+        share.Granted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        if (share.Account is { } account)
+        {
+            _waitingRequests++;
+            account.Waiting.AddLast(share.WaitingPlace);
+            if (account.Place.List is null)
+            {
+                _waitingAccounts.AddLast(account.Place);
+            }
+        }
+        else
+        {
+            _waitingToAnswer += bytes;
+            _waitingResponses.AddLast(share.WaitingPlace);
+        }
+
+        return share.Granted.Task;
+    }
 
     private void Grant(Share share)
     {
@@ -227,14 +285,52 @@ internal sealed class RequestMemory(long limit)
 
     private void StopWaiting(Share share)
     {
-        WaitingWith(share).Remove(share.WaitingPlace);
-        _waitingToAnswer -= share.IsResponse ? share.Wanted : 0;
+        share.WaitingPlace.List!.Remove(share.WaitingPlace);
+        if (share.Account is not { } account)
+        {
+            _waitingToAnswer -= share.Wanted;
+            return;
+        }
+
+        _waitingRequests--;
+        _waitingAccounts.Remove(account.Place);
+        if (account.Waiting.Count > 0)
+        {
+            _waitingAccounts.AddLast(account.Place);
+        }
     }
 
     private void Charge(Share share, int bytes)
     {
         share.Bytes += bytes;
-        (share.IsResponse ? ref _responses : ref _requests) += bytes;
+        share.Account?.Held += bytes;
+        (share.Account is null ? ref _responses : ref _requests) += bytes;
+    }
+
+    private void CountHandled(Share request, int bytes)
+    {
+        _handled += bytes;
+        request.Account!.Handled += bytes;
+    }
+
+    /// <summary>The large requests of one address. Its fields change under the lock of the memory.</summary>
+    internal sealed class Account
+    {
+        public Account(IPAddress network) => (Network, Place) = (network, new LinkedListNode<Account>(this));
+
+        public IPAddress Network { get; }
+
+        /// <summary>The account's place among those that wait.</summary>
+        public LinkedListNode<Account> Place { get; }
+
+        public LinkedList<Share> Waiting { get; } = [];
+
+        public int Shares { get; set; }
+
+        public long Held { get; set; }
+
+        /// <summary>The part of <see cref="Held"/> whose requests are being handled.</summary>
+        public long Handled { get; set; }
     }
 
     /// <summary>The bytes that one request or response holds. Its fields change under the lock of the memory. Disposing it twice is harmless.</summary>
@@ -242,33 +338,26 @@ internal sealed class RequestMemory(long limit)
     {
         private readonly RequestMemory _memory;
 
-        public Share(RequestMemory memory)
+        public Share(RequestMemory memory, Account? account)
         {
-            _memory = memory;
-            Place = new LinkedListNode<Share>(this);
+            (_memory, Account) = (memory, account);
             WaitingPlace = new LinkedListNode<Share>(this);
         }
 
-        public LinkedListNode<Share> Place { get; }
+        /// <summary>Null for a response, which wants its room at once, and holds its objects while it waits.</summary>
+        public Account? Account { get; }
 
         public LinkedListNode<Share> WaitingPlace { get; }
 
-        /// <summary>It wants its room at once, and holds the response's objects while it waits.</summary>
-        public bool IsResponse { get; init; }
-
-        /// <summary>The client's network; null if the share does not use the reserve.</summary>
-        public IPAddress? Client { get; init; }
-
-        /// <summary>The parts that are in the reserve. They are not among the <see cref="Bytes"/>.</summary>
-        public List<MemoryBudget.Share>? Reserved { get; set; }
-
-        public int ReservedBytes { get; set; }
-
-        /// <summary>All bytes that were granted.</summary>
-        public int Held => Bytes + ReservedBytes;
+        /// <summary>The room of a response in the reserve. Then it has no <see cref="Bytes"/>.</summary>
+        public MemoryBudget.Share? Reserved { get; set; }
 
         /// <summary>The request is being handled, and gives its bytes back without any help of its client.</summary>
         public bool IsHandled { get; set; }
+
+        public bool IsOrdinary { get; init; }
+
+        public bool HasEnded { get; set; }
 
         public int Bytes { get; set; }
 
@@ -282,11 +371,8 @@ internal sealed class RequestMemory(long limit)
         /// <summary>Others wait for memory, and this request is the only one that may go on without.</summary>
         public bool HoldsUpAll => _memory.HoldsUpAll(this);
 
-        /// <summary>All bytes are here: the next oldest share may go on past the limit.</summary>
+        /// <summary>No more bytes come for now: another request may go on past the limit.</summary>
         public void StopGrowing() => _memory.StopGrowing(this);
-
-        /// <summary>More bytes come after all, behind those of the requests that grow already.</summary>
-        public void GoOn() => _memory.GoOn(this);
 
         /// <summary>The request waits for no earlier answers any more. Until then it depends on its client, who may not read them.</summary>
         public void BeginHandling() => _memory.BeginHandling(this);

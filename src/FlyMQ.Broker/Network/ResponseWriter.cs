@@ -177,7 +177,7 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
                 isFull = false;
             }
 
-            _progress.Moved(moved, share?.Held ?? 0);
+            _progress.Moved(moved, share?.Bytes ?? 0);
         }
 
         return _unflushed < PieceNow || await TryFlushAsync(parts).ConfigureAwait(false);

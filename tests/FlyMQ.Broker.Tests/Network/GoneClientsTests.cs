@@ -102,6 +102,27 @@ public sealed class GoneClientsTests(GoneClientsTests.HurriedBroker broker) : IC
         Assert.Equal(0, await admin.AppendAsync("left", Batches.Of("first")));
     }
 
+    /// <summary>A client that matches answers by their order took the answer to another request.</summary>
+    [Fact]
+    public async Task A_client_that_has_ended_its_side_gets_no_answer_after_one_that_was_left_out()
+    {
+        await using var admin = await broker.ConnectAsync();
+        await admin.CreateAsync("half");
+        var fetch = Fetch("half", 0);
+        (fetch.MinBytes, fetch.MaxWaitMs) = (1 << 20, int.MaxValue);
+        var asked = new ArrayBufferWriter<byte>();
+        Frame.WriteRequest(asked, 12, 1, "client", fetch);
+        Frame.WriteRequest(asked, 0, 2, "client", new ApiVersionsRequest());
+        Frame.WriteRequest(asked, 9, 3, "client", Produce("half", Batches.Of("last"), acks: 1));
+        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        await socket.ConnectAsync(broker.Address);
+        await socket.SendAsync(asked.WrittenMemory);
+        socket.Shutdown(SocketShutdown.Send);
+
+        Assert.Equal(0, await socket.ReceiveAsync(new byte[1]));
+        Assert.Equal(1, (await admin.ListOffsetAsync("half", -1)).Offset);
+    }
+
     [Fact]
     public async Task A_client_that_ends_and_does_not_read_its_answers_keeps_no_socket()
     {

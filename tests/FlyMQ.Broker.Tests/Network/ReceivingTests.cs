@@ -365,9 +365,10 @@ public sealed class ReceivingTests : IDisposable
         await SendAsync(large.AsMemory(0, 500_000));
         await SendAsync(large.AsMemory(500_000));
         Assert.Equal((1, 500_000), (_produce.Started, _memory.Used));
-        using var oldest = _memory.Begin();
-        await oldest.GrowAsync((int)_memory.Limit / 2, CancellationToken.None);
-        using var next = _memory.Begin();
+        using var passing = _memory.Begin(IPAddress.Any);
+        await passing.GrowAsync((int)_memory.Limit / 4, CancellationToken.None);
+        await passing.GrowAsync((int)_memory.Limit / 4, CancellationToken.None);
+        using var next = _memory.Begin(IPAddress.Broadcast);
         var waiting = next.GrowAsync((int)_memory.Limit / 2, CancellationToken.None).AsTask();
         Assert.False(waiting.IsCompleted);
 
@@ -431,8 +432,7 @@ public sealed class ReceivingTests : IDisposable
     [InlineData(1)]
     public async Task Request_that_waits_for_memory_is_handled_although_its_client_has_gone_if_no_byte_is_missing(int missing)
     {
-        using var oldest = _memory.Begin();
-        await oldest.GrowAsync((int)_memory.Limit, CancellationToken.None);
+        using var passing = await PassingAsync();
         _produce.Answer.SetResult();
         var serving = Connection().RunAsync();
         var request = Encoded(Produce("orders", new byte[150_000]), 8, correlationId: 1);
@@ -444,7 +444,7 @@ public sealed class ReceivingTests : IDisposable
 
         if (missing == 0)
         {
-            oldest.Dispose();
+            passing.Dispose();
         }
 
         await serving.WaitAsync(Patience);
@@ -460,8 +460,7 @@ public sealed class ReceivingTests : IDisposable
         var client = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         await client.ConnectAsync(listener.LocalEndpoint);
         using var socket = await listener.AcceptSocketAsync();
-        using var oldest = _memory.Begin();
-        await oldest.GrowAsync((int)_memory.Limit, CancellationToken.None);
+        using var passing = await PassingAsync();
         _produce.Answer.SetResult();
         var serving = Connection(socket).RunAsync();
         var request = Encoded(Produce("orders", new byte[600_000]), 8, correlationId: 1);
@@ -480,7 +479,7 @@ public sealed class ReceivingTests : IDisposable
         _heartbeat.Beat();
         Assert.False(_context!.IsAborted);
 
-        oldest.Dispose();
+        passing.Dispose();
         await SendAsync(request.AsMemory(300_000));
         await _sent.Writer.CompleteAsync();
         await serving.WaitAsync(Patience);
@@ -501,6 +500,14 @@ public sealed class ReceivingTests : IDisposable
         Assert.Equal(1, _produce.Started);
     }
 
+    /// <summary>A request of another address that has passed the limit. Others wait until it is disposed.</summary>
+    private async Task<RequestMemory.Share> PassingAsync()
+    {
+        var share = _memory.Begin(IPAddress.Any);
+        await share.GrowAsync((int)_memory.Limit + 1, CancellationToken.None);
+        return share;
+    }
+
     // It may pass the limit, and sends enough each time to go on for a quarter of an hour.
     [Fact]
     public async Task A_slow_request_that_all_others_wait_for_ends_after_one_period()
@@ -508,8 +515,8 @@ public sealed class ReceivingTests : IDisposable
         var serving = Connection().RunAsync();
         var part = new byte[BlockPool.BlockBytes];
         await SendAsync(new byte[] { 5, 245, 225, 0, 0, 0, 0, 12 });
-        await SendAsync(part);
-        using var next = _memory.Begin();
+        await SendAsync(new byte[_memory.Limit]);
+        using var next = _memory.Begin(IPAddress.Broadcast);
         var waiting = next.GrowAsync((int)_memory.Limit, CancellationToken.None).AsTask();
         Assert.False(waiting.IsCompleted);
 

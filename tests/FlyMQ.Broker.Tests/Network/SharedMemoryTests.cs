@@ -7,7 +7,10 @@ namespace FlyMQ.Broker.Tests.Network;
 /// <summary>The memory that large requests and responses of all connections share.</summary>
 public class SharedMemoryTests
 {
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
     private readonly RequestMemory _memory = new(limit: 1000);
+    private int _addresses;
 
     [Fact]
     public async Task Responses_that_nobody_reads_wait_for_room()
@@ -44,23 +47,51 @@ public class SharedMemoryTests
         Assert.Equal((0, 0), (_memory.Used, _memory.Waiting));
     }
 
+    /// <summary>Four slow produces of 89 MB kept every other producer of large requests waiting for minutes.</summary>
     [Fact]
-    public async Task Requests_that_hold_all_memory_leave_room_for_ordinary_requests_of_other_addresses()
+    public async Task An_address_whose_requests_are_handled_slowly_leaves_room_to_others()
     {
-        using var handled = _memory.Begin(IPAddress.Loopback, 2000);
-        await handled.GrowAsync(2000, CancellationToken.None);
-        handled.StopGrowing();
-        handled.BeginHandling();
-        using var large = _memory.Begin(IPAddress.Any, 100);
-        Assert.False(large.GrowAsync(5, CancellationToken.None).IsCompleted);
+        var greedy = Enumerable.Range(0, 10).Select(_ => Task.Run(() => ReceiveAsync(IPAddress.Loopback, pieces: 40))).ToList();
+        await Running.Until.TrueAsync(() => Task.FromResult(_memory.Waiting > 0 && _memory.Waiting + greedy.Count(request => request.IsCompleted) == 10), "the requests that have to wait");
+        Assert.InRange(_memory.Used, 400, 900);
 
-        using (var ordinary = _memory.Begin(IPAddress.Any, 15))
+        // More than there is room for at once.
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => Task.Run(async () => (await ReceiveAsync(IPAddress.Any, pieces: 9)).Dispose()))).WaitAsync(Patience);
+        await foreach (var request in Task.WhenEach(greedy))
         {
-            Assert.True(ordinary.GrowAsync(10, CancellationToken.None).IsCompletedSuccessfully && ordinary.GrowAsync(5, CancellationToken.None).IsCompletedSuccessfully);
-            Assert.Equal((15, 2015), (ordinary.Held, _memory.Used));
+            (await request).Dispose();
         }
 
-        Assert.Equal(2000, _memory.Used);
+        Assert.Equal((0, 0), (_memory.Used, _memory.Waiting));
+    }
+
+    [Fact]
+    public async Task Ordinary_requests_go_on_while_several_addresses_hold_more_than_the_limit()
+    {
+        for (var i = 0; i < 3; i++)
+        {
+            await ReceiveAsync(NextAddress(), pieces: 40).WaitAsync(Patience);
+        }
+
+        var large = ReceiveAsync(NextAddress(), pieces: 40);
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => Task.Run(async () => (await ReceiveAsync(IPAddress.Loopback, pieces: 1)).Dispose()))).WaitAsync(Patience);
+        Assert.Equal((false, 1200), (large.IsCompleted, _memory.Used));
+    }
+
+    [Fact]
+    public async Task Requests_of_any_size_from_several_addresses_all_arrive_within_the_bound()
+    {
+        await Task.WhenAll(Enumerable.Range(0, 30).Select(client => Task.Run(async () =>
+        {
+            var random = new Random(client);
+            for (var i = 0; i < 100; i++)
+            {
+                using var request = await ReceiveAsync(new IPAddress(client % 5), random.Next(1, 41), staysAway: random.Next(10) == 0);
+                Assert.InRange(_memory.Used, 0, 1000 + (3 * 400));
+                await Task.Yield();
+            }
+        }))).WaitAsync(Patience);
+        Assert.Equal((0, 0), (_memory.Used, _memory.Waiting));
     }
 
     // Requests may arrive faster than they are handled. The oldest that still arrives may pass the limit, but not one after the other.
@@ -70,14 +101,14 @@ public class SharedMemoryTests
         var handled = new List<RequestMemory.Share>();
         for (var i = 0; i < 2; i++)
         {
-            var share = _memory.Begin();
+            var share = _memory.Begin(NextAddress());
             await share.GrowAsync(800, CancellationToken.None);
             share.StopGrowing();
             share.BeginHandling();
             handled.Add(share);
         }
 
-        using var next = _memory.Begin();
+        using var next = _memory.Begin(NextAddress());
         var growing = next.GrowAsync(800, CancellationToken.None).AsTask();
         Assert.False(growing.IsCompleted, $"{_memory.Used} bytes are held, and {_memory.Limit} are the limit");
         handled[0].Dispose();
@@ -91,7 +122,7 @@ public class SharedMemoryTests
     {
         for (var i = 0; i < 3; i++)
         {
-            var share = _memory.Begin();
+            var share = _memory.Begin(NextAddress());
             await share.GrowAsync(800, CancellationToken.None).AsTask().WaitAsync(TimeSpan.FromSeconds(10));
             share.StopGrowing();
         }
@@ -115,10 +146,10 @@ public class SharedMemoryTests
         var response = _memory.HoldAsync(500, client: null, CancellationToken.None);
         Assert.False(response.IsCompleted, "Responses take more than half.");
 
-        // The oldest may go on without room, so the second shows that there is some.
-        using var oldest = _memory.Begin();
-        using var request = _memory.Begin();
-        Assert.True(request.GrowAsync(600, CancellationToken.None).IsCompletedSuccessfully, "A request waits behind a response.");
+        // One may go on without room, so two show that there is some.
+        using var first = _memory.Begin(NextAddress());
+        using var second = _memory.Begin(NextAddress());
+        Assert.True(first.GrowAsync(300, CancellationToken.None).IsCompletedSuccessfully && second.GrowAsync(300, CancellationToken.None).IsCompletedSuccessfully, "A request waits behind a response.");
         read.Dispose();
         (await response).Dispose();
     }
@@ -127,19 +158,43 @@ public class SharedMemoryTests
     public async Task A_response_past_the_limit_leaves_half_of_the_memory_to_requests_too()
     {
         using var large = await _memory.HoldAsync(5000, client: null, CancellationToken.None);
-        using var oldest = _memory.Begin();
-        using var request = _memory.Begin();
+        using var oldest = _memory.Begin(NextAddress());
+        using var request = _memory.Begin(NextAddress());
         Assert.True(request.GrowAsync(500, CancellationToken.None).IsCompletedSuccessfully);
+        // The first that finds no room passes the limit.
+        await oldest.GrowAsync(1, CancellationToken.None);
         Assert.False(request.GrowAsync(1, CancellationToken.None).IsCompleted);
     }
 
     [Fact]
     public async Task Responses_do_not_wait_for_requests_that_arrive_slowly()
     {
-        using var request = _memory.Begin();
+        using var request = _memory.Begin(NextAddress());
         await request.GrowAsync(1000, CancellationToken.None);
         var response = _memory.HoldAsync(500, client: null, CancellationToken.None);
         Assert.True(response.IsCompletedSuccessfully);
         (await response).Dispose();
+    }
+
+    private IPAddress NextAddress() => new(++_addresses);
+
+    /// <summary>Receives a request in pieces of ten bytes.</summary>
+    /// <param name="staysAway">The last piece never comes.</param>
+    private async Task<RequestMemory.Share> ReceiveAsync(IPAddress client, int pieces, bool staysAway = false)
+    {
+        var share = _memory.Begin(client, 10 * pieces);
+        for (var i = 0; i < pieces; i++)
+        {
+            await share.GrowAsync(10, CancellationToken.None);
+            await Task.Yield();
+        }
+
+        if (!staysAway)
+        {
+            share.StopGrowing();
+            share.BeginHandling();
+        }
+
+        return share;
     }
 }
