@@ -98,6 +98,9 @@ internal sealed class ClientConnection
     /// <summary>Others wait for memory that the client's next request has taken. It goes on when the client has read the answers before it.</summary>
     public bool HoldsUpByNotReading => _large.HoldsUpOthers;
 
+    /// <summary>Clients of other addresses wait for memory, and this client's newest request holds some.</summary>
+    public bool HoldsUpOtherAddresses => _large.HoldsUpOtherAddresses;
+
     /// <summary>The client is too slow with a large request, or holds memory with a part of a small one while it is short. Read once a second, by the heartbeat only.</summary>
     public bool HasStalledRequest => _large.HasStalled
         || (_services.ConnectionMemory.IsShort && !IsBusy && Volatile.Read(ref _partReceivedAt) is not 0 and var since && _time.GetElapsedTime(since).TotalMilliseconds > _limits.RequestStallMs);
@@ -379,7 +382,6 @@ internal sealed class ClientConnection
             await _answers.FlushIfOwnerAsync().ConfigureAwait(false);
         }
 
-        share?.BeginHandling();
         var line = answerBytes is null ? _memory.Turns.LineOf(RequestDispatcher.KeyOf(frame), frame.Length)
             : answerBytes > chargedBytes ? _memory.Turns.LineOfWideProduce(frame.Length)
             : null;

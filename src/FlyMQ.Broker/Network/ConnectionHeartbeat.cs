@@ -24,7 +24,7 @@ internal sealed class ConnectionHeartbeat(ClientConnection connection, Connectio
     {
         connection.EndSession();
         if (connection.IsEnding && services.Time.GetElapsedTime(_endingSince ??= services.Time.GetTimestamp()).TotalMilliseconds > limits.RequestStallMs
-            && (services.ArePlacesShort() || services.ConnectionMemory.IsShort || services.Memory.HasWaitingRequests))
+            && (services.ArePlacesShort() || services.ConnectionMemory.IsShort || connection.HoldsUpOtherAddresses))
         {
             connection.GiveUp();
         }

@@ -28,6 +28,9 @@ internal sealed class LargeRequestReader(
     /// <summary>Others wait for memory that the newest request has taken.</summary>
     public bool HoldsUpOthers => _share is { Bytes: > 0 } && memory.HasWaitingRequests;
 
+    /// <summary>Other addresses are among those.</summary>
+    public bool HoldsUpOtherAddresses => _share is { HoldsUpOtherAddresses: true };
+
     /// <summary>The client is too slow with its request. Read once a second.</summary>
     public bool HasStalled => progress.HasStalled(memory.HasWaitingRequests, _share is { HoldsUpAll: true });
 
@@ -52,7 +55,7 @@ internal sealed class LargeRequestReader(
                 var received = (int)Math.Min(buffer.Length, Frame.SizePrefix + size);
                 if (received == Frame.SizePrefix + size)
                 {
-                    share.StopGrowing();
+                    share.Complete();
                     return buffer.Slice(Frame.SizePrefix, size);
                 }
 
@@ -66,7 +69,7 @@ internal sealed class LargeRequestReader(
                 input.AdvanceTo(buffer.Start, buffer.End);
                 if (waitsForAnswers)
                 {
-                    await WaitForAnswersAsync(share).ConfigureAwait(false);
+                    await WaitForAnswersAsync().ConfigureAwait(false);
                 }
 
                 if (receiving.IsCancellationRequested)
@@ -99,10 +102,9 @@ internal sealed class LargeRequestReader(
     }
 
     // The request is handled after all before it are answered, and the client may not read their answers. Until then its bytes would take others' room.
-    private async ValueTask WaitForAnswersAsync(RequestMemory.Share share)
+    private async ValueTask WaitForAnswersAsync()
     {
         progress.End();
-        share.StopGrowing();
         await answers.AllAnsweredAsync().ConfigureAwait(false);
         progress.Begin();
     }

@@ -21,7 +21,7 @@ internal sealed partial class NetworkEvents(ILogger logger)
     [LoggerMessage(1004, LogLevel.Warning, "Refusing a connection from {Remote}: {Reason}")]
     public partial void Refused(IPEndPoint remote, string reason);
 
-    [LoggerMessage(1012, LogLevel.Warning, "Dropping the last requests of connection {ConnectionId} from {Remote}: the client has gone, and places or memory for connections are short.")]
+    [LoggerMessage(1012, LogLevel.Warning, "Dropping the last requests of connection {ConnectionId} from {Remote}: the client has gone, and others need its place or its memory.")]
     public partial void GivenUp(long connectionId, IPEndPoint remote);
 
     [LoggerMessage(1007, LogLevel.Warning, "Closing connection {ConnectionId} from {Remote}: the client takes too little of its responses, and nothing for {StalledMs} ms.")]

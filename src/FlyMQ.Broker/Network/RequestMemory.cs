@@ -10,15 +10,14 @@ namespace FlyMQ.Broker.Network;
 /// <remarks>
 /// The requests of one address get only as much as remains free for others, which is half of the limit at most. They wait in a line of their own.
 /// <para>
-/// One unfinished request at a time may pass these bounds, otherwise half-received requests could wait for one another for ever. It is the first that waits, of an address that has none being handled. It waits only
-/// while the requests that are being handled take more than the limit by themselves. While others wait, its client has one period for the rest of it (<see cref="TransferProgress"/>). A slow
+/// One unfinished request at a time may pass these bounds, otherwise half-received requests could wait for one another for ever. It is the first that waits, of an address that has no complete one. It
+/// waits only while complete requests take more than the limit by themselves. While others wait, its client has one period for the rest of it (<see cref="TransferProgress"/>). A slow
 /// client is disconnected then. If its request went to the end of the line, it would keep what it has taken past the limit, and the next one would take more.
 /// A few addresses can keep more than the limit in slow handlers. So one request of ordinary size may pass beside it, up to twice the limit.
 /// </para>
 /// <para>
-/// Responses take at most half of the limit, or a larger one goes alone. They do not wait for requests, and requests always have the other half. So clients that do not read stop no
-/// requests, and clients that send slowly stop no responses. Requests take at most the limit and two more requests. Responses come on top of that. A few slow readers of huge
-/// responses can take their half. So responses of ordinary size have a reserve, of which each address gets only a share.
+/// Responses come on top of that, and take at most half of the limit, or a larger one goes alone. Requests and responses do not wait for one another. So clients that do not read stop no
+/// requests, and clients that send slowly stop no responses. A few slow readers of huge responses can take their half. So responses of ordinary size have a reserve, of which each address gets only a share.
 /// </para>
 /// </remarks>
 internal sealed class RequestMemory(long limit)
@@ -44,7 +43,7 @@ internal sealed class RequestMemory(long limit)
     private long _requests;
     private long _responses;
     private long _waitingToAnswer;
-    private long _handled;
+    private long _complete;
 
     public long Used => Volatile.Read(ref _requests) + Volatile.Read(ref _responses) + _reserve.Held;
 
@@ -143,11 +142,13 @@ internal sealed class RequestMemory(long limit)
         }
     }
 
-    private void StopGrowing(Share request)
+    private void Complete(Share request)
     {
         lock (_lock)
         {
             EndPassing(request);
+            request.IsComplete = true;
+            CountComplete(request, request.Bytes);
             GrantWaiting();
         }
     }
@@ -160,12 +161,11 @@ internal sealed class RequestMemory(long limit)
         }
     }
 
-    private void BeginHandling(Share request)
+    private bool HoldsUpOtherAddresses(Share request)
     {
         lock (_lock)
         {
-            request.IsHandled = true;
-            CountHandled(request, request.Bytes);
+            return request.Bytes > 0 && _waitingAccounts.Count > (request.Account!.Place.List is null ? 0 : 1);
         }
     }
 
@@ -185,9 +185,9 @@ internal sealed class RequestMemory(long limit)
                 StopWaiting(share);
             }
 
-            if (share.IsHandled)
+            if (share.IsComplete)
             {
-                CountHandled(share, -share.Bytes);
+                CountComplete(share, -share.Bytes);
             }
 
             share.Reserved?.Dispose();
@@ -225,11 +225,11 @@ internal sealed class RequestMemory(long limit)
 
     private void LetOnePass()
     {
-        var isOverLimit = _handled > limit;
+        var isOverLimit = _complete > limit;
         for (var place = _waitingAccounts.First; place is not null && (_passing is null || (isOverLimit && _passingOrdinary is null)); place = place.Next)
         {
-            // An address whose requests are being handled gets memory back without that.
-            if (place.Value is { Handled: 0, Waiting.First.Value: var first })
+            // An address that has complete requests gets memory back without that.
+            if (place.Value is { Complete: 0, Waiting.First.Value: var first })
             {
                 _passing ??= first;
                 _passingOrdinary ??= isOverLimit && first.IsOrdinary ? first : null;
@@ -248,10 +248,11 @@ internal sealed class RequestMemory(long limit)
     private void EndPassing(Share request) => (_passing, _passingOrdinary) = (_passing == request ? null : _passing, _passingOrdinary == request ? null : _passingOrdinary);
 
     // Requests may arrive faster than they are handled.
-    private bool MayPass(Share request) => (request == _passing && _handled <= limit) || (request == _passingOrdinary && _handled / 2 <= limit);
+    private bool MayPass(Share request) => (request == _passing && _complete <= limit) || (request == _passingOrdinary && _complete / 2 <= limit);
 
+    // The passing request takes no room from other addresses, because its client may stall.
     private bool HasRoomFor(Share share, int bytes) => share.Account is { } account
-        ? _requests + Math.Min(_responses, limit / 2) + account.Held + bytes <= limit
+        ? _requests - (_passing?.Bytes ?? 0) + account.Held + bytes <= limit
         : _responses == 0 || _responses + bytes <= limit / 2;
 
     private Task BeginWaiting(Share share, int bytes)
@@ -307,10 +308,10 @@ internal sealed class RequestMemory(long limit)
         (share.Account is null ? ref _responses : ref _requests) += bytes;
     }
 
-    private void CountHandled(Share request, int bytes)
+    private void CountComplete(Share request, int bytes)
     {
-        _handled += bytes;
-        request.Account!.Handled += bytes;
+        _complete += bytes;
+        request.Account!.Complete += bytes;
     }
 
     /// <summary>The large requests of one address. Its fields change under the lock of the memory.</summary>
@@ -329,8 +330,8 @@ internal sealed class RequestMemory(long limit)
 
         public long Held { get; set; }
 
-        /// <summary>The part of <see cref="Held"/> whose requests are being handled.</summary>
-        public long Handled { get; set; }
+        /// <summary>The part of <see cref="Held"/> whose requests have arrived.</summary>
+        public long Complete { get; set; }
     }
 
     /// <summary>The bytes that one request or response holds. Its fields change under the lock of the memory. Disposing it twice is harmless.</summary>
@@ -352,8 +353,8 @@ internal sealed class RequestMemory(long limit)
         /// <summary>The room of a response in the reserve. Then it has no <see cref="Bytes"/>.</summary>
         public MemoryBudget.Share? Reserved { get; set; }
 
-        /// <summary>The request is being handled, and gives its bytes back without any help of its client.</summary>
-        public bool IsHandled { get; set; }
+        /// <summary>The request has arrived. It is being handled, or waits until its client has read earlier answers.</summary>
+        public bool IsComplete { get; set; }
 
         public bool IsOrdinary { get; init; }
 
@@ -371,11 +372,11 @@ internal sealed class RequestMemory(long limit)
         /// <summary>Others wait for memory, and this request is the only one that may go on without.</summary>
         public bool HoldsUpAll => _memory.HoldsUpAll(this);
 
-        /// <summary>No more bytes come for now: another request may go on past the limit.</summary>
-        public void StopGrowing() => _memory.StopGrowing(this);
+        /// <summary>This request holds memory, and requests of other addresses wait for some.</summary>
+        public bool HoldsUpOtherAddresses => _memory.HoldsUpOtherAddresses(this);
 
-        /// <summary>The request waits for no earlier answers any more. Until then it depends on its client, who may not read them.</summary>
-        public void BeginHandling() => _memory.BeginHandling(this);
+        /// <summary>All bytes are here. Another request may go on past the limit, unless too many complete ones hold memory.</summary>
+        public void Complete() => _memory.Complete(this);
 
         public void Dispose() => _memory.End(this);
     }

@@ -366,10 +366,9 @@ public sealed class ReceivingTests : IDisposable
         await SendAsync(large.AsMemory(500_000));
         Assert.Equal((1, 500_000), (_produce.Started, _memory.Used));
         using var passing = _memory.Begin(IPAddress.Any);
-        await passing.GrowAsync((int)_memory.Limit / 4, CancellationToken.None);
-        await passing.GrowAsync((int)_memory.Limit / 4, CancellationToken.None);
+        await passing.GrowAsync((int)_memory.Limit, CancellationToken.None);
         using var next = _memory.Begin(IPAddress.Broadcast);
-        var waiting = next.GrowAsync((int)_memory.Limit / 2, CancellationToken.None).AsTask();
+        var waiting = next.GrowAsync(3 * (int)_memory.Limit / 4, CancellationToken.None).AsTask();
         Assert.False(waiting.IsCompleted);
 
         _heartbeat.Beat();
@@ -500,10 +499,10 @@ public sealed class ReceivingTests : IDisposable
         Assert.Equal(1, _produce.Started);
     }
 
-    /// <summary>A request of another address that has passed the limit. Others wait until it is disposed.</summary>
+    /// <summary>A request of the client's address that has passed the limit. The client waits until it is disposed.</summary>
     private async Task<RequestMemory.Share> PassingAsync()
     {
-        var share = _memory.Begin(IPAddress.Any);
+        var share = _memory.Begin(IPAddress.Loopback);
         await share.GrowAsync((int)_memory.Limit + 1, CancellationToken.None);
         return share;
     }
@@ -516,7 +515,7 @@ public sealed class ReceivingTests : IDisposable
         var part = new byte[BlockPool.BlockBytes];
         await SendAsync(new byte[] { 5, 245, 225, 0, 0, 0, 0, 12 });
         await SendAsync(new byte[_memory.Limit]);
-        using var next = _memory.Begin(IPAddress.Broadcast);
+        using var next = _memory.Begin(IPAddress.Loopback);
         var waiting = next.GrowAsync((int)_memory.Limit, CancellationToken.None).AsTask();
         Assert.False(waiting.IsCompleted);
 

@@ -68,12 +68,14 @@ public class SharedMemoryTests
     [Fact]
     public async Task Ordinary_requests_go_on_while_several_addresses_hold_more_than_the_limit()
     {
-        for (var i = 0; i < 3; i++)
+        List<RequestMemory.Share> held = [];
+        while (held.Count < 3)
         {
-            await ReceiveAsync(NextAddress(), pieces: 40).WaitAsync(Patience);
+            held.Add(await ReceiveAsync(NextAddress(), pieces: 40).WaitAsync(Patience));
         }
 
         var large = ReceiveAsync(NextAddress(), pieces: 40);
+        Assert.True(held[0].HoldsUpOtherAddresses);
         await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => Task.Run(async () => (await ReceiveAsync(IPAddress.Loopback, pieces: 1)).Dispose()))).WaitAsync(Patience);
         Assert.Equal((false, 1200), (large.IsCompleted, _memory.Used));
     }
@@ -94,7 +96,7 @@ public class SharedMemoryTests
         Assert.Equal((0, 0), (_memory.Used, _memory.Waiting));
     }
 
-    // Requests may arrive faster than they are handled. The oldest that still arrives may pass the limit, but not one after the other.
+    // Requests may arrive faster than they are handled. One that still arrives may pass the limit, but not one after the other.
     [Fact]
     public async Task Requests_that_are_handled_hold_up_those_that_arrive()
     {
@@ -103,8 +105,7 @@ public class SharedMemoryTests
         {
             var share = _memory.Begin(NextAddress());
             await share.GrowAsync(800, CancellationToken.None);
-            share.StopGrowing();
-            share.BeginHandling();
+            share.Complete();
             handled.Add(share);
         }
 
@@ -116,16 +117,26 @@ public class SharedMemoryTests
         handled[1].Dispose();
     }
 
-    // Its client may not read them, and others must not wait for that.
+    /// <summary>Their clients did not read earlier answers, and each of them took another 100 MB.</summary>
     [Fact]
-    public async Task Requests_that_wait_for_earlier_answers_hold_up_nobody()
+    public async Task A_complete_request_that_is_not_handled_yet_lets_no_other_of_its_address_pass()
     {
-        for (var i = 0; i < 3; i++)
-        {
-            var share = _memory.Begin(NextAddress());
-            await share.GrowAsync(800, CancellationToken.None).AsTask().WaitAsync(TimeSpan.FromSeconds(10));
-            share.StopGrowing();
-        }
+        using var first = await ReceiveAsync(IPAddress.Loopback, pieces: 80);
+        using var second = _memory.Begin(IPAddress.Loopback);
+        var growing = second.GrowAsync(800, CancellationToken.None).AsTask();
+        Assert.Equal((false, true, false), (growing.IsCompleted, _memory.HasWaitingRequests, first.HoldsUpOtherAddresses));
+        first.Dispose();
+        await growing.WaitAsync(Patience);
+    }
+
+    /// <summary>Other addresses waited 15 s for each large produce.</summary>
+    [Fact]
+    public async Task An_address_that_fills_its_share_and_the_responses_and_stalls_while_it_passes_leaves_room()
+    {
+        using var partial = await ReceiveAsync(IPAddress.Loopback, pieces: 49, staysAway: true);
+        using var passing = await ReceiveAsync(IPAddress.Loopback, pieces: 50, staysAway: true);
+        using var unread = await _memory.HoldAsync(500, IPAddress.Loopback, CancellationToken.None);
+        (await ReceiveAsync(IPAddress.Any, pieces: 20).WaitAsync(Patience)).Dispose();
     }
 
     [Fact]
@@ -140,7 +151,7 @@ public class SharedMemoryTests
     }
 
     [Fact]
-    public async Task Responses_that_nobody_reads_leave_half_of_the_memory_to_requests()
+    public async Task Responses_that_nobody_reads_stop_no_requests()
     {
         using var read = await _memory.HoldAsync(400, client: null, CancellationToken.None);
         var response = _memory.HoldAsync(500, client: null, CancellationToken.None);
@@ -152,18 +163,6 @@ public class SharedMemoryTests
         Assert.True(first.GrowAsync(300, CancellationToken.None).IsCompletedSuccessfully && second.GrowAsync(300, CancellationToken.None).IsCompletedSuccessfully, "A request waits behind a response.");
         read.Dispose();
         (await response).Dispose();
-    }
-
-    [Fact]
-    public async Task A_response_past_the_limit_leaves_half_of_the_memory_to_requests_too()
-    {
-        using var large = await _memory.HoldAsync(5000, client: null, CancellationToken.None);
-        using var oldest = _memory.Begin(NextAddress());
-        using var request = _memory.Begin(NextAddress());
-        Assert.True(request.GrowAsync(500, CancellationToken.None).IsCompletedSuccessfully);
-        // The first that finds no room passes the limit.
-        await oldest.GrowAsync(1, CancellationToken.None);
-        Assert.False(request.GrowAsync(1, CancellationToken.None).IsCompleted);
     }
 
     [Fact]
@@ -191,8 +190,7 @@ public class SharedMemoryTests
 
         if (!staysAway)
         {
-            share.StopGrowing();
-            share.BeginHandling();
+            share.Complete();
         }
 
         return share;
