@@ -197,6 +197,14 @@ public sealed class Partition : ILogListener
         return outcome;
     }
 
+    /// <summary>Refuses a client's batch for now, without reading it. Later batches of its producer are refused until it comes again.</summary>
+    public AppendOutcome PutOff(in ReadOnlySequence<byte> records)
+    {
+        using var verdict = AppendVerdict.PutOff();
+        NoteRefusal(records, verdict.Error);
+        return Refused(verdict.Error, verdict.Message, verdict.RecordErrors);
+    }
+
     private AppendOutcome TryAppend(in ReadOnlySequence<byte> records, in AppendOptions options, IAcceptanceListener? listener)
     {
         if (!_view.IsLeader)

@@ -127,9 +127,10 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
 
     private async ValueTask<PartitionProduceResponse> AppendWithCodecAsync(Partition partition, ReadOnlySequence<byte> batch)
     {
-        if (context.Turn is not null && services.Time.GetElapsedTime(_began) > MostInTurn && !context.TryEndTurn())
+        if (KeepsTurn() && services.Time.GetElapsedTime(_began) > MostInTurn)
         {
-            return Failed(partition.Id.Partition, ErrorCode.RequestTimedOut, "The request's batches take too long to decompress while others wait. Send this one again.");
+            var putOff = partition.PutOff(batch);
+            return Failed(partition.Id.Partition, putOff.Error, putOff.Message);
         }
 
         PartitionProduceResponse? answer;
@@ -140,7 +141,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
 
         var sparesWork = _excessBytes >= MaxExcess;
         // A request that keeps a turn waits for no place: those behind it would wait too, with all their bytes. Its client sends the refused batches again.
-        if (answer.ErrorCode != ErrorCode.RequestTimedOut || _sparedExcessBytes >= MaxExcess || !context.TryEndTurn())
+        if (answer.ErrorCode != ErrorCode.RequestTimedOut || _sparedExcessBytes >= MaxExcess || KeepsTurn())
         {
             return answer;
         }
@@ -154,13 +155,20 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     /// <returns>Null when the tails are full at the batch's turn. The topic's codec may make 64 times as many bytes of it, so one look for the whole request is not enough.</returns>
     private ValueTask<PartitionProduceResponse?> TryAppendWithCodecAsync(Partition partition, ReadOnlySequence<byte> batch, int attempt) => services.Codecs.RunAsync(
         batch.Length, (Round: this, partition, batch, attempt), static work => work.Round.NetworkToWaitIn(),
-        static work => work.Round.MayAppend(work.attempt) ? work.Round.Append(work.partition, work.batch, Math.Max(0, ExcessWithoutPlace - work.Round._excessBytes)) : null,
+        static work => work.Round.MayAppend(work.attempt) ? work.Round.AppendWithoutPlace(work.partition, work.batch) : null,
         Abandoned(request, context));
+
+    // A request that can wait for no place gets a slow codec's default level instead of a refusal.
+    private PartitionProduceResponse AppendWithoutPlace(Partition partition, in ReadOnlySequence<byte> batch) =>
+        Append(partition, batch, Math.Max(0, ExcessWithoutPlace - _excessBytes - _sparedExcessBytes), sparesWork: partition.Rules.CompressionLevel is not null && KeepsTurn());
+
+    /// <summary>Gives up the request's turn if it can. True if other requests still wait for it.</summary>
+    private bool KeepsTurn() => !context.TryEndTurn();
 
     private bool MayAppend(int attempt) => !services.Logs.TailsAreFull || services.Logs.LacksRoom || attempt == MaxWaits;
 
     // A request that keeps a turn waits in no line, because those behind it would wait too.
-    private IPAddress? NetworkToWaitIn() => context.TryEndTurn() ? context.Client.Network : null;
+    private IPAddress? NetworkToWaitIn() => KeepsTurn() ? null : context.Client.Network;
 
     private void LimitReasons(PartitionProduceResponse answer)
     {

@@ -167,8 +167,14 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         var all = new PartitionSet();
         all.Add(scene.Partition);
         var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, new HeavyWork(), time, Tracing: null));
-        var request = Produce(scene.Log.Topic, Zeros(100), scene.Log.Id.Partition, acks: 1);
-        request.TopicData[0].PartitionData = [.. Enumerable.Repeat(request.TopicData[0].PartitionData[0], 4)];
+        var request = Produce(scene.Log.Topic, [], scene.Log.Id.Partition, acks: 1);
+        request.TopicData[0].PartitionData =
+        [
+            .. Enumerable.Range(0, 4).Select(producer => new ProduceRequest.PartitionProduceData
+            {
+                Index = scene.Log.Id.Partition, Records = new ReadOnlySequence<byte>(Scene.Batch(compression: CompressionType.Zstd, producer: producer, epoch: 0, sequence: 0)),
+            }),
+        ];
         var client = new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242));
 
         var started = await handler.StartAsync(request, new RequestContext(client, 12, "client", CancellationToken.None) { Bytes = 1, Turn = tookTurn ? TurnThatCannotEnd() : null });
@@ -176,6 +182,23 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         var errors = Assert.IsType<ProduceResponse>(await started.Answer).Responses[0].PartitionResponses.Select(p => p.ErrorCode);
         Assert.Equal(Enumerable.Range(0, 4).Select(i => i < appended ? ErrorCode.None : ErrorCode.RequestTimedOut), errors);
         Assert.Equal(appended, scene.Log.EndOffset.Value);
+        // A new producer's second batch must not be written before the first one has come again.
+        Assert.Equal(tookTurn ? ErrorCode.OutOfOrderSequenceNumber : ErrorCode.None, scene.Append(Scene.Batch(producer: 3, epoch: 0, sequence: 1)).Error);
+    }
+
+    /// <summary>A third of the batches of a hundred honest producers were refused.</summary>
+    [Fact]
+    public async Task A_request_that_has_to_keep_its_turn_is_taken_by_a_topic_that_compresses_slowly()
+    {
+        var scene = new Scene(new PartitionRules { Compression = CompressionType.Gzip, CompressionLevel = 9 });
+        var all = new PartitionSet();
+        all.Add(scene.Partition);
+        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, new HeavyWork(), new FakeTimeProvider(), Tracing: null));
+        var context = new RequestContext(new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), 12, "client", CancellationToken.None) { Bytes = 1, Turn = TurnThatCannotEnd() };
+
+        var started = await handler.StartAsync(Produce(scene.Log.Topic, Zeros(20_000, CompressionType.None), scene.Log.Id.Partition, acks: 1), context);
+
+        Assert.Equal((ErrorCode.None, 1), (Assert.IsType<ProduceResponse>(await started.Answer).Responses[0].PartitionResponses[0].ErrorCode, scene.Log.EndOffset.Value));
     }
 
     /// <summary>Their batches were refused on an idle broker, which closed the connection of a producer without acks.</summary>
