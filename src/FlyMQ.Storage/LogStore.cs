@@ -191,7 +191,7 @@ public sealed class LogStore : ILogStore
         if (options.Threads)
         {
             store._journalThreads = new JournalThreads(store.Journal, options, time);
-            store.LogFiles.WriteBack.LimitBytes = () => store._room.WriteBackBytes;
+            store.LogFiles.WriteBack.LimitBytes = () => store._room.IsFilling || store.CacheBypass.IsBusy ? store._room.WriteBackBytes : WriteBackWindow.CalmBytes;
             store._settler.Start();
         }
 

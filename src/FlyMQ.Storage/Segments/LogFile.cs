@@ -90,11 +90,11 @@ internal sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
     {
         end &= -ChunkPool.PageSize;
         _writeBackEnd = Math.Min(_writeBackEnd, position & -ChunkPool.PageSize);
-        if (end - _writeBackEnd >= WriteBackBytes)
+        while (end - _writeBackEnd >= WriteBackBytes)
         {
-            var (start, length) = (_writeBackEnd, end - _writeBackEnd);
+            var (start, length) = (_writeBackEnd, Math.Min(end - _writeBackEnd, open.WriteBack.MostOfRange));
             StartWriteBack(file, start, length);
-            _writeBackEnd = end;
+            _writeBackEnd += length;
             open.WriteBack.Add(this, start, length);
         }
     }

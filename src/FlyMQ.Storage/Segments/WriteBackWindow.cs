@@ -6,11 +6,17 @@ namespace FlyMQ.Storage.Segments;
 /// </summary>
 internal sealed class WriteBackWindow
 {
+    /// <summary>The limit while the store has little to do. The settler has time then, and an acknowledgement should hardly wait for it.</summary>
+    public const long CalmBytes = 256 << 10;
+
     private readonly Queue<(LogFile File, long Position, long Length)> _started = new();
     private long _bytes;
 
     /// <summary>The most bytes on their way to the disk, asked for each time; null while nobody waits for the journal.</summary>
     public Func<long>? LimitBytes { get; set; }
+
+    /// <summary>The most bytes of one range, in whole pages. A longer one would pass the limit by itself.</summary>
+    public long MostOfRange => LimitBytes is { } limit ? Math.Max(limit(), CalmBytes) & -Journal.ChunkPool.PageSize : long.MaxValue;
 
     /// <summary>Adds a range that the disk has begun to write, and waits until there is room for the next one.</summary>
     /// <exception cref="IOException">An earlier range could not be written.</exception>

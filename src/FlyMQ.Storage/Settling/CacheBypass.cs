@@ -19,7 +19,9 @@ internal sealed class CacheBypass(bool isAllowed, TimeProvider time)
     /// <summary>The tails are filling faster than the settler's clock would empty them.</summary>
     public void NoteBusy() => _busyAt = time.GetTimestamp();
 
+    public bool IsBusy => _busyAt is { } busyAt && time.GetElapsedTime(busyAt) < BusyFor;
+
     /// <param name="segmentsReadAt">When somebody last read records from a segment of the log; null if nobody has.</param>
     public bool Suits(long? segmentsReadAt) =>
-        isAllowed && _busyAt is { } busyAt && time.GetElapsedTime(busyAt) < BusyFor && (segmentsReadAt is not { } readAt || time.GetElapsedTime(readAt) >= ReadFor);
+        isAllowed && IsBusy && (segmentsReadAt is not { } readAt || time.GetElapsedTime(readAt) >= ReadFor);
 }
