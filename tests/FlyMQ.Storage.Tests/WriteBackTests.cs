@@ -1,5 +1,6 @@
 using FlyMQ.Records;
 using FlyMQ.Files;
+using FlyMQ.Storage.Segments;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Storage.Tests;
@@ -52,6 +53,19 @@ public sealed class WriteBackTests : IDisposable
         Assert.InRange(files.MostUnderWay, 1, Limit + (1 << 20));
         Assert.InRange(files.UnderWay, 1, Limit);
         Assert.Null(store.Failure);
+    }
+
+    /// <summary>An acknowledgement waits behind all that is on its way to the disk.</summary>
+    [Fact]
+    public async Task A_piece_that_is_larger_than_the_limit_goes_to_the_disk_in_steps()
+    {
+        var files = new WatchedWriteBack();
+        await using var store = Open(files);
+        store.LogFiles.WriteBack.LimitBytes = () => WriteBackWindow.CalmBytes;
+        var log = await AppendAsync(store, batches: 500);
+        store.SettleOnce();
+        Assert.InRange(files.MostUnderWay, 1, 2 * WriteBackWindow.CalmBytes);
+        Assert.InRange(log.SizeInBytes - files.Started.Sum(r => r.Length), 0, 64 << 10);
     }
 
     [Fact]

@@ -13,7 +13,7 @@ using Microsoft.Extensions.Logging;
 namespace FlyMQ.Broker.Network;
 
 /// <summary>
-/// A Kestrel server without ASP.NET's host, which would take a fifth of the broker's start and is of no use here. Every listener accepts at a pace (<see cref="PacedAccepts"/>), and its connections
+/// A Kestrel server without ASP.NET's host, which slows the broker's start and is of no use here. Every listener accepts at a pace (<see cref="PacedAccepts"/>), and its connections
 /// take turns on their threads (<see cref="YieldingTransport"/>).
 /// </summary>
 public sealed class KestrelHost : IAsyncDisposable
