@@ -276,7 +276,8 @@ internal sealed class ClientConnection
         await _answers.FlushIfOwnerAsync().ConfigureAwait(false);
         using var share = _memory.Begin(_client.Network, size);
         Volatile.Write(ref _partReceivedAt, 0);
-        (_stalled, _leavesMuch) = (false, false);
+        // A request that breaks off leaves its blocks behind. For one that arrives, its line decides.
+        (_stalled, _leavesMuch) = (false, size > RequestTurns.OrdinaryProduceBytes);
         try
         {
             if (await _large.ReadAsync(size, share, _dispatcher).ConfigureAwait(false) is { } frame)

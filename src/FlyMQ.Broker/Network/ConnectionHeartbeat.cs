@@ -46,14 +46,16 @@ internal sealed class ConnectionHeartbeat(ClientConnection connection, Connectio
         var traffic = services.ConnectionMemory.IsShort && connection.Socket is { } open ? Peers.TrafficOf(open) : null;
         // Logins and encryption count as received, too. A fetch that ends its wait because of them does no harm.
         connection.Client.MayWait = traffic is null || traffic.Value.Received <= connection.Handled;
-        if (connection.HasStalledRequest)
+        var hasStalledRequest = connection.HasStalledRequest;
+        // A request that waits behind unread answers would not notice its end.
+        if (hasStalledRequest && stalled == TimeSpan.Zero)
         {
             connection.EndStalledRequest();
             return;
         }
 
         var unread = Unread(stalled > TimeSpan.Zero ? traffic?.Taken : null);
-        if (unread.TotalMilliseconds > limits.RequestStallMs || output.HoldsUp(othersWait: services.Memory.Waiting > 0)
+        if (hasStalledRequest || unread.TotalMilliseconds > limits.RequestStallMs || output.HoldsUp(othersWait: services.Memory.Waiting > 0)
             || (stalled.TotalMilliseconds > limits.RequestStallMs && connection.HoldsUpByNotReading)
             || (limits.ConnectionsMaxIdleMs >= 0 && stalled.TotalMilliseconds > limits.ConnectionsMaxIdleMs))
         {

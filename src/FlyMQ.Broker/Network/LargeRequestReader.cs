@@ -32,7 +32,7 @@ internal sealed class LargeRequestReader(
     public bool HoldsUpOtherAddresses => _share is { HoldsUpOtherAddresses: true };
 
     /// <summary>The client is too slow with its request. Read once a second.</summary>
-    public bool HasStalled => progress.HasStalled(memory.HasWaitingRequests, _share is { HoldsUpAll: true });
+    public bool HasStalled => progress.HasStalled(memory.HasWaitingRequests, holdsUpAll: !_waitsForMemory && _share is { HoldsUpAll: true });
 
     /// <summary>Reads the request whose size is next in the input.</summary>
     /// <param name="size">That size.</param>
@@ -44,6 +44,7 @@ internal sealed class LargeRequestReader(
     {
         _share = share;
         progress.Begin();
+        var charged = 0;
         // The answer is estimated again whenever twice as much of the request is here. A client may send its bytes one by one.
         var estimatedFrom = Frame.SizePrefix + sizeof(short);
         try
@@ -87,8 +88,9 @@ internal sealed class LargeRequestReader(
                     throw new CloseConnectionException($"The connection ended after {received} of the {Frame.SizePrefix + size} bytes of a request.");
                 }
 
-                progress.Moved(received - share.Bytes, received);
-                var room = share.GrowAsync(received - share.Bytes, CancellationToken.None);
+                progress.Moved(received - charged, received);
+                var room = share.GrowAsync(received - charged, CancellationToken.None);
+                charged = received;
                 if (!room.IsCompletedSuccessfully)
                 {
                     await WaitForMemoryAsync(room.AsTask(), received, Frame.SizePrefix + size).ConfigureAwait(false);
@@ -106,7 +108,7 @@ internal sealed class LargeRequestReader(
     {
         progress.End();
         await answers.AllAnsweredAsync().ConfigureAwait(false);
-        progress.Begin();
+        progress.GoOn();
     }
 
     /// <summary>

@@ -13,11 +13,14 @@ namespace FlyMQ.Broker.Network;
 /// One unfinished request at a time may pass these bounds, otherwise half-received requests could wait for one another for ever. It is the first that waits, of an address that has no complete one. It
 /// waits only while complete requests take more than the limit by themselves. While others wait, its client has one period for the rest of it (<see cref="TransferProgress"/>). A slow
 /// client is disconnected then. If its request went to the end of the line, it would keep what it has taken past the limit, and the next one would take more.
-/// A few addresses can keep more than the limit in slow handlers. So one request of ordinary size may pass beside it, up to twice the limit.
 /// </para>
 /// <para>
 /// Responses come on top of that, and take at most half of the limit, or a larger one goes alone. Requests and responses do not wait for one another. So clients that do not read stop no
-/// requests, and clients that send slowly stop no responses. A few slow readers of huge responses can take their half. So responses of ordinary size have a reserve, of which each address gets only a share.
+/// requests, and clients that send slowly stop no responses.
+/// </para>
+/// <para>
+/// A few slow clients can still take all of that. So requests and responses each have a reserve, of which an address gets only a share. A request takes room there for all of its missing bytes at once.
+/// Otherwise half-received requests could fill the reserve too.
 /// </para>
 /// </remarks>
 internal sealed class RequestMemory(long limit)
@@ -25,27 +28,27 @@ internal sealed class RequestMemory(long limit)
     /// <summary>Waiting responses may be this part of the limit at most, because their objects take several times their bytes.</summary>
     private const int WaitingPart = 8;
 
-    /// <summary>The reserve of responses is this part of the limit.</summary>
+    /// <summary>Each reserve is this part of the limit.</summary>
     private const int ReservePart = 8;
 
-    /// <summary>A request or response of ordinary size has this part of the limit at most.</summary>
+    /// <summary>A response in the reserve has this part of the limit at most.</summary>
     private const int OrdinaryPart = 64;
 
     private readonly Lock _lock = new();
-    private readonly MemoryBudget _reserve = new(limit / ReservePart, takesLargerAlone: false);
+    private readonly MemoryBudget _requestReserve = new(limit / ReservePart, takesLargerAlone: false), _responseReserve = new(limit / ReservePart, takesLargerAlone: false);
     private readonly Dictionary<IPAddress, Account> _accounts = [];
 
     /// <summary>The accounts that have waiting requests. The one that was served last is the last.</summary>
     private readonly LinkedList<Account> _waitingAccounts = [];
     private readonly LinkedList<Share> _waitingResponses = [];
-    private Share? _passing, _passingOrdinary;
+    private Share? _passing;
     private int _waitingRequests;
     private long _requests;
     private long _responses;
     private long _waitingToAnswer;
     private long _complete;
 
-    public long Used => Volatile.Read(ref _requests) + Volatile.Read(ref _responses) + _reserve.Held;
+    public long Used => Volatile.Read(ref _requests) + Volatile.Read(ref _responses) + _requestReserve.Held + _responseReserve.Held;
 
     public long Limit => limit;
 
@@ -83,7 +86,7 @@ internal sealed class RequestMemory(long limit)
             }
 
             account.Shares++;
-            return new Share(this, account) { IsOrdinary = size <= limit / OrdinaryPart };
+            return new Share(this, account) { Size = size };
         }
     }
 
@@ -115,7 +118,7 @@ internal sealed class RequestMemory(long limit)
                 return Task.CompletedTask;
             }
 
-            if (client is not null && bytes <= limit / OrdinaryPart && (response.Reserved = _reserve.TryHold(bytes, client)) is not null)
+            if (client is not null && bytes <= limit / OrdinaryPart && (response.Reserved = _responseReserve.TryHold(bytes, client)) is not null)
             {
                 return Task.CompletedTask;
             }
@@ -130,9 +133,19 @@ internal sealed class RequestMemory(long limit)
     {
         lock (_lock)
         {
+            if (request.Reserved is not null)
+            {
+                return ValueTask.CompletedTask;
+            }
+
             if (MayPass(request) || (request.Account!.Waiting.Count == 0 && HasRoomFor(request, bytes)))
             {
                 Charge(request, bytes);
+                return ValueTask.CompletedTask;
+            }
+
+            if (TryReserve(request))
+            {
                 return ValueTask.CompletedTask;
             }
 
@@ -157,7 +170,7 @@ internal sealed class RequestMemory(long limit)
     {
         lock (_lock)
         {
-            return (request == _passing || request == _passingOrdinary) && _waitingRequests > 0;
+            return request == _passing && _waitingRequests > 0;
         }
     }
 
@@ -203,19 +216,7 @@ internal sealed class RequestMemory(long limit)
 
     private void GrantWaiting()
     {
-        // An account that is served goes to the end, and is looked at again there.
-        for (var place = _waitingAccounts.First; place is not null;)
-        {
-            var (account, next) = (place.Value, place.Next);
-            if (account.Waiting.First!.Value is var first && HasRoomFor(first, first.Wanted))
-            {
-                Grant(first);
-                next ??= account.Waiting.Count > 0 ? place : null;
-            }
-
-            place = next;
-        }
-
+        GrantWaitingRequests();
         LetOnePass();
         while (_waitingResponses.First is { Value: var response } && HasRoomFor(response, response.Wanted))
         {
@@ -223,32 +224,49 @@ internal sealed class RequestMemory(long limit)
         }
     }
 
-    private void LetOnePass()
+    private void GrantWaitingRequests()
     {
-        var isOverLimit = _complete > limit;
-        for (var place = _waitingAccounts.First; place is not null && (_passing is null || (isOverLimit && _passingOrdinary is null)); place = place.Next)
+        // An account that is served goes to the end, and is looked at again there.
+        for (var place = _waitingAccounts.First; place is not null;)
         {
-            // An address that has complete requests gets memory back without that.
-            if (place.Value is { Complete: 0, Waiting.First.Value: var first })
+            var (account, next) = (place.Value, place.Next);
+            if (account.Waiting.First!.Value is var first && (HasRoomFor(first, first.Wanted) || TryReserve(first)))
             {
-                _passing ??= first;
-                _passingOrdinary ??= isOverLimit && first.IsOrdinary ? first : null;
+                Grant(first);
+                next ??= account.Waiting.Count > 0 ? place : null;
             }
-        }
 
-        foreach (var request in (ReadOnlySpan<Share?>)[_passing, _passingOrdinary])
-        {
-            if (request is { WaitingPlace.List: not null } && MayPass(request))
-            {
-                Grant(request);
-            }
+            place = next;
         }
     }
 
-    private void EndPassing(Share request) => (_passing, _passingOrdinary) = (_passing == request ? null : _passing, _passingOrdinary == request ? null : _passingOrdinary);
+    private void LetOnePass()
+    {
+        var before = _passing;
+        for (var place = _waitingAccounts.First; place is not null && _passing is null; place = place.Next)
+        {
+            // An address that has complete requests gets memory back without that.
+            _passing = place.Value.Complete == 0 ? place.Value.Waiting.First!.Value : null;
+        }
+
+        if (_passing is { WaitingPlace.List: not null } && MayPass(_passing))
+        {
+            Grant(_passing);
+        }
+
+        if (_passing != before)
+        {
+            // Its bytes take no room from other addresses any more.
+            GrantWaitingRequests();
+        }
+    }
+
+    private bool TryReserve(Share request) => (request.Reserved = _requestReserve.TryHold(Math.Max(1, request.Size - request.Bytes), request.Account!.Network)) is not null;
+
+    private void EndPassing(Share request) => _passing = _passing == request ? null : _passing;
 
     // Requests may arrive faster than they are handled.
-    private bool MayPass(Share request) => (request == _passing && _complete <= limit) || (request == _passingOrdinary && _complete / 2 <= limit);
+    private bool MayPass(Share request) => request == _passing && _complete <= limit;
 
     // The passing request takes no room from other addresses, because its client may stall.
     private bool HasRoomFor(Share share, int bytes) => share.Account is { } account
@@ -280,7 +298,7 @@ internal sealed class RequestMemory(long limit)
     private void Grant(Share share)
     {
         StopWaiting(share);
-        Charge(share, share.Wanted);
+        Charge(share, share.Reserved is null ? share.Wanted : 0);
         share.Granted!.SetResult();
     }
 
@@ -350,13 +368,14 @@ internal sealed class RequestMemory(long limit)
 
         public LinkedListNode<Share> WaitingPlace { get; }
 
-        /// <summary>The room of a response in the reserve. Then it has no <see cref="Bytes"/>.</summary>
+        /// <summary>The room in a reserve, for all that is not among the <see cref="Bytes"/>.</summary>
         public MemoryBudget.Share? Reserved { get; set; }
 
         /// <summary>The request has arrived. It is being handled, or waits until its client has read earlier answers.</summary>
         public bool IsComplete { get; set; }
 
-        public bool IsOrdinary { get; init; }
+        /// <summary>The size that a request announces.</summary>
+        public int Size { get; init; }
 
         public bool HasEnded { get; set; }
 

@@ -25,7 +25,7 @@ internal sealed class RequestTurns(long requestMemoryBytes)
     private const int QuickBytes = 512 << 10;
 
     /// <summary>Ordinary producers send a MiB at most, and must not cause collections of the whole heap.</summary>
-    private const int OrdinaryProduceBytes = 2 << 20;
+    public const int OrdinaryProduceBytes = 2 << 20;
 
     /// <summary>A small request to one of these costs little, and clients send them all the time. Add an API here only after measuring that it is cheap.</summary>
     private static readonly ApiKey[] WithoutTurns = [ApiKey.Fetch, ApiKey.Heartbeat, ApiKey.ApiVersions, ApiKey.SaslHandshake, ApiKey.SaslAuthenticate];

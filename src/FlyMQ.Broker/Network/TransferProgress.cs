@@ -24,9 +24,15 @@ internal sealed class TransferProgress(TimeProvider time, TimeSpan patience)
     /// <summary>The client has to send or read from now on.</summary>
     public void Begin()
     {
+        Volatile.Write(ref _heldUpSince, 0);
+        GoOn();
+    }
+
+    /// <summary>The client has to send again, after a pause of its own making. The time for which it has held up all others still counts.</summary>
+    public void GoOn()
+    {
         Volatile.Write(ref _counted, Volatile.Read(ref _moved));
         Volatile.Write(ref _countedAt, time.GetTimestamp());
-        Volatile.Write(ref _heldUpSince, 0);
         _isMoving = true;
     }
 
@@ -43,14 +49,9 @@ internal sealed class TransferProgress(TimeProvider time, TimeSpan patience)
 
     /// <summary>True when the client has moved too little in the last period.</summary>
     /// <param name="othersWait">True when others wait for the memory of large requests and responses. If not, a single byte is enough.</param>
-    /// <param name="holdsUpAll">True when others cannot go on before this one is done. Then it has one period for all that is left.</param>
+    /// <param name="holdsUpAll">True when others cannot go on before this one is done. Then it has one period for all that is left, pauses included.</param>
     public bool HasStalled(bool othersWait, bool holdsUpAll = false)
     {
-        if (!_isMoving)
-        {
-            return false;
-        }
-
         if (!holdsUpAll)
         {
             Volatile.Write(ref _heldUpSince, 0);
@@ -65,6 +66,11 @@ internal sealed class TransferProgress(TimeProvider time, TimeSpan patience)
         else
         {
             Volatile.Write(ref _heldUpSince, time.GetTimestamp());
+        }
+
+        if (!_isMoving)
+        {
+            return false;
         }
 
         var moved = Volatile.Read(ref _moved);

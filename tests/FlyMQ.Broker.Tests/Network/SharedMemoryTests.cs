@@ -80,6 +80,21 @@ public class SharedMemoryTests
         Assert.Equal((false, 1200), (large.IsCompleted, _memory.Used));
     }
 
+    /// <summary>There was no room and nobody could pass, for as long as the two addresses liked.</summary>
+    [Fact]
+    public async Task Ordinary_requests_go_on_while_one_address_keeps_a_complete_request_and_another_stalls_as_it_passes()
+    {
+        IPAddress one = NextAddress(), other = NextAddress();
+        using var half = await ReceiveAsync(one, pieces: 49, staysAway: true);
+        using var quarter = await ReceiveAsync(other, pieces: 24, staysAway: true);
+        using var complete = await ReceiveAsync(one, pieces: 40);
+        using var passing = await ReceiveAsync(other, pieces: 20, staysAway: true);
+
+        // Together they need more than their share of the reserve.
+        await Task.WhenAll(Enumerable.Range(0, 40).Select(_ => Task.Run(async () => (await ReceiveAsync(IPAddress.Loopback, pieces: 3)).Dispose()))).WaitAsync(Patience);
+        Assert.Equal((1330, 0), (_memory.Used, _memory.Waiting));
+    }
+
     [Fact]
     public async Task Requests_of_any_size_from_several_addresses_all_arrive_within_the_bound()
     {
@@ -89,7 +104,7 @@ public class SharedMemoryTests
             for (var i = 0; i < 100; i++)
             {
                 using var request = await ReceiveAsync(new IPAddress(client % 5), random.Next(1, 41), staysAway: random.Next(10) == 0);
-                Assert.InRange(_memory.Used, 0, 1000 + (3 * 400));
+                Assert.InRange(_memory.Used, 0, 1000 + 125 + (3 * 400));
                 await Task.Yield();
             }
         }))).WaitAsync(Patience);

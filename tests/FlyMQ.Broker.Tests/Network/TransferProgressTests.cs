@@ -56,4 +56,20 @@ public sealed class TransferProgressTests
         progress.Begin();
         Assert.False(progress.HasStalled(othersWait: true));
     }
+
+    /// <summary>A client that did not read earlier answers in between held up all others for three periods.</summary>
+    [Fact]
+    public void A_client_that_holds_up_all_others_has_one_period_whatever_pauses_it_makes()
+    {
+        var time = new FakeTimeProvider();
+        var progress = new TransferProgress(time, TimeSpan.FromSeconds(15));
+        progress.Begin();
+        Assert.False(progress.HasStalled(othersWait: true, holdsUpAll: true));
+        progress.End();
+        time.Advance(TimeSpan.FromSeconds(10));
+        progress.GoOn();
+        progress.End();
+        time.Advance(TimeSpan.FromSeconds(6));
+        Assert.True(progress.HasStalled(othersWait: true, holdsUpAll: true));
+    }
 }
