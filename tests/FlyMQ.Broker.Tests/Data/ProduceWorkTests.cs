@@ -96,12 +96,17 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         var scene = new Scene();
         var all = new PartitionSet();
         all.Add(scene.Partition);
-        var (logs, heavy) = (new HeldLogs((LogStore)broker.Logs) { Room = new TaskCompletionSource() }, new HeavyWork(places: 1));
-        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), logs, heavy, TimeProvider.System, Tracing: null));
+        var (logs, heavy) = (new HeldLogs((LogStore)broker.Logs), new HeavyWork(places: 1));
+        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), logs, heavy, new FakeTimeProvider(), Tracing: null));
         var batch = Zeros(2 << 20);
 
+        var other = new ClientInfo(2, "clients", new IPEndPoint(IPAddress.Loopback, 4242));
+        var taken = await heavy.WaitToSearchAsync(other, CancellationToken.None);
         var sending = SendAsync();
-        (await heavy.WaitToSearchAsync(new ClientInfo(2, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), CancellationToken.None).AsTask().WaitAsync(TimeSpan.FromSeconds(10))).Dispose();
+        // The tails fill while the batch waits for its place.
+        logs.Room = new TaskCompletionSource();
+        taken.Dispose();
+        (await heavy.WaitToSearchAsync(other, CancellationToken.None).AsTask().WaitAsync(TimeSpan.FromSeconds(10))).Dispose();
         Assert.False(sending.IsCompleted, "A later batch of its producer could be appended before it.");
         logs.Room.SetResult();
         Assert.Equal((ErrorCode.None, 1), (await sending.WaitAsync(TimeSpan.FromSeconds(10)), scene.Log.EndOffset.Value));
