@@ -326,6 +326,24 @@ public class IdempotenceTests
         static IEnumerable<int> Known(Scene scene) => scene.Partition.Producers().Select(producer => (int)producer.ProducerId).Order();
     }
 
+    /// <summary>One client invented ids in 46 partitions. Then every other partition remembered only a hundred producers, and appended the retries of the others again.</summary>
+    [Fact]
+    public void Partitions_that_are_full_of_producers_leave_a_later_one_room_to_know_its_retries()
+    {
+        var options = new ProducerOptions { MaxProducers = 650, MaxProducersOfNode = 10_000, SureProducers = 1 };
+        var figures = new ProducerFigures();
+        for (var partition = 0; partition < 50; partition++)
+        {
+            Append(new Scene(producers: options, figures: figures), 650);
+        }
+
+        var honest = new Scene(producers: options, figures: figures);
+        Assert.Equal(Append(honest, 40), Append(honest, 40));
+        Assert.Equal(40, honest.Log.EndOffset.Value);
+
+        static List<long> Append(Scene scene, int producers) => [.. Enumerable.Range(0, producers).Select(id => scene.Appended(Batch(0, producer: id)).Value)];
+    }
+
     [Fact]
     public void Producers_silent_over_a_restart_are_forgotten_too()
     {

@@ -26,7 +26,7 @@ internal sealed class LargeRequestReader(
     public bool IsBusy => progress.IsMoving || _waitsForMemory;
 
     /// <summary>Others wait for memory that the newest request has taken.</summary>
-    public bool HoldsUpOthers => _share is { Bytes: > 0 } && memory.HasWaitingRequests;
+    public bool HoldsUpOthers => _share is { HoldsAny: true } && memory.HasWaitingRequests;
 
     /// <summary>Other addresses are among those.</summary>
     public bool HoldsUpOtherAddresses => _share is { HoldsUpOtherAddresses: true };

@@ -178,7 +178,7 @@ internal sealed class RequestMemory(long limit)
     {
         lock (_lock)
         {
-            return request.Bytes > 0 && _waitingAccounts.Count > (request.Account!.Place.List is null ? 0 : 1);
+            return request.HoldsAny && _waitingAccounts.Count > (request.Account!.Place.List is null ? 0 : 1);
         }
     }
 
@@ -380,6 +380,8 @@ internal sealed class RequestMemory(long limit)
         public bool HasEnded { get; set; }
 
         public int Bytes { get; set; }
+
+        public bool HoldsAny => Bytes > 0 || Reserved is not null;
 
         public int Wanted { get; set; }
 

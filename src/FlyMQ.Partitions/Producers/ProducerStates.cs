@@ -202,12 +202,13 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerFigures of
         Link(state);
     }
 
-    // Above the node's bound each partition has an equal share, also one that is recovered late. Shares that others took when there were fewer partitions may double the total, and no more.
+    // Above the node's bound each partition has an equal share, also one that is recovered late. Others keep the shares that they took when there were fewer partitions.
+    // So above twice the bound a share is a quarter as large. Then shares add up to less than four times the bound, and a few dozen full partitions do not take all room from the others.
     private int MayRemember => Math.Min(options.MaxProducers, ofNode.Remembered switch
     {
         var all when all < options.MaxProducersOfNode => options.MaxProducers,
         var all when all < 2L * options.MaxProducersOfNode => Math.Max(options.SureProducers, options.MaxProducersOfNode / Math.Max(1, ofNode.Partitions)),
-        _ => options.SureProducers,
+        _ => Math.Max(options.SureProducers, options.MaxProducersOfNode / 4 / Math.Max(1, ofNode.Partitions)),
     });
 
     private void Forget(ProducerState state)
