@@ -47,8 +47,9 @@ internal sealed class ConnectionHeartbeat(ClientConnection connection, Connectio
         // Logins and encryption count as received, too. A fetch that ends its wait because of them does no harm.
         connection.Client.MayWait = traffic is null || traffic.Value.Received <= connection.Handled;
         var hasStalledRequest = connection.HasStalledRequest;
-        // A request that waits behind unread answers would not notice its end.
-        if (hasStalledRequest && stalled == TimeSpan.Zero)
+        var blocked = output.Blocked;
+        // A request that waits behind blocked answers would not notice its end.
+        if (hasStalledRequest && blocked == TimeSpan.Zero)
         {
             connection.EndStalledRequest();
             return;
@@ -56,10 +57,10 @@ internal sealed class ConnectionHeartbeat(ClientConnection connection, Connectio
 
         var unread = Unread(stalled > TimeSpan.Zero ? traffic?.Taken : null);
         if (hasStalledRequest || unread.TotalMilliseconds > limits.RequestStallMs || output.HoldsUp(othersWait: services.Memory.Waiting > 0)
-            || (stalled.TotalMilliseconds > limits.RequestStallMs && connection.HoldsUpByNotReading)
+            || (blocked.TotalMilliseconds > limits.RequestStallMs && connection.HoldsUpByNotReading)
             || (limits.ConnectionsMaxIdleMs >= 0 && stalled.TotalMilliseconds > limits.ConnectionsMaxIdleMs))
         {
-            services.Events.DoesNotRead(connection.Client.ConnectionId, connection.Client.Remote, (long)Math.Max(stalled.TotalMilliseconds, unread.TotalMilliseconds));
+            services.Events.DoesNotRead(connection.Client.ConnectionId, connection.Client.Remote, (long)Math.Max(blocked.TotalMilliseconds, unread.TotalMilliseconds));
             context.Abort(new ConnectionAbortedException("The client does not read its responses."));
             return;
         }

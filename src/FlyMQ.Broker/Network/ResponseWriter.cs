@@ -44,6 +44,7 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
     // The time that the present response has waited for its client.
     private TimeSpan _waited;
     private long _waitingSince;
+    private long _lacksMemorySince;
 
     public bool HasUnflushed => _unflushed > 0;
 
@@ -54,6 +55,9 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
 
     /// <summary>How long the writer has been waiting for the client to read; zero when it does not wait. Safe to call from any thread.</summary>
     public TimeSpan Stalled => Volatile.Read(ref _waitingSince) is not 0 and var since ? _time.GetElapsedTime(since) : TimeSpan.Zero;
+
+    /// <summary>How long the writer has been waiting for the client, or for the memory that other readers hold. Safe to call from any thread.</summary>
+    public TimeSpan Blocked => Volatile.Read(ref _lacksMemorySince) is not 0 and var since ? _time.GetElapsedTime(since) : Stalled;
 
     /// <summary>True when others wait for the memory of a large response and its client reads it too slowly. Called once a second, from any thread.</summary>
     public bool HoldsUp(bool othersWait) => _progress.HasStalled(othersWait) && othersWait;
@@ -221,13 +225,21 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
         var holding = services.Memory.HoldAsync(encoded, client.Network, ending);
         if (!holding.IsCompleted)
         {
+            Volatile.Write(ref _lacksMemorySince, _time.GetTimestamp());
             foreach (var source in records ?? [])
             {
                 source.ReleaseMemory();
             }
         }
 
-        return await holding.ConfigureAwait(false);
+        try
+        {
+            return await holding.ConfigureAwait(false);
+        }
+        finally
+        {
+            Volatile.Write(ref _lacksMemorySince, 0);
+        }
     }
 
     /// <summary>Waits until the client has read enough. After the given time the records that are left release their memory, because producers need it.</summary>

@@ -352,9 +352,14 @@ public sealed class ReceivingTests : IDisposable
     }
 
     // The names come after the records, when the request has its memory already.
-    [Fact]
-    public async Task A_client_that_does_not_read_has_to_go_when_others_wait_for_the_memory_of_its_next_request()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_client_that_does_not_read_has_to_go_when_others_wait_for_the_memory_of_its_next_request(bool answerLacksMemory)
     {
+        // Its other connections may hold the memory of responses. Then the first answer is not even written.
+        using var unread = await _memory.HoldAsync(answerLacksMemory ? (int)_memory.Limit : 0, client: null, CancellationToken.None);
+        _produce.Names = answerLacksMemory ? 12 : 0;
         _answers = new Pipe(new PipeOptions(_blocks, pauseWriterThreshold: 1, resumeWriterThreshold: 0, useSynchronizationContext: false));
         var serving = Connection().RunAsync();
         await SendAsync(Encoded(Produce("orders", []), 8, correlationId: 1));
@@ -364,7 +369,7 @@ public sealed class ReceivingTests : IDisposable
         var large = Encoded(request, 8, correlationId: 2);
         await SendAsync(large.AsMemory(0, 500_000));
         await SendAsync(large.AsMemory(500_000));
-        Assert.Equal((1, 500_000), (_produce.Started, _memory.Used));
+        Assert.Equal((1, 500_000), (_produce.Started, _memory.Used - unread.Bytes));
         using var passing = _memory.Begin(IPAddress.Any);
         await passing.GrowAsync((int)_memory.Limit, CancellationToken.None);
         using var next = _memory.Begin(IPAddress.Broadcast);
@@ -382,6 +387,7 @@ public sealed class ReceivingTests : IDisposable
                 return Task.FromResult(_context.IsAborted);
             },
             "the end of the connection");
+        await _closed.CancelAsync();
         await _answers.Reader.CompleteAsync();
         await _sent.Writer.CompleteAsync();
         await waiting.WaitAsync(Patience);
@@ -637,6 +643,9 @@ public sealed class ReceivingTests : IDisposable
 
         public long ExtraBytes { get; set; }
 
+        /// <summary>The number of long topic names in each answer.</summary>
+        public int Names { get; set; }
+
         public bool TookTurn { get; private set; }
 
         /// <summary>By all estimates of answers.</summary>
@@ -660,7 +669,7 @@ public sealed class ReceivingTests : IDisposable
         private async ValueTask<IResponseMessage?> AnswerAsync()
         {
             await Answer.Task;
-            return new ProduceResponse();
+            return new ProduceResponse { Responses = [.. Enumerable.Range(0, Names).Select(_ => new ProduceResponse.TopicProduceResponse { Name = new string('t', 30_000) })] };
         }
     }
 
