@@ -10,7 +10,7 @@ namespace FlyMQ.Broker.Network;
 /// <remarks>
 /// The requests of one address get only as much as remains free for others, which is half of the limit at most. They wait in a line of their own.
 /// <para>
-/// One unfinished request at a time may pass these bounds, otherwise half-received requests could wait for one another for ever. It is the first that waits, of an address that has no complete one. It
+/// One unfinished request at a time may pass these bounds, otherwise half-received requests could wait for one another for ever. The broker picks the first waiting request whose address has no fully received one. It
 /// waits only while complete requests take more than the limit by themselves. While others wait, its client has one period for the rest of it (<see cref="TransferProgress"/>). A slow
 /// client is disconnected then. If its request went to the end of the line, it would keep what it has taken past the limit, and the next one would take more.
 /// </para>
@@ -381,7 +381,7 @@ internal sealed class RequestMemory(long limit)
 
         public int Bytes { get; set; }
 
-        public bool HoldsAny => Bytes > 0 || Reserved is not null;
+        public bool HoldsAny => !HasEnded && (Bytes > 0 || Reserved is not null);
 
         public int Wanted { get; set; }
 

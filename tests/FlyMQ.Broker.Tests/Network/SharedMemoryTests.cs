@@ -93,6 +93,10 @@ public class SharedMemoryTests
         // Together they need more than their share of the reserve.
         await Task.WhenAll(Enumerable.Range(0, 40).Select(_ => Task.Run(async () => (await ReceiveAsync(IPAddress.Loopback, pieces: 3)).Dispose()))).WaitAsync(Patience);
         Assert.Equal((1330, 0), (_memory.Used, _memory.Waiting));
+        var reserved = await ReceiveAsync(IPAddress.Loopback, pieces: 3);
+        Assert.Equal((0, true), (reserved.Bytes, reserved.HoldsAny));
+        reserved.Dispose();
+        Assert.False(reserved.HoldsAny);
     }
 
     [Fact]
