@@ -174,6 +174,8 @@ public sealed class FullCrowdTests(FullCrowdTests.FullBroker broker) : IClassFix
     {
         await using var peak = new CrowdTests.Peak(broker);
         var crowd = await Task.WhenAll(Enumerable.Range(0, Crowd).Select(_ => broker.ConnectAsync()));
+        // A connection that is still in the backlog would be refused once the others have sent their bytes.
+        await Until.TrueAsync(() => Task.FromResult(broker.Load.ConnectionMemoryBytes == Limit), "the connections");
 
         // A produce of 65,000 bytes.
         var part = new byte[PartBytes];
