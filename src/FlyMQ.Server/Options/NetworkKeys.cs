@@ -23,7 +23,7 @@ internal static class NetworkKeys
 
     public static readonly OptionKey<long> RequestMemoryBytes = Section.Key(
         "request_memory_bytes", Long(1024 * 1024), Defaults.RequestMemoryBytes,
-        "The maximum memory for large requests, of all connections together. Above it the broker stops reading from connections. One address gets half of it. Large responses take half as much again. At least socket_request_max_bytes.", "queued.max.request.bytes");
+        "The maximum memory for large requests, of all connections together. Above it the broker stops reading from connections. One address gets half of it. Large responses may take another 50 % on top. At least socket_request_max_bytes.", "queued.max.request.bytes");
 
     public static readonly OptionKey<long> ConnectionMemoryBytes = Section.Key(
         "connection_memory_bytes", LongOr(0, "for a quarter of the memory that the process may have", 1024 * 1024), Defaults.ConnectionMemoryBytes,

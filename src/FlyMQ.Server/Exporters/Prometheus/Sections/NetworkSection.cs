@@ -11,7 +11,7 @@ internal sealed class NetworkSection(KafkaBroker broker) : IMetricsSection
     private static readonly MetricFamily InFlight = new("flymq_requests_in_flight", MetricType.Gauge, "Requests that are started and not answered yet");
     private static readonly MetricFamily Waiting = new("flymq_requests_waiting", MetricType.Gauge, "Requests that wait for request memory before they are read");
     private static readonly MetricFamily Memory = new("flymq_request_memory_bytes", MetricType.Gauge, "Memory held by large requests that are being read or started, and by large responses that are being sent");
-    private static readonly MetricFamily MemoryLimit = new("flymq_request_memory_limit_bytes", MetricType.Gauge, "Memory that large requests and responses may hold; past it connections are not read from");
+    private static readonly MetricFamily MemoryLimit = new("flymq_request_memory_limit_bytes", MetricType.Gauge, "Memory that large requests may hold; responses and reserves come on top");
     private static readonly MetricFamily ConnectionMemory = new("flymq_connection_memory_bytes", MetricType.Gauge, "Memory that connections take apart from large requests and responses");
     private static readonly MetricFamily ConnectionMemoryLimit = new("flymq_connection_memory_limit_bytes", MetricType.Gauge, "Memory that connections may take; past it new ones are refused");
 
