@@ -1,3 +1,4 @@
+using System.Net;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 
@@ -25,6 +26,9 @@ public enum AppendOrigin
 public readonly record struct AppendOptions(
     short RequiredAcks, bool AllowZstd = true, AppendOrigin Origin = AppendOrigin.Client, LeaderEpoch? Epoch = null, long MaxExcessBytes = long.MaxValue, bool SparesWork = false)
 {
+    /// <summary>The client's address, or its /64. A new producer is charged to it (<see cref="ProducerRoom"/>). Null for the broker's own batches.</summary>
+    public IPAddress? Network { get; init; }
+
     /// <summary>The decompressed bytes for each byte of a batch that are no excess. Ordinary data is not compressed further.</summary>
     public const int OrdinaryRatio = 64;
 
@@ -51,6 +55,12 @@ public readonly record struct AppendOutcome(
 {
     /// <summary>The bytes of records that the broker has decompressed or compressed beyond those of ordinary data (<see cref="AppendOptions.OrdinaryRatio"/>). Counted for refused batches too.</summary>
     public long ExcessBytes { get; init; }
+
+    /// <summary>
+    /// The batch was refused, and the partition has no room to remember that. So the caller has to drop the client's later requests. Otherwise the producer's next batch could be
+    /// appended first, and the client would take this one for a duplicate.
+    /// </summary>
+    public bool IsUnremembered { get; init; }
 }
 
 /// <param name="Index">The record's place in its batch.</param>

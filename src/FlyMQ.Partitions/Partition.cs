@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Net;
 using FlyMQ.Partitions.Leader;
 using FlyMQ.Partitions.Producers;
 using FlyMQ.Partitions.Reading;
@@ -74,8 +75,11 @@ public sealed class Partition : ILogListener
     /// <summary>Counts the records that clients write and read. All partitions of a topic share one instance.</summary>
     public TopicTraffic Traffic { get; init; } = new(Guid.Empty);
 
-    /// <summary>Counts idempotent producers, and their duplicate and out-of-order batches. All partitions of the node share one instance.</summary>
+    /// <summary>Counts the duplicate and refused batches of idempotent producers. All partitions of the node share one instance.</summary>
     public ProducerFigures ProducerFigures { get; init; } = new();
+
+    /// <summary>All partitions of the node share one instance.</summary>
+    public ProducerRoom ProducerRoom { get; init; } = new();
 
     /// <summary>Hears when the oldest records are deleted. All partitions of the node share one instance.</summary>
     public DeletedRecords Deleted { get; init; } = new();
@@ -189,20 +193,16 @@ public sealed class Partition : ILogListener
     public AppendOutcome Append(in ReadOnlySequence<byte> records, in AppendOptions options, IAcceptanceListener? listener = null)
     {
         var outcome = TryAppend(records, options, listener);
-        if (outcome.Error != ErrorCode.None && options.Origin == AppendOrigin.Client)
-        {
-            NoteRefusal(records, outcome.Error);
-        }
-
-        return outcome;
+        return outcome.Error != ErrorCode.None && options.Origin == AppendOrigin.Client
+            ? outcome with { IsUnremembered = !TryNoteRefusal(records, outcome.Error, options.Network) }
+            : outcome;
     }
 
     /// <summary>Refuses a client's batch for now, without reading it. Later batches of its producer are refused until it comes again.</summary>
-    public AppendOutcome PutOff(in ReadOnlySequence<byte> records)
+    public AppendOutcome PutOff(in ReadOnlySequence<byte> records, IPAddress? network = null)
     {
         using var verdict = AppendVerdict.PutOff();
-        NoteRefusal(records, verdict.Error);
-        return Refused(verdict.Error, verdict.Message, verdict.RecordErrors);
+        return Refused(verdict.Error, verdict.Message, verdict.RecordErrors) with { IsUnremembered = !TryNoteRefusal(records, verdict.Error, network) };
     }
 
     private AppendOutcome TryAppend(in ReadOnlySequence<byte> records, in AppendOptions options, IAcceptanceListener? listener)
@@ -340,6 +340,20 @@ public sealed class Partition : ILogListener
         }
     }
 
+    /// <summary>Forgets the producers that have been silent for too long. An append does so too, but an idle partition would keep the room that others need.</summary>
+    public void ExpireProducers()
+    {
+        lock (_gate)
+        {
+            _awaited?.Expire(NowMs());
+            _producers?.Expire(NowMs());
+            if (_producers is { HasForgottenMany: true })
+            {
+                KeepProducers();
+            }
+        }
+    }
+
     /// <summary>
     /// Ends it: waiters fail with NOT_LEADER_OR_FOLLOWER, appends are refused, and what is known of producers is kept, so that the next
     /// start need not look for it in the log.
@@ -415,7 +429,7 @@ public sealed class Partition : ILogListener
     /// <returns>False when something is lacking that may come back.</returns>
     private bool TryRecoverProducers(out ProducerStates producers, out Offset upTo)
     {
-        (producers, upTo) = (new ProducerStates(_producerOptions, ProducerFigures), NoOffset);
+        (producers, upTo) = (new ProducerStates(_producerOptions, ProducerRoom), NoOffset);
         // Nothing will be appended to a fenced log, so nothing can be a duplicate.
         if (Log.FenceReason is not null)
         {
@@ -425,7 +439,7 @@ public sealed class Partition : ILogListener
         try
         {
             var known = Log.RecoverProducers();
-            (producers, upTo) = (ProducerStates.Recover(_producerOptions, ProducerFigures, known, NowMs()), known.Offset);
+            (producers, upTo) = (ProducerStates.Recover(_producerOptions, ProducerRoom, known, NowMs()), known.Offset);
         }
         catch (StorageShortageException e)
         {
@@ -466,24 +480,21 @@ public sealed class Partition : ILogListener
         {
             return options.Epoch is { } epoch && epoch != _view.LeaderEpoch
                 ? NotLeader()
-                : AppendJudged(verdict, options.Origin, rules.TimestampType == TimestampType.LogAppendTime ? nowMs : -1, nowMs);
+                : AppendJudged(verdict, options, rules.TimestampType == TimestampType.LogAppendTime ? nowMs : -1, nowMs);
         }
     }
 
-    private void NoteRefusal(in ReadOnlySequence<byte> records, ErrorCode error)
+    private bool TryNoteRefusal(in ReadOnlySequence<byte> records, ErrorCode error, IPAddress? network)
     {
         if (RecordBatchValidator.ValidateLayout(records, out var header) != RecordBatchFault.None || !header.HasProducerId
             || RecordBatchValidator.ValidateProducerFields(header) != RecordBatchFault.None)
         {
-            return;
+            return true;
         }
 
         lock (_gate)
         {
-            if (!_closed)
-            {
-                (_producers ?? (_awaited ??= new ProducerStates(_producerOptions, ProducerFigures))).Refuse(header, error.IsRetriable(), NowMs());
-            }
+            return _closed || (_producers ?? (_awaited ??= new ProducerStates(_producerOptions, ProducerRoom))).Refuse(header, error.IsRetriable(), network, NowMs());
         }
     }
 
@@ -496,7 +507,7 @@ public sealed class Partition : ILogListener
     }
 
     /// <summary>Under the lock.</summary>
-    private AppendOutcome AppendJudged(in AppendVerdict verdict, AppendOrigin origin, long appendTimeMs, long nowMs)
+    private AppendOutcome AppendJudged(in AppendVerdict verdict, in AppendOptions options, long appendTimeMs, long nowMs)
     {
         if (!_view.IsLeader || _producers is not { } producers)
         {
@@ -508,7 +519,7 @@ public sealed class Partition : ILogListener
             return Refused(ErrorCode.KafkaStorageError, $"The broker's log of this partition takes no records: {reason}.");
         }
 
-        var header = verdict.Header;
+        var (header, origin) = (verdict.Header, options.Origin);
         var judged = producers.Judge(header, origin, nowMs);
         if (judged.Error != ErrorCode.None)
         {
@@ -526,6 +537,12 @@ public sealed class Partition : ILogListener
             return new AppendOutcome(ErrorCode.None, null, original.FirstOffset, original.NextOffset, appendTimeMs < 0 ? -1 : original.TimestampMs, _view.LogStartOffset, null);
         }
 
+        if (!producers.HasRoomFor(header, options.Network))
+        {
+            ProducerFigures.NoRoom();
+            return Refused(ErrorCode.RequestTimedOut, "The broker has no room for another idempotent producer from this address. Room comes back when others have been silent for a while.");
+        }
+
         var baseOffset = Log.EndOffset;
         var append = Log.Append(verdict.Batch, header, baseOffset, _view.LeaderEpoch);
         if (append.Fault != LogFault.None)
@@ -539,7 +556,7 @@ public sealed class Partition : ILogListener
             producers.SnapshotTaken();
         }
 
-        producers.Apply(header, baseOffset, nowMs);
+        producers.Apply(header, baseOffset, options.Network, nowMs);
         PublishChange();
         if (origin == AppendOrigin.Client)
         {

@@ -50,15 +50,21 @@ public sealed record ProducerOptions
     /// <summary>Returns the expiration in ms if it can be changed while the node runs, and 0 while <see cref="Expiration"/> holds. Called for each batch, from any thread.</summary>
     public Func<int>? ChangedExpirationMs { get; init; }
 
-    /// <summary>The bound on the producers of one partition; past it the one that was silent longest is forgotten early.</summary>
+    /// <summary>A partition with so many producers is crowded. It forgets silent producers early, and new ones need room in their address's share (<see cref="ProducerRoom"/>).</summary>
     public int MaxProducers { get; init; } = 65_536;
 
     /// <summary>
-    /// The number of producers that all partitions of the node remember together. Each takes some 270 bytes, which is several times the smallest batch that makes one known. Past it a
-    /// partition remembers no more than it does, or than its equal share.
+    /// The partitions of a node are crowded when they remember so many producers together, besides the <see cref="SureProducers"/> of each. The shares of addresses have room for as many again.
+    /// A producer takes some 280 bytes, which is several times the smallest batch that makes it known.
     /// </summary>
     public int MaxProducersOfNode { get; init; } = 1_000_000;
 
-    /// <summary>The smallest share of a partition, however many there are.</summary>
+    /// <summary>
+    /// A crowded partition forgets a producer only when it has been silent for so long, because a forgotten producer's retry is appended twice. At their defaults, clients
+    /// give a batch up after two to five minutes.
+    /// </summary>
+    public TimeSpan RetryTime { get; init; } = TimeSpan.FromMinutes(15);
+
+    /// <summary>A partition with fewer producers is never crowded.</summary>
     public int SureProducers { get; init; } = 100;
 }

@@ -18,6 +18,8 @@ public sealed class PartitionSet(MeasuringLimits? measuring = null)
     /// <summary>Counts idempotent producers, and their duplicate and out-of-order batches.</summary>
     public ProducerFigures ProducerFigures { get; } = new();
 
+    public ProducerRoom ProducerRoom { get; } = new();
+
     /// <summary>The partitions whose oldest records were deleted.</summary>
     public DeletedRecords Deleted { get; } = new();
 

@@ -2,14 +2,13 @@ using FlyMQ.Protocol;
 
 namespace FlyMQ.Partitions;
 
-/// <summary>Counts idempotent producers, and their duplicate and out-of-order batches since the start, in all partitions of this node. Any number of threads count.</summary>
+/// <summary>Counts the duplicate and refused batches of idempotent producers since the start, in all partitions of this node. Any number of threads count.</summary>
 public sealed class ProducerFigures
 {
     private long _duplicates;
     private long _outOfOrder;
     private long _staleEpochs;
-    private int _remembered;
-    private int _partitions;
+    private long _withoutRoom;
 
     /// <summary>Batches that were sent again and answered with where they are: not appended twice.</summary>
     public long Duplicates => Interlocked.Read(ref _duplicates);
@@ -20,15 +19,10 @@ public sealed class ProducerFigures
     /// <summary>Batches of an epoch that a newer one of the same producer has fenced: INVALID_PRODUCER_EPOCH.</summary>
     public long StaleEpochs => Interlocked.Read(ref _staleEpochs);
 
-    /// <summary>The producers that the partitions remember together.</summary>
-    internal int Remembered => Volatile.Read(ref _remembered);
+    /// <summary>Batches of new producers for which there was no <see cref="ProducerRoom"/>: REQUEST_TIMED_OUT.</summary>
+    public long WithoutRoom => Interlocked.Read(ref _withoutRoom);
 
-    /// <summary>The partitions that remember a producer.</summary>
-    internal int Partitions => Volatile.Read(ref _partitions);
-
-    internal void Remember(int more) => Interlocked.Add(ref _remembered, more);
-
-    internal void CountPartition(int more) => Interlocked.Add(ref _partitions, more);
+    internal void NoRoom() => Interlocked.Increment(ref _withoutRoom);
 
     internal void Duplicate() => Interlocked.Increment(ref _duplicates);
 

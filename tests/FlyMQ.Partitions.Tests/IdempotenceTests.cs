@@ -157,18 +157,6 @@ public class IdempotenceTests
     }
 
     [Fact]
-    public void The_number_of_producers_is_bounded_and_the_silent_go_first()
-    {
-        var scene = new Scene(producers: new ProducerOptions { MaxProducers = 3 });
-        scene.Appended(Batch(0, producer: 1));
-        scene.Appended(Batch(0, producer: 2));
-        scene.Appended(Batch(0, producer: 3));
-        scene.Appended(Batch(1, producer: 1));
-        scene.Appended(Batch(0, producer: 4));
-        Assert.Equal([1, 3, 4], scene.Partition.Producers().Select(producer => producer.ProducerId).Order());
-    }
-
-    [Fact]
     public void Producers_are_described()
     {
         var scene = new Scene();
@@ -287,61 +275,6 @@ public class IdempotenceTests
         var after = new Scene(log: scene.Log.Reopen(), time: scene.Time);
         Assert.Equal(Enumerable.Range(0, producers), after.Partition.Producers().Select(producer => (int)producer.ProducerId).Order());
         Assert.Equal(producers - 1, after.Appended(Batch(0, producer: producers - 1)).Value);
-    }
-
-    [Fact]
-    public void Partitions_share_the_room_for_producers_and_each_has_some_for_sure()
-    {
-        var options = new ProducerOptions { MaxProducersOfNode = 100, SureProducers = 10 };
-        var figures = new ProducerFigures();
-        var greedy = new Scene(producers: options, figures: figures);
-        var modest = new Scene(producers: options, figures: figures);
-        Remember(greedy, 0, 150);
-        Assert.Equal(100, greedy.Partition.ActiveProducers);
-        Remember(modest, 0, 80);
-        Assert.Equal(Enumerable.Range(30, 50), Known(modest));
-
-        // Whoever is recovered last after a restart has as much room as the first.
-        var crowd = Enumerable.Range(0, 20).Select(_ => new Scene(producers: options, figures: figures)).ToList();
-        crowd.ForEach(scene => Remember(scene, 0, 11));
-        Assert.All(crowd.Skip(10), scene => Assert.Equal(Enumerable.Range(1, 10), Known(scene)));
-        crowd.ForEach(scene => scene.Partition.Close());
-
-        greedy.Partition.Resign(new LeaderEpoch(2));
-        Remember(modest, 80, 40);
-        Assert.Equal(Enumerable.Range(30, 90), Known(modest));
-        modest.Partition.Close();
-        var next = new Scene(producers: options, figures: figures);
-        Remember(next, 0, 100);
-        Assert.Equal(100, next.Partition.ActiveProducers);
-
-        static void Remember(Scene scene, int first, int count)
-        {
-            for (var id = first; id < first + count; id++)
-            {
-                scene.Appended(Batch(0, producer: id));
-            }
-        }
-
-        static IEnumerable<int> Known(Scene scene) => scene.Partition.Producers().Select(producer => (int)producer.ProducerId).Order();
-    }
-
-    /// <summary>One client invented ids in 46 partitions. Then every other partition remembered only a hundred producers, and appended the retries of the others again.</summary>
-    [Fact]
-    public void Partitions_that_are_full_of_producers_leave_a_later_one_room_to_know_its_retries()
-    {
-        var options = new ProducerOptions { MaxProducers = 650, MaxProducersOfNode = 10_000, SureProducers = 1 };
-        var figures = new ProducerFigures();
-        for (var partition = 0; partition < 50; partition++)
-        {
-            Append(new Scene(producers: options, figures: figures), 650);
-        }
-
-        var honest = new Scene(producers: options, figures: figures);
-        Assert.Equal(Append(honest, 40), Append(honest, 40));
-        Assert.Equal(40, honest.Log.EndOffset.Value);
-
-        static List<long> Append(Scene scene, int producers) => [.. Enumerable.Range(0, producers).Select(id => scene.Appended(Batch(0, producer: id)).Value)];
     }
 
     [Fact]

@@ -122,16 +122,16 @@ public sealed class RefusedBatchTests
     }
 
     [Fact]
-    public void Refused_producers_are_bounded_and_forgotten_like_others_and_are_in_no_snapshot()
+    public void Refused_producers_are_forgotten_like_others_and_are_in_no_snapshot()
     {
-        var scene = new Scene(producers: new ProducerOptions { MaxProducers = 3, Expiration = TimeSpan.FromHours(1) });
+        var scene = new Scene(producers: new ProducerOptions { Expiration = TimeSpan.FromHours(1) });
         scene.Log.Fault = LogFault.StorageFull;
         for (var id = 1; id <= 5; id++)
         {
             scene.Refused(ErrorCode.KafkaStorageError, Batch(First, producer: id));
         }
 
-        Assert.Equal([3, 4, 5], scene.Partition.Producers().Select(producer => producer.ProducerId).Order());
+        Assert.Equal([1, 2, 3, 4, 5], scene.Partition.Producers().Select(producer => producer.ProducerId).Order());
         scene.Time.Advance(TimeSpan.FromMinutes(59));
         scene.Refused(ErrorCode.KafkaStorageError, Batch(First, producer: 5));
         scene.Time.Advance(TimeSpan.FromMinutes(1));

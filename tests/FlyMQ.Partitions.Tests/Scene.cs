@@ -15,11 +15,11 @@ internal sealed class Scene
 
     public Scene(
         PartitionRules? rules = null, MemoryLog? log = null, ProducerOptions? producers = null, FakeTimeProvider? time = null,
-        bool leads = true, ProducerFigures? figures = null)
+        bool leads = true, ProducerRoom? room = null)
     {
         Time = time ?? new FakeTimeProvider(DateTimeOffset.FromUnixTimeMilliseconds(Start));
         Log = log ?? new MemoryLog();
-        Partition = new Partition(Log, rules ?? new PartitionRules(), producers ?? new ProducerOptions(), Time, NullLogger.Instance) { ProducerFigures = figures ?? new ProducerFigures() };
+        Partition = new Partition(Log, rules ?? new PartitionRules(), producers ?? new ProducerOptions(), Time, NullLogger.Instance) { ProducerRoom = room ?? new ProducerRoom() };
         if (leads)
         {
             Partition.Lead(new LeaderEpoch(1));

@@ -31,6 +31,9 @@ public readonly record struct StartedRequest(ValueTask<IResponseMessage?> Answer
 {
     /// <summary>The memory of the answer beyond its estimate. The reasons for a refusal do not show in the request.</summary>
     public long ExtraBytes { get; init; }
+
+    /// <summary>If set, the connection starts no later request, and ends for this reason once it has sent the answer.</summary>
+    public string? CloseReason { get; init; }
 }
 
 /// <summary>The connection has to end, for a reason that its client caused and one log line tells.</summary>

@@ -426,6 +426,13 @@ internal sealed class ClientConnection
             GiveBack(frame, share);
         }
 
+        if (started.CloseReason is { } reason)
+        {
+            _closeReason ??= reason;
+            _events.Closing(_client.ConnectionId, _client.Remote, _client.ClientId, reason);
+            Drain();
+        }
+
         if (dispatched.Context is { } context)
         {
             context.Times.HandledAt = _time.GetTimestamp();

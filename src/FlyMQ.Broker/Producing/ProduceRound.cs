@@ -62,6 +62,9 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     /// <summary>About the memory of the reasons that the answer gives for refused batches and records.</summary>
     public long ReasonBytes { get; private set; }
 
+    /// <summary>Set when the client's later requests have to be dropped (<see cref="AppendOutcome.IsUnremembered"/>). The client sends them again, in their order.</summary>
+    public string? CloseReason { get; private set; }
+
     /// <summary>Cancelled when nobody needs the records any more. A producer with acks=0 sends its last ones and goes, and they are written all the same, unless its connection is given up.</summary>
     public static CancellationToken Abandoned(ProduceRequest request, RequestContext context) => request.Acks == 0 ? context.Client.GivenUp : context.Aborted;
 
@@ -114,8 +117,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         _tracing?.Begin(topic.Name, data.Index, batch);
         var (error, message) = Find(topic, data.Index, out var partition);
         var answer = partition is null ? Failed(data.Index, error, message)
-            : partition.Rules.Compression is null && !RecordBatchValidator.IsCompressed(batch) ? Append(partition, batch, ExcessWithoutPlace)
-            : await AppendWithCodecAsync(partition, batch).ConfigureAwait(false);
+            : TryAppendPlain(partition, batch) ?? await AppendWithCodecAsync(partition, batch).ConfigureAwait(false);
         if (answer.ErrorCode != ErrorCode.None)
         {
             LimitReasons(answer);
@@ -125,11 +127,24 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         return answer;
     }
 
+    /// <returns>Null when the batch needs a codec. The topic may get one between the look at its rules and the append.</returns>
+    private PartitionProduceResponse? TryAppendPlain(Partition partition, in ReadOnlySequence<byte> batch)
+    {
+        if (partition.Rules.Compression is not null || RecordBatchValidator.IsCompressed(batch))
+        {
+            return null;
+        }
+
+        var answer = Append(partition, batch, ExcessWithoutPlace);
+        return answer.ErrorCode == ErrorCode.RequestTimedOut && partition.Rules.Compression is not null ? null : answer;
+    }
+
     private async ValueTask<PartitionProduceResponse> AppendWithCodecAsync(Partition partition, ReadOnlySequence<byte> batch)
     {
         if (KeepsTurn() && services.Time.GetElapsedTime(_began) > MostInTurn)
         {
-            var putOff = partition.PutOff(batch);
+            var putOff = partition.PutOff(batch, context.Client.Network);
+            NoteOrder(partition, putOff);
             return Failed(partition.Id.Partition, putOff.Error, putOff.Message);
         }
 
@@ -141,12 +156,12 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
 
         var sparesWork = _excessBytes >= MaxExcess;
         // A request that keeps a turn waits for no place: those behind it would wait too, with all their bytes. Its client sends the refused batches again.
-        if (answer.ErrorCode != ErrorCode.RequestTimedOut || _sparedExcessBytes >= MaxExcess || KeepsTurn())
+        if (answer.ErrorCode != ErrorCode.RequestTimedOut || _sparedExcessBytes >= MaxExcess || CloseReason is not null || KeepsTurn())
         {
             return answer;
         }
 
-        // Here this error means only that the batch has more excess bytes than allowed. Nothing was appended, so it can be tried again.
+        // Here this error means that the batch has more excess bytes than allowed. Nothing was appended, so it can be tried again.
         using var place = await WaitForPlaceAndRoomAsync().ConfigureAwait(false);
         await WorkThreads.Heavy.EnterAsync();
         return Append(partition, batch, long.MaxValue, sparesWork);
@@ -234,7 +249,9 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     private PartitionProduceResponse Append(Partition partition, in ReadOnlySequence<byte> batch, long maxExcessBytes, bool sparesWork = false)
     {
         context.Topic ??= partition.Topic;
-        var outcome = partition.Append(batch, new AppendOptions(request.Acks, context.Version >= ZstdSince, MaxExcessBytes: maxExcessBytes, SparesWork: sparesWork), _tracing);
+        var options = new AppendOptions(request.Acks, context.Version >= ZstdSince, MaxExcessBytes: maxExcessBytes, SparesWork: sparesWork) { Network = context.Client.Network };
+        var outcome = partition.Append(batch, options, _tracing);
+        NoteOrder(partition, outcome);
         (sparesWork ? ref _sparedExcessBytes : ref _excessBytes) += outcome.ExcessBytes;
         _tracing?.Appended(partition, outcome);
         var answer = new PartitionProduceResponse
@@ -262,6 +279,14 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         }
 
         return answer;
+    }
+
+    private void NoteOrder(Partition partition, in AppendOutcome outcome)
+    {
+        if (outcome.IsUnremembered)
+        {
+            CloseReason ??= $"Partition {partition.Id.Partition} of {partition.Topic} has no room for another idempotent producer from this address, which has too many. The client may try again.";
+        }
     }
 
     private static PartitionProduceResponse Failed(int index, ErrorCode error, string? message)

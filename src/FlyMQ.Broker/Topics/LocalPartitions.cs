@@ -21,6 +21,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     private const int PieceLogs = 100;
 
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ExpiryInterval = TimeSpan.FromMinutes(1);
 
     private readonly IMetadataQuorum _metadata;
     private readonly ILogStore _logs;
@@ -37,6 +38,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     private readonly HashSet<TopicIdPartition> _underWay = [];
     private readonly HashSet<Guid> _toRetry = [];
     private readonly ITimer _retry;
+    private readonly ITimer _expiry;
     private readonly int _nodeId;
     private ClusterImage _image = ClusterImage.Empty;
     private volatile int _producerExpirationMs;
@@ -60,6 +62,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
         _files = new TopicFiles(error => Post(() => ExceptionDispatchInfo.Throw(error)));
         Leaders = new NamedLeaders(nodeId, partitions);
         _retry = time.CreateTimer(_ => Post(Retry), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _expiry = time.CreateTimer(_ => Post(ExpireProducers), null, ExpiryInterval, ExpiryInterval);
     }
 
     /// <summary>Topics that are gone, told after their partitions are closed. Called on its loop.</summary>
@@ -99,6 +102,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     {
         _subscription?.Dispose();
         await _retry.DisposeAsync().ConfigureAwait(false);
+        await _expiry.DisposeAsync().ConfigureAwait(false);
         _steps.Writer.TryComplete();
         await _following.ConfigureAwait(false);
         await _files.DisposeAsync().ConfigureAwait(false);
@@ -276,6 +280,14 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
         }
     }
 
+    private void ExpireProducers()
+    {
+        foreach (var partition in _partitions.All)
+        {
+            partition.ExpireProducers();
+        }
+    }
+
     private void Open(TopicImage topic, IPartitionLog log)
     {
         var config = _configs.TopicConfig(_image, topic);
@@ -284,6 +296,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
         {
             Traffic = _partitions.Traffic.Of(topic.Id, topic.Partitions.Length),
             ProducerFigures = _partitions.ProducerFigures,
+            ProducerRoom = _partitions.ProducerRoom,
             Deleted = _partitions.Deleted,
         };
         _partitions.Add(partition);

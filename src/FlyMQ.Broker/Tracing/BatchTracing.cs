@@ -1,6 +1,7 @@
 using System.Buffers;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Partitions;
+using FlyMQ.Protocol;
 using FlyMQ.Records;
 
 namespace FlyMQ.Broker.Tracing;
@@ -30,6 +31,12 @@ internal sealed class BatchTracing(RequestTracing tracing, RequestContext reques
     {
         if (!_isAccepted)
         {
+            if (outcome.Error == ErrorCode.RequestTimedOut)
+            {
+                // The batch was put off unopened. It may be accepted later, and then its headers decide.
+                return;
+            }
+
             Trace?.Appending(partition);
         }
 

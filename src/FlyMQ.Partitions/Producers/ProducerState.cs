@@ -1,3 +1,4 @@
+using System.Net;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Storage;
@@ -33,6 +34,9 @@ internal sealed class ProducerState(long producerId)
     public int CoordinatorEpoch { get; private set; } = -1;
 
     public Offset CurrentTransactionFirstOffset { get; private set; } = new(-1);
+
+    /// <summary>The address whose share the producer counts in. Null if the partition was not crowded when the producer came.</summary>
+    public IPAddress? Payer { get; set; }
 
     /// <summary>Towards those that were silent longer; the table's list.</summary>
     public ProducerState? Older { get; set; }

@@ -1,3 +1,4 @@
+using System.Net;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Storage;
@@ -8,7 +9,7 @@ namespace FlyMQ.Partitions.Producers;
 /// The idempotent producers of a partition. Touched by the partition's writer only. They also form a list, silent longest first: expiry
 /// looks at its beginning and never at all of them.
 /// </summary>
-internal sealed class ProducerStates(ProducerOptions options, ProducerFigures ofNode)
+internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
 {
     private const int BatchesWithoutProducers = 16, BatchesOfSnapshot = 1024, BytesOfSnapshot = 16 << 20;
 
@@ -21,7 +22,14 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerFigures of
     private long _batchesSinceSnapshot;
     private long _bytesSinceSnapshot;
 
+    private int _forgottenSinceSnapshot;
+
     public int Count => _states.Count;
+
+    /// <summary>A start after a crash takes every producer in the log after the last snapshot for an active one. So without a new snapshot it would remember many more than there is room for.</summary>
+    public bool HasForgottenMany => _forgottenSinceSnapshot > options.SureProducers + (Count / 8);
+
+    private bool IsCrowded => Count >= options.MaxProducers || (Count >= options.SureProducers && room.Used >= options.MaxProducersOfNode);
 
     /// <summary>The size of <see cref="Snapshot"/> in its file.</summary>
     public long SnapshotBytes => _snapshotEntries * ProducerSnapshotEntry.Size;
@@ -29,9 +37,9 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerFigures of
     private long ExpirationMs => options.ChangedExpirationMs?.Invoke() is > 0 and var changed ? changed : (long)options.Expiration.TotalMilliseconds;
 
     /// <summary>From a snapshot and every batch after it.</summary>
-    public static ProducerStates Recover(ProducerOptions options, ProducerFigures ofNode, RecoveredProducers recovered, long nowMs)
+    public static ProducerStates Recover(ProducerOptions options, ProducerRoom room, RecoveredProducers recovered, long nowMs)
     {
-        var table = new ProducerStates(options, ofNode);
+        var table = new ProducerStates(options, room);
         try
         {
             table.Recover(recovered, nowMs);
@@ -57,7 +65,7 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerFigures of
             }
             else
             {
-                Append(ProducerState.From(entry));
+                Append(ProducerState.From(entry), network: null);
             }
         }
 
@@ -65,7 +73,7 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerFigures of
         foreach (var batch in recovered.Batches)
         {
             // The log has the client's timestamps and not the time of arrival. Taking the present time remembers a producer for too long, which does no harm.
-            Apply(batch, batch.BaseOffset, nowMs);
+            Apply(batch, batch.BaseOffset, network: null, nowMs);
         }
     }
 
@@ -93,7 +101,12 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerFigures of
         return verdict;
     }
 
-    public void Apply(in RecordBatchHeader batch, Offset baseOffset, long nowMs)
+    /// <summary>Whether the batch's producer can be remembered. No other producer is forgotten for it.</summary>
+    /// <param name="network">Null for the broker's own batches, which always have room.</param>
+    public bool HasRoomFor(in RecordBatchHeader batch, IPAddress? network) =>
+        !batch.HasProducerId || network is null || !IsCrowded || _states.ContainsKey(batch.ProducerId) || room.HasRoomFor(network, options);
+
+    public void Apply(in RecordBatchHeader batch, Offset baseOffset, IPAddress? network, long nowMs)
     {
         (_batchesSinceSnapshot, _bytesSinceSnapshot) = (_batchesSinceSnapshot + 1, _bytesSinceSnapshot + batch.SizeInBytes);
         if (!batch.HasProducerId)
@@ -109,7 +122,7 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerFigures of
         else
         {
             state = new ProducerState(batch.ProducerId);
-            Append(state);
+            Append(state, network);
         }
 
         _snapshotEntries -= state.SnapshotEntries;
@@ -121,23 +134,32 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerFigures of
     /// Notes that a client's batch was refused. If the client sends it again, and nothing else is known of the producer, its later batches are out of order until then. An unknown producer
     /// may begin anywhere, so one of them could be appended first, and the client would take the refused batch for a duplicate.
     /// </summary>
-    public void Refuse(in RecordBatchHeader batch, bool comesAgain, long nowMs)
+    /// <returns>False when the note is needed and there is no room for it.</returns>
+    public bool Refuse(in RecordBatchHeader batch, bool comesAgain, IPAddress? network, long nowMs)
     {
         Expire(nowMs);
         if (_states.TryGetValue(batch.ProducerId, out var state))
         {
             if (!state.IsAwaited || state.Judge(batch).Error != ErrorCode.None)
             {
-                return;
+                return true;
             }
 
             Forget(state);
         }
 
-        if (comesAgain)
+        if (!comesAgain)
         {
-            Append(ProducerState.Awaited(batch, nowMs));
+            return true;
         }
+
+        if (!HasRoomFor(batch, network))
+        {
+            return false;
+        }
+
+        Append(ProducerState.Awaited(batch, nowMs), network);
+        return true;
     }
 
     /// <summary>Moves the producers here that another table awaits, unless they are known.</summary>
@@ -148,14 +170,14 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerFigures of
             others.Forget(state);
             if (!_states.ContainsKey(state.ProducerId))
             {
-                Append(state);
+                Append(state, state.Payer);
             }
         }
     }
 
     public void Expire(long nowMs)
     {
-        while (_oldest is { } state && nowMs - state.LastAppendMs >= ExpirationMs)
+        while (_oldest is { } state && nowMs - state.LastAppendMs is var silentMs && (silentMs >= ExpirationMs || (silentMs >= options.RetryTime.TotalMilliseconds && IsCrowded)))
         {
             Forget(state);
         }
@@ -173,54 +195,45 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerFigures of
     public IReadOnlyList<ProducerSnapshotEntry> Snapshot() => Count == 0 ? [] : [.. _states.Values.SelectMany(state => state.ToSnapshot())];
 
     /// <summary>
-    /// Whether a snapshot should be taken before the next batch. A start after a crash reads the header of each batch after the last snapshot. An empty one needs no file, so it is taken more often. No
-    /// snapshot is larger than what was appended since the last, because timestamps that lie far apart begin a segment with each batch.
+    /// Whether a snapshot should be taken before the next batch. A start after a crash reads the header of each batch after the last snapshot. An empty one needs no file, so it is taken more often. Unless
+    /// many producers were forgotten, no snapshot is larger than what was appended since the last, because timestamps that lie far apart begin a segment with each batch.
     /// </summary>
     /// <param name="startsSegment">The next batch begins a segment.</param>
-    public bool IsSnapshotDue(bool startsSegment) => _bytesSinceSnapshot >= SnapshotBytes
-        && (startsSegment || (Count == 0 ? _batchesSinceSnapshot >= BatchesWithoutProducers : _batchesSinceSnapshot >= BatchesOfSnapshot && _bytesSinceSnapshot >= BytesOfSnapshot));
+    public bool IsSnapshotDue(bool startsSegment) => HasForgottenMany || (_bytesSinceSnapshot >= SnapshotBytes
+        && (startsSegment || (Count == 0 ? _batchesSinceSnapshot >= BatchesWithoutProducers : _batchesSinceSnapshot >= BatchesOfSnapshot && _bytesSinceSnapshot >= BytesOfSnapshot)));
 
-    public void SnapshotTaken() => (_batchesSinceSnapshot, _bytesSinceSnapshot) = (0, 0);
+    public void SnapshotTaken() => (_batchesSinceSnapshot, _bytesSinceSnapshot, _forgottenSinceSnapshot) = (0, 0, 0);
 
     public IReadOnlyList<ActiveProducer> Describe() => [.. _states.Values.Select(state => state.Describe())];
 
-    private void Append(ProducerState state)
+    private void Append(ProducerState state, IPAddress? network)
     {
-        if (_states.Count >= MayRemember && _oldest is { } oldest)
-        {
-            Forget(oldest);
-        }
-
-        if (_states.Count == 0)
-        {
-            ofNode.CountPartition(1);
-        }
-
+        state.Payer = IsCrowded ? network : null;
         _states[state.ProducerId] = state;
-        ofNode.Remember(1);
+        Charge(state, 1, isSure: Count <= options.SureProducers);
         _snapshotEntries += state.SnapshotEntries;
         Link(state);
     }
 
-    // Above the node's bound each partition has an equal share, also one that is recovered late. Others keep the shares that they took when there were fewer partitions.
-    // So above twice the bound a share is a quarter as large. Then shares add up to less than four times the bound, and a few dozen full partitions do not take all room from the others.
-    private int MayRemember => Math.Min(options.MaxProducers, ofNode.Remembered switch
+    private void Charge(ProducerState state, int more, bool isSure)
     {
-        var all when all < options.MaxProducersOfNode => options.MaxProducers,
-        var all when all < 2L * options.MaxProducersOfNode => Math.Max(options.SureProducers, options.MaxProducersOfNode / Math.Max(1, ofNode.Partitions)),
-        _ => Math.Max(options.SureProducers, options.MaxProducersOfNode / 4 / Math.Max(1, ofNode.Partitions)),
-    });
+        if (!isSure)
+        {
+            room.Use(more);
+        }
+
+        if (state.Payer is { } payer)
+        {
+            room.Charge(payer, more);
+        }
+    }
 
     private void Forget(ProducerState state)
     {
+        Charge(state, -1, isSure: Count <= options.SureProducers);
         _states.Remove(state.ProducerId);
         _states.ShrinkIfSparse();
-        if (_states.Count == 0)
-        {
-            ofNode.CountPartition(-1);
-        }
-
-        ofNode.Remember(-1);
+        _forgottenSinceSnapshot += state.IsAwaited ? 0 : 1;
         _snapshotEntries -= state.SnapshotEntries;
         Unlink(state);
     }

@@ -2,8 +2,11 @@ using System.Buffers;
 using System.Net;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Tracing;
+using FlyMQ.Partitions;
+using FlyMQ.Partitions.Tests;
 using FlyMQ.Records;
 using FlyMQ.Tests;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using static FlyMQ.Broker.Tests.Tracing.TracedBatches;
 
@@ -58,6 +61,18 @@ public sealed class RequestTracingTests
         var tracing = new BatchTracing(Tracing(1), Request());
         tracing.Begin("unknown", 0, new(Of(compression, Parent(sampled: false))));
         Assert.Equal(isSearched, tracing.Trace is null);
+    }
+
+    [Fact]
+    public void A_compressed_batch_that_is_put_off_and_then_accepted_is_searched()
+    {
+        var tracing = new BatchTracing(Tracing(1), Request());
+        var partition = new Partition(new MemoryLog(), new PartitionRules(), new ProducerOptions(), _time, NullLogger.Instance);
+        var batch = new ReadOnlySequence<byte>(Of(CompressionType.Zstd, Parent(sampled: false)));
+        tracing.Begin("orders", 0, batch);
+        tracing.Appended(partition, partition.PutOff(batch));
+        tracing.OnAccepted(partition, hasHeaders: true);
+        Assert.Null(tracing.Trace);
     }
 
     [Fact]

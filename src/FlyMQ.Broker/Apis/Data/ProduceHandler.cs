@@ -34,7 +34,10 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
         if (request.Acks != 0)
         {
             // A wide produce's line counts the memory of its answer only until it is started. So the start includes the wait for the disk.
-            return new StartedRequest(context.Turn is null ? round.AnswerAsync() : ValueTask.FromResult(await round.AnswerAsync().ConfigureAwait(false))) { ExtraBytes = round.ReasonBytes };
+            return new StartedRequest(context.Turn is null ? round.AnswerAsync() : ValueTask.FromResult(await round.AnswerAsync().ConfigureAwait(false)))
+            {
+                ExtraBytes = round.ReasonBytes, CloseReason = round.CloseReason,
+            };
         }
 
         if (round.FirstError() is not { } error)

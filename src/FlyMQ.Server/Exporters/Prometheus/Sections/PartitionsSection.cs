@@ -41,6 +41,7 @@ internal sealed class PartitionsSection(int nodeId, PartitionSet partitions) : I
         page.Begin(Rejections);
         page.Sample(Rejections, partitions.ProducerFigures.OutOfOrder, "out_of_order_sequence");
         page.Sample(Rejections, partitions.ProducerFigures.StaleEpochs, "fenced_epoch");
+        page.Sample(Rejections, partitions.ProducerFigures.WithoutRoom, "no_room");
     }
 
     private static async ValueTask WriteProducersAsync(IMetricSink page, TopicSnapshot topics, CancellationToken cancellation)

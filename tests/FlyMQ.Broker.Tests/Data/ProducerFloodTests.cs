@@ -1,0 +1,41 @@
+using System.Net;
+using FlyMQ.Broker.Tests.Running;
+using FlyMQ.Partitions;
+using FlyMQ.Protocol;
+using FlyMQ.Protocol.Messages.Data;
+
+namespace FlyMQ.Broker.Tests.Data;
+
+/// <summary>A client that invents producer ids uses up only the share of its own address.</summary>
+public sealed class ProducerFloodTests(ProducerFloodTests.SmallBroker broker) : IClassFixture<ProducerFloodTests.SmallBroker>
+{
+    private const short Version = 9;
+
+    [Fact]
+    public async Task A_producer_without_room_is_answered_and_its_later_requests_are_dropped()
+    {
+        await using var honest = await Client.ConnectAsync(broker.Address, IPAddress.Parse("127.0.0.2"));
+        await honest.CreateAsync("flooded");
+        await honest.CreateAsync("behind");
+        Assert.Equal(0, await honest.AppendAsync("flooded", Batches.OfProducer(1, 0, ["first"])));
+        await using var hostile = await broker.ConnectAsync();
+        await hostile.AppendAsync("flooded", Batches.OfProducer(2, 0, ["within the share"]));
+
+        var refused = hostile.Encode(Words.Produce("flooded", Batches.OfProducer(3, 0, ["refused"])), Version);
+        await hostile.SendBytesAsync((byte[])[.. refused.Frame, .. hostile.Encode(Words.Produce("behind", Batches.Of("dropped")), Version).Frame]);
+        var answer = await hostile.ReceiveAsync<ProduceResponse>(refused.CorrelationId, Version);
+        Assert.Equal(ErrorCode.RequestTimedOut, answer.Responses[0].PartitionResponses[0].ErrorCode);
+        await hostile.IsClosedAsync();
+
+        Assert.Equal(0, await honest.AppendAsync("flooded", Batches.OfProducer(1, 0, ["first"])));
+        await honest.AppendAsync("flooded", Batches.OfProducer(4, 0, ["last"]));
+        Assert.Equal(["first", "within the share", "last"], (await honest.FetchAsync(Words.Fetch("flooded", 0))).Values());
+        Assert.Equal(0, await honest.AppendAsync("behind", Batches.Of("alone")));
+    }
+
+    /// <summary>One producer crowds a partition, and an address has room for one more.</summary>
+    public sealed class SmallBroker : TestBroker
+    {
+        protected override BrokerParts Change(BrokerParts parts) => parts with { Producers = new ProducerOptions { MaxProducers = 1, MaxProducersOfNode = 8 } };
+    }
+}

@@ -1,0 +1,165 @@
+using System.Net;
+using FlyMQ.Protocol;
+using FlyMQ.Storage;
+
+namespace FlyMQ.Partitions.Tests;
+
+/// <summary>One client invented producer ids. Then partitions forgot the producers of others, and appended their retries again.</summary>
+public sealed class ProducerRoomTests
+{
+    private static readonly ProducerOptions Options = new() { MaxProducers = 500, MaxProducersOfNode = 2000, SureProducers = 2 };
+    private static readonly AppendOptions Hostile = From(1), Honest = From(2);
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_flood_of_producers_is_refused_and_the_retries_of_others_are_still_known(bool inTheSamePartition)
+    {
+        var room = new ProducerRoom();
+        var scene = new Scene(producers: Options, room: room);
+        var early = Append(scene, 0, 50, Honest);
+        var flooded = Enumerable.Range(0, 100).Select(i => i == 0 && inTheSamePartition ? scene : new Scene(producers: Options, room: room)).ToList();
+        flooded.ForEach(partition => Flood(partition, Hostile));
+        var late = Append(scene, 50, 50, Honest);
+
+        var end = scene.Log.EndOffset;
+        Assert.Equal([.. early, .. late], Append(scene, 0, 100, Honest));
+        Assert.Equal(end, scene.Log.EndOffset);
+        Assert.InRange(flooded.Sum(partition => partition.Partition.ActiveProducers), 2000, 2500);
+    }
+
+    [Fact]
+    public void Many_addresses_stay_within_twice_the_bound_and_each_partition_keeps_its_sure_room()
+    {
+        var room = new ProducerRoom();
+        var scene = new Scene(producers: Options, room: room);
+        for (var address = 1; address < 250; address++)
+        {
+            Flood(scene, From(address));
+        }
+
+        Assert.InRange(scene.Partition.ActiveProducers, 3900, 4002);
+        Assert.Equal([0, 1], Append(new Scene(producers: Options, room: room), 0, 2, Hostile));
+    }
+
+    [Fact]
+    public void The_caller_learns_that_a_refused_batch_could_not_be_remembered()
+    {
+        var scene = new Scene(producers: Options);
+        Flood(scene, Hostile);
+        Assert.True(scene.Refused(ErrorCode.RequestTimedOut, Batch(1), Hostile).IsUnremembered);
+        Assert.Equal(2, scene.Partition.ProducerFigures.WithoutRoom);
+
+        Assert.True(scene.Partition.PutOff(new(Batch(1)), Hostile.Network).IsUnremembered);
+        Assert.False(scene.Partition.PutOff(new(Batch(1)), Honest.Network).IsUnremembered);
+    }
+
+    [Fact]
+    public void Producers_whose_batches_are_all_refused_count_in_the_share_too()
+    {
+        var scene = new Scene(producers: Options);
+        scene.Log.Fault = LogFault.StorageFull;
+        var unremembered = Enumerable.Range(0, 1000).Count(id => scene.Append(Batch(id), Hostile).IsUnremembered);
+        Assert.InRange(scene.Partition.ActiveProducers, 500, 750);
+        Assert.Equal(1000 - scene.Partition.ActiveProducers, unremembered);
+    }
+
+    [Fact]
+    public void A_crowded_partition_forgets_the_producers_that_have_been_silent_longest_and_no_active_one()
+    {
+        var scene = new Scene(producers: new ProducerOptions { MaxProducers = 3 });
+        Append(scene, 1, 3, Honest);
+        scene.Time.Advance(Options.RetryTime - TimeSpan.FromMilliseconds(1));
+        scene.Appended(Batch(1, sequence: 1), Honest);
+        Append(scene, 4, 2, Honest);
+        Assert.Equal([1, 2, 3, 4, 5], Known(scene));
+
+        scene.Time.Advance(TimeSpan.FromMilliseconds(1));
+        Assert.Equal([1, 4, 5], Known(scene));
+        scene.Time.Advance(Options.RetryTime);
+        Assert.Equal([4, 5], Known(scene));
+    }
+
+    [Fact]
+    public void An_idle_partition_gives_its_room_back_and_a_start_does_not_take_it_again()
+    {
+        var room = new ProducerRoom();
+        var idle = Enumerable.Range(0, 5).Select(_ => new Scene(producers: Options, room: room)).ToList();
+        idle.ForEach(scene => Flood(scene, Hostile));
+        var next = new Scene(producers: Options, room: room);
+        Assert.Equal(Options.SureProducers, Flood(next, Hostile));
+
+        idle[0].Time.Advance(Options.RetryTime);
+        idle[0].Partition.ExpireProducers();
+        Assert.InRange(Flood(next, Hostile), 1, 500);
+
+        idle[0].Log.Flush();
+        Assert.InRange(new Scene(log: idle[0].Log.Reopen(), time: idle[0].Time, producers: Options).Partition.ActiveProducers, 1, Options.MaxProducers);
+    }
+
+    [Fact]
+    public void Closed_partitions_give_back_all_room_and_shares()
+    {
+        var room = new ProducerRoom();
+        var counts = Enumerable.Range(0, 3).Select(_ =>
+        {
+            var scene = new Scene(producers: Options, room: room);
+            var count = Flood(scene, Hostile);
+            scene.Partition.Close();
+            return count;
+        });
+        Assert.InRange(Assert.Single(counts.Distinct()), 501, 750);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_start_forgets_no_active_producer_however_full_the_node_is(bool wasClean)
+    {
+        var before = new Scene(producers: Options);
+        var offsets = Append(before, 0, 600, Honest);
+        before.Log.Flush();
+        if (wasClean)
+        {
+            before.Partition.Close();
+        }
+
+        var room = new ProducerRoom();
+        for (var address = 1; address < 250; address++)
+        {
+            Flood(new Scene(producers: Options, room: room), From(address));
+        }
+
+        var after = new Scene(log: before.Log.Reopen(), time: before.Time, producers: Options, room: room);
+        Assert.Equal(offsets, Append(after, 0, 600, Honest));
+    }
+
+    [Fact]
+    public void A_start_after_a_crash_brings_back_few_of_the_producers_that_were_forgotten()
+    {
+        var scene = new Scene(producers: Options);
+        for (var round = 0; round < 20; round++)
+        {
+            Append(scene, round * 500, 500, Honest);
+            scene.Time.Advance(Options.RetryTime);
+        }
+
+        scene.Log.Flush();
+        Assert.InRange(new Scene(log: scene.Log.Reopen(), time: scene.Time, producers: Options).Partition.ActiveProducers, 400, 700);
+    }
+
+    private static AppendOptions From(int host) => Scene.All with { Network = new IPAddress([10, 0, 0, (byte)host]) };
+
+    private static byte[] Batch(long producer, int sequence = 0) => Scene.Batch(producer: producer, epoch: 0, sequence: sequence);
+
+    private static List<long> Append(Scene scene, int first, int producers, AppendOptions from) => [.. Enumerable.Range(first, producers).Select(id => scene.Appended(Batch(id), from).Value)];
+
+    /// <summary>Invents producers until one is refused, and returns how many were accepted.</summary>
+    private static int Flood(Scene scene, AppendOptions from)
+    {
+        var ids = 1000 + scene.Log.EndOffset.Value;
+        return Enumerable.Range(0, 10_000).TakeWhile(i => scene.Append(Batch(ids + i), from).Error == ErrorCode.None).Count();
+    }
+
+    private static IEnumerable<int> Known(Scene scene) => scene.Partition.Producers().Select(producer => (int)producer.ProducerId).Order();
+}
