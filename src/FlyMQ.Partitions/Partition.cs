@@ -540,7 +540,7 @@ public sealed class Partition : ILogListener
         if (!producers.HasRoomFor(header, options.Network))
         {
             ProducerFigures.NoRoom();
-            return Refused(ErrorCode.RequestTimedOut, "The broker has no room for another idempotent producer from this address. Room comes back when others have been silent for a while.");
+            return Refused(ErrorCode.RequestTimedOut, "The broker has no room for another idempotent producer. Room comes back when others have been silent for a while.");
         }
 
         var baseOffset = Log.EndOffset;

@@ -50,7 +50,7 @@ public sealed record ProducerOptions
     /// <summary>Returns the expiration in ms if it can be changed while the node runs, and 0 while <see cref="Expiration"/> holds. Called for each batch, from any thread.</summary>
     public Func<int>? ChangedExpirationMs { get; init; }
 
-    /// <summary>A partition with so many producers is crowded. It forgets silent producers early, and new ones need room in their address's share (<see cref="ProducerRoom"/>).</summary>
+    /// <summary>A partition with so many producers is crowded. It forgets silent producers early, and new ones need room in their address's share (<see cref="ProducerRoom"/>). It takes twice as many at most.</summary>
     public int MaxProducers { get; init; } = 65_536;
 
     /// <summary>

@@ -28,18 +28,33 @@ public sealed class ProducerRoomTests
         Assert.InRange(flooded.Sum(partition => partition.Partition.ActiveProducers), 2000, 2500);
     }
 
+    /// <summary>Two million producers in one partition made snapshots of 124 MB, and gigabytes for DescribeProducers.</summary>
     [Fact]
-    public void Many_addresses_stay_within_twice_the_bound_and_each_partition_keeps_its_sure_room()
+    public void Many_addresses_fill_a_partition_to_twice_its_bound()
+    {
+        var scene = new Scene(producers: Options);
+        FloodFromMany(scene);
+        Assert.Equal(2 * Options.MaxProducers, scene.Partition.ActiveProducers);
+    }
+
+    [Fact]
+    public void Many_addresses_that_fill_some_partitions_leave_room_for_small_ones()
     {
         var room = new ProducerRoom();
-        var scene = new Scene(producers: Options, room: room);
-        for (var address = 1; address < 250; address++)
-        {
-            Flood(scene, From(address));
-        }
+        var flooded = Enumerable.Range(0, 10).Select(_ => new Scene(producers: Options, room: room)).ToList();
+        flooded.ForEach(FloodFromMany);
+        Assert.InRange(flooded.Sum(scene => scene.Partition.ActiveProducers), 3000, 3200);
+        Append(new Scene(producers: Options, room: room), 0, 20, Honest);
+    }
 
-        Assert.InRange(scene.Partition.ActiveProducers, 3900, 4002);
-        Assert.Equal([0, 1], Append(new Scene(producers: Options, room: room), 0, 2, Hostile));
+    [Fact]
+    public void Many_addresses_fill_the_node_to_twice_its_bound_and_each_partition_keeps_its_sure_room()
+    {
+        var room = new ProducerRoom();
+        var flooded = Enumerable.Range(0, 100).Select(_ => new Scene(producers: Options, room: room)).ToList();
+        flooded.ForEach(FloodFromMany);
+        Assert.InRange(flooded.Sum(scene => scene.Partition.ActiveProducers - Options.SureProducers), 3800, 4000);
+        Assert.Equal(Options.SureProducers, Flood(new Scene(producers: Options, room: room), From(3)));
     }
 
     [Fact]
@@ -65,13 +80,29 @@ public sealed class ProducerRoomTests
     }
 
     [Fact]
+    public void Producers_that_are_only_awaited_put_snapshots_off_like_others()
+    {
+        var scene = new Scene();
+        scene.Log.Fault = LogFault.StorageFull;
+        Assert.Equal(1000, Enumerable.Range(0, 1000).Count(id => scene.Append(Batch(id)).Error != ErrorCode.None));
+        scene.Log.Fault = LogFault.None;
+        for (var i = 0; i < 100; i++)
+        {
+            scene.Log.StartsSegment = true;
+            scene.Appended(Batch(5000, sequence: i));
+        }
+
+        Assert.Empty(scene.Log.Snapshots);
+    }
+
+    [Fact]
     public void A_crowded_partition_forgets_the_producers_that_have_been_silent_longest_and_no_active_one()
     {
         var scene = new Scene(producers: new ProducerOptions { MaxProducers = 3 });
         Append(scene, 1, 3, Honest);
         scene.Time.Advance(Options.RetryTime - TimeSpan.FromMilliseconds(1));
         scene.Appended(Batch(1, sequence: 1), Honest);
-        Append(scene, 4, 2, Honest);
+        Append(scene, 4, 2, Scene.All);
         Assert.Equal([1, 2, 3, 4, 5], Known(scene));
 
         scene.Time.Advance(TimeSpan.FromMilliseconds(1));
@@ -117,7 +148,7 @@ public sealed class ProducerRoomTests
     public void A_start_forgets_no_active_producer_however_full_the_node_is(bool wasClean)
     {
         var before = new Scene(producers: Options);
-        var offsets = Append(before, 0, 600, Honest);
+        var offsets = Append(before, 0, 510, Honest);
         before.Log.Flush();
         if (wasClean)
         {
@@ -125,13 +156,13 @@ public sealed class ProducerRoomTests
         }
 
         var room = new ProducerRoom();
-        for (var address = 1; address < 250; address++)
+        for (var partition = 0; partition < 100; partition++)
         {
-            Flood(new Scene(producers: Options, room: room), From(address));
+            FloodFromMany(new Scene(producers: Options, room: room));
         }
 
         var after = new Scene(log: before.Log.Reopen(), time: before.Time, producers: Options, room: room);
-        Assert.Equal(offsets, Append(after, 0, 600, Honest));
+        Assert.Equal(offsets, Append(after, 0, 510, Honest));
     }
 
     [Fact]
@@ -159,6 +190,14 @@ public sealed class ProducerRoomTests
     {
         var ids = 1000 + scene.Log.EndOffset.Value;
         return Enumerable.Range(0, 10_000).TakeWhile(i => scene.Append(Batch(ids + i), from).Error == ErrorCode.None).Count();
+    }
+
+    private static void FloodFromMany(Scene scene)
+    {
+        for (var host = 3; host < 250; host++)
+        {
+            Flood(scene, From(host));
+        }
     }
 
     private static IEnumerable<int> Known(Scene scene) => scene.Partition.Producers().Select(producer => (int)producer.ProducerId).Order();

@@ -285,7 +285,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     {
         if (outcome.IsUnremembered)
         {
-            CloseReason ??= $"Partition {partition.Id.Partition} of {partition.Topic} has no room for another idempotent producer from this address, which has too many. The client may try again.";
+            CloseReason ??= $"Partition {partition.Id.Partition} of {partition.Topic} has no room for another idempotent producer. This client or others have begun too many; flymq_topic_producers_active shows in which topics.";
         }
     }
 

@@ -21,7 +21,6 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
     // They include what a start has read from the log, so that crashes do not put the next snapshot off.
     private long _batchesSinceSnapshot;
     private long _bytesSinceSnapshot;
-
     private int _forgottenSinceSnapshot;
 
     public int Count => _states.Count;
@@ -31,8 +30,8 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
 
     private bool IsCrowded => Count >= options.MaxProducers || (Count >= options.SureProducers && room.Used >= options.MaxProducersOfNode);
 
-    /// <summary>The size of <see cref="Snapshot"/> in its file.</summary>
-    public long SnapshotBytes => _snapshotEntries * ProducerSnapshotEntry.Size;
+    /// <summary>The size of <see cref="Snapshot"/> in its file. Awaited producers are not in it, and count too, because it takes time to pass them.</summary>
+    private long SnapshotBytes => Math.Max(_snapshotEntries, Count) * ProducerSnapshotEntry.Size;
 
     private long ExpirationMs => options.ChangedExpirationMs?.Invoke() is > 0 and var changed ? changed : (long)options.Expiration.TotalMilliseconds;
 
@@ -104,7 +103,7 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
     /// <summary>Whether the batch's producer can be remembered. No other producer is forgotten for it.</summary>
     /// <param name="network">Null for the broker's own batches, which always have room.</param>
     public bool HasRoomFor(in RecordBatchHeader batch, IPAddress? network) =>
-        !batch.HasProducerId || network is null || !IsCrowded || _states.ContainsKey(batch.ProducerId) || room.HasRoomFor(network, options);
+        !batch.HasProducerId || network is null || !IsCrowded || _states.ContainsKey(batch.ProducerId) || room.HasRoomFor(network, Count, options);
 
     public void Apply(in RecordBatchHeader batch, Offset baseOffset, IPAddress? network, long nowMs)
     {

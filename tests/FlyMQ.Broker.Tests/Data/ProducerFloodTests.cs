@@ -19,7 +19,11 @@ public sealed class ProducerFloodTests(ProducerFloodTests.SmallBroker broker) : 
         await honest.CreateAsync("behind");
         Assert.Equal(0, await honest.AppendAsync("flooded", Batches.OfProducer(1, 0, ["first"])));
         await using var hostile = await broker.ConnectAsync();
-        await hostile.AppendAsync("flooded", Batches.OfProducer(2, 0, ["within the share"]));
+        var invented = Enumerable.Range(100, 9).ToList();
+        foreach (var id in invented)
+        {
+            await hostile.AppendAsync("flooded", Batches.OfProducer(id, 0, [$"{id}"]));
+        }
 
         var refused = hostile.Encode(Words.Produce("flooded", Batches.OfProducer(3, 0, ["refused"])), Version);
         await hostile.SendBytesAsync((byte[])[.. refused.Frame, .. hostile.Encode(Words.Produce("behind", Batches.Of("dropped")), Version).Frame]);
@@ -29,13 +33,14 @@ public sealed class ProducerFloodTests(ProducerFloodTests.SmallBroker broker) : 
 
         Assert.Equal(0, await honest.AppendAsync("flooded", Batches.OfProducer(1, 0, ["first"])));
         await honest.AppendAsync("flooded", Batches.OfProducer(4, 0, ["last"]));
-        Assert.Equal(["first", "within the share", "last"], (await honest.FetchAsync(Words.Fetch("flooded", 0))).Values());
+        var values = (await honest.FetchAsync(Words.Fetch("flooded", 0))).Values();
+        Assert.Equal(["first", .. invented.Select(id => $"{id}"), "last"], values);
         Assert.Equal(0, await honest.AppendAsync("behind", Batches.Of("alone")));
     }
 
-    /// <summary>One producer crowds a partition, and an address has room for one more.</summary>
+    /// <summary>Nine producers crowd a partition, and an address has room for one more.</summary>
     public sealed class SmallBroker : TestBroker
     {
-        protected override BrokerParts Change(BrokerParts parts) => parts with { Producers = new ProducerOptions { MaxProducers = 1, MaxProducersOfNode = 8 } };
+        protected override BrokerParts Change(BrokerParts parts) => parts with { Producers = new ProducerOptions { MaxProducersOfNode = 8, SureProducers = 1 } };
     }
 }

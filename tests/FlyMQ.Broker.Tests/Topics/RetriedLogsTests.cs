@@ -1,10 +1,13 @@
 using System.Collections.Immutable;
+using System.Net;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Partitions;
+using FlyMQ.Protocol;
+using FlyMQ.Records;
 using FlyMQ.Storage;
 using FlyMQ.Files;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -12,12 +15,13 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace FlyMQ.Broker.Tests.Topics;
 
-/// <summary>When logs that could not be created are tried again.</summary>
+/// <summary>What the node does by the clock: it tries again to create logs that it could not, and it forgets silent producers.</summary>
 public sealed class RetriedLogsTests : IAsyncLifetime
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("flymq-retried-").FullName;
     private readonly InMemoryMetadataQuorum _metadata = new(1);
-    private readonly FakeTimeProvider _time = new();
+    private readonly FakeTimeProvider _time = new(DateTimeOffset.UtcNow);
+    private readonly PartitionSet _partitions = new();
     private LogStore _store = null!;
     private HeldLogs _logs = null!;
     private LocalPartitions _local = null!;
@@ -28,7 +32,7 @@ public sealed class RetriedLogsTests : IAsyncLifetime
         _store = LogStore.Open(OsFiles.Instance, new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0 }, _ => new LogConfig(), TimeProvider.System, NullLogger.Instance);
         _logs = new HeldLogs(_store);
         _local = new LocalPartitions(
-            1, _metadata, _logs, new PartitionSet(), new ConfigResolver(1, new Dictionary<string, string>()), new ProducerOptions(), _time, NullLoggerFactory.Instance,
+            1, _metadata, _logs, _partitions, new ConfigResolver(1, new Dictionary<string, string>()), new ProducerOptions { MaxProducersOfNode = 2, SureProducers = 1 }, _time, NullLoggerFactory.Instance,
             reason => throw new InvalidOperationException(reason));
         await _local.StartAsync(CancellationToken.None);
     }
@@ -69,6 +73,23 @@ public sealed class RetriedLogsTests : IAsyncLifetime
         _logs.Release("stuck");
         Assert.Equal("No room in this test.", await FailureOfAsync(stuck));
         Assert.Equal([0, 100], _logs.Attempts);
+    }
+
+    [Fact]
+    public async Task A_partition_that_nobody_uses_gives_back_the_room_of_its_silent_producers()
+    {
+        var topic = await CreateAsync("orders");
+        Assert.Null(await FailureOfAsync(topic));
+        Assert.Equal([ErrorCode.None, ErrorCode.None, ErrorCode.None, ErrorCode.None], Enumerable.Range(0, 4).Select(producer => Append(0, producer)));
+        Assert.Equal((ErrorCode.None, ErrorCode.RequestTimedOut), (Append(1, 0), Append(1, 1)));
+
+        _time.Advance(TimeSpan.FromMinutes(14));
+        Assert.Equal(ErrorCode.None, Append(1, 0, sequence: 1));
+        _time.Advance(TimeSpan.FromMinutes(1));
+        await Until.TrueAsync(() => Task.FromResult(Append(1, 1) == ErrorCode.None), "room for a second producer");
+
+        ErrorCode Append(int partition, int producer, int sequence = 0) =>
+            _partitions.Find(new TopicIdPartition(topic, partition))!.Append(new(Batches.OfProducer(producer, sequence, ["a"])), new AppendOptions(1) { Network = IPAddress.Loopback }).Error;
     }
 
     private async Task<Guid> CreateAsync(string topic, int partitions = 2)
