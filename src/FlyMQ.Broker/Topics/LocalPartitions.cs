@@ -12,8 +12,8 @@ using Microsoft.Extensions.Logging;
 namespace FlyMQ.Broker.Topics;
 
 /// <summary>
-/// Makes this node's logs and partitions what the cluster's image says: creates, leads, resigns, reconfigures, deletes. One loop owns the partitions and works on one
-/// change after the other. It creates and deletes no files itself: <see cref="TopicFiles"/> does, and notifies the loop when it has finished a piece.
+/// Makes this node's logs and partitions what the cluster's image says: creates, leads, resigns, reconfigures, deletes. One loop owns the partitions, and applies all
+/// changes that have come since its last turn. It creates and deletes no files itself: <see cref="TopicFiles"/> does, and notifies the loop when it has finished a piece.
 /// </summary>
 internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
 {
@@ -33,6 +33,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     private readonly TopicEvents _events;
     private readonly Action<string> _failed;
     private readonly Channel<Action> _steps = Channel.CreateUnbounded<Action>(new UnboundedChannelOptions { SingleReader = true });
+    private readonly PendingChanges _changes = new();
     private readonly TopicFiles _files;
     private readonly LocalProgress _progress = new();
     private readonly HashSet<TopicIdPartition> _underWay = [];
@@ -80,7 +81,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
         // The image may be shown before everything committed is applied, and what it lacks would look like a stray.
         await _metadata.ReadBarrierAsync(cancellation).ConfigureAwait(false);
         await LeaveUnknownLogsAsync(_metadata.Image).ConfigureAwait(false);
-        _subscription = _metadata.Subscribe(change => Post(() => Apply(change)));
+        _subscription = _metadata.Subscribe(OnChange);
         _following = FollowAsync();
         await _progress.WaitForAsync(_metadata.Image.Version, cancellation).ConfigureAwait(false);
         await _progress.WaitForAllAsync(cancellation).ConfigureAwait(false);
@@ -116,6 +117,14 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
 
     private void Post(Action step) => _steps.Writer.TryWrite(step);
 
+    private void OnChange(ClusterChange change)
+    {
+        if (_changes.Add(change))
+        {
+            Post(() => Apply(_changes.Take()));
+        }
+    }
+
     private async Task FollowAsync()
     {
         try
@@ -132,28 +141,27 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
         }
     }
 
-    private void Apply(ClusterChange change)
+    private void Apply(PendingChanges.Merged change)
     {
         _image = change.After;
         _producerExpirationMs = _image.Configs.IsEmpty ? 0 : _configs.BrokerInt(_image, "producer.id.expiration.ms");
         // Deleted before created: a topic that was created again has the folders of its predecessor's name.
-        foreach (var id in change.Topics)
+        foreach (var (id, version) in change.Topics)
         {
             if (change.After.TopicOrNull(id) is null && change.Before.TopicOrNull(id) is { } gone)
             {
-                Delete(gone);
+                Delete(gone, version);
             }
         }
 
         // By name, so that of too many topics the same ones are measured one by one after a restart.
-        foreach (var topic in change.Topics.Select(change.After.TopicOrNull).OfType<TopicImage>().OrderBy(t => t.Name, StringComparer.Ordinal))
+        foreach (var topic in change.Topics.Keys.Select(change.After.TopicOrNull).OfType<TopicImage>().OrderBy(t => t.Name, StringComparer.Ordinal))
         {
             _partitions.Traffic.Of(topic.Id, topic.Partitions.Length);
-            Update(topic);
+            Update(topic, change.Topics[topic.Id]);
         }
 
-        // The broker's settings are the defaults of every topic.
-        if (change.Configs.Any(c => c.Type == ConfigResourceType.Broker))
+        if (change.ConfiguresBroker)
         {
             foreach (var ofTopic in _partitions.All.GroupBy(p => p.Id.TopicId))
             {
@@ -164,7 +172,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
         _progress.Reached(change.After.Version);
     }
 
-    private void Update(TopicImage topic)
+    private void Update(TopicImage topic, long version)
     {
         var missing = new List<TopicIdPartition>();
         var here = new List<Partition>();
@@ -199,16 +207,16 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
         Leaders.Follow(topic);
         foreach (var piece in missing.Chunk(PieceLogs))
         {
-            Create(topic, piece);
+            Create(topic, piece, version);
         }
     }
 
-    private void Create(TopicImage topic, TopicIdPartition[] ids)
+    private void Create(TopicImage topic, TopicIdPartition[] ids, long version)
     {
         _underWay.UnionWith(ids);
         _progress.Begin(topic.Id);
         var config = LogConfigOf(topic);
-        _files.Create(topic.Name, _image.Version, async () =>
+        _files.Create(topic.Name, version, async () =>
         {
             string? failure = null;
             try
@@ -275,7 +283,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
             }
             else
             {
-                Update(topic);
+                Update(topic, _image.Version);
             }
         }
     }
@@ -341,7 +349,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
 
     private LogConfig LogConfigOf(TopicImage topic) => TopicConfigMapping.LogConfigOf(_configs.TopicConfig(_image, topic), topic.IsInternal);
 
-    private void Delete(TopicImage topic)
+    private void Delete(TopicImage topic, long version)
     {
         TopicIdPartition[] ids = [.. Enumerable.Range(0, topic.Partitions.Length).Select(index => new TopicIdPartition(topic.Id, index))];
         foreach (var partition in ids.Select(_partitions.Find).OfType<Partition>())
@@ -357,14 +365,14 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
         // All of them, for some may be created at this moment.
         foreach (var piece in ids.Chunk(PieceLogs))
         {
-            Delete(topic.Name, topic.Id, piece);
+            Delete(topic.Name, topic.Id, piece, version);
         }
     }
 
-    private void Delete(string topic, Guid topicId, TopicIdPartition[] ids)
+    private void Delete(string topic, Guid topicId, TopicIdPartition[] ids, long version)
     {
         _progress.Begin(topicId);
-        _files.Delete(topic, _image.Version, async () =>
+        _files.Delete(topic, version, async () =>
         {
             try
             {

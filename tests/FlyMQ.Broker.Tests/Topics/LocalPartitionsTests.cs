@@ -15,8 +15,8 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace FlyMQ.Broker.Tests.Topics;
 
-/// <summary>What the node does by the clock: it tries again to create logs that it could not, and it forgets silent producers.</summary>
-public sealed class RetriedLogsTests : IAsyncLifetime
+/// <summary>The loop that owns the node's partitions: it follows the metadata, tries again to create logs, and forgets silent producers.</summary>
+public sealed class LocalPartitionsTests : IAsyncLifetime
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("flymq-retried-").FullName;
     private readonly InMemoryMetadataQuorum _metadata = new(1);
@@ -90,6 +90,54 @@ public sealed class RetriedLogsTests : IAsyncLifetime
 
         ErrorCode Append(int partition, int producer, int sequence = 0) =>
             _partitions.Find(new TopicIdPartition(topic, partition))!.Append(new(Batches.OfProducer(producer, sequence, ["a"])), new AppendOptions(1) { Network = IPAddress.Loopback }).Error;
+    }
+
+    /// <summary>A client changed a broker's setting faster than the node could apply it. Memory grew without end, and new topics waited behind all of it.</summary>
+    [Fact]
+    public async Task Changes_that_come_while_the_loop_is_busy_are_applied_as_one()
+    {
+        var replaced = await CreateAsync("replaced");
+        Assert.Null(await FailureOfAsync(replaced));
+        using var release = new ManualResetEventSlim();
+        var isBusy = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _local.LeadershipChanged += (_, _) =>
+        {
+            isBusy.TrySetResult();
+            release.Wait();
+        };
+        var kept = await CreateAsync("kept");
+        List<WeakReference> images = [];
+        Guid successor;
+        try
+        {
+            await isBusy.Task;
+            for (var i = 1; i <= 100; i++)
+            {
+                images.Add(await ConfigureAsync(1000 * i));
+            }
+
+            await _metadata.ProposeAsync(new DeleteTopics(Guid.NewGuid(), [replaced, await CreateAsync("passing")]));
+            successor = await CreateAsync("replaced", partitions: 1);
+            GC.Collect();
+            Assert.InRange(images.Count(image => image.IsAlive), 0, 10);
+        }
+        finally
+        {
+            release.Set();
+        }
+
+        Assert.Null(await FailureOfAsync(successor));
+        Assert.Null(await FailureOfAsync(kept));
+        Assert.Equal(
+            [("kept", kept, 100_000), ("kept", kept, 100_000), ("replaced", successor, 100_000)],
+            _partitions.All.Select(partition => (partition.Topic, partition.Id.TopicId, partition.Rules.MaxMessageBytes)).OrderBy(partition => partition.Topic, StringComparer.Ordinal));
+
+        async Task<WeakReference> ConfigureAsync(int bytes)
+        {
+            await _metadata.ProposeAsync(new AlterConfigs(
+                Guid.NewGuid(), [new ConfigChange(new ConfigResource(ConfigResourceType.Broker, ""), ReplaceAll: false, [new ConfigEntryChange("message.max.bytes", ConfigOperation.Set, $"{bytes}")])]));
+            return new WeakReference(_metadata.Image);
+        }
     }
 
     private async Task<Guid> CreateAsync(string topic, int partitions = 2)
