@@ -184,6 +184,15 @@ internal static class KnownDifferences
             "Kafka leaves it out if the request named the topic."),
     ];
 
+    private static readonly string[] Untested =
+    [
+        "`retention.bytes=0` keeps the last segment. Kafka deletes it.",
+        "A segment with old records and records without a timestamp stays until the append of these is old too. Kafka goes by the old timestamps.",
+        "After DeleteRecords, a search by time finds the first record that is left and fits. Kafka sometimes finds none.",
+        "`__consumer_offsets` takes no further partitions, and no settings that would lose commits. Kafka takes both.",
+        "The number of idempotent producers [has a bound](internals/partitions.md#idempotence). Kafka has none.",
+    ];
+
     public static string ToMarkdown()
     {
         StringBuilder text = new();
@@ -195,6 +204,12 @@ internal static class KnownDifferences
         foreach (var difference in All)
         {
             text.AppendLine($"| {difference.Shown} | {difference.Reason} |");
+        }
+
+        text.AppendLine().AppendLine("Further differences, which that test does not cover:").AppendLine();
+        foreach (var difference in Untested)
+        {
+            text.AppendLine($"- {difference}");
         }
 
         return text.ToString();
