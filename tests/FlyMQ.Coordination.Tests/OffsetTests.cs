@@ -187,6 +187,37 @@ public class OffsetTests
         Assert.Equal([ErrorCode.GroupSubscribedToTopic, ErrorCode.GroupSubscribedToTopic, ErrorCode.None], problems);
     }
 
+    /// <summary>Each deletion made a string of every topic in the subscriptions, which took the shard 45 ms for a request of 40 bytes.</summary>
+    [Fact]
+    public void A_deletion_and_the_upkeep_make_no_objects_of_the_topics_that_a_group_reads()
+    {
+        var scene = new Scene();
+        var a = scene.Client("a").Reads([.. Enumerable.Range(0, 20_000).Select(i => $"t{i}"), "ünknown", new string('n', 300), "orders"]);
+        scene.Settle(a);
+        a.Commit("orders", 0, 5);
+        a.Commit("returns", 0, 5);
+        var problems = new ErrorCode[2];
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        Assert.Equal(ErrorCode.None, scene.Shard.DeleteOffsets("g", [("orders", 0), ("returns", 0)], problems, new Effects(), scene.Context));
+        scene.Shard.Upkeep("g", new Effects(), scene.Context);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 100_000);
+        Assert.Equal([ErrorCode.GroupSubscribedToTopic, ErrorCode.None], problems);
+    }
+
+    [Fact]
+    public void A_subscription_that_breaks_off_in_its_topics_keeps_all_offsets()
+    {
+        var whole = Scene.Subscription("orders");
+        for (var length = 0; length < whole.AsSpan().IndexOf("orders"u8) + "orders".Length; length++)
+        {
+            var scene = new Scene();
+            var a = scene.Client("a");
+            a.Protocols = [("range", whole[..length])];
+            scene.Settle(a);
+            Assert.Equal(ErrorCode.NonEmptyGroup, scene.Decide(effects => scene.Shard.DeleteOffsets("g", [("returns", 0)], new ErrorCode[1], effects, scene.Context)));
+        }
+    }
+
     [Fact]
     public void Topics_of_a_group_are_known_after_it_was_loaded()
     {

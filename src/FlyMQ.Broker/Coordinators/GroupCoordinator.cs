@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Coordination;
@@ -142,7 +143,7 @@ internal sealed class GroupCoordinator : IAsyncDisposable
     /// <param name="failed">Makes the answer from an error of the coordinator.</param>
     /// <param name="context">The request's.</param>
     public ValueTask<T> AskAsync<T>(string groupId, Action<GroupShard, Effects, ShardContext, Action<T>> decide, Func<ErrorCode, T> failed, RequestContext context)
-        => AskAsync(groupId, decide, failed, mayAppend: true, context.MemoryBytes, endsWithClient: true, isForAnswer: true, context.Aborted);
+        => AskAsync(groupId, decide, failed, mayAppend: true, context.MemoryBytes, endsWithClient: true, isForAnswer: true, context.Client.Network, context.Aborted);
 
     /// <summary>
     /// The same for a decision that returns its answer. The client may go without waiting for it, as after a commit. Then the request is decided all the same, unless the shard's log has no room.
@@ -155,15 +156,15 @@ internal sealed class GroupCoordinator : IAsyncDisposable
     /// <param name="isForAnswer">True for a request that is not decided once its client has gone, whatever it waits for.</param>
     public ValueTask<T> AskAsync<T>(
         string groupId, Func<GroupShard, Effects, ShardContext, T> decide, Func<ErrorCode, T> failed, RequestContext context, bool endsWithClient = true, bool isForAnswer = false)
-        => AskAsync(groupId, decide, failed, mayAppend: true, context.MemoryBytes, endsWithClient, isForAnswer, context.Aborted);
+        => AskAsync(groupId, decide, failed, mayAppend: true, context.MemoryBytes, endsWithClient, isForAnswer, context.Client.Network, context.Aborted);
 
     /// <summary>The same for a request that appends nothing. It waits for no room. A heartbeat counts even if its client has gone, any other such request is for the answer alone.</summary>
-    public ValueTask<T> ReadAsync<T>(string groupId, Func<GroupShard, ShardContext, T> read, Func<ErrorCode, T> failed, CancellationToken abandoned, bool isForAnswer = true)
-        => AskAsync(groupId, (shard, _, context) => read(shard, context), failed, mayAppend: false, bytes: 0, endsWithClient: true, isForAnswer, abandoned);
+    public ValueTask<T> ReadAsync<T>(string groupId, Func<GroupShard, ShardContext, T> read, Func<ErrorCode, T> failed, RequestContext request, bool isForAnswer = true)
+        => AskAsync(groupId, (shard, _, context) => read(shard, context), failed, mayAppend: false, bytes: 0, endsWithClient: true, isForAnswer, request.Client.Network, request.Aborted);
 
     private async ValueTask<T> AskAsync<T>(
         string groupId, Action<GroupShard, Effects, ShardContext, Action<T>> decide, Func<ErrorCode, T> failed, bool mayAppend, long bytes, bool endsWithClient,
-        bool isForAnswer, CancellationToken abandoned)
+        bool isForAnswer, IPAddress network, CancellationToken abandoned)
     {
         if (PartitionOf(groupId) is not { } index || !_shards.TryGetValue(index, out var shard))
         {
@@ -173,7 +174,7 @@ internal sealed class GroupCoordinator : IAsyncDisposable
         var answer = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
         var work = new ShardWork<GroupShard>(
             groupId, (s, effects, context) => decide(s, effects, context, ReplyTo(answer)), error => answer.TrySetResult(failed(error)), mayAppend, bytes,
-            endsWithClient ? abandoned : CancellationToken.None, isForAnswer);
+            endsWithClient ? abandoned : CancellationToken.None, isForAnswer) { Network = network };
         // A client may commit, leave its group and go without waiting for the answers.
         await shard.PostAsync(work, isForAnswer || !mayAppend ? abandoned : CancellationToken.None).ConfigureAwait(false);
         return await answer.Task.WaitAsync(abandoned).ConfigureAwait(false);
@@ -184,7 +185,7 @@ internal sealed class GroupCoordinator : IAsyncDisposable
 
     private ValueTask<T> AskAsync<T>(
         string groupId, Func<GroupShard, Effects, ShardContext, T> decide, Func<ErrorCode, T> failed, bool mayAppend, long bytes, bool endsWithClient, bool isForAnswer,
-        CancellationToken abandoned)
+        IPAddress network, CancellationToken abandoned)
         => AskAsync<T>(
             groupId,
             (shard, effects, context, reply) =>
@@ -197,6 +198,7 @@ internal sealed class GroupCoordinator : IAsyncDisposable
             bytes,
             endsWithClient,
             isForAnswer,
+            network,
             abandoned);
 
     /// <summary>
@@ -207,21 +209,21 @@ internal sealed class GroupCoordinator : IAsyncDisposable
     /// <param name="groupOf">The id of the group that a part is about.</param>
     /// <param name="decide">Decides on one group, in the loop that owns the shard.</param>
     /// <param name="failed">Makes the answer for one group from an error of the coordinator.</param>
-    /// <param name="abandoned">The client is gone.</param>
+    /// <param name="request">The request's.</param>
     /// <returns>The answers in the order of the request.</returns>
     public ValueTask<List<TAnswer>> AskEachAsync<TAsked, TAnswer>(
         IEnumerable<TAsked> asked, Func<TAsked, string> groupOf, Func<GroupShard, Effects, TAsked, ShardContext, TAnswer> decide, Func<TAsked, ErrorCode, TAnswer> failed,
-        CancellationToken abandoned)
-        => AskEachAsync(asked, groupOf, decide, failed, mayAppend: true, abandoned);
+        RequestContext request)
+        => AskEachAsync(asked, groupOf, decide, failed, mayAppend: true, request);
 
     /// <summary>The same for a request that appends nothing. It waits for no room.</summary>
     public ValueTask<List<TAnswer>> ReadEachAsync<TAsked, TAnswer>(
-        IEnumerable<TAsked> asked, Func<TAsked, string> groupOf, Func<GroupShard, TAsked, ShardContext, TAnswer> read, Func<TAsked, ErrorCode, TAnswer> failed, CancellationToken abandoned)
-        => AskEachAsync(asked, groupOf, (shard, _, one, context) => read(shard, one, context), failed, mayAppend: false, abandoned);
+        IEnumerable<TAsked> asked, Func<TAsked, string> groupOf, Func<GroupShard, TAsked, ShardContext, TAnswer> read, Func<TAsked, ErrorCode, TAnswer> failed, RequestContext request)
+        => AskEachAsync(asked, groupOf, (shard, _, one, context) => read(shard, one, context), failed, mayAppend: false, request);
 
     private async ValueTask<List<TAnswer>> AskEachAsync<TAsked, TAnswer>(
         IEnumerable<TAsked> asked, Func<TAsked, string> groupOf, Func<GroupShard, Effects, TAsked, ShardContext, TAnswer> decide, Func<TAsked, ErrorCode, TAnswer> failed, bool mayAppend,
-        CancellationToken abandoned)
+        RequestContext request)
     {
         var answers = new List<TAnswer>();
         foreach (var together in asked.Chunk(AskedTogether))
@@ -259,7 +261,8 @@ internal sealed class GroupCoordinator : IAsyncDisposable
                         asked.Sum(i => RequestContext.ElementBytes + (sizeof(char) * groupOf(together[i]).Length)),
                         endsWithClient: true,
                         isForAnswer: true,
-                        abandoned).ConfigureAwait(false);
+                        request.Client.Network,
+                        request.Aborted).ConfigureAwait(false);
                     left = asked[decided..];
                 }
             }

@@ -33,6 +33,9 @@ internal sealed class ShardBacklog<TShard>(ShardBacklogMemory memory)
         return request;
     }
 
+    /// <inheritdoc cref="ShardTurns{TShard}.Charge"/>
+    public void Charge(in ShardWork<TShard> request, TimeSpan time) => _turns.Charge(request, time);
+
     /// <summary>Whether a request about an entry is among them.</summary>
     public bool HasOf(string entry) => _turns.HasOf(entry);
 

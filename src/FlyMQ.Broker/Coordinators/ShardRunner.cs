@@ -549,7 +549,11 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
 
     private void Handle(in ShardWork<TShard> work)
     {
+        var began = _time.GetTimestamp();
         _requests.Handle(_shard, work, Now());
+        var took = _time.GetElapsedTime(began);
+        _turns.Charge(work, took);
+        _backlog.Charge(work, took);
         ArmForDeadlines();
     }
 

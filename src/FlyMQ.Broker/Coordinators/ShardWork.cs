@@ -1,3 +1,4 @@
+using System.Net;
 using FlyMQ.Coordination;
 using FlyMQ.Protocol;
 
@@ -14,6 +15,9 @@ namespace FlyMQ.Broker.Coordinators;
 internal readonly record struct ShardWork<TShard>(
     string? Entry, Action<TShard, Effects, ShardContext> Decide, Action<ErrorCode> Fail, bool MayAppend = true, long Bytes = 0, CancellationToken Abandoned = default, bool IsForAnswer = false)
 {
+    /// <summary>The address whose time the request uses (<see cref="ShardTurns{TShard}"/>). Null for the broker's own work.</summary>
+    public IPAddress? Network { get; init; }
+
     public bool IsAbandoned => Abandoned.IsCancellationRequested;
 
     /// <summary>Whether nobody would notice if it was never decided.</summary>

@@ -173,7 +173,7 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
         }
 
         // A group whose subscriptions fit no record cannot become stable. They may be as large as the memory of all members, so nobody reads them.
-        var subscribed = group.IsEmpty ? [] : group.SubscriptionBytes > context.MaxRecordBytes ? null : group.SubscribedTopics();
+        var subscribed = group.IsEmpty ? [] : group.SubscriptionBytes > context.MaxRecordBytes ? null : group.SubscribedAmong(offsets.Select(offset => offset.Topic));
         if (subscribed is null)
         {
             return ErrorCode.NonEmptyGroup;
@@ -379,7 +379,7 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
         }
 
         // While members come and go it is open what the group reads.
-        var subscribed = group.State == GroupState.Stable ? group.SubscribedTopics() : null;
+        var subscribed = group.State == GroupState.Stable ? group.SubscribedAmong(_offsets.Of(entry).Keys.Select(key => key.Topic)) : null;
         bool IsRead(string topic) => context.NowMs < _expirationBeginsMs || (!group.IsEmpty && subscribed?.Contains(topic) != false);
 
         effects.MaySplit = true;

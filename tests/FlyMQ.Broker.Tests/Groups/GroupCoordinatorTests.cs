@@ -44,7 +44,7 @@ public sealed class GroupCoordinatorTests
                 return (group, shard.DeleteGroup(group, effects));
             },
             (group, error) => (group, error),
-            CancellationToken.None);
+            Context(0));
         Assert.Equal(groups.Select(group => (group, ErrorCode.None)), deleted);
         Assert.Equal(2, await other!);
         Assert.Empty((await coordinator.ListAsync(CancellationToken.None)).Groups);
@@ -291,14 +291,14 @@ public sealed class GroupCoordinatorTests
     private static RequestContext Context(short version, CancellationToken aborted = default) =>
         new(new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), version, "client", aborted);
 
-    internal static async Task<GroupCoordinator> LeadAsync(ShardScene scene, InMemoryMetadataQuorum? metadata = null)
+    internal static async Task<GroupCoordinator> LeadAsync(ShardScene scene, InMemoryMetadataQuorum? metadata = null, TimeProvider? time = null)
     {
         metadata ??= new InMemoryMetadataQuorum(1);
         await metadata.ProposeAsync(new RegisterBroker(Guid.NewGuid(), 1, Guid.NewGuid(), [], null, StartFenced: false));
         await metadata.ProposeAsync(new CreateTopics(Guid.NewGuid(), [Topic("__consumer_offsets"), Topic("orders")]));
         scene.Partition.Lead(new LeaderEpoch(1));
         var coordinator = new GroupCoordinator(
-            metadata, scene, new CoordinatorOptions(), new GroupMetrics(new PartitionSet().Traffic), TimeProvider.System, NullLoggerFactory.Instance);
+            metadata, scene, new CoordinatorOptions(), new GroupMetrics(new PartitionSet().Traffic), time ?? TimeProvider.System, NullLoggerFactory.Instance);
         coordinator.OnLeadershipChanged(scene.Partition, leads: true);
         while ((await coordinator.ListAsync(CancellationToken.None)).Error is var error and not ErrorCode.None)
         {

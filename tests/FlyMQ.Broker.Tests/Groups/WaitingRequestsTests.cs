@@ -96,10 +96,10 @@ public sealed class WaitingRequestsTests : IAsyncLifetime
             {
                 // All of these are in the queue when their clients go.
                 asked.Add(new JoinGroupHandler(_coordinator).HandleAsync(Joining("new"), Context(3, gone: gone.Token)).AsTask());
-                asked.Add(_coordinator.ReadAsync("g", (_, _) => Decided("question"), error => error, gone.Token).AsTask());
-                asked.Add(_coordinator.ReadEachAsync(["g"], group => group, (_, _, _) => Decided("questions"), (_, error) => error, gone.Token).AsTask());
-                asked.Add(_coordinator.AskEachAsync(["g"], group => group, (_, _, _, _) => Decided("deletions"), (_, error) => error, gone.Token).AsTask());
-                asked.Add(_coordinator.ReadAsync("g", (_, _) => Decided("heartbeat"), error => error, gone.Token, isForAnswer: false).AsTask());
+                asked.Add(_coordinator.ReadAsync("g", (_, _) => Decided("question"), error => error, Context(3, gone: gone.Token)).AsTask());
+                asked.Add(_coordinator.ReadEachAsync(["g"], group => group, (_, _, _) => Decided("questions"), (_, error) => error, Context(3, gone: gone.Token)).AsTask());
+                asked.Add(_coordinator.AskEachAsync(["g"], group => group, (_, _, _, _) => Decided("deletions"), (_, error) => error, Context(3, gone: gone.Token)).AsTask());
+                asked.Add(_coordinator.ReadAsync("g", (_, _) => Decided("heartbeat"), error => error, Context(3, gone: gone.Token), isForAnswer: false).AsTask());
                 asked.Add(CommitAsync("committed", gone: gone.Token));
                 gone.Cancel();
                 return ErrorCode.None;
@@ -112,7 +112,7 @@ public sealed class WaitingRequestsTests : IAsyncLifetime
         }
 
         // Comes after all of them.
-        Assert.Equal(ErrorCode.None, await _coordinator.ReadAsync("g", (_, _) => Decided("last"), error => error, CancellationToken.None));
+        Assert.Equal(ErrorCode.None, await _coordinator.ReadAsync("g", (_, _) => Decided("last"), error => error, Context(3)));
         Assert.Equal(["heartbeat", "last"], decided);
         Assert.Equal(["committed", "g"], (await _coordinator.ListAsync(CancellationToken.None)).Groups.Select(g => g.GroupId).Order(StringComparer.Ordinal));
 

@@ -21,7 +21,7 @@ internal sealed class DeleteGroupsHandler(GroupCoordinator groups) : IApiHandler
             groupId => groupId,
             (shard, effects, groupId, _) => Result(groupId, shard.DeleteGroup(groupId, effects)),
             Result,
-            context.Aborted).ConfigureAwait(false);
+            context).ConfigureAwait(false);
         return new DeleteGroupsResponse { Results = [.. results, .. asked[false].Select(groupId => Result(groupId, ErrorCode.GroupAuthorizationFailed))] };
     }
 

@@ -39,7 +39,7 @@ internal sealed class DescribeGroupsHandler(GroupCoordinator groups) : IApiHandl
             groupId => groupId,
             (shard, groupId, _) => shard.Describe(groupId) ?? Missing(groupId, context.Version),
             (groupId, error) => new DescribeGroupsResponse.DescribedGroup { GroupId = groupId, ErrorCode = error },
-            context.Aborted).ConfigureAwait(false);
+            context).ConfigureAwait(false);
         if (request.IncludeAuthorizedOperations)
         {
             foreach (var group in described.Where(g => g.ErrorCode == ErrorCode.None))

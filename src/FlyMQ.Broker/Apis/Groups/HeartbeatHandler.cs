@@ -28,7 +28,7 @@ internal sealed class HeartbeatHandler(GroupCoordinator groups) : IApiHandler<He
             request.GroupId,
             (shard, now) => shard.Heartbeat(request.GroupId, request.GenerationId, request.MemberId, request.GroupInstanceId, now),
             static error => error,
-            context.Aborted,
+            context,
             isForAnswer: false).ConfigureAwait(false);
         // As in Kafka: a coordinator that loads has no reason to throw its members out.
         return new HeartbeatResponse { ErrorCode = error == ErrorCode.CoordinatorLoadInProgress ? ErrorCode.None : error };

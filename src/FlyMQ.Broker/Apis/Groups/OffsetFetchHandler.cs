@@ -38,7 +38,7 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
             asked => asked.GroupId,
             (shard, asked, now) => FetchInto(room, shard, asked, context.Version, now),
             Failed,
-            context.Aborted).ConfigureAwait(false);
+            context).ConfigureAwait(false);
         foreach (var (group, asked) in fetched.Zip(wanted[true]))
         {
             Hide(group, isListed: asked.Topics is null, context);
@@ -77,7 +77,7 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
         };
         var fetched = context.May(AclOperation.Describe, Resource.Group(group.GroupId))
             ? await groups.ReadAsync(
-                group.GroupId, (shard, now) => Fetch(shard, group, context.Version, now), error => Failed(group, error), context.Aborted).ConfigureAwait(false)
+                group.GroupId, (shard, now) => Fetch(shard, group, context.Version, now), error => Failed(group, error), context).ConfigureAwait(false)
             : Failed(group, ErrorCode.GroupAuthorizationFailed);
         Hide(fetched, isListed: group.Topics is null, context);
         if (fetched.ErrorCode != ErrorCode.None && context.Version < GroupErrorSince)

@@ -260,31 +260,19 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
                 .MaxBy(g => g.Count())!.Key;
     }
 
-    /// <summary>The size of the subscriptions that <see cref="SubscribedTopics"/> reads. Members that have not agreed on a protocol yet may say more than a record can hold.</summary>
+    /// <summary>The size of the subscriptions that <see cref="SubscribedAmong"/> reads. Members that have not agreed on a protocol yet may say more than a record can hold.</summary>
     public long SubscriptionBytes => Members.Values.Sum(m => (long)SubscriptionOf(m).Length);
 
-    /// <summary>The topics its members read; null when that cannot be told.</summary>
-    public HashSet<string>? SubscribedTopics()
+    /// <summary>Those of some topics that its members read; null when that cannot be told.</summary>
+    public HashSet<string>? SubscribedAmong(IEnumerable<string> topics)
     {
         if (ProtocolType != ConsumerProtocol)
         {
             return null;
         }
 
-        var topics = new HashSet<string>(StringComparer.Ordinal);
-        foreach (var member in Members.Values)
-        {
-            try
-            {
-                topics.UnionWith(VersionPrefixed.Decode<ConsumerProtocolSubscription>(SubscriptionOf(member)).Topics);
-            }
-            catch (MalformedMessageException)
-            {
-                return null;
-            }
-        }
-
-        return topics;
+        var search = new SubscriptionSearch(topics);
+        return Members.Values.All(member => search.TryRead(SubscriptionOf(member))) ? search.Found : null;
     }
 
     /// <summary>
