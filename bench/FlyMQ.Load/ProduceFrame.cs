@@ -55,12 +55,15 @@ internal sealed class ProduceFrame
 
     private static byte[] Batch(Settings settings)
     {
-        using var builder = new RecordBatchBuilder();
+        using var builder = new RecordBatchBuilder { Compression = settings.Compression };
         var value = new byte[settings.RecordBytes];
-        Random.Shared.NextBytes(value);
+        // Seeded, so that every frame of a run has the same size. A codec shrinks the values to a quarter.
+        var random = new Random(1);
+        var randomBytes = settings.Compression == CompressionType.None ? value.Length : value.Length / 4;
         var nowMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         for (var i = 0; i < settings.BatchRecords; i++)
         {
+            random.NextBytes(value.AsSpan(0, randomBytes));
             builder.Append(nowMs, null, value);
         }
 

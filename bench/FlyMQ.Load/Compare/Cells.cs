@@ -1,4 +1,5 @@
 using System.Globalization;
+using FlyMQ.Records;
 
 namespace FlyMQ.Load.Compare;
 
@@ -15,6 +16,7 @@ internal static class Cells
         .. Produce("1kib", "1 KiB", Sustained),
         .. Produce("100b", "100 B", Small),
         new ProduceCell("small", "acks=all, 1 KiB in a request, 16 partitions", true, Sustained with { Partitions = 16, BatchRecords = 1 }),
+        new ProduceCell("lz4", "acks=all, 1 KiB, lz4 to a quarter, 100 partitions", false, Sustained with { Partitions = 100, Compression = CompressionType.Lz4 }),
         new ConsumeCell("consume", "consume again and again what was just written, 1 KiB, 8 partitions", true, Sustained with { Partitions = 8 }),
         new FirstReadCell("first-read", "one consumer reads once what was written at full speed, 1 KiB, 8 partitions", false, Sustained with { Partitions = 8 }),
         new RateCell("rate", "10,000 records/s, 1 KiB, 1 partition, end to end", true, Sustained with { BatchRecords = 10_000 / FixedRate.BatchesPerSecond }),
