@@ -1,4 +1,3 @@
-using FlyMQ.Protocol;
 using FlyMQ.Records;
 
 namespace FlyMQ.Broker.Coordinators;
@@ -13,15 +12,15 @@ internal sealed class FetchStarts(int most = 500_000)
     public const int OffsetsOfTable = 4;
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, Dictionary<Guid, Dictionary<int, Offset>>> _byGroup = new(StringComparer.Ordinal);
-    private int _count;
+    private readonly GroupTopicTable<Dictionary<int, Offset>> _starts = new();
+    private int _offsets;
 
     /// <returns>Null if the broker has not seen it, or not remembered it.</returns>
     public Offset? Of(string group, TopicIdPartition id)
     {
         lock (_gate)
         {
-            return _byGroup.TryGetValue(group, out var topics) && topics.TryGetValue(id.TopicId, out var offsets) && offsets.TryGetValue(id.Partition, out var offset) ? offset : null;
+            return _starts.Find(group, id.TopicId) is { } offsets && offsets.TryGetValue(id.Partition, out var offset) ? offset : null;
         }
     }
 
@@ -29,19 +28,17 @@ internal sealed class FetchStarts(int most = 500_000)
     {
         lock (_gate)
         {
-            var topics = _byGroup.GetValueOrDefault(group);
-            var offsets = topics?.GetValueOrDefault(id.TopicId);
+            var offsets = _starts.Find(group, id.TopicId);
             if (offsets?.ContainsKey(id.Partition) != true)
             {
-                var more = 1 + (topics is null ? OffsetsOfTable : 0) + (offsets is null ? OffsetsOfTable : 0);
-                if (_count + more > most)
+                var tables = _starts.Groups + _starts.Pairs + (_starts.Of(group) is null ? 1 : 0) + (offsets is null ? 1 : 0);
+                if (_offsets + 1 + (tables * OffsetsOfTable) > most)
                 {
                     return;
                 }
 
-                _count += more;
-                topics ??= _byGroup[group] = [];
-                offsets ??= topics[id.TopicId] = [];
+                _offsets++;
+                offsets ??= _starts.GetOrAdd(group, id.TopicId);
             }
 
             offsets[id.Partition] = from;
@@ -52,10 +49,7 @@ internal sealed class FetchStarts(int most = 500_000)
     {
         lock (_gate)
         {
-            if (_byGroup.Remove(group, out var topics))
-            {
-                _count -= OffsetsOfTable + topics.Values.Sum(SizeOf);
-            }
+            _offsets -= _starts.RemoveGroup(group).Sum(offsets => offsets.Count);
         }
     }
 
@@ -63,23 +57,7 @@ internal sealed class FetchStarts(int most = 500_000)
     {
         lock (_gate)
         {
-            foreach (var (group, topics) in _byGroup)
-            {
-                if (!topics.Remove(topicId, out var offsets))
-                {
-                    continue;
-                }
-
-                _count -= SizeOf(offsets);
-                topics.ShrinkIfSparse();
-                if (topics.Count == 0)
-                {
-                    _byGroup.Remove(group);
-                    _count -= OffsetsOfTable;
-                }
-            }
+            _offsets -= _starts.RemoveTopic(topicId).Sum(offsets => offsets.Count);
         }
     }
-
-    private static int SizeOf(Dictionary<int, Offset> offsets) => OffsetsOfTable + offsets.Count;
 }

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 
 namespace FlyMQ.Broker.Coordinators;
@@ -7,26 +6,41 @@ namespace FlyMQ.Broker.Coordinators;
 /// How often each group has committed offsets of each topic since this process started: one for each request and topic. Topics are told by id, so that one
 /// that is created again starts at zero; a group's numbers leave with it. Safe to call from any thread.
 /// </summary>
-internal sealed class GroupCommits
+/// <param name="most">How many pairs of a group and a topic are told apart. A group's commits of further topics are counted together, under the empty id.</param>
+internal sealed class GroupCommits(int most = 200_000)
 {
-    private readonly ConcurrentDictionary<string, ConcurrentDictionary<Guid, StrongBox<long>>> _byGroup = new(StringComparer.Ordinal);
+    private readonly Lock _gate = new();
+    private readonly GroupTopicTable<StrongBox<long>> _commits = new();
 
     public void Count(string group, Guid topicId)
     {
-        var ofGroup = _byGroup.GetOrAdd(group, static _ => new ConcurrentDictionary<Guid, StrongBox<long>>());
-        Interlocked.Increment(ref ofGroup.GetOrAdd(topicId, static _ => new StrongBox<long>()).Value);
+        lock (_gate)
+        {
+            (_commits.Find(group, topicId) ?? _commits.GetOrAdd(group, _commits.Pairs < most ? topicId : Guid.Empty)).Value++;
+        }
     }
 
-    public IReadOnlyList<(Guid TopicId, long Commits)> Of(string group) =>
-        _byGroup.TryGetValue(group, out var ofGroup) ? [.. ofGroup.Select(t => (t.Key, Interlocked.Read(ref t.Value.Value)))] : [];
+    public IReadOnlyList<(Guid TopicId, long Commits)> Of(string group)
+    {
+        lock (_gate)
+        {
+            return _commits.Of(group) is { } topics ? [.. topics.Select(topic => (topic.Key, topic.Value.Value))] : [];
+        }
+    }
 
-    public void ForgetGroup(string group) => _byGroup.TryRemove(group, out _);
+    public void ForgetGroup(string group)
+    {
+        lock (_gate)
+        {
+            _commits.RemoveGroup(group);
+        }
+    }
 
     public void ForgetTopic(Guid topicId)
     {
-        foreach (var ofGroup in _byGroup.Values)
+        lock (_gate)
         {
-            ofGroup.TryRemove(topicId, out _);
+            _commits.RemoveTopic(topicId);
         }
     }
 }

@@ -1,4 +1,3 @@
-using FlyMQ.Protocol;
 using FlyMQ.Records;
 
 namespace FlyMQ.Broker.Coordinators;
@@ -11,25 +10,21 @@ namespace FlyMQ.Broker.Coordinators;
 internal sealed class GroupLosses(int most = 200_000)
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, Dictionary<TopicIdPartition, long>> _byGroup = new(StringComparer.Ordinal);
+    private readonly GroupTopicTable<Dictionary<int, long>> _lost = new();
     private int _count;
 
     public void Count(string group, TopicIdPartition partition, long records)
     {
         lock (_gate)
         {
-            if (!_byGroup.TryGetValue(group, out var lost))
-            {
-                _byGroup.Add(group, lost = []);
-            }
-
-            if (!lost.ContainsKey(partition) && _count >= most)
+            if (_count >= most && _lost.Find(group, partition.TopicId)?.ContainsKey(partition.Partition) != true)
             {
                 partition = default;
             }
 
-            _count += lost.TryAdd(partition, 0) ? 1 : 0;
-            lost[partition] += records;
+            var lost = _lost.GetOrAdd(group, partition.TopicId);
+            _count += lost.TryAdd(partition.Partition, 0) ? 1 : 0;
+            lost[partition.Partition] += records;
         }
     }
 
@@ -37,7 +32,7 @@ internal sealed class GroupLosses(int most = 200_000)
     {
         lock (_gate)
         {
-            return _byGroup.TryGetValue(group, out var lost) ? [.. lost.Select(p => (p.Key, p.Value))] : [];
+            return _lost.Of(group) is { } topics ? [.. topics.SelectMany(topic => topic.Value.Select(lost => (new TopicIdPartition(topic.Key, lost.Key), lost.Value)))] : [];
         }
     }
 
@@ -45,7 +40,7 @@ internal sealed class GroupLosses(int most = 200_000)
     {
         lock (_gate)
         {
-            _count -= _byGroup.Remove(group, out var lost) ? lost.Count : 0;
+            _count -= _lost.RemoveGroup(group).Sum(lost => lost.Count);
         }
     }
 
@@ -53,16 +48,7 @@ internal sealed class GroupLosses(int most = 200_000)
     {
         lock (_gate)
         {
-            foreach (var lost in _byGroup.Values)
-            {
-                foreach (var id in lost.Keys.Where(id => id.TopicId == topicId))
-                {
-                    lost.Remove(id);
-                    _count--;
-                }
-
-                lost.ShrinkIfSparse();
-            }
+            _count -= _lost.RemoveTopic(topicId).Sum(lost => lost.Count);
         }
     }
 }
