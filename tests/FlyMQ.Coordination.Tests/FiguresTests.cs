@@ -1,6 +1,7 @@
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Coordination.Groups.Classic;
 using FlyMQ.Coordination.Offsets;
+using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Groups;
 
@@ -65,6 +66,17 @@ public class FiguresTests
         Assert.Equal(1, scene.Shard.Figures()[0].Rebalances);
         scene.Reload();
         Assert.Equal((1, 0), Figures(scene));
+    }
+
+    /// <summary>A static member that comes back with other topics goes on reading what it was assigned.</summary>
+    [Fact]
+    public void Offsets_of_an_assigned_topic_stay_although_no_subscription_names_it()
+    {
+        var shard = new GroupShard(new GroupOptions(), Guid.NewGuid);
+        shard.Apply(Record("g", "consumer", Assignment(("orders", [0])), Scene.Subscription("payments")), Now, effects: null);
+        var problems = new ErrorCode[3];
+        Assert.Equal(ErrorCode.None, shard.DeleteOffsets("g", [("orders", 0), ("payments", 0), ("returns", 0)], problems, new Effects(), Now));
+        Assert.Equal([ErrorCode.GroupSubscribedToTopic, ErrorCode.GroupSubscribedToTopic, ErrorCode.None], problems);
     }
 
     [Fact]
@@ -336,13 +348,13 @@ public class FiguresTests
         new ConsumerProtocolAssignment { AssignedPartitions = [.. topics.Select(t => new ConsumerProtocolAssignment.TopicPartition { Topic = t.Topic, Partitions = [.. t.Partitions] })] },
         0);
 
-    private static GroupRecord Record(string group, string protocolType, byte[] assignment) => new(group, new Protocol.Messages.Coordinator.GroupMetadataValue
+    private static GroupRecord Record(string group, string protocolType, byte[] assignment, byte[]? subscription = null) => new(group, new Protocol.Messages.Coordinator.GroupMetadataValue
     {
         ProtocolType = protocolType,
         Generation = 1,
         Protocol = "range",
         Leader = "m",
-        Members = [new() { MemberId = "m", ClientId = "client", ClientHost = "/10.0.0.1", SessionTimeout = 1000, Assignment = assignment, Subscription = [] }],
+        Members = [new() { MemberId = "m", ClientId = "client", ClientHost = "/10.0.0.1", SessionTimeout = 1000, Assignment = assignment, Subscription = subscription ?? [] }],
     });
 
     private sealed class Listener(Func<string, GroupCounters> countersOf, Action<IReadOnlyList<AssignedPartition>>? changed = null) : IGroupListener

@@ -272,6 +272,12 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
         }
 
         var search = new SubscriptionSearch(topics);
+        if (State == GroupState.Stable)
+        {
+            // A static member may come back with other topics and no rebalance. It goes on reading what it was assigned.
+            search.Add(Assignments.Partitions.Select(partition => partition.Topic));
+        }
+
         return Members.Values.All(member => search.TryRead(SubscriptionOf(member))) ? search.Found : null;
     }
 

@@ -17,6 +17,9 @@ internal sealed class SubscriptionSearch(IEnumerable<string> topics)
 
     public HashSet<string> Found { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>Counts topics as read that no subscription has to name.</summary>
+    public void Add(IEnumerable<string> read) => Found.UnionWith(read.Where(_wanted.Remove));
+
     /// <returns>False when the bytes are no subscription.</returns>
     public bool TryRead(ReadOnlySpan<byte> subscription)
     {
