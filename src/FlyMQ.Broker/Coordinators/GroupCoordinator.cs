@@ -272,8 +272,9 @@ internal sealed class GroupCoordinator : IAsyncDisposable
     }
 
     /// <summary>Every group of this node.</summary>
-    public async ValueTask<(ErrorCode Error, List<ListGroupsResponse.ListedGroup> Groups)> ListAsync(CancellationToken abandoned)
+    public async ValueTask<(ErrorCode Error, List<ListGroupsResponse.ListedGroup> Groups)> ListAsync(RequestContext request)
     {
+        var abandoned = request.Aborted;
         var groups = new List<ListGroupsResponse.ListedGroup>();
         foreach (var shard in _shards.Values)
         {
@@ -301,7 +302,7 @@ internal sealed class GroupCoordinator : IAsyncDisposable
                     error => answer.TrySetResult(error),
                     MayAppend: false,
                     Abandoned: abandoned,
-                    IsForAnswer: true),
+                    IsForAnswer: true) { Network = request.Client.Network },
                 abandoned).ConfigureAwait(false);
             if (await answer.Task.WaitAsync(abandoned).ConfigureAwait(false) is var failed and not ErrorCode.None)
             {

@@ -463,7 +463,7 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
             }
             else if (_dueLater.Add(entry))
             {
-                _turns.Add(TickOf(entry, now));
+                _turns.AddBehind(TickOf(entry, now));
             }
         }
         while (_due.Count > 0 && !IsAsked && !IsSliceOver);

@@ -4,20 +4,28 @@ using System.Runtime.InteropServices;
 namespace FlyMQ.Broker.Coordinators;
 
 /// <summary>
-/// Requests that wait for their shard. Groups take turns in rounds, so each of the others waits for one request of a group, however many that group has. The requests of a group stay in order. An
-/// address that has had its time in a round waits for the next, because one client can have hundreds of groups with costly requests. Touched by the shard's owner only.
+/// Requests that wait for their shard. Each address has a line for each group, in which its requests stay in order. The lines take turns in rounds, one request at a time. An address that has had
+/// its time in a round waits for the next, because one client can have hundreds of groups with costly requests. Touched by the shard's owner only.
 /// </summary>
 internal sealed class ShardTurns<TShard>
 {
     private static readonly TimeSpan TimeOfAddress = TimeSpan.FromMilliseconds(5);
 
     // The requests about no entry are one group more.
-    private readonly Dictionary<string, Queue<ShardWork<TShard>>> _ofEntry = new(StringComparer.Ordinal);
+    private readonly Dictionary<(string Entry, IPAddress? Network), Line> _lines = [];
 
-    // Each entry that has requests is in one of these three. Those that were put off are first in the next round.
-    private readonly Queue<string> _round = new(), _putOff = new(), _next = new();
+    // Each line is in one of these three. Those that were put off are first in the next round.
+    private readonly Queue<Line> _round = new(), _putOff = new(), _next = new();
 
     private readonly Dictionary<IPAddress, TimeSpan> _usedInRound = [];
+
+    /// <summary>The number of each entry's requests that may change it.</summary>
+    private readonly Dictionary<string, int> _changing = new(StringComparer.Ordinal);
+
+    /// <summary>Work that waits for the requests before it, in whichever lines they are.</summary>
+    private readonly Dictionary<string, Held> _held = new(StringComparer.Ordinal);
+
+    private long _added;
 
     public int Count { get; private set; }
 
@@ -26,17 +34,25 @@ internal sealed class ShardTurns<TShard>
 
     public void Add(in ShardWork<TShard> request)
     {
-        var entry = request.Entry ?? "";
-        if (!_ofEntry.TryGetValue(entry, out var requests))
+        var key = (Entry: request.Entry ?? "", request.Network);
+        if (!_lines.TryGetValue(key, out var line))
         {
-            _ofEntry[entry] = requests = new Queue<ShardWork<TShard>>();
-            _next.Enqueue(entry);
+            _lines[key] = line = new Line(key);
+            _next.Enqueue(line);
         }
 
-        requests.Enqueue(request);
+        line.Requests.Enqueue((request, ++_added));
+        if (!request.OnlyAsks)
+        {
+            CollectionsMarshal.GetValueRefOrAddDefault(_changing, key.Entry, out _)++;
+        }
+
         Count++;
         Bytes += request.Bytes;
     }
+
+    /// <summary>Adds work that comes after all waiting requests that may change its entry. The entry must have such a request (<see cref="HasOf"/>), and no other such work.</summary>
+    public void AddBehind(in ShardWork<TShard> work) => _held.Add(work.Entry!, new Held(work, _added) { Before = _changing[work.Entry!] });
 
     public ShardWork<TShard> Take()
     {
@@ -47,16 +63,15 @@ internal sealed class ShardTurns<TShard>
                 BeginRound();
             }
 
-            var entry = _round.Dequeue();
-            var requests = _ofEntry[entry];
-            if (requests.Peek().Network is { } network && _usedInRound.GetValueOrDefault(network) >= TimeOfAddress)
+            var line = _round.Dequeue();
+            if (line.Key.Network is { } network && _usedInRound.GetValueOrDefault(network) >= TimeOfAddress)
             {
-                _putOff.Enqueue(entry);
+                _putOff.Enqueue(line);
                 continue;
             }
 
-            var request = Take(requests);
-            EndTurn(entry, requests);
+            var request = Take(line);
+            EndTurn(line);
             return request;
         }
     }
@@ -70,30 +85,31 @@ internal sealed class ShardTurns<TShard>
         }
     }
 
-    /// <summary>Whether a request about an entry is among them.</summary>
-    public bool HasOf(string entry) => _ofEntry.ContainsKey(entry);
+    /// <summary>Whether a request is among them that may change an entry. A heartbeat is one.</summary>
+    public bool HasOf(string entry) => _changing.ContainsKey(entry);
 
     /// <summary>Takes out some requests. The others stay in order.</summary>
     public List<ShardWork<TShard>> TakeAll(Func<ShardWork<TShard>, bool> which)
     {
         var taken = new List<ShardWork<TShard>>();
         BeginRound();
-        while (_round.TryDequeue(out var entry))
+        while (_round.TryDequeue(out var line))
         {
-            var requests = _ofEntry[entry];
-            for (var left = requests.Count; left > 0; left--)
+            var kept = new List<(ShardWork<TShard>, long)>();
+            while (line.Requests.TryPeek(out var first))
             {
-                if (which(requests.Peek()))
+                if (which(first.Request))
                 {
-                    taken.Add(Take(requests));
+                    taken.Add(Take(line));
                 }
                 else
                 {
-                    requests.Enqueue(requests.Dequeue());
+                    kept.Add(line.Requests.Dequeue());
                 }
             }
 
-            EndTurn(entry, requests);
+            kept.ForEach(line.Requests.Enqueue);
+            EndTurn(line);
         }
 
         return taken;
@@ -102,29 +118,61 @@ internal sealed class ShardTurns<TShard>
     private void BeginRound()
     {
         _usedInRound.Clear();
-        while (_putOff.TryDequeue(out var entry) || _next.TryDequeue(out entry))
+        while (_putOff.TryDequeue(out var line) || _next.TryDequeue(out line))
         {
-            _round.Enqueue(entry);
+            _round.Enqueue(line);
         }
     }
 
-    private ShardWork<TShard> Take(Queue<ShardWork<TShard>> requests)
+    private ShardWork<TShard> Take(Line line)
     {
-        var request = requests.Dequeue();
+        var (request, number) = line.Requests.Dequeue();
         Count--;
         Bytes -= request.Bytes;
+        if (request.OnlyAsks)
+        {
+            return request;
+        }
+
+        var entry = line.Key.Entry;
+        if (--_changing[entry] == 0)
+        {
+            _changing.Remove(entry);
+        }
+
+        if (_held.TryGetValue(entry, out var held) && number <= held.After && --held.Before == 0)
+        {
+            _held.Remove(entry);
+            Add(held.Work);
+        }
+
         return request;
     }
 
-    private void EndTurn(string entry, Queue<ShardWork<TShard>> requests)
+    private void EndTurn(Line line)
     {
-        if (requests.Count > 0)
+        if (line.Requests.Count > 0)
         {
-            _next.Enqueue(entry);
+            _next.Enqueue(line);
         }
         else
         {
-            _ofEntry.Remove(entry);
+            _lines.Remove(line.Key);
         }
+    }
+
+    private sealed class Line((string Entry, IPAddress? Network) key)
+    {
+        public (string Entry, IPAddress? Network) Key => key;
+
+        public Queue<(ShardWork<TShard> Request, long Number)> Requests { get; } = new();
+    }
+
+    /// <param name="Work">The work that waits.</param>
+    /// <param name="After">The number of the last request that came before it.</param>
+    private sealed record Held(ShardWork<TShard> Work, long After)
+    {
+        /// <summary>How many requests it still waits for.</summary>
+        public int Before { get; set; }
     }
 }

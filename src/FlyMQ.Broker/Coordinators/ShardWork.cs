@@ -18,6 +18,9 @@ internal readonly record struct ShardWork<TShard>(
     /// <summary>The address whose time the request uses (<see cref="ShardTurns{TShard}"/>). Null for the broker's own work.</summary>
     public IPAddress? Network { get; init; }
 
+    /// <summary>True for a question, such as a description or the committed offsets. It changes nothing.</summary>
+    public bool OnlyAsks => IsForAnswer && !MayAppend;
+
     public bool IsAbandoned => Abandoned.IsCancellationRequested;
 
     /// <summary>Whether nobody would notice if it was never decided.</summary>

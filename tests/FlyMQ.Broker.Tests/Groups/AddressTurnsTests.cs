@@ -48,29 +48,30 @@ public sealed class AddressTurnsTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Every_request_is_taken_once_and_those_of_a_group_stay_in_order(int seed)
+    public void Every_request_is_taken_once_and_those_of_a_group_and_an_address_stay_in_order(int seed)
     {
         var random = new Random(seed);
         var turns = new ShardTurns<object>();
-        var waiting = Enumerable.Range(0, 30).ToDictionary(i => $"g{i}", _ => new List<long>());
+        var lines = Enumerable.Range(0, 10).SelectMany(i => new[] { Hostile, Honest, null }.Select(network => (Entry: (string?)$"g{i}", Network: network))).ToArray();
+        var waiting = lines.ToDictionary(line => line, _ => new List<long>());
         for (var number = 0; number < 20_000 || turns.Count > 0; number++)
         {
             if (number < 20_000 && (turns.Count == 0 || random.Next(100) < 52))
             {
-                var group = $"g{random.Next(waiting.Count)}";
-                waiting[group].Add(number);
-                turns.Add(new ShardWork<object>(group, static (_, _, _) => { }, static _ => { }, Bytes: number) { Network = random.GetItems([Hostile, Honest, null], 1)[0] });
+                var line = lines[random.Next(lines.Length)];
+                waiting[line].Add(number);
+                turns.Add(Work(line.Entry!, line.Network) with { Bytes = number });
             }
             else if (random.Next(200) == 0)
             {
-                Assert.All(turns.TakeAll(request => request.Bytes % 7 == 0), request => Assert.True(waiting[request.Entry!].Remove(request.Bytes)));
+                Assert.All(turns.TakeAll(request => request.Bytes % 7 == 0), request => Assert.True(waiting[(request.Entry, request.Network)].Remove(request.Bytes)));
                 Assert.DoesNotContain(waiting.Values.SelectMany(numbers => numbers), left => left % 7 == 0);
             }
             else
             {
                 var request = turns.Take();
-                Assert.Equal(waiting[request.Entry!][0], request.Bytes);
-                waiting[request.Entry!].RemoveAt(0);
+                Assert.Equal(waiting[(request.Entry, request.Network)][0], request.Bytes);
+                waiting[(request.Entry, request.Network)].RemoveAt(0);
                 turns.Charge(request, TimeSpan.FromMilliseconds(random.Next(8)));
             }
         }
@@ -84,7 +85,7 @@ public sealed class AddressTurnsTests
         var turns = new ShardTurns<object>();
         foreach (var group in "aabbcc")
         {
-            turns.Add(new ShardWork<object>($"{group}", static (_, _, _) => { }, static _ => { }) { Network = Hostile });
+            turns.Add(Work($"{group}", Hostile));
         }
 
         Assert.Equal("abcabc", string.Concat(Enumerable.Range(0, 6).Select(_ =>
@@ -94,6 +95,51 @@ public sealed class AddressTurnsTests
             return request.Entry;
         })));
     }
+
+    /// <summary>Each description of a group waited behind all groups of its client, and the group's own commits behind all of those: 27 seconds.</summary>
+    [Fact]
+    public void An_address_that_is_put_off_holds_up_neither_the_members_of_a_group_that_it_asks_about_nor_its_deadlines()
+    {
+        var turns = new ShardTurns<object>();
+        for (var i = 0; i < 50; i++)
+        {
+            turns.Add(Work($"own-{i}", Hostile));
+            turns.Add(Work("victim", Hostile) with { MayAppend = false, IsForAnswer = true });
+        }
+
+        turns.Add(Work("victim", Honest) with { Bytes = 1 });
+        turns.AddBehind(Work("victim", null) with { Bytes = 2 });
+        Assert.Equal([0, 1, 0, 2], TakeCostly(turns, 4));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_deadline_waits_for_the_heartbeats_of_all_addresses_that_came_before_it(bool oneIsDropped)
+    {
+        var turns = new ShardTurns<object>();
+        turns.Add(Work("other", Hostile) with { Bytes = 1 });
+        turns.Add(Work("g", Hostile) with { Bytes = 2, MayAppend = false });
+        turns.Add(Work("g", Hostile) with { Bytes = 3, MayAppend = false });
+        turns.Add(Work("g", Honest) with { Bytes = 4, MayAppend = false });
+        turns.AddBehind(Work("g", null) with { Bytes = 9 });
+        turns.Add(Work("g", Honest) with { Bytes = 5, MayAppend = false });
+        turns.TakeAll(request => oneIsDropped && request.Bytes == 3);
+        Assert.Equal(oneIsDropped ? [1, 4, 2, 5, 9] : [1, 4, 2, 5, 3, 9], TakeCostly(turns, oneIsDropped ? 5 : 6));
+        Assert.Equal((0, false), (turns.Count, turns.HasOf("g")));
+    }
+
+    private static ShardWork<object> Work(string group, IPAddress? from) => new(group, static (_, _, _) => { }, static _ => { }) { Network = from };
+
+    private static List<long> TakeCostly(ShardTurns<object> turns, int count) =>
+    [
+        .. Enumerable.Range(0, count).Select(_ =>
+        {
+            var request = turns.Take();
+            turns.Charge(request, TimeSpan.FromSeconds(1));
+            return request.Bytes;
+        }),
+    ];
 
     private static RequestContext From(IPAddress address) => new(new ClientInfo(1, "clients", new IPEndPoint(address, 4242)), 0, "client", CancellationToken.None);
 }

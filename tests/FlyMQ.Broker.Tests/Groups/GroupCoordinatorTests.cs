@@ -47,7 +47,7 @@ public sealed class GroupCoordinatorTests
             Context(0));
         Assert.Equal(groups.Select(group => (group, ErrorCode.None)), deleted);
         Assert.Equal(2, await other!);
-        Assert.Empty((await coordinator.ListAsync(CancellationToken.None)).Groups);
+        Assert.Empty((await coordinator.ListAsync(Context(0))).Groups);
 
         async Task<ErrorCode> CommitAsync(string group) => await coordinator.AskAsync(
             group,
@@ -66,7 +66,7 @@ public sealed class GroupCoordinatorTests
         var first = await Join("").Joined;
         var (joined, reason) = Join("");
         // The next answer comes after the shard has decided about the second member.
-        Assert.Single((await coordinator.ListAsync(CancellationToken.None)).Groups);
+        Assert.Single((await coordinator.ListAsync(Context(0))).Groups);
         GC.Collect();
         Assert.Equal((false, false), (reason.IsAlive, joined.IsCompleted));
         await Join(first.MemberId).Joined;
@@ -96,7 +96,7 @@ public sealed class GroupCoordinatorTests
         using var gone = new CancellationTokenSource();
         await joining.HandleAsync(Request(), Context(3));
         var request = Join();
-        Assert.Single((await coordinator.ListAsync(CancellationToken.None)).Groups);
+        Assert.Single((await coordinator.ListAsync(Context(0))).Groups);
         await gone.CancelAsync();
         await Until.TrueAsync(
             () =>
@@ -134,7 +134,7 @@ public sealed class GroupCoordinatorTests
         leader = await JoinAsync(leader.MemberId);
         var (synced, assignment) = Sync(new SyncGroupHandler(coordinator), await follower);
         // The next answer comes after the shard has decided about the follower.
-        Assert.Single((await coordinator.ListAsync(CancellationToken.None)).Groups);
+        Assert.Single((await coordinator.ListAsync(Context(0))).Groups);
         GC.Collect();
         Assert.Equal((false, false), (assignment.IsAlive, synced.IsCompleted));
         var assigned = new SyncGroupRequest.SyncGroupRequestAssignment { MemberId = (await follower).MemberId, Assignment = [1, 2, 3] };
@@ -300,7 +300,7 @@ public sealed class GroupCoordinatorTests
         var coordinator = new GroupCoordinator(
             metadata, scene, new CoordinatorOptions(), new GroupMetrics(new PartitionSet().Traffic), time ?? TimeProvider.System, NullLoggerFactory.Instance);
         coordinator.OnLeadershipChanged(scene.Partition, leads: true);
-        while ((await coordinator.ListAsync(CancellationToken.None)).Error is var error and not ErrorCode.None)
+        while ((await coordinator.ListAsync(Context(0))).Error is var error and not ErrorCode.None)
         {
             Assert.Equal(ErrorCode.CoordinatorLoadInProgress, error);
         }

@@ -42,7 +42,7 @@ public sealed class WaitingRequestsTests : IAsyncLifetime
         Assert.All(await Task.WhenAll([live, .. filling]), error => Assert.Equal(ErrorCode.None, error));
         // Comes after all of them.
         Assert.Equal(ErrorCode.None, await CommitAsync("last"));
-        var groups = (await _coordinator.ListAsync(CancellationToken.None)).Groups;
+        var groups = (await _coordinator.ListAsync(Context(0))).Groups;
         Assert.Equal(["g", "last", "live"], groups.Select(g => g.GroupId).Where(id => id[0] != 'h').Order(StringComparer.Ordinal));
         Assert.Equal("Empty", groups.Single(g => g.GroupId == "g").GroupState);
     }
@@ -114,7 +114,7 @@ public sealed class WaitingRequestsTests : IAsyncLifetime
         // Comes after all of them.
         Assert.Equal(ErrorCode.None, await _coordinator.ReadAsync("g", (_, _) => Decided("last"), error => error, Context(3)));
         Assert.Equal(["heartbeat", "last"], decided);
-        Assert.Equal(["committed", "g"], (await _coordinator.ListAsync(CancellationToken.None)).Groups.Select(g => g.GroupId).Order(StringComparer.Ordinal));
+        Assert.Equal(["committed", "g"], (await _coordinator.ListAsync(Context(0))).Groups.Select(g => g.GroupId).Order(StringComparer.Ordinal));
 
         ErrorCode Decided(string request)
         {
@@ -136,7 +136,7 @@ public sealed class WaitingRequestsTests : IAsyncLifetime
     }
 
     /// <summary>Returns when the shard's owner has taken the earlier requests of groups that have one each.</summary>
-    private async Task SeenAsync() => Assert.Equal(ErrorCode.None, (await _coordinator.ListAsync(CancellationToken.None)).Error);
+    private async Task SeenAsync() => Assert.Equal(ErrorCode.None, (await _coordinator.ListAsync(Context(0))).Error);
 
     private async Task<string> JoinAsync(string group)
     {

@@ -30,7 +30,7 @@ internal sealed class ListGroupsHandler(GroupCoordinator groups) : IApiHandler<L
     private async ValueTask<ListGroupsResponse> ListAsync(ListGroupsRequest request, RequestContext context)
     {
         var (states, types) = (Wanted(request.StatesFilter), Wanted(request.TypesFilter));
-        var (error, all) = await groups.ListAsync(context.Aborted).ConfigureAwait(false);
+        var (error, all) = await groups.ListAsync(context).ConfigureAwait(false);
         var seesAll = context.MayList(AclOperation.Describe, Resource.Cluster);
         return new ListGroupsResponse
         {
