@@ -44,6 +44,11 @@ internal sealed class SerialRoute<TRequest, TResponse>(IApiHandler<TRequest, TRe
     public override ValueTask<StartedRequest> StartAsync(ref WireReader reader, RequestContext context)
     {
         var request = Decode<TRequest, TResponse>(ref reader, context);
+        if (context.Turn?.TryAdmit(context.MemoryBytes) == false)
+        {
+            return default;
+        }
+
         ValueTask<TResponse> handled;
         try
         {

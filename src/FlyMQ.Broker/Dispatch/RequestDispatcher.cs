@@ -82,14 +82,18 @@ internal sealed class RequestDispatcher(ApiRegistry apis, Door door, TimeProvide
                 : throw new CloseConnectionException($"{api.Name} version {header.ApiVersion} is not served here; {api.StableVersions} are.");
         }
 
-        route.Metrics.Count(header.ApiVersion);
+        if (turn is not { IsSecond: true })
+        {
+            route.Metrics.Count(header.ApiVersion);
+        }
+
         var context = new RequestContext(client, header.ApiVersion, header.ClientId, aborted)
         {
             Door = door, Quotas = _quotas, Needs = route.Needs, Metrics = route.Metrics, Bytes = (int)frame.Length, Turn = turn, Clock = time,
         };
         (context.Times.ArrivedAt, context.Times.StartedAt) = (arrivedAt, startedAt);
         var started = route.StartAsync(ref reader, context);
-        return new Dispatched(api, header.ApiVersion, header.CorrelationId, context, started) { NeedsFrame = reader.HasSlices };
+        return new Dispatched(api, header.ApiVersion, header.CorrelationId, context, started) { NeedsFrame = reader.HasSlices || turn is { IsTurnedAway: true } };
     }
 
     // KIP-511: whatever version was asked for, the answer is one that every client can read.
@@ -103,7 +107,7 @@ internal sealed class RequestDispatcher(ApiRegistry apis, Door door, TimeProvide
 /// <param name="Context">Null when no handler was asked.</param>
 internal readonly record struct Dispatched(ApiDescription Api, short Version, int CorrelationId, RequestContext? Context, ValueTask<StartedRequest> Started)
 {
-    /// <summary>The request has records, which are slices of its frame.</summary>
+    /// <summary>The request has records, which are slices of its frame. Or it was turned away, and will be decoded again.</summary>
     public bool NeedsFrame { get; init; }
 }
 

@@ -15,13 +15,33 @@ internal sealed class RequestTurn(IDisposable turn, MemoryBudget? waitingHandler
     private MemoryBudget.Share? _counted;
     private bool _hasEnded;
 
+    /// <summary>The request's line must not stand still. So its handler starts only if its objects can be counted.</summary>
+    public bool NeedsRoom { get; init; }
+
+    /// <summary>The request was turned away in another line, and is decoded for the second time.</summary>
+    public bool IsSecond { get; init; }
+
+    /// <summary><see cref="TryAdmit"/> has failed.</summary>
+    public bool IsTurnedAway { get; private set; }
+
+    /// <summary>Called when the request is decoded.</summary>
+    /// <returns>False when its handler must not start.</returns>
+    public bool TryAdmit(long memoryBytes)
+    {
+        lock (_lock)
+        {
+            IsTurnedAway = NeedsRoom && !TryCount(memoryBytes);
+            return !IsTurnedAway;
+        }
+    }
+
     /// <summary>Gives up the turn if the request's objects can be counted. They stay counted until this is disposed.</summary>
     /// <returns>True when the request has no turn any more.</returns>
     public bool TryEnd(long memoryBytes)
     {
         lock (_lock)
         {
-            if (!_hasEnded && (waitingHandlers is null || (_counted = waitingHandlers.TryHold(memoryBytes, client)) is not null))
+            if (!_hasEnded && TryCount(memoryBytes))
             {
                 _hasEnded = true;
                 turn.Dispose();
@@ -59,4 +79,6 @@ internal sealed class RequestTurn(IDisposable turn, MemoryBudget? waitingHandler
             _counted?.Dispose();
         }
     }
+
+    private bool TryCount(long memoryBytes) => waitingHandlers is null || (_counted ??= waitingHandlers.TryHold(memoryBytes, client)) is not null;
 }

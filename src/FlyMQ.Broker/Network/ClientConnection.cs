@@ -448,33 +448,40 @@ internal sealed class ClientConnection
         // Earlier answers do not wait with it.
         await _answers.FlushIfOwnerAsync().ConfigureAwait(false);
         using var inLine = line.Enter(frame.Length, _client.Network, RequestDispatcher.KeyOf(frame));
-        if (await line.Turns.TryTakeAsync(frame.Length, _client.Network, line.EndsWithClient ? _ending.Token : _givenUp.Token).ConfigureAwait(false) is not { } taken)
+        for (var isSecond = false; ; isSecond = true)
         {
-            _answers.HasGap = true;
-            GiveBack(frame, share);
-            return null;
-        }
+            var turns = isSecond ? line.Uncounted! : line.Turns;
+            if (await turns.TryTakeAsync(frame.Length, _client.Network, line.EndsWithClient ? _ending.Token : _givenUp.Token).ConfigureAwait(false) is not { } taken)
+            {
+                _answers.HasGap = true;
+                GiveBack(frame, share);
+                return null;
+            }
 
-        using var turn = new RequestTurn(taken, line.WaitingHandlers, _client.Network);
-        if (Socket is not null)
-        {
-            // A turn that is free comes at once, on the thread that polls other clients' sockets too.
-            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        }
+            using var turn = new RequestTurn(taken, line.WaitingHandlers, _client.Network) { NeedsRoom = !isSecond && line.Uncounted is not null, IsSecond = isSecond };
+            if (Socket is not null)
+            {
+                // A turn that is free comes at once, on the thread that polls other clients' sockets too.
+                await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            }
 
-        if (line.LeavesMuch)
-        {
-            // The request before this one may have let go of its objects, and wait for minutes until it is answered.
-            _memory.Leftovers.Look();
-        }
+            if (line.LeavesMuch)
+            {
+                // The request before this one may have let go of its objects, and wait for minutes until it is answered.
+                _memory.Leftovers.Look();
+            }
 
-        var dispatched = Dispatch(frame, arrivedAt, share, turn);
-        if (!dispatched.NeedsFrame)
-        {
-            inLine?.Dispose();
-        }
+            var dispatched = Dispatch(frame, arrivedAt, share, turn);
+            if (!dispatched.NeedsFrame)
+            {
+                inLine?.Dispose();
+            }
 
-        return await turn.EndAsync(dispatched).ConfigureAwait(false);
+            if (!turn.IsTurnedAway)
+            {
+                return await turn.EndAsync(dispatched).ConfigureAwait(false);
+            }
+        }
     }
 
     private Dispatched Dispatch(in ReadOnlySequence<byte> frame, long arrivedAt, RequestMemory.Share? share, RequestTurn? turn)

@@ -10,7 +10,8 @@ namespace FlyMQ.Broker.Network;
 /// </summary>
 /// <remarks>
 /// A request keeps its objects while its handler waits, for instance for a shard or the disk. So it gives up its turn then only if a budget has room for them. Otherwise its line stands still until there
-/// is room or it is done. The large requests in such lines have a budget too, because they must not take the memory that produces need.
+/// is room or it is done. A request of up to 512 KiB that finds no room moves to a second line first, so that it holds up only others without room.
+/// The large requests in such lines have a budget too, because they must not take the memory that produces need.
 /// </remarks>
 /// <param name="requestMemoryBytes">The memory of all large requests. The budgets are parts of it.</param>
 internal sealed class RequestTurns(long requestMemoryBytes)
@@ -42,6 +43,7 @@ internal sealed class RequestTurns(long requestMemoryBytes)
 
     // Each API has its own, so that clients who need metadata do not wait behind those who describe everything.
     private readonly Dictionary<ApiKey, (Turns Tiny, Turns Small, Turns Quick)> _ofApi = Enum.GetValues<ApiKey>().ToDictionary(api => api, _ => (new Turns(), new Turns(), new Turns()));
+    private readonly Dictionary<ApiKey, (Turns Small, Turns Quick)> _uncounted = Enum.GetValues<ApiKey>().ToDictionary(api => api, _ => (new Turns(), new Turns()));
     private readonly Turns _slow = new(), _slowWaitingForClients = new(), _slowProduces = new();
     private readonly MemoryBudget _ofWaitingHandlers = new(requestMemoryBytes / 4, takesLargerAlone: false);
     private readonly MemoryBudget _ofQuickLines = new(requestMemoryBytes / 4), _ofSlowLine = new(requestMemoryBytes / 4);
@@ -59,13 +61,14 @@ internal sealed class RequestTurns(long requestMemoryBytes)
         }
 
         var handlers = WaitingForClients.Contains(api) ? null : _ofWaitingHandlers;
+        var (small, quick) = handlers is null ? default : _uncounted[api];
         // A consumer of thousands of partitions may commit and go.
         return requestBytes switch
         {
             <= BlockPool.BlockBytes when WithoutTurns.Contains(api) && (api != ApiKey.Fetch || requestBytes <= NarrowFetchBytes) => null,
             <= TinyBytes => api == ApiKey.OffsetCommit ? null : new Line(turns.Tiny, EndsWithClient: Listings.Contains(api)),
-            <= BlockPool.BlockBytes => new Line(turns.Small, EndsWithClient: api == ApiKey.Fetch || Listings.Contains(api)) { WaitingHandlers = handlers },
-            <= QuickBytes => new Line(turns.Quick, EndsWithClient: api != ApiKey.OffsetCommit) { WaitingHandlers = handlers, Frames = handlers is null ? null : _ofQuickLines },
+            <= BlockPool.BlockBytes => new Line(turns.Small, EndsWithClient: api == ApiKey.Fetch || Listings.Contains(api)) { WaitingHandlers = handlers, Uncounted = small },
+            <= QuickBytes => new Line(turns.Quick, EndsWithClient: api != ApiKey.OffsetCommit) { WaitingHandlers = handlers, Uncounted = quick, Frames = handlers is null ? null : _ofQuickLines },
             _ when handlers is null => new Line(_slowWaitingForClients, EndsWithClient: true) { LeavesMuch = true },
             _ => new Line(_slow, EndsWithClient: true) { WaitingHandlers = handlers, Frames = _ofSlowLine, LeavesMuch = true },
         };
@@ -85,6 +88,9 @@ internal sealed class RequestTurns(long requestMemoryBytes)
     {
         /// <summary>Counts the request's objects while its handler waits. Null if it gives up its turn then without being counted.</summary>
         public MemoryBudget? WaitingHandlers { get; init; }
+
+        /// <summary>Gives the turn to a request whose objects find no room. Null if that request keeps the first turn, because decoding it twice would cost too much.</summary>
+        public Turns? Uncounted { get; init; }
 
         /// <summary>Counts the request's bytes while it waits for its turn. Null if the line never stands still, or the bytes are few.</summary>
         public MemoryBudget? Frames { get; init; }

@@ -87,7 +87,7 @@ public sealed class ReceivingTests : IDisposable
             7, correlationId: 1);
         await SendAsync(large);
 
-        var next = _memory.Turns.LineOf(ApiKey.ListOffsets, large.Length)!.Value.Turns.TakeAsync(large.Length, IPAddress.Loopback, CancellationToken.None).AsTask();
+        var next = _memory.Turns.LineOf(ApiKey.ListOffsets, large.Length)!.Value.Uncounted!.TakeAsync(large.Length, IPAddress.Loopback, CancellationToken.None).AsTask();
         Assert.False(next.IsCompleted);
         _offsets.Answer.SetResult(new ListOffsetsResponse());
         (await next.WaitAsync(Patience)).Dispose();
@@ -110,7 +110,7 @@ public sealed class ReceivingTests : IDisposable
         await SendAsync(request);
 
         var line = _memory.Turns.LineOf(ApiKey.ListGroups, request.Length)!.Value;
-        var next = line.Turns.TakeAsync(request.Length, IPAddress.Loopback, CancellationToken.None).AsTask();
+        var next = (line.Uncounted ?? line.Turns).TakeAsync(request.Length, IPAddress.Loopback, CancellationToken.None).AsTask();
         Assert.Equal(keepsTurn, !next.IsCompleted);
         using (var all = line.WaitingHandlers!.TryHold(_memory.Limit / 4))
         {
@@ -123,6 +123,28 @@ public sealed class ReceivingTests : IDisposable
         Assert.NotNull(line.WaitingHandlers.TryHold(_memory.Limit / 4));
         await _sent.Writer.CompleteAsync();
         await serving.WaitAsync(Patience);
+    }
+
+    /// <summary>One client filled its share with requests that waited for its own group. Then the commits of all other addresses waited for 40 seconds.</summary>
+    [Theory]
+    [InlineData(500)]
+    [InlineData(30_000)]
+    public async Task A_request_without_room_for_its_objects_leaves_the_line_to_others_and_is_handled_once(int names)
+    {
+        var request = Encoded(new ListGroupsRequest { StatesFilter = [.. Enumerable.Repeat("abc", names)] }, 4, correlationId: 1);
+        var line = _memory.Turns.LineOf(ApiKey.ListGroups, request.Length)!.Value;
+        using var earlier = line.WaitingHandlers!.TryHold(_memory.Limit / 4);
+        var serving = Connection().RunAsync();
+        await SendAsync(request);
+
+        var other = line.Turns.TakeAsync(request.Length, IPAddress.IPv6Loopback, CancellationToken.None).AsTask();
+        Assert.True(other.IsCompleted);
+        _groups.Answer.SetResult(new ListGroupsResponse());
+        Frame.ReadResponse<ListGroupsResponse>(await ReceiveAsync(), 4, out var answered);
+        Assert.Equal((1, 1), (answered, _groups.Handled));
+        await _sent.Writer.CompleteAsync();
+        await serving.WaitAsync(Patience);
+        Assert.Equal(0, _memory.Used);
     }
 
     [Fact]
@@ -165,7 +187,7 @@ public sealed class ReceivingTests : IDisposable
         var other = line.WaitingHandlers!.TryHold(_memory.Limit / 4)!;
         var serving = Connection().RunAsync();
         await SendAsync(request);
-        var next = line.Turns.TakeAsync(request.Length, IPAddress.Loopback, CancellationToken.None).AsTask();
+        var next = (line.Uncounted ?? line.Turns).TakeAsync(request.Length, IPAddress.Loopback, CancellationToken.None).AsTask();
         Assert.False(next.IsCompleted);
 
         other.Dispose();
@@ -200,7 +222,7 @@ public sealed class ReceivingTests : IDisposable
         var large = Encoded(new PushTelemetryRequest { Metrics = new byte[300_000] }, 0, correlationId: 1);
         await SendAsync(large);
 
-        var next = _memory.Turns.LineOf(ApiKey.PushTelemetry, large.Length)!.Value.Turns.TakeAsync(large.Length, IPAddress.Loopback, CancellationToken.None).AsTask();
+        var next = _memory.Turns.LineOf(ApiKey.PushTelemetry, large.Length)!.Value.Uncounted!.TakeAsync(large.Length, IPAddress.Loopback, CancellationToken.None).AsTask();
         Assert.False(next.IsCompleted);
         _push.Answer.SetResult(new PushTelemetryResponse());
         (await next.WaitAsync(Patience)).Dispose();
