@@ -39,6 +39,9 @@ public interface ICoordinatorShard
     /// <summary>The whole partition is loaded, and clients may come: sessions begin now.</summary>
     void Loaded(ShardContext context);
 
+    /// <summary>Whether an entry knows a member by this name. Its deadlines wait for the requests of such members.</summary>
+    bool HasMember(string entry, string member) => false;
+
     /// <summary>Entries with a deadline that has passed: each wants a <see cref="Tick"/>.</summary>
     IReadOnlyList<string> Due(ShardContext context);
 

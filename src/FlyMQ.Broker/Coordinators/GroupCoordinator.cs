@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Coordination;
@@ -40,6 +39,9 @@ internal sealed class GroupCoordinator : IAsyncDisposable
 
     /// <summary>The offsets and members after which such a decision ends. The groups that are left are the next question.</summary>
     private const int SizeTogether = 10_000;
+
+    /// <summary>About the memory that any request takes in a shard's queue.</summary>
+    private const int WorkBytes = 1024;
 
     private readonly IMetadataQuorum _metadata;
     private readonly ITailMemory _tails;
@@ -142,8 +144,9 @@ internal sealed class GroupCoordinator : IAsyncDisposable
     /// <param name="decide">Decides, in the loop that owns the shard. Its effects pass the answer to the last parameter.</param>
     /// <param name="failed">Makes the answer from an error of the coordinator.</param>
     /// <param name="context">The request's.</param>
-    public ValueTask<T> AskAsync<T>(string groupId, Action<GroupShard, Effects, ShardContext, Action<T>> decide, Func<ErrorCode, T> failed, RequestContext context)
-        => AskAsync(groupId, decide, failed, mayAppend: true, context.MemoryBytes, endsWithClient: true, isForAnswer: true, context.Client.Network, context.Aborted);
+    /// <param name="member">The id or instance id that the client has named.</param>
+    public ValueTask<T> AskAsync<T>(string groupId, Action<GroupShard, Effects, ShardContext, Action<T>> decide, Func<ErrorCode, T> failed, RequestContext context, string member = "")
+        => AskAsync(groupId, decide, failed, new Terms(context, MayAppend: true, context.MemoryBytes, IsForAnswer: true) { Member = member });
 
     /// <summary>
     /// The same for a decision that returns its answer. The client may go without waiting for it, as after a commit. Then the request is decided all the same, unless the shard's log has no room.
@@ -154,38 +157,45 @@ internal sealed class GroupCoordinator : IAsyncDisposable
     /// <param name="context">The request's.</param>
     /// <param name="endsWithClient">False for a request that is decided in any case.</param>
     /// <param name="isForAnswer">True for a request that is not decided once its client has gone, whatever it waits for.</param>
+    /// <param name="member">The id that the client has named.</param>
     public ValueTask<T> AskAsync<T>(
-        string groupId, Func<GroupShard, Effects, ShardContext, T> decide, Func<ErrorCode, T> failed, RequestContext context, bool endsWithClient = true, bool isForAnswer = false)
-        => AskAsync(groupId, decide, failed, mayAppend: true, context.MemoryBytes, endsWithClient, isForAnswer, context.Client.Network, context.Aborted);
+        string groupId, Func<GroupShard, Effects, ShardContext, T> decide, Func<ErrorCode, T> failed, RequestContext context, bool endsWithClient = true, bool isForAnswer = false, string member = "")
+        => AskAsync(groupId, decide, failed, new Terms(context, MayAppend: true, context.MemoryBytes, isForAnswer) { EndsWithClient = endsWithClient, Member = member });
 
     /// <summary>The same for a request that appends nothing. It waits for no room. A heartbeat counts even if its client has gone, any other such request is for the answer alone.</summary>
-    public ValueTask<T> ReadAsync<T>(string groupId, Func<GroupShard, ShardContext, T> read, Func<ErrorCode, T> failed, RequestContext request, bool isForAnswer = true)
-        => AskAsync(groupId, (shard, _, context) => read(shard, context), failed, mayAppend: false, bytes: 0, endsWithClient: true, isForAnswer, request.Client.Network, request.Aborted);
+    public ValueTask<T> ReadAsync<T>(string groupId, Func<GroupShard, ShardContext, T> read, Func<ErrorCode, T> failed, RequestContext request, bool isForAnswer = true, string member = "")
+        => AskAsync(groupId, (shard, _, context) => read(shard, context), failed, new Terms(request, MayAppend: false, isForAnswer ? 0 : request.MemoryBytes, isForAnswer) { Member = member });
 
-    private async ValueTask<T> AskAsync<T>(
-        string groupId, Action<GroupShard, Effects, ShardContext, Action<T>> decide, Func<ErrorCode, T> failed, bool mayAppend, long bytes, bool endsWithClient,
-        bool isForAnswer, IPAddress network, CancellationToken abandoned)
+    private async ValueTask<T> AskAsync<T>(string groupId, Action<GroupShard, Effects, ShardContext, Action<T>> decide, Func<ErrorCode, T> failed, Terms terms)
     {
         if (PartitionOf(groupId) is not { } index || !_shards.TryGetValue(index, out var shard))
         {
             return failed(ErrorCode.NotCoordinator);
         }
 
-        var answer = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var work = new ShardWork<GroupShard>(
-            groupId, (s, effects, context) => decide(s, effects, context, ReplyTo(answer)), error => answer.TrySetResult(failed(error)), mayAppend, bytes,
-            endsWithClient ? abandoned : CancellationToken.None, isForAnswer) { Network = network };
-        // A client may commit, leave its group and go without waiting for the answers.
-        await shard.PostAsync(work, isForAnswer || !mayAppend ? abandoned : CancellationToken.None).ConfigureAwait(false);
-        return await answer.Task.WaitAsync(abandoned).ConfigureAwait(false);
+        var (question, abandoned) = (new Question<T>(decide, failed), terms.Request.Aborted);
+        // The queue keeps both names, whatever else the question lets go of.
+        var bytes = terms.Bytes + WorkBytes + (sizeof(char) * (groupId.Length + terms.Member.Length));
+        var work = new ShardWork<GroupShard>(groupId, question.Decide, question.Fail, terms.MayAppend, bytes, terms.EndsWithClient ? abandoned : CancellationToken.None, terms.IsForAnswer)
+        {
+            Network = terms.Request.Client.Network, Member = terms.Member,
+        };
+        try
+        {
+            // A client may commit, leave its group and go without waiting for the answers.
+            await shard.PostAsync(work, terms.IsForAnswer || !terms.MayAppend ? abandoned : CancellationToken.None).ConfigureAwait(false);
+            return await question.Answer.WaitAsync(abandoned).ConfigureAwait(false);
+        }
+        finally
+        {
+            if (terms.IsForAnswer)
+            {
+                question.Drop();
+            }
+        }
     }
 
-    // A method of its own, so that the closure holds nothing else. A member keeps it until its rebalance ends, also when its client has gone.
-    private static Action<T> ReplyTo<T>(TaskCompletionSource<T> answer) => result => answer.TrySetResult(result);
-
-    private ValueTask<T> AskAsync<T>(
-        string groupId, Func<GroupShard, Effects, ShardContext, T> decide, Func<ErrorCode, T> failed, bool mayAppend, long bytes, bool endsWithClient, bool isForAnswer,
-        IPAddress network, CancellationToken abandoned)
+    private ValueTask<T> AskAsync<T>(string groupId, Func<GroupShard, Effects, ShardContext, T> decide, Func<ErrorCode, T> failed, Terms terms)
         => AskAsync<T>(
             groupId,
             (shard, effects, context, reply) =>
@@ -194,12 +204,7 @@ internal sealed class GroupCoordinator : IAsyncDisposable
                 effects.Answer(() => reply(result), error => reply(failed(error)));
             },
             failed,
-            mayAppend,
-            bytes,
-            endsWithClient,
-            isForAnswer,
-            network,
-            abandoned);
+            terms);
 
     /// <summary>
     /// Lets the shards decide a request that names many groups. A shard decides on many of its groups at once: a question for each would be seconds of work for a million names, and most of a
@@ -257,12 +262,7 @@ internal sealed class GroupCoordinator : IAsyncDisposable
                             Array.ForEach(asked, i => answered[i] = failed(together[i], error));
                             return asked.Length;
                         },
-                        mayAppend,
-                        asked.Sum(i => RequestContext.ElementBytes + (sizeof(char) * groupOf(together[i]).Length)),
-                        endsWithClient: true,
-                        isForAnswer: true,
-                        request.Client.Network,
-                        request.Aborted).ConfigureAwait(false);
+                        new Terms(request, mayAppend, asked.Sum(i => RequestContext.ElementBytes + (sizeof(char) * groupOf(together[i]).Length)), IsForAnswer: true)).ConfigureAwait(false);
                     left = asked[decided..];
                 }
             }
@@ -375,5 +375,38 @@ internal sealed class GroupCoordinator : IAsyncDisposable
         public Guid? IdOf(string topic) => metadata.Image.TopicOrNull(topic)?.Id;
 
         public int PartitionsOf(string topic) => metadata.Image.TopicOrNull(topic)?.Partitions.Length ?? 0;
+    }
+
+    /// <summary>How a request waits at its shard (<see cref="ShardWork{TShard}"/>).</summary>
+    private readonly record struct Terms(RequestContext Request, bool MayAppend, long Bytes, bool IsForAnswer)
+    {
+        public bool EndsWithClient { get; init; } = true;
+
+        public string Member { get; init; } = "";
+    }
+
+    /// <summary>The decision that a shard's queue holds. It can let go of its request, because only the client's connection counts that memory, and the client may go.</summary>
+    private sealed class Question<T>(Action<GroupShard, Effects, ShardContext, Action<T>> decide, Func<ErrorCode, T> failed)
+    {
+        private readonly TaskCompletionSource<T> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private volatile Action<GroupShard, Effects, ShardContext, Action<T>>? _decide = decide;
+        private volatile Func<ErrorCode, T>? _failed = failed;
+
+        public Task<T> Answer => _answer.Task;
+
+        public void Decide(GroupShard shard, Effects effects, ShardContext context) => _decide?.Invoke(shard, effects, context, ReplyTo(_answer));
+
+        public void Fail(ErrorCode error)
+        {
+            if (_failed is { } answerOf)
+            {
+                _answer.TrySetResult(answerOf(error));
+            }
+        }
+
+        public void Drop() => (_decide, _failed) = (null, null);
+
+        // A method of its own, so that the closure holds nothing else. A member keeps it until its rebalance ends, also when its client has gone.
+        private static Action<T> ReplyTo(TaskCompletionSource<T> answer) => result => answer.TrySetResult(result);
     }
 }

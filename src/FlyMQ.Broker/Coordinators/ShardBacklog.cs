@@ -15,28 +15,28 @@ internal sealed class ShardBacklog<TShard>(ShardBacklogMemory memory)
     public int Count => _turns.Count;
 
     /// <returns>False when too much waits already.</returns>
-    public bool TryAdd(in ShardWork<TShard> request)
+    public bool TryAdd(in ShardWork<TShard> request, bool isAwaited)
     {
-        if (Count == MostRequests || !memory.TryTake(request.Bytes))
+        if (Count == MostRequests || !memory.TryTake(request))
         {
             return false;
         }
 
-        _turns.Add(request);
+        _turns.Add(request, isAwaited);
         return true;
     }
 
     public ShardWork<TShard> Take()
     {
         var request = _turns.Take();
-        memory.GiveBack(request.Bytes);
+        memory.GiveBack(request);
         return request;
     }
 
     /// <inheritdoc cref="ShardTurns{TShard}.Charge"/>
     public void Charge(in ShardWork<TShard> request, TimeSpan time) => _turns.Charge(request, time);
 
-    /// <summary>Whether a request about an entry is among them.</summary>
+    /// <inheritdoc cref="ShardTurns{TShard}.HasOf"/>
     public bool HasOf(string entry) => _turns.HasOf(entry);
 
     public void RefuseAll(ErrorCode error)
@@ -52,7 +52,7 @@ internal sealed class ShardBacklog<TShard>(ShardBacklogMemory memory)
     {
         foreach (var request in _turns.TakeAll(static request => request.IsAbandoned))
         {
-            memory.GiveBack(request.Bytes);
+            memory.GiveBack(request);
             request.Fail(ErrorCode.CoordinatorNotAvailable);
         }
     }

@@ -1,33 +1,65 @@
+using System.Net;
+
 namespace FlyMQ.Broker.Coordinators;
 
 /// <summary>
-/// Limits the memory of requests that wait for their turn, or for room in their shards' logs, of all shards together. They are decoded, so <c>RequestMemory</c> does not count them any more. Safe
-/// to use from any thread.
+/// Limits the memory of requests that wait for their turn, or for room in their shards' logs, of all shards together. They are decoded, so <c>RequestMemory</c> does not count them any more. An
+/// address gets no more once it holds as much as is free. Safe to use from any thread.
 /// </summary>
 internal sealed class ShardBacklogMemory
 {
+    /// <summary>The most that one address holds. All together hold twice as much.</summary>
     public const long Limit = 64 << 20;
 
-    /// <summary>Ordinary commits are no larger. There is as much memory again for them alone, so that large requests do not keep them out.</summary>
+    /// <summary>Ordinary commits are no larger. A quarter of the memory is for them alone, so that large requests do not keep them out.</summary>
     private const long SmallBytes = 64 << 10;
 
+    /// <summary>An address may always hold so much. That is enough for some heartbeats, whose members would be thrown out if they were refused.</summary>
+    private const long SureBytes = 16 << 10;
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<IPAddress, long> _ofAddress = [];
     private long _used;
 
     /// <returns>False when too much waits.</returns>
-    public bool TryTake(long bytes)
+    public bool TryTake<TShard>(in ShardWork<TShard> request)
     {
-        bytes = Counted(bytes);
-        // A heartbeat takes nothing, and its member would be thrown out if it was refused.
-        if (bytes == 0 || Interlocked.Add(ref _used, bytes) <= (bytes <= SmallBytes ? 2 * Limit : Limit))
+        var (bytes, address) = (Counted(request.Bytes), request.Network ?? IPAddress.None);
+        if (bytes == 0)
         {
             return true;
         }
 
-        Interlocked.Add(ref _used, -bytes);
-        return false;
+        lock (_gate)
+        {
+            var own = _ofAddress.GetValueOrDefault(address);
+            if (own + bytes > SureBytes && _used + own + bytes > (bytes <= SmallBytes ? 2 * Limit : 3 * Limit / 2))
+            {
+                return false;
+            }
+
+            (_used, _ofAddress[address]) = (_used + bytes, own + bytes);
+            return true;
+        }
     }
 
-    public void GiveBack(long bytes) => Interlocked.Add(ref _used, -Counted(bytes));
+    public void GiveBack<TShard>(in ShardWork<TShard> request)
+    {
+        var (bytes, address) = (Counted(request.Bytes), request.Network ?? IPAddress.None);
+        if (bytes == 0)
+        {
+            return;
+        }
+
+        lock (_gate)
+        {
+            _used -= bytes;
+            if ((_ofAddress[address] -= bytes) == 0)
+            {
+                _ofAddress.Remove(address);
+            }
+        }
+    }
 
     // One request may be larger than the limit, if it is alone.
     private static long Counted(long bytes) => Math.Min(bytes, Limit);

@@ -20,11 +20,8 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
 {
     private const int QueueLength = 10_000;
 
-    /// <summary>
-    /// The requests that may wait for their turns, and their memory, before the owner leaves others in the queue. Clients that wait have one request each. The bounds are for commits whose clients
-    /// have gone.
-    /// </summary>
-    private const int MostWaiting = 100_000, MostWaitingBytes = 64 << 20;
+    /// <summary>The requests that may wait for their turns before the owner leaves others in the queue. <see cref="Asked"/> keeps those of one address below it.</summary>
+    private const int MostWaiting = 100_000;
 
     /// <summary>How often the owner looks for deadlines while a group that is due has requests before it.</summary>
     private const int DuePauseMs = 10;
@@ -70,7 +67,7 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
     /// <summary>Entries with a deadline that has passed.</summary>
     private readonly ShardEntries _due = new();
 
-    /// <summary>Entries that are due after the requests that they had waiting at that time.</summary>
+    /// <summary>Entries that are due after the requests that they had waiting at that time. Each has a tick among the turns, also across a load.</summary>
     private readonly HashSet<string> _dueLater = new(StringComparer.Ordinal);
 
     /// <summary>Entries that want their upkeep.</summary>
@@ -156,7 +153,7 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
             return;
         }
 
-        if (!Asked.TryTake(work.Bytes))
+        if (!Asked.TryTake(work))
         {
             work.Fail(ErrorCode.CoordinatorNotAvailable);
             return;
@@ -176,7 +173,7 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
         {
             if (!isQueued)
             {
-                Asked.GiveBack(work.Bytes);
+                Asked.GiveBack(work);
             }
         }
     }
@@ -208,7 +205,7 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
             _sliceBeganAt = _time.GetTimestamp();
             while (TryTake(out var work))
             {
-                Asked.GiveBack(work.Bytes);
+                Asked.GiveBack(work);
                 await ServeAsync(work).ConfigureAwait(false);
                 await GiveWayAsync().ConfigureAwait(false);
             }
@@ -242,15 +239,15 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
     /// <summary>Has all requests of the queue wait for their groups' turns.</summary>
     private void TakeIn()
     {
-        while ((_turns.Count == 0 || (_turns.Count < MostWaiting && _turns.Bytes < MostWaitingBytes)) && _queue.Reader.TryRead(out var work))
+        while (_turns.Count < MostWaiting && _queue.Reader.TryRead(out var work))
         {
-            _turns.Add(work);
+            _turns.Add(work, IsAwaited(work));
             if (_turns.Count >= _dropsAt)
             {
                 // Clients may come and go faster than their groups have turns.
                 foreach (var request in _turns.TakeAll(static request => request.IsForNobody))
                 {
-                    Asked.GiveBack(request.Bytes);
+                    Asked.GiveBack(request);
                     request.Fail(ErrorCode.CoordinatorNotAvailable);
                 }
 
@@ -258,6 +255,9 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
             }
         }
     }
+
+    /// <summary>Whether the deadlines of the request's entry wait for it. A stranger's request must not hold them up.</summary>
+    private bool IsAwaited(in ShardWork<TShard> work) => work.Entry is { } entry && (work.Member is not { } member || (_loaded && _shard.HasMember(entry, member)));
 
     /// <summary>Whether a request waits for the owner.</summary>
     private bool IsAsked => _turns.Count > 0 || _queue.Reader.Count > 0;
@@ -287,7 +287,7 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
             }
             else if (work.MayAppend && (_backlog.Count > 0 || !HasRoom()))
             {
-                if (!_backlog.TryAdd(work))
+                if (!_backlog.TryAdd(work, IsAwaited(work)))
                 {
                     work.Fail(ErrorCode.CoordinatorNotAvailable);
                 }
@@ -325,7 +325,6 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
         var began = _time.GetTimestamp();
         _shard = _newShard();
         _due.Clear();
-        _dueLater.Clear();
         _upkeep.Clear();
         await _compaction.StopAsync(Closing).ConfigureAwait(false);
         var records = await LoadInTurnAsync().ConfigureAwait(false);
@@ -481,7 +480,7 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
                 shard.Tick(entry, effects, then);
             }
         },
-        static _ => { },
+        _ => _dueLater.Remove(entry),
         MayAppend: false);
 
     private void WorkOffUpkeep()

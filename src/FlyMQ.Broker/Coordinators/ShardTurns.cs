@@ -19,8 +19,8 @@ internal sealed class ShardTurns<TShard>
 
     private readonly Dictionary<IPAddress, TimeSpan> _usedInRound = [];
 
-    /// <summary>The number of each entry's requests that may change it.</summary>
-    private readonly Dictionary<string, int> _changing = new(StringComparer.Ordinal);
+    /// <summary>The number of each entry's requests that its deadlines wait for.</summary>
+    private readonly Dictionary<string, int> _awaited = new(StringComparer.Ordinal);
 
     /// <summary>Work that waits for the requests before it, in whichever lines they are.</summary>
     private readonly Dictionary<string, Held> _held = new(StringComparer.Ordinal);
@@ -29,10 +29,7 @@ internal sealed class ShardTurns<TShard>
 
     public int Count { get; private set; }
 
-    /// <summary>The memory of all requests that wait.</summary>
-    public long Bytes { get; private set; }
-
-    public void Add(in ShardWork<TShard> request)
+    public void Add(in ShardWork<TShard> request, bool isAwaited = true)
     {
         var key = (Entry: request.Entry ?? "", request.Network);
         if (!_lines.TryGetValue(key, out var line))
@@ -41,18 +38,17 @@ internal sealed class ShardTurns<TShard>
             _next.Enqueue(line);
         }
 
-        line.Requests.Enqueue((request, ++_added));
-        if (!request.OnlyAsks)
+        line.Requests.Enqueue(new Waiting(request, ++_added, isAwaited));
+        if (isAwaited)
         {
-            CollectionsMarshal.GetValueRefOrAddDefault(_changing, key.Entry, out _)++;
+            CollectionsMarshal.GetValueRefOrAddDefault(_awaited, key.Entry, out _)++;
         }
 
         Count++;
-        Bytes += request.Bytes;
     }
 
-    /// <summary>Adds work that comes after all waiting requests that may change its entry. The entry must have such a request (<see cref="HasOf"/>), and no other such work.</summary>
-    public void AddBehind(in ShardWork<TShard> work) => _held.Add(work.Entry!, new Held(work, _added) { Before = _changing[work.Entry!] });
+    /// <summary>Adds work that comes after all awaited requests of its entry. The entry must have such a request (<see cref="HasOf"/>). Does nothing if such work waits already.</summary>
+    public void AddBehind(in ShardWork<TShard> work) => _held.TryAdd(work.Entry!, new Held(work, _added) { Before = _awaited[work.Entry!] });
 
     public ShardWork<TShard> Take()
     {
@@ -85,8 +81,8 @@ internal sealed class ShardTurns<TShard>
         }
     }
 
-    /// <summary>Whether a request is among them that may change an entry. A heartbeat is one.</summary>
-    public bool HasOf(string entry) => _changing.ContainsKey(entry);
+    /// <summary>Whether a request is among them that an entry's deadlines wait for, such as a member's heartbeat.</summary>
+    public bool HasOf(string entry) => _awaited.ContainsKey(entry);
 
     /// <summary>Takes out some requests. The others stay in order.</summary>
     public List<ShardWork<TShard>> TakeAll(Func<ShardWork<TShard>, bool> which)
@@ -95,7 +91,7 @@ internal sealed class ShardTurns<TShard>
         BeginRound();
         while (_round.TryDequeue(out var line))
         {
-            var kept = new List<(ShardWork<TShard>, long)>();
+            var kept = new List<Waiting>();
             while (line.Requests.TryPeek(out var first))
             {
                 if (which(first.Request))
@@ -126,18 +122,17 @@ internal sealed class ShardTurns<TShard>
 
     private ShardWork<TShard> Take(Line line)
     {
-        var (request, number) = line.Requests.Dequeue();
+        var (request, number, isAwaited) = line.Requests.Dequeue();
         Count--;
-        Bytes -= request.Bytes;
-        if (request.OnlyAsks)
+        if (!isAwaited)
         {
             return request;
         }
 
         var entry = line.Key.Entry;
-        if (--_changing[entry] == 0)
+        if (--_awaited[entry] == 0)
         {
-            _changing.Remove(entry);
+            _awaited.Remove(entry);
         }
 
         if (_held.TryGetValue(entry, out var held) && number <= held.After && --held.Before == 0)
@@ -161,11 +156,13 @@ internal sealed class ShardTurns<TShard>
         }
     }
 
+    private readonly record struct Waiting(ShardWork<TShard> Request, long Number, bool IsAwaited);
+
     private sealed class Line((string Entry, IPAddress? Network) key)
     {
         public (string Entry, IPAddress? Network) Key => key;
 
-        public Queue<(ShardWork<TShard> Request, long Number)> Requests { get; } = new();
+        public Queue<Waiting> Requests { get; } = new();
     }
 
     /// <param name="Work">The work that waits.</param>

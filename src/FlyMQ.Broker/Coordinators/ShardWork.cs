@@ -18,8 +18,8 @@ internal readonly record struct ShardWork<TShard>(
     /// <summary>The address whose time the request uses (<see cref="ShardTurns{TShard}"/>). Null for the broker's own work.</summary>
     public IPAddress? Network { get; init; }
 
-    /// <summary>True for a question, such as a description or the committed offsets. It changes nothing.</summary>
-    public bool OnlyAsks => IsForAnswer && !MayAppend;
+    /// <summary>The member that the request claims to come from, or the empty string. If the entry has it, its deadlines wait for the request. They always do for null.</summary>
+    public string? Member { get; init; }
 
     public bool IsAbandoned => Abandoned.IsCancellationRequested;
 

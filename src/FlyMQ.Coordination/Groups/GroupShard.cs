@@ -145,6 +145,9 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
     /// <summary>The number of offsets and members that a group has: a decision about all of them takes that long.</summary>
     public int SizeOf(string groupId) => _offsets.Of(groupId).Count + (_groups.GetValueOrDefault(groupId)?.Members.Count ?? 0);
 
+    public bool HasMember(string entry, string member) =>
+        _groups.TryGetValue(entry, out var group) && (group.Members.ContainsKey(member) || group.Pending.ContainsKey(member) || group.Instances.ContainsKey(member));
+
     /// <summary>The offsets of a group, to be read during the decision. Null when it has committed nothing.</summary>
     public GroupOffsets? CommittedBy(string groupId) => _offsets.Find(groupId);
 

@@ -1,7 +1,10 @@
 using System.Net;
+using FlyMQ.Broker.Apis.Groups;
 using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol;
+using FlyMQ.Protocol.Messages.Groups;
 using Microsoft.Extensions.Time.Testing;
 
 namespace FlyMQ.Broker.Tests.Groups;
@@ -104,7 +107,7 @@ public sealed class AddressTurnsTests
         for (var i = 0; i < 50; i++)
         {
             turns.Add(Work($"own-{i}", Hostile));
-            turns.Add(Work("victim", Hostile) with { MayAppend = false, IsForAnswer = true });
+            turns.Add(Work("victim", Hostile) with { MayAppend = false, IsForAnswer = true }, isAwaited: false);
         }
 
         turns.Add(Work("victim", Honest) with { Bytes = 1 });
@@ -129,6 +132,94 @@ public sealed class AddressTurnsTests
         Assert.Equal((0, false), (turns.Count, turns.HasOf("g")));
     }
 
+    /// <summary>Commits of made-up members waited in a slow line, and the group's rebalance waited for them.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_session_ends_after_the_waiting_requests_of_members_and_before_those_of_strangers(bool isMember)
+    {
+        var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        await using var scene = new ShardScene(time);
+        await using var coordinator = await GroupCoordinatorTests.LeadAsync(scene, time: time);
+        var join = new JoinGroupRequest
+        {
+            GroupId = "g", MemberId = "", SessionTimeoutMs = 10_000, RebalanceTimeoutMs = 60_000, ProtocolType = "consumer", Protocols = [new() { Name = "range", Metadata = [] }],
+        };
+        var member = (await new JoinGroupHandler(coordinator).HandleAsync(join, From(Honest))).MemberId;
+        List<Task<bool>> seen = [];
+        await coordinator.ReadAsync(
+            "other",
+            (_, _) =>
+            {
+                seen.AddRange(Enumerable.Range(0, 10).Select(_ => coordinator.ReadAsync(
+                    "g", (shard, _) => shard.HasMember("g", member), _ => false, From(Hostile), isForAnswer: false, isMember ? member : "made-up").AsTask()));
+                time.Advance(TimeSpan.FromSeconds(11));
+                return true;
+            },
+            _ => false,
+            From(Honest));
+        Assert.Equal(isMember, (await Task.WhenAll(seen))[^1]);
+    }
+
+    /// <summary>Heartbeats and questions of 64 KB stayed in the queue uncounted when their clients had gone: 1.9 GB in ten seconds.</summary>
+    [Fact]
+    public async Task Heartbeats_of_one_address_have_a_bound_of_memory_that_leaves_room_for_others()
+    {
+        await using var scene = new ShardScene();
+        await using var coordinator = await GroupCoordinatorTests.LeadAsync(scene);
+        List<Task<ErrorCode>> hostile = [], honest = [];
+        await coordinator.ReadAsync(
+            "other",
+            (_, _) =>
+            {
+                hostile.AddRange(Enumerable.Range(0, 3000).Select(_ => Beat(Hostile, 60_000)));
+                honest.AddRange([Beat(Honest, 100), Beat(Honest, 60_000), Beat(Honest, 10 << 20)]);
+                return true;
+            },
+            _ => false,
+            From(Honest));
+        Assert.InRange((await Task.WhenAll(hostile)).Count(error => error == ErrorCode.None) * 60_000L, ShardBacklogMemory.Limit / 2, ShardBacklogMemory.Limit);
+        Assert.All(await Task.WhenAll(honest), error => Assert.Equal(ErrorCode.None, error));
+        Assert.Equal(ErrorCode.None, await Beat(Hostile, 60_000));
+
+        Task<ErrorCode> Beat(IPAddress from, int bytes) => coordinator.ReadAsync("g", (_, _) => ErrorCode.None, error => error, From(from, bytes), isForAnswer: false).AsTask();
+    }
+
+    [Fact]
+    public async Task A_question_whose_client_has_gone_keeps_nothing_of_its_request_in_the_queue()
+    {
+        await using var scene = new ShardScene();
+        await using var coordinator = await GroupCoordinatorTests.LeadAsync(scene);
+        using var goOn = new ManualResetEventSlim();
+        using var gone = new CancellationTokenSource();
+        var busy = coordinator.ReadAsync("g", (_, _) => goOn.Wait(TimeSpan.FromMinutes(1)), _ => false, From(Hostile)).AsTask();
+        try
+        {
+            var request = Ask();
+            await gone.CancelAsync();
+            await Until.TrueAsync(
+                () =>
+                {
+                    GC.Collect();
+                    return Task.FromResult(!request.IsAlive);
+                },
+                "the request to be collected");
+        }
+        finally
+        {
+            goOn.Set();
+        }
+
+        Assert.True(await busy);
+
+        WeakReference Ask()
+        {
+            var names = new string[1000];
+            _ = coordinator.ReadAsync("g", (_, _) => names.Length, _ => names.Length, From(Hostile, gone: gone.Token)).AsTask();
+            return new WeakReference(names);
+        }
+    }
+
     private static ShardWork<object> Work(string group, IPAddress? from) => new(group, static (_, _, _) => { }, static _ => { }) { Network = from };
 
     private static List<long> TakeCostly(ShardTurns<object> turns, int count) =>
@@ -141,5 +232,6 @@ public sealed class AddressTurnsTests
         }),
     ];
 
-    private static RequestContext From(IPAddress address) => new(new ClientInfo(1, "clients", new IPEndPoint(address, 4242)), 0, "client", CancellationToken.None);
+    private static RequestContext From(IPAddress address, int bytes = 0, CancellationToken gone = default) =>
+        new(new ClientInfo(1, "clients", new IPEndPoint(address, 4242)), 0, "client", gone) { Bytes = bytes };
 }

@@ -49,13 +49,13 @@ public sealed class WaitingRequestsTests : IAsyncLifetime
 
     /// <summary>The memory of requests has forgotten them by then, because they are decoded.</summary>
     [Theory]
-    [InlineData(20 << 20, 0)]
-    [InlineData(100, 100_000)]
+    [InlineData(30 << 20, 0)]
+    [InlineData(100, 150_000)]
     public async Task Requests_that_wait_have_a_bound_of_memory_and_those_of_clients_that_have_gone_take_none(int bytes, int elements)
     {
         var filling = await FillAsync();
         using var gone = new CancellationTokenSource();
-        Task<ErrorCode>[] first = [.. Enumerable.Range(0, 3).Select(i => CommitAsync($"gone{i}", bytes, elements, gone.Token))];
+        Task<ErrorCode>[] first = [.. Enumerable.Range(0, 2).Select(i => CommitAsync($"gone{i}", bytes, elements, gone.Token))];
         Assert.Equal(ErrorCode.CoordinatorNotAvailable, await CommitAsync("live", bytes, elements));
         Assert.All(first, commit => Assert.False(commit.IsCompleted));
         await gone.CancelAsync();

@@ -29,7 +29,8 @@ internal sealed class HeartbeatHandler(GroupCoordinator groups) : IApiHandler<He
             (shard, now) => shard.Heartbeat(request.GroupId, request.GenerationId, request.MemberId, request.GroupInstanceId, now),
             static error => error,
             context,
-            isForAnswer: false).ConfigureAwait(false);
+            isForAnswer: false,
+            request.MemberId).ConfigureAwait(false);
         // As in Kafka: a coordinator that loads has no reason to throw its members out.
         return new HeartbeatResponse { ErrorCode = error == ErrorCode.CoordinatorLoadInProgress ? ErrorCode.None : error };
     }

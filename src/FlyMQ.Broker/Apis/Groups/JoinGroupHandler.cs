@@ -47,7 +47,7 @@ internal sealed class JoinGroupHandler(GroupCoordinator groups) : IApiHandler<Jo
         // The member may wait for minutes. Nobody reads its reason (KIP-800) or counts the memory of it.
         request.Reason = null;
         var joined = groups.AskAsync<JoinGroupResponse>(
-            request.GroupId, (shard, effects, now, reply) => shard.Join(join, reply, effects, now), Refused, context);
+            request.GroupId, (shard, effects, now, reply) => shard.Join(join, reply, effects, now), Refused, context, request.GroupInstanceId ?? request.MemberId);
         return await context.WaitAsync(RequestStage.Purgatory, joined).ConfigureAwait(false);
     }
 }

@@ -74,7 +74,8 @@ internal sealed class OffsetCommitHandler(GroupCoordinator groups, IMetadataQuor
             (shard, effects, now) => shard.CommitOffsets(
                 request.GroupId, request.GenerationIdOrMemberEpoch, request.MemberId, request.GroupInstanceId, offsets, problems, effects, now, context.Client.Host),
             static error => error,
-            context);
+            context,
+            member: request.MemberId);
         var error = await context.WaitAsync(RequestStage.FlushWait, committed).ConfigureAwait(false);
         if (error == ErrorCode.GroupIdNotFound && context.Version < GroupNotFoundSince)
         {

@@ -49,7 +49,8 @@ internal sealed class SyncGroupHandler(GroupCoordinator groups) : IApiHandler<Sy
                 assignments = [];
             },
             Refused,
-            context);
+            context,
+            request.MemberId);
         return await context.WaitAsync(RequestStage.Purgatory, synced).ConfigureAwait(false);
     }
 }
