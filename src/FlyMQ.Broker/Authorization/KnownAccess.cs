@@ -24,7 +24,7 @@ internal sealed class KnownAccess(ConnectionMemory? memory)
     /// <summary>About the memory of a decision, without the resource's name.</summary>
     private const int BytesOfDecision = 80;
 
-    private readonly Dictionary<Resource, Decision> _decisions = [];
+    private Dictionary<Resource, Decision> _decisions = [];
     private object? _indexVersion;
     private Principal? _principal;
     private Decision _other;
@@ -74,7 +74,7 @@ internal sealed class KnownAccess(ConnectionMemory? memory)
     /// <summary>Call when the connection has ended.</summary>
     public void Forget()
     {
-        _decisions.Clear();
+        _decisions = [];
         CountDecisions(-_bytesOfDecisions);
         memory?.Add(-(_recorded?.Bytes ?? 0));
         _recorded = null;

@@ -166,16 +166,15 @@ internal sealed class GroupCoordinator : IAsyncDisposable
     public ValueTask<T> ReadAsync<T>(string groupId, Func<GroupShard, ShardContext, T> read, Func<ErrorCode, T> failed, RequestContext request, bool isForAnswer = true, string member = "")
         => AskAsync(groupId, (shard, _, context) => read(shard, context), failed, new Terms(request, MayAppend: false, isForAnswer ? 0 : request.MemoryBytes, isForAnswer) { Member = member });
 
-    private async ValueTask<T> AskAsync<T>(string groupId, Action<GroupShard, Effects, ShardContext, Action<T>> decide, Func<ErrorCode, T> failed, Terms terms)
-    {
-        if (PartitionOf(groupId) is not { } index || !_shards.TryGetValue(index, out var shard))
-        {
-            return failed(ErrorCode.NotCoordinator);
-        }
+    private ValueTask<T> AskAsync<T>(string groupId, Action<GroupShard, Effects, ShardContext, Action<T>> decide, Func<ErrorCode, T> failed, Terms terms) =>
+        PartitionOf(groupId) is { } index && _shards.TryGetValue(index, out var shard) ? PostAsync(shard, groupId, decide, failed, terms) : ValueTask.FromResult(failed(ErrorCode.NotCoordinator));
 
+    private static async ValueTask<T> PostAsync<T>(
+        ShardRunner<GroupShard> shard, string? groupId, Action<GroupShard, Effects, ShardContext, Action<T>> decide, Func<ErrorCode, T> failed, Terms terms)
+    {
         var (question, abandoned) = (new Question<T>(decide, failed), terms.Request.Aborted);
         // The queue keeps both names, whatever else the question lets go of.
-        var bytes = terms.Bytes + WorkBytes + (sizeof(char) * (groupId.Length + terms.Member.Length));
+        var bytes = terms.Bytes + WorkBytes + (sizeof(char) * ((groupId?.Length ?? 0) + terms.Member.Length));
         var work = new ShardWork<GroupShard>(groupId, question.Decide, question.Fail, terms.MayAppend, bytes, terms.EndsWithClient ? abandoned : CancellationToken.None, terms.IsForAnswer)
         {
             Network = terms.Request.Client.Network, Member = terms.Member,
@@ -274,40 +273,31 @@ internal sealed class GroupCoordinator : IAsyncDisposable
     /// <summary>Every group of this node.</summary>
     public async ValueTask<(ErrorCode Error, List<ListGroupsResponse.ListedGroup> Groups)> ListAsync(RequestContext request)
     {
-        var abandoned = request.Aborted;
         var groups = new List<ListGroupsResponse.ListedGroup>();
         foreach (var shard in _shards.Values)
         {
-            var answer = new TaskCompletionSource<ErrorCode>(TaskCreationOptions.RunContinuationsAsynchronously);
-            await shard.PostAsync(
-                new ShardWork<GroupShard>(
-                    null,
-                    (s, effects, _) =>
-                    {
-                        List<ListGroupsResponse.ListedGroup> listed =
-                        [
-                            .. s.List().Select(g => new ListGroupsResponse.ListedGroup
-                            {
-                                GroupId = g.GroupId, ProtocolType = g.ProtocolType, GroupState = g.State.ToString(), GroupType = "classic",
-                            }),
-                        ];
-                        effects.Answer(
-                            () =>
-                            {
-                                groups.AddRange(listed);
-                                answer.TrySetResult(ErrorCode.None);
-                            },
-                            error => answer.TrySetResult(error));
-                    },
-                    error => answer.TrySetResult(error),
-                    MayAppend: false,
-                    Abandoned: abandoned,
-                    IsForAnswer: true) { Network = request.Client.Network },
-                abandoned).ConfigureAwait(false);
-            if (await answer.Task.WaitAsync(abandoned).ConfigureAwait(false) is var failed and not ErrorCode.None)
+            var (error, listed) = await PostAsync<(ErrorCode, List<ListGroupsResponse.ListedGroup>)>(
+                shard,
+                groupId: null,
+                static (ofShard, effects, _, reply) =>
+                {
+                    List<ListGroupsResponse.ListedGroup> listed =
+                    [
+                        .. ofShard.List().Select(g => new ListGroupsResponse.ListedGroup
+                        {
+                            GroupId = g.GroupId, ProtocolType = g.ProtocolType, GroupState = g.State.ToString(), GroupType = "classic",
+                        }),
+                    ];
+                    effects.Answer(() => reply((ErrorCode.None, listed)), error => reply((error, [])));
+                },
+                static error => (error, []),
+                new Terms(request, MayAppend: false, Bytes: 0, IsForAnswer: true)).ConfigureAwait(false);
+            if (error != ErrorCode.None)
             {
-                return (failed, groups);
+                return (error, groups);
             }
+
+            groups.AddRange(listed);
         }
 
         return (ErrorCode.None, groups);

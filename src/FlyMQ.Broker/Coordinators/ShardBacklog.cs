@@ -8,8 +8,6 @@ namespace FlyMQ.Broker.Coordinators;
 /// <param name="memory">The memory that the backlogs of all shards share.</param>
 internal sealed class ShardBacklog<TShard>(ShardBacklogMemory memory)
 {
-    private const int MostRequests = 10_000;
-
     private readonly ShardTurns<TShard> _turns = new();
 
     public int Count => _turns.Count;
@@ -17,7 +15,7 @@ internal sealed class ShardBacklog<TShard>(ShardBacklogMemory memory)
     /// <returns>False when too much waits already.</returns>
     public bool TryAdd(in ShardWork<TShard> request, bool isAwaited)
     {
-        if (Count == MostRequests || !memory.TryTake(request))
+        if (!memory.TryTake(request))
         {
             return false;
         }

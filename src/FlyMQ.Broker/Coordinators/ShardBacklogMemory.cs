@@ -8,14 +8,17 @@ namespace FlyMQ.Broker.Coordinators;
 /// </summary>
 internal sealed class ShardBacklogMemory
 {
-    /// <summary>The most that one address holds. All together hold twice as much.</summary>
+    /// <summary>The most that one address holds. All together hold twice as much, besides those that hold little.</summary>
     public const long Limit = 64 << 20;
 
     /// <summary>Ordinary commits are no larger. A quarter of the memory is for them alone, so that large requests do not keep them out.</summary>
     private const long SmallBytes = 64 << 10;
 
-    /// <summary>An address may always hold so much. That is enough for some heartbeats, whose members would be thrown out if they were refused.</summary>
+    /// <summary>An address may hold so much, whatever others hold. That is enough for some heartbeats, whose members would be thrown out if they were refused.</summary>
     private const long SureBytes = 16 << 10;
+
+    /// <summary>An address may hold so much while all together hold less than three times the limit. That is a commit of 5,000 partitions.</summary>
+    private const long ModestBytes = 1 << 20;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<IPAddress, long> _ofAddress = [];
@@ -33,7 +36,8 @@ internal sealed class ShardBacklogMemory
         lock (_gate)
         {
             var own = _ofAddress.GetValueOrDefault(address);
-            if (own + bytes > SureBytes && _used + own + bytes > (bytes <= SmallBytes ? 2 * Limit : 3 * Limit / 2))
+            var isModest = own + bytes <= (_used < 3 * Limit ? ModestBytes : SureBytes);
+            if (!isModest && _used + own + bytes > (bytes <= SmallBytes ? 2 * Limit : 3 * Limit / 2))
             {
                 return false;
             }

@@ -579,11 +579,9 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
     private void ArmForDeadlines()
     {
         var deadlineMs = _shard.NextDeadlineMs();
-        // A group whose requests wait for room may have a deadline that has passed. Each look for room finds what is due, too.
-        if (_backlog.Count == 0)
-        {
-            Arm(_dueLater.Count == 0 ? deadlineMs : Math.Max(deadlineMs, NowMs + DuePauseMs));
-        }
+        // A group whose members' requests wait may have a deadline that has passed. Without a pause the owner would do nothing but look at it.
+        var pauseMs = _backlog.Count > 0 ? StoragePauseMs : _dueLater.Count > 0 ? DuePauseMs : 0;
+        Arm(pauseMs == 0 ? deadlineMs : Math.Max(deadlineMs, NowMs + pauseMs));
     }
 
     private void Arm(long deadlineMs)

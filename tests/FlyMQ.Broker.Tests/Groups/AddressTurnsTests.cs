@@ -220,6 +220,26 @@ public sealed class AddressTurnsTests
         }
     }
 
+    /// <summary>A listing had a way of its own into the queue. It was not counted, and kept the groups of all earlier shards when its client had gone.</summary>
+    [Fact]
+    public async Task A_listing_waits_like_any_other_question()
+    {
+        await using var scene = new ShardScene();
+        await using var coordinator = await GroupCoordinatorTests.LeadAsync(scene);
+        Task<(ErrorCode Error, List<ListGroupsResponse.ListedGroup>)> hostile = null!, honest = null!;
+        await coordinator.ReadAsync(
+            "other",
+            (shard, now) =>
+            {
+                _ = coordinator.ReadAsync("g", (_, _) => true, _ => false, From(Hostile, 100 << 20), isForAnswer: false).AsTask();
+                (hostile, honest) = (coordinator.ListAsync(From(Hostile)).AsTask(), coordinator.ListAsync(From(Honest)).AsTask());
+                return true;
+            },
+            _ => false,
+            From(Honest));
+        Assert.Equal((ErrorCode.CoordinatorNotAvailable, ErrorCode.None), ((await hostile).Error, (await honest).Error));
+    }
+
     private static ShardWork<object> Work(string group, IPAddress? from) => new(group, static (_, _, _) => { }, static _ => { }) { Network = from };
 
     private static List<long> TakeCostly(ShardTurns<object> turns, int count) =>

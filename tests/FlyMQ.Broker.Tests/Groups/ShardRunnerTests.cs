@@ -439,6 +439,51 @@ public class ShardRunnerTests
         Assert.Equal(GroupState.Empty, await scene.StateAsync("g"));
     }
 
+    /// <summary>Clients that asked again at once kept the backlog from emptying. The owner then set no timer, and dead members stayed in all groups of the shard.</summary>
+    [Fact]
+    public async Task A_session_ends_while_the_log_has_room_again_and_requests_still_wait()
+    {
+        var time = new FakeTimeProvider();
+        await using var scene = new ShardScene(time) { Settles = false };
+        scene.Lead();
+        await scene.LoadedAsync();
+        var member = await scene.JoinAsync("g", "a", "");
+        Assert.Equal(ErrorCode.None, await scene.SyncAsync(member, [1]));
+        var commits = Fill(scene, commits: 10);
+        var (decided, stateWhileBusy) = (0, new TaskCompletionSource<GroupState>(TaskCreationOptions.RunContinuationsAsynchronously));
+        for (var client = 0; client < 50; client++)
+        {
+            AskAgainAndAgain();
+        }
+
+        await scene.AskAsync("busy", static (_, _, _) => ErrorCode.None, mayAppend: false);
+        scene.Settles = true;
+        await Until.TrueAsync(
+            () =>
+            {
+                time.Advance(TimeSpan.FromMilliseconds(Volatile.Read(ref decided) == 0 ? 100 : 0));
+                return Task.FromResult(stateWhileBusy.Task.IsCompleted);
+            },
+            "the last of the busy requests");
+        Assert.Equal(GroupState.Empty, await stateWhileBusy.Task);
+        await Task.WhenAll(commits);
+
+        void AskAgainAndAgain() => _ = scene.AskAsync("busy", (shard, _, _) =>
+        {
+            time.Advance(TimeSpan.FromMilliseconds(100));
+            if (Interlocked.Increment(ref decided) < 300)
+            {
+                AskAgainAndAgain();
+            }
+            else
+            {
+                stateWhileBusy.TrySetResult(shard.List().Where(group => group.GroupId == "g").Select(group => group.State).SingleOrDefault(GroupState.Empty));
+            }
+
+            return ErrorCode.None;
+        });
+    }
+
     [Fact]
     public async Task Requests_do_not_wait_for_room_on_a_full_disk()
     {

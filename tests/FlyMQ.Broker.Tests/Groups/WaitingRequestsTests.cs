@@ -123,6 +123,59 @@ public sealed class WaitingRequestsTests : IAsyncLifetime
         }
     }
 
+    /// <summary>A commit counted as 2 KB, and kept 90 KB of its connection's tables.</summary>
+    [Fact]
+    public async Task Requests_that_are_decided_after_their_client_has_gone_keep_nothing_of_its_connection()
+    {
+        using var goOn = new ManualResetEventSlim();
+        using var gone = new CancellationTokenSource();
+        var busy = _coordinator.ReadAsync("g", (_, _) => goOn.Wait(2 * Patience), _ => false, Context(0)).AsTask();
+        try
+        {
+            var client = Ask();
+            await gone.CancelAsync();
+            await Until.TrueAsync(
+                () =>
+                {
+                    GC.Collect();
+                    return Task.FromResult(!client.IsAlive);
+                },
+                "the client to be collected");
+        }
+        finally
+        {
+            goOn.Set();
+        }
+
+        Assert.True(await busy);
+        await Until.TrueAsync(async () => (await _coordinator.ListAsync(Context(0))).Groups is [{ GroupId: "g" }], "the commit");
+
+        WeakReference Ask()
+        {
+            var context = Context(3, gone: gone.Token);
+            var commit = new OffsetCommitRequest { GroupId = "g", GenerationIdOrMemberEpoch = -1, MemberId = "", Topics = [new() { Name = "orders", Partitions = [new() { CommittedOffset = 1 }] }] };
+            _ = new OffsetCommitHandler(_coordinator, _metadata, tracing: null).HandleAsync(commit, context).AsTask();
+            _ = new HeartbeatHandler(_coordinator).HandleAsync(new HeartbeatRequest { GroupId = "g", MemberId = "m" }, context).AsTask();
+            _ = new LeaveGroupHandler(_coordinator).HandleAsync(new LeaveGroupRequest { GroupId = "g", Members = [new() { MemberId = "m" }] }, context).AsTask();
+            return new WeakReference(context.Client);
+        }
+    }
+
+    [Fact]
+    public async Task Thousands_of_small_requests_of_one_address_leave_others_a_place_to_wait_for_room()
+    {
+        var filling = await FillAsync();
+        List<Task<ErrorCode>> flood = [.. Enumerable.Range(0, 12_000).Select(_ => Ask(Context(0)))];
+        await SeenAsync();
+        var other = Ask(new RequestContext(new ClientInfo(2, "clients", new IPEndPoint(IPAddress.Parse("10.0.0.2"), 4242)), 0, "client", CancellationToken.None));
+        await SeenAsync();
+        _scene.Settles = true;
+        Assert.Equal(ErrorCode.None, await other);
+        await Task.WhenAll([.. flood, .. filling]);
+
+        Task<ErrorCode> Ask(RequestContext context) => _coordinator.AskAsync($"g{Random.Shared.Next()}", static (_, _, _) => ErrorCode.None, static error => error, context).AsTask();
+    }
+
     private static RequestContext Context(short version, int bytes = 100, int elements = 0, CancellationToken gone = default)
         => new(new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), version, "client", gone) { Bytes = bytes, Elements = elements };
 

@@ -69,10 +69,12 @@ internal sealed class OffsetCommitHandler(GroupCoordinator groups, IMetadataQuor
         }
 
         var problems = new ErrorCode[offsets.Count];
+        // The decision may wait after its client has gone, so it must not hold the context, and through it the connection.
+        var host = context.Client.Host;
         var committed = groups.AskAsync(
             request.GroupId,
             (shard, effects, now) => shard.CommitOffsets(
-                request.GroupId, request.GenerationIdOrMemberEpoch, request.MemberId, request.GroupInstanceId, offsets, problems, effects, now, context.Client.Host),
+                request.GroupId, request.GenerationIdOrMemberEpoch, request.MemberId, request.GroupInstanceId, offsets, problems, effects, now, host),
             static error => error,
             context,
             member: request.MemberId);
