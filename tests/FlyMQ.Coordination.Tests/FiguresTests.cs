@@ -68,6 +68,32 @@ public class FiguresTests
         Assert.Equal((1, 0), Figures(scene));
     }
 
+    /// <summary>Assignments of 32 MiB became 1.4 GB when they were decoded, again at each start.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Decoded_assignments_stay_within_the_memory_of_members(bool isLoaded)
+    {
+        var memory = new GroupMemory(1 << 20);
+        var shard = new GroupShard(new GroupOptions(), Guid.NewGuid, memory);
+        string[] groups = [.. Enumerable.Range(0, 200).Select(i => $"g{i}")];
+        foreach (var group in groups)
+        {
+            shard.Apply(Record(group, "consumer", Assignment(("orders", [.. Enumerable.Range(0, 100)]))), Now, isLoaded ? null : new Effects());
+            _ = isLoaded ? 0 : shard.NextDeadlineMs();
+        }
+
+        if (isLoaded)
+        {
+            Array.ForEach(groups, shard.Prepare);
+            shard.Loaded(Now);
+        }
+
+        shard.NextDeadlineMs();
+        Assert.InRange(memory.Used, memory.Limit / 2, 2 * memory.Limit);
+        Assert.Equal((100, 0), (AssignedOf(shard, groups[0]).Count, AssignedOf(shard, groups[^1]).Count));
+    }
+
     /// <summary>A static member that comes back with other topics goes on reading what it was assigned.</summary>
     [Fact]
     public void Offsets_of_an_assigned_topic_stay_although_no_subscription_names_it()

@@ -188,7 +188,7 @@ public class StaticMemberTests
     }
 
     [Fact]
-    public void A_static_member_has_its_place_until_its_session_ends()
+    public void A_static_member_that_misses_a_rebalance_has_one_more_rebalance_timeout_to_come_back()
     {
         var scene = new Scene();
         var (a, b) = (scene.Client("a"), scene.Static("b"));
@@ -204,15 +204,15 @@ public class StaticMemberTests
             a syncs
               a: gets a#1@2
             """);
-        // A new session began with the generation.
-        for (var passed = 0; passed < 99_000; passed += 9000)
+        // Its session of 100 s began anew with the generation, and would with each later one.
+        for (var passed = 0; passed < 54_000; passed += 9000)
         {
             scene.Pass(9000);
             a.Heartbeat();
         }
 
         Assert.Equal("g Stable", scene.Groups());
-        scene.Pass(1000);
+        scene.Pass(6000);
         Assert.Equal("g PreparingRebalance", scene.Groups());
         Assert.Equal("a", Assert.Single(scene.Shard.Describe("g")!.Members).ClientId);
     }

@@ -304,8 +304,13 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
         }
     }
 
-    // The group keeps what it decodes.
-    public void Prepare(string entry) => _ = _groups[entry].Assigned;
+    public void Prepare(string entry)
+    {
+        // The group keeps what it decodes. That is counted at once, because it decides whether the next group has room.
+        var group = _groups[entry];
+        _ = group.Assigned;
+        NoteMembers(entry, group.Bytes, group.Payer);
+    }
 
     public void Loaded(ShardContext context)
     {
@@ -519,7 +524,7 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
     {
         if (!_groups.TryGetValue(id, out var group))
         {
-            group = new ClassicGroup(id, _listener.CountersOf) { StateSinceMs = context.UnixMs };
+            group = new ClassicGroup(id, _listener.CountersOf, _memory) { StateSinceMs = context.UnixMs };
             _groups.Add(id, group);
         }
 

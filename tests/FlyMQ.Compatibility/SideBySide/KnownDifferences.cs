@@ -192,6 +192,7 @@ internal static class KnownDifferences
         "`__consumer_offsets` takes no further partitions, and no settings that would lose commits. Kafka takes both.",
         "OffsetDelete in a group with a malformed subscription is refused as a whole. Kafka refuses each partition. FlyMQ reads only the topics of a subscription, and Kafka its user data too.",
         "LeaveGroup of a member that has only been given its id starts no rebalance, and a group may choose another member as its leader.",
+        "While a group rebalances, OffsetDelete goes by the subscriptions that the members have now. Kafka goes by those of the last generation.",
         "The number of idempotent producers [has a bound](internals/partitions.md#idempotence). Kafka has none.",
     ];
 

@@ -8,7 +8,9 @@ internal sealed class Assignments
     // A partition is kept here, and each scrape makes a copy.
     private const int PartitionBytes = 32, AttributedBytes = 200;
 
-    public Assignments(IEnumerable<AssignedPartition> assigned)
+    /// <param name="assigned">As the members' assignments have them.</param>
+    /// <param name="hasRoomFor">Whether so many bytes may be kept. A partition takes 4 in an assignment and 232 here. Without room the group works as before, and its metrics say less.</param>
+    public Assignments(IEnumerable<AssignedPartition> assigned, Func<long, bool> hasRoomFor)
     {
         List<AssignedPartition> attributed = [];
         HashSet<(string Topic, int Partition)> partitions = [];
@@ -23,6 +25,8 @@ internal sealed class Assignments
 
         Attributed = attributed.Count > ClassicGroup.MostAttributed ? [] : attributed;
         Partitions = [.. partitions];
+        Attributed = hasRoomFor(Bytes) ? Attributed : [];
+        Partitions = hasRoomFor(Bytes) ? Partitions : [];
     }
 
     /// <summary>Each member's partitions. Empty if there are more than <see cref="ClassicGroup.MostAttributed"/>.</summary>

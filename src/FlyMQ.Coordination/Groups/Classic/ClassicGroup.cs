@@ -7,13 +7,15 @@ using FlyMQ.Protocol.Wire;
 namespace FlyMQ.Coordination.Groups.Classic;
 
 /// <summary>One classic group. Touched by its shard's owner only.</summary>
-internal sealed class ClassicGroup(string id, Func<string, GroupCounters> countersOf)
+internal sealed class ClassicGroup(string id, Func<string, GroupCounters> countersOf, GroupMemory memory)
 {
     /// <summary>How many members offer each protocol.</summary>
     private readonly Dictionary<string, int> _offers = new(StringComparer.Ordinal);
 
     private readonly MemberTotals _totals = new();
     private Assignments? _assignments;
+    // The bytes of the assignments that were decoded last. The memory counts them until the shard takes stock.
+    private long _decodedBytes;
     private ITopicLookup? _topics;
     private long? _rebalanceBeganMs;
     private List<JoinGroupResponse.JoinGroupResponseMember>? _toldToLeader;
@@ -283,11 +285,18 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
 
     /// <summary>
     /// The partitions that each member reads, as the group's leader assigned them. Those that do not exist are left out, and a member has each of the others once, because a client can name a
-    /// quarter of a million in a MiB. Empty if the group is none of consumers, its assignments have an unknown format, or there are more than <see cref="MostAttributed"/>.
+    /// quarter of a million in a MiB. Empty if the group is none of consumers, its assignments have an unknown format, there are more than <see cref="MostAttributed"/>, or memory is short.
     /// </summary>
     public IReadOnlyList<AssignedPartition> Assigned => Assignments.Attributed;
 
-    private Assignments Assignments => _assignments ??= new Assignments(ReadAssigned());
+    private Assignments Assignments => _assignments ??= Decode();
+
+    private Assignments Decode()
+    {
+        var decoded = new Assignments(ReadAssigned(), bytes => memory.HasRoomFor(bytes - _decodedBytes, isKnown: false, Payer));
+        _decodedBytes = decoded.Bytes;
+        return decoded;
+    }
 
     private IEnumerable<AssignedPartition> ReadAssigned()
     {

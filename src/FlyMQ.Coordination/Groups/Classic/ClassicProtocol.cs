@@ -502,9 +502,10 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
         {
             member.IsNew = false;
             member.Seen(context.NowMs);
+            // Also a static member that has not joined, as in Kafka. Otherwise each rebalance would give a dead one a new session, and partitions that nobody reads.
+            group.PendingSync.Add(member.Id);
             if (member.AwaitingJoin is { } reply)
             {
-                group.PendingSync.Add(member.Id);
                 member.AwaitingJoin = null;
                 effects.Answer(reply, Joined(group, member));
             }
