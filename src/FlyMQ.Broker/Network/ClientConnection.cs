@@ -345,7 +345,7 @@ internal sealed class ClientConnection
         if (_time.GetElapsedTime(_turnBegan) > Turn)
         {
             await _answers.FlushIfOwnerAsync().ConfigureAwait(false);
-            await Task.Yield();
+            await _memory.Turns.Busy.YieldAsync(_client.Network);
             _turnBegan = _time.GetTimestamp();
         }
     }
