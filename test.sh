@@ -55,7 +55,8 @@ install_tools() {
 # Not "dotnet build": each call of it leaves two empty folders in /tmp (SDK 10.0.401).
 dotnet msbuild FlyMQ.slnx -restore -p:Configuration=Release -v:quiet -tl:off || { echo "0 passed, 1 failed"; exit 1; }
 
-results=$(mktemp -d)
+results=$(mktemp -d) logs=artifacts/test-logs
+rm -rf "$logs"
 trap 'rm -rf "$results"' EXIT
 run() {
   local name=$1 binary="tests/$1/bin/Release/net10.0/$1" without=() limit=15m
@@ -66,7 +67,17 @@ run() {
   # A run that ended without a summary (a crash) counts as one failure.
   grep -E '^ +[^ ]+ +Total: [0-9]+' "$results/$name.log" > "$results/$name.sum" || echo "$name Total: 1, Errors: 1, Failed: 0, Skipped: 0, Not Run: 0" > "$results/$name.sum"
   echo "== $name: $(sed -E 's/^ +//' "$results/$name.sum")"
-  grep -qE 'Errors: 0, Failed: 0' "$results/$name.sum" || tail -n 300 "$results/$name.log"
+  grep -qE 'Errors: 0, Failed: 0' "$results/$name.sum" && return
+  mkdir -p "$logs" && cp "$results/$name.log" "$logs/"
+  # A crash or a test that hangs leaves no [FAIL] line. The end of the log tells of it.
+  failures 200 "$results/$name.log" | grep '' || tail -n 100 "$results/$name.log"
+  { echo "== Failed in $name (the whole log: $logs/$name.log)"; failures 8 "$results/$name.log" | cut -c 1-400 | head -n 40; } >> "$results/failed"
+}
+# Prints the first $1 lines of each failure in the log $2. xUnit indents what belongs to a test by six spaces and more.
+failures() {
+  awk -v most="$1" '/\[FAIL\]$|^    \[.*(Cleanup Failure|FATAL ERROR)/ { left = most; print; next }
+    /^ ? ? ? ? ?[^ ]/ && !/^[^ ]/ { left = 0 }
+    left > 0 { left--; print }' "$2"
 }
 
 # The quick projects first; the real clients have the machine to themselves, for they are told by what time does to them.
@@ -80,6 +91,8 @@ done
 [ "$mode" = clients ] && export FLYMQ_CLIENTS_TABLE="$PWD/docs/clients.md"
 [ -n "${last:-}" ] && run "$last"
 
+# Failures come once more at the end, for a CI system may keep only the last lines.
+[ ! -e "$results/failed" ] || cat "$results/failed"
 cat "$results"/*.sum | awk '
   { for (i = 1; i < NF; i++) { v = $(i + 1) + 0
       if ($i == "Total:") total += v; if ($i == "Errors:") errors += v; if ($i == "Failed:") failed += v
