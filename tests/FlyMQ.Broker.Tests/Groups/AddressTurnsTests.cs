@@ -3,6 +3,7 @@ using FlyMQ.Broker.Apis.Groups;
 using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Tests.Running;
+using FlyMQ.Metadata;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Groups;
 using Microsoft.Extensions.Time.Testing;
@@ -159,6 +160,57 @@ public sealed class AddressTurnsTests
             _ => false,
             From(Honest));
         Assert.Equal(isMember, (await Task.WhenAll(seen))[^1]);
+    }
+
+    [Theory]
+    [InlineData(ApiKey.Heartbeat)]
+    [InlineData(ApiKey.OffsetCommit)]
+    [InlineData(ApiKey.SyncGroup)]
+    [InlineData(ApiKey.JoinGroup)]
+    public async Task A_member_stays_whose_request_waits_while_its_session_ends(ApiKey api)
+    {
+        var (time, metadata) = (new FakeTimeProvider(DateTimeOffset.UtcNow), new InMemoryMetadataQuorum(1));
+        await using var scene = new ShardScene(time);
+        await using var coordinator = await GroupCoordinatorTests.LeadAsync(scene, metadata, time);
+        var join = new JoinGroupRequest
+        {
+            GroupId = "g", MemberId = "", SessionTimeoutMs = 10_000, RebalanceTimeoutMs = 60_000, ProtocolType = "consumer", Protocols = [new() { Name = "range", Metadata = [] }],
+        };
+        var joined = await new JoinGroupHandler(coordinator).HandleAsync(join, From(Honest));
+        var (member, generation) = (joined.MemberId, joined.GenerationId);
+        Assert.Equal(ErrorCode.None, await AskAsync(ApiKey.SyncGroup));
+        Task<ErrorCode> waiting = null!;
+        await coordinator.ReadAsync(
+            "other",
+            (_, _) =>
+            {
+                waiting = AskAsync(api);
+                time.Advance(TimeSpan.FromSeconds(11));
+                return true;
+            },
+            _ => false,
+            From(Honest));
+        Assert.Equal(ErrorCode.None, await waiting);
+
+        async Task<ErrorCode> AskAsync(ApiKey key)
+        {
+            switch (key)
+            {
+                case ApiKey.Heartbeat:
+                    return (await new HeartbeatHandler(coordinator).HandleAsync(new() { GroupId = "g", MemberId = member, GenerationId = generation }, From(Honest))).ErrorCode;
+                case ApiKey.SyncGroup:
+                    return (await new SyncGroupHandler(coordinator).HandleAsync(new() { GroupId = "g", MemberId = member, GenerationId = generation }, From(Honest))).ErrorCode;
+                case ApiKey.JoinGroup:
+                    join.MemberId = member;
+                    return (await new JoinGroupHandler(coordinator).HandleAsync(join, From(Honest))).ErrorCode;
+                default:
+                    var commit = new OffsetCommitRequest
+                    {
+                        GroupId = "g", MemberId = member, GenerationIdOrMemberEpoch = generation, Topics = [new() { Name = "orders", Partitions = [new() { CommittedOffset = 7 }] }],
+                    };
+                    return (await new OffsetCommitHandler(coordinator, metadata, tracing: null).HandleAsync(commit, From(Honest))).Topics[0].Partitions[0].ErrorCode;
+            }
+        }
     }
 
     /// <summary>Heartbeats and questions of 64 KB stayed in the queue uncounted when their clients had gone: 1.9 GB in ten seconds.</summary>
