@@ -95,14 +95,32 @@ public class FiguresTests
     }
 
     /// <summary>A static member that comes back with other topics goes on reading what it was assigned.</summary>
-    [Fact]
-    public void Offsets_of_an_assigned_topic_stay_although_no_subscription_names_it()
+    [Theory]
+    [InlineData(1 << 20, 0)]
+    [InlineData(1, 0)]
+    [InlineData(1 << 20, 99)]
+    public void Offsets_of_an_assigned_topic_stay_although_no_subscription_names_it(int memoryBytes, byte assignmentVersion)
     {
-        var shard = new GroupShard(new GroupOptions(), Guid.NewGuid);
-        shard.Apply(Record("g", "consumer", Assignment(("orders", [0])), Scene.Subscription("payments")), Now, effects: null);
+        var shard = new GroupShard(new GroupOptions(), Guid.NewGuid, new GroupMemory(memoryBytes));
+        var assignment = Assignment(("returns", []), ("refunds", [1, 2]), ("orders", [0]));
+        assignment[1] = assignmentVersion;
+        shard.Apply(Record("g", "consumer", assignment, Scene.Subscription("payments")), Now, effects: null);
         var problems = new ErrorCode[3];
         Assert.Equal(ErrorCode.None, shard.DeleteOffsets("g", [("orders", 0), ("payments", 0), ("returns", 0)], problems, new Effects(), Now));
         Assert.Equal([ErrorCode.GroupSubscribedToTopic, ErrorCode.GroupSubscribedToTopic, ErrorCode.None], problems);
+    }
+
+    [Fact]
+    public void An_assignment_that_ends_anywhere_is_searched_up_to_there()
+    {
+        var assignment = Assignment(("orders", [0, 1]), ("payments", [2]));
+        var found = Enumerable.Range(0, assignment.Length + 1).Select(length =>
+        {
+            var search = new TopicSearch(["orders", "payments", "returns"]);
+            search.ReadAssignment(assignment.AsSpan(0, length));
+            return string.Join(' ', search.Found.Order(StringComparer.Ordinal));
+        });
+        Assert.Equal(["", "orders", "orders payments"], found.Distinct());
     }
 
     [Fact]

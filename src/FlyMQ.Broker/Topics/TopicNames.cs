@@ -1,9 +1,11 @@
+using FlyMQ.Protocol;
+
 namespace FlyMQ.Broker.Topics;
 
 /// <summary>Kafka's rules for the names of topics.</summary>
 internal static class TopicNames
 {
-    public const int MaxLength = 249;
+    public const int MaxLength = KafkaLimits.LongestTopicName;
     public const string ConsumerOffsets = "__consumer_offsets";
 
     /// <summary>The name of the metadata log in DescribeQuorum. No topic may have it.</summary>

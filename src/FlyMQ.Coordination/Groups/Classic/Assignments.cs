@@ -9,7 +9,7 @@ internal sealed class Assignments
     private const int PartitionBytes = 32, AttributedBytes = 200;
 
     /// <param name="assigned">As the members' assignments have them.</param>
-    /// <param name="hasRoomFor">Whether so many bytes may be kept. A partition takes 4 in an assignment and 232 here. Without room the group works as before, and its metrics say less.</param>
+    /// <param name="hasRoomFor">Whether so many bytes may be kept. A partition takes 4 in an assignment and 232 here. Without room the group's metrics say less. Nothing else may depend on them.</param>
     public Assignments(IEnumerable<AssignedPartition> assigned, Func<long, bool> hasRoomFor)
     {
         List<AssignedPartition> attributed = [];

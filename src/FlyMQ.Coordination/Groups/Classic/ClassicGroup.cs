@@ -273,14 +273,22 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
             return null;
         }
 
-        var search = new SubscriptionSearch(topics);
-        if (State == GroupState.Stable)
+        var search = new TopicSearch(topics);
+        foreach (var member in Members.Values)
         {
-            // A static member may come back with other topics and no rebalance. It goes on reading what it was assigned.
-            search.Add(Assignments.Partitions.Select(partition => partition.Topic));
+            if (!search.TryReadSubscription(SubscriptionOf(member)))
+            {
+                return null;
+            }
+
+            if (State == GroupState.Stable)
+            {
+                // A static member may come back with other topics and no rebalance. It goes on reading what it was assigned.
+                search.ReadAssignment(member.Assignment);
+            }
         }
 
-        return Members.Values.All(member => search.TryRead(SubscriptionOf(member))) ? search.Found : null;
+        return search.Found;
     }
 
     /// <summary>

@@ -1,53 +1,75 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
+using FlyMQ.Protocol;
 
 namespace FlyMQ.Coordination.Groups.Classic;
 
 /// <summary>
-/// Looks for some topics in the subscriptions of consumers. It makes no objects of the others, because a subscription of a MiB names 200,000 topics. Every version of a subscription begins with its
-/// topics. Like Kafka, the search ignores the fields that later versions add.
+/// Looks for some topics in the subscriptions and assignments of consumers. It makes no objects of the others, because a subscription of a MiB names 200,000 topics. Every version of either begins
+/// with its topics. Like Kafka, the search ignores the fields that later versions add.
 /// </summary>
-internal sealed class SubscriptionSearch(IEnumerable<string> topics)
+internal sealed class TopicSearch(IEnumerable<string> topics)
 {
-    // The name of a topic is ASCII.
-    private const int LongestTopic = 249;
-
     private readonly HashSet<string> _wanted = new(topics, StringComparer.Ordinal);
 
     public HashSet<string> Found { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Counts topics as read that no subscription has to name.</summary>
-    public void Add(IEnumerable<string> read) => Found.UnionWith(read.Where(_wanted.Remove));
-
     /// <returns>False when the bytes are no subscription.</returns>
-    public bool TryRead(ReadOnlySpan<byte> subscription)
+    public bool TryReadSubscription(ReadOnlySpan<byte> subscription) => TryRead(subscription, hasPartitions: false);
+
+    /// <summary>Finds the topics of which a member has partitions. Bytes that are no assignment give a consumer none.</summary>
+    public void ReadAssignment(ReadOnlySpan<byte> assignment) => _ = TryRead(assignment, hasPartitions: true);
+
+    private bool TryRead(ReadOnlySpan<byte> rest, bool hasPartitions)
     {
-        if (!BinaryPrimitives.TryReadInt16BigEndian(subscription, out var version) || version < 0
-            || !BinaryPrimitives.TryReadInt32BigEndian(subscription[sizeof(short)..], out var count) || count < 0)
+        if (!TryTakeInt16(ref rest, out _) || !TryTakeInt32(ref rest, out var count))
         {
             return false;
         }
 
-        var rest = subscription[(sizeof(short) + sizeof(int))..];
         var wanted = _wanted.GetAlternateLookup<ReadOnlySpan<char>>();
-        Span<char> name = stackalloc char[LongestTopic];
+        Span<char> name = stackalloc char[KafkaLimits.LongestTopicName];
         for (; count > 0; count--)
         {
-            if (!BinaryPrimitives.TryReadInt16BigEndian(rest, out var length) || length < 0 || length > rest.Length - sizeof(short))
+            if (!TryTakeInt16(ref rest, out var length) || length > rest.Length)
             {
                 return false;
             }
 
-            if (_wanted.Count > 0 && Ascii.ToUtf16(rest.Slice(sizeof(short), length), name, out var chars) == OperationStatus.Done && wanted.TryGetValue(name[..chars], out var topic))
+            var bytes = rest[..length];
+            rest = rest[length..];
+            var partitions = 0;
+            if (hasPartitions && (!TryTakeInt32(ref rest, out partitions) || partitions > rest.Length / sizeof(int)))
+            {
+                return false;
+            }
+
+            rest = rest[(partitions * sizeof(int))..];
+            // The name of a topic is ASCII.
+            if (_wanted.Count > 0 && (partitions > 0 || !hasPartitions)
+                && Ascii.ToUtf16(bytes, name, out var chars) == OperationStatus.Done && wanted.TryGetValue(name[..chars], out var topic))
             {
                 _wanted.Remove(topic);
                 Found.Add(topic);
             }
-
-            rest = rest[(sizeof(short) + length)..];
         }
 
         return true;
+    }
+
+    // Neither a version nor a length may be negative.
+    private static bool TryTakeInt16(ref ReadOnlySpan<byte> rest, out short value)
+    {
+        var isValid = BinaryPrimitives.TryReadInt16BigEndian(rest, out value) && value >= 0;
+        rest = isValid ? rest[sizeof(short)..] : rest;
+        return isValid;
+    }
+
+    private static bool TryTakeInt32(ref ReadOnlySpan<byte> rest, out int value)
+    {
+        var isValid = BinaryPrimitives.TryReadInt32BigEndian(rest, out value) && value >= 0;
+        rest = isValid ? rest[sizeof(int)..] : rest;
+        return isValid;
     }
 }
