@@ -80,6 +80,45 @@ public sealed class CheckpointThreadsTests : IDisposable
         Assert.Null(store.Failure);
     }
 
+    /// <summary>One request deleted 80,000 partitions. Each deletion was followed by the next, nothing was settled, and all producers waited for seven seconds.</summary>
+    [Fact]
+    public async Task Producers_go_on_while_the_settler_is_never_out_of_other_work()
+    {
+        _goOn.Set();
+        await using var store = Open();
+        var log = await store.CreateAsync(Orders, "orders", LogConfig.Default);
+        using var done = new CancellationTokenSource();
+        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Work();
+        try
+        {
+            for (var i = 0; i < 2 * JournalBytes / BatchBytes; i++)
+            {
+                await AppendAsync(store, log, i).WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
+            }
+        }
+        finally
+        {
+            await done.CancelAsync();
+            await ended.Task;
+        }
+
+        Assert.True(SpinWait.SpinUntil(() => log.FlushedOffset == log.EndOffset, TimeSpan.FromMinutes(1)));
+        Assert.Equal(Enumerable.Range(0, 2 * JournalBytes / BatchBytes).Select(i => (byte)i), log.ReadAll(Offset.Zero).Select(b => b.Bytes[^10]));
+
+        void Work()
+        {
+            if (done.IsCancellationRequested)
+            {
+                ended.SetResult();
+            }
+            else
+            {
+                _ = store.OnSettlerAsync(Work);
+            }
+        }
+    }
+
     [Fact]
     public async Task A_checkpoint_that_finds_no_room_is_tried_again_after_a_while_and_not_at_once()
     {

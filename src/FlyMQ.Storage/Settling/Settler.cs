@@ -14,6 +14,9 @@ internal sealed class Settler : IDisposable
 {
     private static readonly TimeSpan SettleInterval = TimeSpan.FromMilliseconds(500), IdleInterval = TimeSpan.FromSeconds(5), IdleFileInterval = TimeSpan.FromMinutes(5), LeftFolderInterval = TimeSpan.FromMinutes(1);
 
+    /// <summary>The time of a turn that others' work may take. Thousands of deletions follow one another for seconds, and the tails would fill meanwhile.</summary>
+    private static readonly TimeSpan WorkSlice = TimeSpan.FromMilliseconds(50);
+
     private readonly LogStore _store;
     private readonly ConcurrentDictionary<TopicIdPartition, PartitionLog> _logs;
     private readonly SettleQueue _queue;
@@ -125,15 +128,8 @@ internal sealed class Settler : IDisposable
         return done.Task;
     }
 
-    /// <summary>Runs the work that <see cref="RunAsync"/> has queued.</summary>
-    public void RunWork()
-    {
-        while (_work.TryDequeue(out var work))
-        {
-            _store.Stepped();
-            work();
-        }
-    }
+    /// <summary>Runs all work that <see cref="RunAsync"/> has queued.</summary>
+    public void RunWork() => RunWork(TimeSpan.MaxValue);
 
     /// <summary>Closes the files of segments that nobody has used since the last time.</summary>
     public void CloseIdleFilesOnce()
@@ -238,7 +234,7 @@ internal sealed class Settler : IDisposable
         if (!_checkpoints.IsUnderWay)
         {
             // Others' work renames and cuts files. A checkpoint that is under way needs them as they are.
-            RunWork();
+            RunWork(WorkSlice);
         }
 
         if (_store.Failure is null)
@@ -268,6 +264,21 @@ internal sealed class Settler : IDisposable
         {
             // A flush during the round has woken nobody, and producers that wait for room cause no further one.
             WakeOnce();
+        }
+    }
+
+    private void RunWork(TimeSpan slice)
+    {
+        var began = _store.Time.GetTimestamp();
+        while (_work.TryDequeue(out var work))
+        {
+            _store.Stepped();
+            work();
+            if (_store.Time.GetElapsedTime(began) >= slice)
+            {
+                WakeOnce();
+                return;
+            }
         }
     }
 
