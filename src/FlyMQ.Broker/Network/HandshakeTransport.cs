@@ -29,15 +29,16 @@ internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first
     private ReadOnlySequence<byte> _lastRead;
     private long _taken;
     private FairPlaces? _places;
-    private bool _isOver;
+
+    public bool IsOver { get; private set; }
 
     private bool IsLarge => _taken + _lastRead.Length > OrdinaryBytes;
 
-    public void EndHandshake() => (_isOver, _lastRead) = (true, default);
+    public void EndHandshake() => (IsOver, _lastRead) = (true, default);
 
     public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
     {
-        if (_isOver)
+        if (IsOver)
         {
             return Below.ReadAsync(cancellationToken);
         }
@@ -68,12 +69,12 @@ internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first
     {
         // Reads of the handshake have to wait for a place.
         result = default;
-        return _isOver && Below.TryRead(out result);
+        return IsOver && Below.TryRead(out result);
     }
 
     public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
     {
-        if (!_isOver)
+        if (!IsOver)
         {
             _taken += _lastRead.Slice(_lastRead.Start, consumed).Length;
         }

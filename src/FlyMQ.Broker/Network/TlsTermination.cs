@@ -36,6 +36,11 @@ internal sealed class TlsTermination(NetworkEvents events)
             {
                 Refused($"the client's certificate is malformed: {e.Message}");
             }
+            catch (NotSupportedException) when (!handshake.IsOver)
+            {
+                // .NET asks for the certificate only after a hello. Without one it complains that it has none.
+                Refused("the client has not begun its TLS handshake with a hello.");
+            }
 
             void Refused(string reason) => events.Refused(remote, reason);
         });

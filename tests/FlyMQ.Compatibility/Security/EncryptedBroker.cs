@@ -22,7 +22,9 @@ public sealed class EncryptedBroker : IAsyncLifetime
     internal string Guarded => $"localhost:{Process.Port + 4}";
 
     /// <summary>The address of the SSL listener that asks for a certificate.</summary>
-    internal string Mutual => $"localhost:{Process.Port + 5}";
+    internal string Mutual => $"localhost:{MutualPort}";
+
+    internal int MutualPort => Process.Port + 5;
 
     internal TestCertificates Certificates { get; } = new();
 

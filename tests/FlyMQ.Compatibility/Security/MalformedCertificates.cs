@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
@@ -25,7 +27,22 @@ public sealed class MalformedCertificates(EncryptedBroker broker) : IClassFixtur
         using var client = Process.Start(new ProcessStartInfo("curl", ["--silent", "--insecure", "--max-time", "20", "--cert", file, $"https://{broker.Mutual}"]))!;
         await client.WaitForExitAsync(cancel);
 
-        for (var waited = Stopwatch.StartNew(); !broker.Process.LogTail.Contains("certificate is malformed", StringComparison.Ordinal); await Task.Delay(50, cancel))
+        await IsRefusedWithOneLineAsync("certificate is malformed", cancel);
+    }
+
+    [Fact]
+    public async Task A_client_that_begins_with_the_hello_of_a_server_is_refused_with_one_line()
+    {
+        var cancel = TestContext.Current.CancellationToken;
+        using var client = new TcpClient();
+        await client.ConnectAsync(IPAddress.Loopback, broker.MutualPort, cancel);
+        await client.Client.SendAsync(new byte[] { 22, 3, 3, 0, 4, 2, 0, 0, 0 }, cancel);
+        await IsRefusedWithOneLineAsync("with a hello", cancel);
+    }
+
+    private async Task IsRefusedWithOneLineAsync(string reason, CancellationToken cancel)
+    {
+        for (var waited = Stopwatch.StartNew(); !broker.Process.LogTail.Contains(reason, StringComparison.Ordinal); await Task.Delay(50, cancel))
         {
             Assert.True(waited.Elapsed < TimeSpan.FromSeconds(20), broker.Process.LogTail);
         }
