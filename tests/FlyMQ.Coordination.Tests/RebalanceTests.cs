@@ -152,6 +152,19 @@ public class RebalanceTests
     }
 
     [Fact]
+    public void Sync_that_is_refused_for_a_rebalance_does_not_renew_the_session()
+    {
+        var scene = new Scene();
+        var (a, b) = (scene.Client("a"), scene.Client("b"));
+        scene.Settle(a);
+        b.Join();
+        scene.Pass(9000);
+        a.Sync();
+        scene.Pass(2000);
+        Assert.Equal(ErrorCode.UnknownMemberId, a.Heartbeat());
+    }
+
+    [Fact]
     public void Rebalance_does_not_wait_for_a_member_that_leaves()
     {
         var scene = new Scene();

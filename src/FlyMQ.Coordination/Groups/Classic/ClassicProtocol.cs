@@ -94,12 +94,16 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
         }
 
         var member = group.Members[memberId];
+        if (group.State == GroupState.PreparingRebalance)
+        {
+            // As in Kafka, the member's session is not renewed.
+            Refuse(ErrorCode.RebalanceInProgress);
+            return;
+        }
+
         member.Seen(context.NowMs);
         switch (group.State)
         {
-            case GroupState.PreparingRebalance:
-                Refuse(ErrorCode.RebalanceInProgress);
-                break;
             case GroupState.CompletingRebalance when memberId == group.LeaderId && !HasRoomFor(group, assignments):
                 Refuse(ErrorCode.CoordinatorNotAvailable);
                 break;
