@@ -8,6 +8,9 @@ internal sealed class PointAttributes
 
     private readonly SortedList<string, string> _others = new(StringComparer.Ordinal);
 
+    // Made once for each point, because a histogram asks for 66 keys.
+    private string? _joined;
+
     public string Topic { get; private set; } = "";
 
     public string Partition { get; private set; } = "";
@@ -18,6 +21,7 @@ internal sealed class PointAttributes
     {
         (Topic, Partition, NodeId) = ("", "", "");
         _others.Clear();
+        _joined = null;
     }
 
     public void Set(string name, string value)
@@ -36,6 +40,7 @@ internal sealed class PointAttributes
                 break;
             case { Length: > 0 } when _others.Count < MaxOthers || _others.ContainsKey(name):
                 _others[name] = value;
+                _joined = null;
                 break;
         }
     }
@@ -45,12 +50,12 @@ internal sealed class PointAttributes
     /// <param name="further">One more, which is not kept: a bucket's end, a quantile.</param>
     public SeriesKey KeyOf(string metric, bool isCounter, (string Name, string Value)? further = null)
     {
-        var others = string.Join(',', _others.Select(a => $"{a.Key}={a.Value}"));
+        var others = _joined ??= LabelText.Bounded(string.Join(',', _others.Select(a => $"{a.Key}={a.Value}")));
         if (further is var (name, value))
         {
-            others = others.Length == 0 ? $"{name}={value}" : $"{name}={value},{others}";
+            others = LabelText.Bounded(others.Length == 0 ? $"{name}={value}" : $"{name}={value},{others}");
         }
 
-        return new SeriesKey(LabelText.Bounded(metric), isCounter, Topic, Partition, NodeId, LabelText.Bounded(others));
+        return new SeriesKey(LabelText.Bounded(metric), isCounter, Topic, Partition, NodeId, others);
     }
 }
