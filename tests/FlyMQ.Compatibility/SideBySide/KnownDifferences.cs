@@ -194,6 +194,7 @@ internal static class KnownDifferences
         "LeaveGroup of a member that has only been given its id starts no rebalance, and a group may choose another member as its leader.",
         "While a group rebalances, OffsetDelete goes by the subscriptions that the members have now. Kafka goes by those of the last generation.",
         "The number of idempotent producers [has a bound](internals/partitions.md#idempotence). Kafka has none.",
+        "kafkajs 2.2.4 can lose and repeat records of an idempotent producer when a connection closes while several calls of `send` are under way, at Kafka too. FlyMQ also closes the connection of a producer beyond that bound. Await each `send`.",
     ];
 
     public static string ToMarkdown()
