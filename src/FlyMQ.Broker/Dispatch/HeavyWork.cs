@@ -18,7 +18,7 @@ internal sealed class HeavyWork(int places)
     {
     }
 
-    /// <summary>Waits for a place to search a log by time. Dispose it after each log, so that requests take turns.</summary>
+    /// <summary>Waits for a place to search a log by time. A request with many logs makes it a <see cref="KeptPlace"/>, so that requests take turns.</summary>
     public ValueTask<Place> WaitToSearchAsync(ClientInfo client, CancellationToken aborted) => EnterAsync(_searches, client.Network, aborted);
 
     /// <summary>A place to search a log by time, for a request that must not wait. Null if none is free.</summary>
@@ -38,7 +38,7 @@ internal sealed class HeavyWork(int places)
         return null;
     }
 
-    /// <summary>Waits for a place to read the records of a batch that is compressed far more than ordinary data. Dispose it after each batch.</summary>
+    /// <summary>Waits for a place to read the records of a batch that is compressed far more than ordinary data.</summary>
     public ValueTask<Place> WaitToDecompressAsync(ClientInfo client, CancellationToken aborted) => EnterAsync(_decompressions, client.Network, aborted);
 
     /// <summary>Waits for a place to read what a client says of itself. A kilobyte may become half a million metrics. Dispose it after each push.</summary>

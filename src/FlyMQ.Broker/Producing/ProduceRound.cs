@@ -54,6 +54,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     private readonly ProduceResponse _response = new() { Responses = new List<ProduceResponse.TopicProduceResponse>(request.TopicData.Count) };
     private readonly BatchTracing? _tracing = services.Tracing is { } tracing ? new BatchTracing(tracing, context) : null;
     private List<Wait>? _waits;
+    private KeptPlace? _place;
     private long _excessBytes;
     private long _sparedExcessBytes;
     private int _refused;
@@ -72,22 +73,30 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     public async ValueTask AppendAllAsync()
     {
         var turnBegan = _began;
-        foreach (var topic in request.TopicData)
+        try
         {
-            var answer = new ProduceResponse.TopicProduceResponse
+            foreach (var topic in request.TopicData)
             {
-                Name = topic.Name, TopicId = topic.TopicId, PartitionResponses = new List<PartitionProduceResponse>(topic.PartitionData.Count),
-            };
-            _response.Responses.Add(answer);
-            foreach (var data in topic.PartitionData)
-            {
-                answer.PartitionResponses.Add(await AppendAsync(topic, data).ConfigureAwait(false));
-                if (services.Time.GetElapsedTime(turnBegan) > Turn)
+                var answer = new ProduceResponse.TopicProduceResponse
                 {
-                    await Task.Yield();
-                    turnBegan = services.Time.GetTimestamp();
+                    Name = topic.Name, TopicId = topic.TopicId, PartitionResponses = new List<PartitionProduceResponse>(topic.PartitionData.Count),
+                };
+                _response.Responses.Add(answer);
+                foreach (var data in topic.PartitionData)
+                {
+                    answer.PartitionResponses.Add(await AppendAsync(topic, data).ConfigureAwait(false));
+                    // A request with a place has a thread of its own.
+                    if (_place?.TryKeep() != true && services.Time.GetElapsedTime(turnBegan) > Turn)
+                    {
+                        await Task.Yield();
+                        turnBegan = services.Time.GetTimestamp();
+                    }
                 }
             }
+        }
+        finally
+        {
+            _place?.Dispose();
         }
     }
 
@@ -148,24 +157,33 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
             return Failed(partition.Id.Partition, putOff.Error, putOff.Message);
         }
 
+        if (_place?.TryKeep() == true && MayAppend(attempt: 1) && MayHaveMoreExcess)
+        {
+            return AppendInPlace(partition, batch);
+        }
+
+        _place?.Dispose();
         PartitionProduceResponse? answer;
         for (var attempt = 1; (answer = await TryAppendWithCodecAsync(partition, batch, attempt).ConfigureAwait(false)) is null; attempt++)
         {
             await services.Logs.WaitForRoomAsync(Abandoned(request, context)).ConfigureAwait(false);
         }
 
-        var sparesWork = _excessBytes >= MaxExcess;
         // A request that keeps a turn waits for no place: those behind it would wait too, with all their bytes. Its client sends the refused batches again.
-        if (answer.ErrorCode != ErrorCode.RequestTimedOut || _sparedExcessBytes >= MaxExcess || CloseReason is not null || KeepsTurn())
+        if (answer.ErrorCode != ErrorCode.RequestTimedOut || !MayHaveMoreExcess || KeepsTurn())
         {
             return answer;
         }
 
         // Here this error means that the batch has more excess bytes than allowed. Nothing was appended, so it can be tried again.
-        using var place = await WaitForPlaceAndRoomAsync().ConfigureAwait(false);
+        _place = new KeptPlace(await WaitForPlaceAndRoomAsync().ConfigureAwait(false), services.Time);
         await WorkThreads.Heavy.EnterAsync();
-        return Append(partition, batch, long.MaxValue, sparesWork);
+        return AppendInPlace(partition, batch);
     }
+
+    private bool MayHaveMoreExcess => _sparedExcessBytes < MaxExcess && CloseReason is null;
+
+    private PartitionProduceResponse AppendInPlace(Partition partition, in ReadOnlySequence<byte> batch) => Append(partition, batch, long.MaxValue, sparesWork: _excessBytes >= MaxExcess);
 
     /// <returns>Null when the tails are full at the batch's turn. The topic's codec may make 64 times as many bytes of it, so one look for the whole request is not enough.</returns>
     private ValueTask<PartitionProduceResponse?> TryAppendWithCodecAsync(Partition partition, ReadOnlySequence<byte> batch, int attempt) => services.Codecs.RunAsync(

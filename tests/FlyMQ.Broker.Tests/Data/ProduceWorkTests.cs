@@ -119,6 +119,42 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         }
     }
 
+    /// <summary>Each of 20 batches waited for a push of another client's metrics: ten seconds.</summary>
+    [Theory]
+    [InlineData(1, false, 5)]
+    [InlineData(20, false, 3)]
+    [InlineData(1, true, 1)]
+    public async Task A_request_keeps_its_place_for_a_slice_of_time_while_the_tails_have_room(int appendMs, bool tailsFill, int appendedAtOnce)
+    {
+        var (time, logs, heavy, room) = (new FakeTimeProvider(), new HeldLogs((LogStore)broker.Logs), new HeavyWork(places: 1), new TaskCompletionSource());
+        var client = new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242));
+        Task<HeavyWork.Place>? other = null;
+        var scene = new Scene(log: new MemoryLog
+        {
+            Appending = () =>
+            {
+                other ??= heavy.WaitToReadMetricsAsync(client, CancellationToken.None).AsTask();
+                time.Advance(TimeSpan.FromMilliseconds(appendMs));
+                logs.Room = tailsFill ? room : logs.Room;
+            },
+        });
+        var all = new PartitionSet();
+        all.Add(scene.Partition);
+        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), logs, heavy, time, Tracing: null));
+        var request = Produce(scene.Log.Topic, Zeros(2 << 20), scene.Log.Id.Partition, acks: 1);
+        request.TopicData[0].PartitionData = [.. Enumerable.Repeat(request.TopicData[0].PartitionData[0], 5)];
+
+        var starting = handler.StartAsync(request, new RequestContext(client, 12, "client", CancellationToken.None)).AsTask();
+        await Until.TrueAsync(() => Task.FromResult(other is { IsCompleted: true }), "the other client's place");
+        using (await other!)
+        {
+            Assert.Equal(appendedAtOnce, scene.Log.EndOffset.Value);
+        }
+
+        room.SetResult();
+        Assert.Equal([0, 1, 2, 3, 4], Assert.IsType<ProduceResponse>(await (await starting).Answer).Responses[0].PartitionResponses.Select(p => p.BaseOffset));
+    }
+
     /// <summary>One request of 22 MB put a GB into the tails.</summary>
     [Fact]
     public async Task Each_batch_that_its_topic_decompresses_waits_for_room_in_the_tails()

@@ -86,6 +86,46 @@ public sealed class SearchWorkTests
         }
     }
 
+    /// <summary>Each of 200 partitions waited 0.3 s for another client's metrics, and kcat gave up.</summary>
+    [Theory]
+    [InlineData(1, 20)]
+    [InlineData(20, 3)]
+    public async Task A_request_keeps_its_place_for_a_slice_of_time(int searchMs, int searchedAtOnce)
+    {
+        var (time, id, searched) = (new FakeTimeProvider(), Guid.NewGuid(), 0);
+        var all = new PartitionSet();
+        for (var i = 0; i < 20; i++)
+        {
+            var scene = new Scene(log: new MemoryLog { Id = new TopicIdPartition(id, i) });
+            scene.Appended(Scene.Batch());
+            scene.Log.Flush();
+            scene.Log.Searching = () =>
+            {
+                searched++;
+                time.Advance(TimeSpan.FromMilliseconds(searchMs));
+            };
+            all.Add(scene.Partition);
+        }
+
+        var heavy = new HeavyWork(places: 1);
+        Task<HeavyWork.Place>? other = null;
+        var first = (MemoryLog)all.All.Single(partition => partition.Id.Partition == 0).Log;
+        first.Searching += () => other = heavy.WaitToReadMetricsAsync(Client(2), CancellationToken.None).AsTask();
+        var request = new ListOffsetsRequest
+        {
+            Topics = [new() { Name = first.Topic, Partitions = [.. Enumerable.Range(0, 20).Select(i => new ListOffsetsRequest.ListOffsetsPartition { PartitionIndex = i, CurrentLeaderEpoch = -1 })] }],
+        };
+
+        var answering = new ListOffsetsHandler(all, heavy).HandleAsync(request, new RequestContext(Client(1), 7, "client", CancellationToken.None) { Clock = time }).AsTask();
+        await Running.Until.TrueAsync(() => Task.FromResult(other is { IsCompleted: true }), "the other client's place");
+        using (await other!)
+        {
+            Assert.Equal(searchedAtOnce, searched);
+        }
+
+        Assert.All((await answering).Topics[0].Partitions, answer => Assert.Equal((ErrorCode.None, 0), (answer.ErrorCode, answer.Offset)));
+    }
+
     [Fact]
     public async Task A_search_waits_for_one_of_each_other_address_and_not_for_all_connections_of_one()
     {

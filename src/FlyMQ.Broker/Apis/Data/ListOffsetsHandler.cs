@@ -14,9 +14,6 @@ namespace FlyMQ.Broker.Apis.Data;
 /// </summary>
 internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heavy) : IApiHandler<ListOffsetsRequest, ListOffsetsResponse>
 {
-    /// <summary>After this time a request begins no further search. Partitions that still need one get a retriable error, and the client asks for them again.</summary>
-    private static readonly TimeSpan MostSearching = TimeSpan.FromSeconds(5);
-
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Describe, AclResourceType.Topic));
 
     public async ValueTask<ListOffsetsResponse> HandleAsync(ListOffsetsRequest request, RequestContext context)
@@ -32,8 +29,7 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
         var duplicates = request.Topics.SelectMany(t => t.Partitions.Select(p => (t.Name, p.PartitionIndex))).CountBy(p => p).Where(p => p.Value > 1).Select(p => p.Key).ToHashSet();
         await WhenCommittedAsync(request, context, duplicates).ConfigureAwait(false);
         var response = new ListOffsetsResponse { Topics = new List<ListOffsetsResponse.ListOffsetsTopicResponse>(request.Topics.Count) };
-        var began = context.Clock.GetTimestamp();
-        var hasSearched = false;
+        using var searches = new Searches(heavy, context);
         foreach (var topic in request.Topics)
         {
             var answer = new ListOffsetsResponse.ListOffsetsTopicResponse
@@ -43,18 +39,15 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
             response.Topics.Add(answer);
             foreach (var partition in duplicates.Count == 0 ? topic.Partitions : topic.Partitions.DistinctBy(p => p.PartitionIndex, SeededComparer<int>.Instance))
             {
-                var isSearch = IsSearch(partition) && !duplicates.Contains((topic.Name, partition.PartitionIndex));
-                var isLate = isSearch && hasSearched && context.Clock.GetElapsedTime(began) > MostSearching;
-                using var place = isSearch && !isLate ? await PlaceAsync(context).ConfigureAwait(false) : null;
-                if (isSearch && place is null)
+                var hasPlace = searches.KeepsPlace();
+                if (IsSearch(partition) && !duplicates.Contains((topic.Name, partition.PartitionIndex)))
                 {
-                    answer.Partitions.Add(Later(partition, context.Version));
-                    continue;
-                }
+                    if (!hasPlace && !await searches.TryTakePlaceAsync().ConfigureAwait(false))
+                    {
+                        answer.Partitions.Add(Later(partition, context.Version));
+                        continue;
+                    }
 
-                if (isSearch)
-                {
-                    hasSearched = true;
                     await WorkThreads.Heavy.EnterAsync();
                 }
 
@@ -69,11 +62,6 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
         }));
         return response;
     }
-
-    // A search reads files and opens a batch. It takes a place for each partition, so that a client with one does not wait for a client with thousands.
-    // A request that has to keep its turn waits for none, because clients that only ask where a log ends would wait behind it.
-    private async ValueTask<HeavyWork.Place?> PlaceAsync(RequestContext context) =>
-        context.TryEndTurn() ? await heavy.WaitToSearchAsync(context.Client, context.Aborted).ConfigureAwait(false) : heavy.TryToSearch();
 
     // OFFSET_NOT_AVAILABLE exists since version 5 (KIP-207). Older clients get LEADER_NOT_AVAILABLE, which is retriable too. Not every client retries it.
     private static ListOffsetsResponse.ListOffsetsPartitionResponse Later(ListOffsetsRequest.ListOffsetsPartition asked, short version) =>
@@ -159,4 +147,36 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
         ListOffsetsTimestamp.EarliestPendingUpload => 11,
         _ => 0,
     };
+
+    /// <summary>The searches of one request. A search reads files and opens a batch, so it needs a place among the heavy work.</summary>
+    private sealed class Searches(HeavyWork heavy, RequestContext context) : IDisposable
+    {
+        /// <summary>After this time a request takes no further place. Partitions that still need one get a retriable error, and the client asks for them again.</summary>
+        private static readonly TimeSpan MostSearching = TimeSpan.FromSeconds(5);
+
+        private readonly long _began = context.Clock.GetTimestamp();
+        private KeptPlace? _place;
+
+        /// <inheritdoc cref="KeptPlace.TryKeep"/>
+        public bool KeepsPlace() => _place?.TryKeep() == true;
+
+        public async ValueTask<bool> TryTakePlaceAsync()
+        {
+            if (_place is not null && context.Clock.GetElapsedTime(_began) > MostSearching)
+            {
+                return false;
+            }
+
+            // A request that has to keep its turn waits for no place, because clients that only ask where a log ends would wait behind it.
+            if ((context.TryEndTurn() ? await heavy.WaitToSearchAsync(context.Client, context.Aborted).ConfigureAwait(false) : heavy.TryToSearch()) is not { } place)
+            {
+                return false;
+            }
+
+            _place = new KeptPlace(place, context.Clock);
+            return true;
+        }
+
+        public void Dispose() => _place?.Dispose();
+    }
 }
