@@ -40,7 +40,26 @@ public sealed class DiskWorkTests : IDisposable
         await store.DisposeAsync();
     }
 
-    private static void Load(LogStore store, IReadOnlyList<IPartitionLog> logs)
+    [Fact]
+    public async Task A_start_after_a_crash_does_not_flush_each_log_that_it_has_written()
+    {
+        const int partitions = 100;
+        var options = new LogStoreOptions { DataDir = _folder, Threads = false, MinFreeBytes = 0 };
+        TopicIdPartition[] ids = [.. Enumerable.Range(0, partitions).Select(p => new TopicIdPartition(new Guid("00000000-0000-4000-8000-00000000abcd"), p))];
+        await using (var crashed = LogStore.Open(OsFiles.Instance, options, _ => LogConfig.Default, TimeProvider.System, NullLogger.Instance))
+        {
+            var logs = await crashed.CreateAsync("orders", ids, LogConfig.Default);
+            Load(crashed, logs);
+            Load(crashed, logs, withCheckpoint: false);
+        }
+
+        var files = new CountedFiles();
+        await using var store = LogStore.Open(files, options, _ => LogConfig.Default, TimeProvider.System, NullLogger.Instance);
+        Assert.InRange(files.Flushes, 1, 12);
+        Assert.All(ids, id => Assert.Equal(Enumerable.Range(0, 2 * Batches / partitions), store.Find(id)!.ReadAll(Offset.Zero).Select(batch => (int)batch.Header.BaseOffset.Value)));
+    }
+
+    private static void Load(LogStore store, IReadOnlyList<IPartitionLog> logs, bool withCheckpoint = true)
     {
         for (var i = 0; i < Batches; i++)
         {
@@ -53,7 +72,10 @@ public sealed class DiskWorkTests : IDisposable
 
         store.FlushOnce();
         store.SettleOnce();
-        store.CheckpointOnce();
+        if (withCheckpoint)
+        {
+            store.CheckpointOnce();
+        }
     }
 
     private sealed class CountedFiles : ForwardedFiles

@@ -223,14 +223,15 @@ internal sealed class Segment
     /// <param name="synced">The path that the latter was called with.</param>
     public void ConfirmSync(string synced)
     {
-        if (_isInherited)
+        if (_isInherited && !_log.NeedsFlush)
         {
-            // The file was not open when the process before wrote or cut it.
+            // The process before may have cut the file without a flush, and this one has not written to it.
             FlushLog();
         }
         else
         {
             _log.ConfirmSync(synced);
+            _isInherited = false;
         }
     }
 
