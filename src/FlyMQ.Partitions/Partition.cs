@@ -27,7 +27,6 @@ public sealed class Partition : ILogListener
     private static readonly Offset NoOffset = new(-1);
 
     private readonly Lock _gate = new();
-    private readonly ProducerOptions _producerOptions;
     private readonly TimeProvider _time;
     private readonly PartitionEvents _events;
     private readonly PendingAcks _acks;
@@ -38,10 +37,7 @@ public sealed class Partition : ILogListener
     private volatile ReplicaCounts _replicas = ReplicaCounts.Single;
 
     // Under the lock.
-    private ProducerStates? _producers;
-    // Producers whose first batch came while nobody led.
-    private ProducerStates? _awaited;
-    private Offset _producersRecoveredUpTo = NoOffset;
+    private readonly ProducerKeeper _producers;
     private Offset _flushed;
     private string? _fenceReason;
     private bool _closed;
@@ -53,7 +49,7 @@ public sealed class Partition : ILogListener
     {
         Log = log;
         _rules = rules;
-        _producerOptions = producers;
+        _producers = new ProducerKeeper(log, producers);
         _time = time;
         _events = new PartitionEvents(logger, log.Topic, log.Id.Partition);
         _acks = new PendingAcks(_gate, time);
@@ -79,7 +75,11 @@ public sealed class Partition : ILogListener
     public ProducerFigures ProducerFigures { get; init; } = new();
 
     /// <summary>All partitions of the node share one instance.</summary>
-    public ProducerRoom ProducerRoom { get; init; } = new();
+    public ProducerRoom ProducerRoom
+    {
+        get => _producers.Room;
+        init => _producers.Room = value;
+    }
 
     /// <summary>Hears when the oldest records are deleted. All partitions of the node share one instance.</summary>
     public DeletedRecords Deleted { get; init; } = new();
@@ -89,15 +89,15 @@ public sealed class Partition : ILogListener
     {
         get
         {
-            if (Volatile.Read(ref _producers) is not { Count: > 0 })
+            if (_producers.States is not { Count: > 0 })
             {
                 return 0;
             }
 
             lock (_gate)
             {
-                _producers?.Expire(NowMs());
-                return _producers?.Count ?? 0;
+                _producers.Expire(NowMs());
+                return _producers.States?.Count ?? 0;
             }
         }
     }
@@ -125,9 +125,8 @@ public sealed class Partition : ILogListener
     /// <returns>False when that could not be read for want of a file handle. Then nothing has changed, and the call has to be repeated.</returns>
     public bool Lead(LeaderEpoch epoch)
     {
-        ProducerStates? recovered = null;
-        var recoveredUpTo = NoOffset;
-        if (_producers is null && !TryRecoverProducers(out recovered, out recoveredUpTo))
+        ProducerKeeper.Recovered? recovered = null;
+        if (_producers.States is null && (recovered = TryRecoverProducers()) is null)
         {
             return false;
         }
@@ -137,23 +136,17 @@ public sealed class Partition : ILogListener
         {
             if (_closed || (_view.IsLeader ? epoch <= _view.LeaderEpoch : epoch < _view.LeaderEpoch))
             {
-                recovered?.ForgetAll();
+                recovered?.States.ForgetAll();
                 return true;
             }
 
-            if (_producers is null)
+            if (recovered is not null)
             {
-                _producers = recovered;
-                _producersRecoveredUpTo = recoveredUpTo;
-                if (_awaited is not null)
-                {
-                    _producers!.Await(_awaited);
-                    _awaited = null;
-                }
+                _producers.Begin(recovered);
             }
 
             _flushed = Offset.Max(_flushed, Log.FlushedOffset);
-            producers = _producers!.Count;
+            producers = _producers.States!.Count;
             Publish(isLeader: true, epoch);
         }
 
@@ -174,7 +167,7 @@ public sealed class Partition : ILogListener
 
             // Taken now, for the next start may come before the next lead.
             KeepProducers();
-            ForgetProducers();
+            _producers.End();
             Publish(isLeader: false, epoch);
             _acks.FailAll(ErrorCode.NotLeaderOrFollower);
         }
@@ -335,8 +328,8 @@ public sealed class Partition : ILogListener
     {
         lock (_gate)
         {
-            _producers?.Expire(NowMs());
-            return _producers?.Describe() ?? [];
+            _producers.Expire(NowMs());
+            return _producers.States?.Describe() ?? [];
         }
     }
 
@@ -345,9 +338,8 @@ public sealed class Partition : ILogListener
     {
         lock (_gate)
         {
-            _awaited?.Expire(NowMs());
-            _producers?.Expire(NowMs());
-            if (_producers is { HasForgottenMany: true })
+            _producers.Expire(NowMs());
+            if (_producers.States is { HasForgottenMany: true })
             {
                 KeepProducers();
             }
@@ -369,7 +361,7 @@ public sealed class Partition : ILogListener
 
             _closed = true;
             KeepProducers();
-            ForgetProducers();
+            _producers.End();
             Publish(isLeader: false, _view.LeaderEpoch);
             _acks.FailAll(ErrorCode.NotLeaderOrFollower);
             _acks.Dispose();
@@ -425,21 +417,13 @@ public sealed class Partition : ILogListener
         _watchers.Notify(this);
     }
 
-    /// <summary>Called outside the lock, because it may read files. Nothing is appended meanwhile, because the partition has no leader yet.</summary>
-    /// <returns>False when something is lacking that may come back.</returns>
-    private bool TryRecoverProducers(out ProducerStates producers, out Offset upTo)
+    /// <summary>Called outside the lock, because it may read files.</summary>
+    /// <returns>Null when something is lacking that may come back.</returns>
+    private ProducerKeeper.Recovered? TryRecoverProducers()
     {
-        (producers, upTo) = (new ProducerStates(_producerOptions, ProducerRoom), NoOffset);
-        // Nothing will be appended to a fenced log, so nothing can be a duplicate.
-        if (Log.FenceReason is not null)
-        {
-            return true;
-        }
-
         try
         {
-            var known = Log.RecoverProducers();
-            (producers, upTo) = (ProducerStates.Recover(_producerOptions, ProducerRoom, known, NowMs()), known.Offset);
+            return Log.FenceReason is null ? _producers.Recover(NowMs()) : _producers.None();
         }
         catch (StorageShortageException e)
         {
@@ -450,27 +434,23 @@ public sealed class Partition : ILogListener
                 _events.CannotLeadYet(e.Message);
             }
 
-            return false;
+            return null;
         }
         catch (IOException e)
         {
             // Without it duplicates would be appended as new records: better to take none, and to say so.
             _events.RecoveryFailed(e);
             OnFenced("what is known of its producers cannot be read");
+            return _producers.None();
         }
-
-        return true;
     }
 
-    /// <summary>Under the lock: a snapshot at the log's end, so that the next start need not look for producers in the log.</summary>
+    /// <summary>Under the lock.</summary>
     private void KeepProducers()
     {
-        if (_producers is not null && _fenceReason is null && _producersRecoveredUpTo < Log.EndOffset)
+        if (_fenceReason is null)
         {
-            _producers.Expire(NowMs());
-            Log.TakeProducerSnapshot(Log.EndOffset, _producers.Snapshot());
-            _producers.SnapshotTaken();
-            _producersRecoveredUpTo = Log.EndOffset;
+            _producers.Keep(NowMs());
         }
     }
 
@@ -494,22 +474,14 @@ public sealed class Partition : ILogListener
 
         lock (_gate)
         {
-            return _closed || (_producers ?? (_awaited ??= new ProducerStates(_producerOptions, ProducerRoom))).Refuse(header, error.IsRetriable(), network, NowMs());
+            return _closed || _producers.ForRefusals.Refuse(header, error.IsRetriable(), network, NowMs());
         }
-    }
-
-    /// <summary>Under the lock.</summary>
-    private void ForgetProducers()
-    {
-        _producers?.ForgetAll();
-        _awaited?.ForgetAll();
-        _producers = _awaited = null;
     }
 
     /// <summary>Under the lock.</summary>
     private AppendOutcome AppendJudged(in AppendVerdict verdict, in AppendOptions options, long appendTimeMs, long nowMs)
     {
-        if (!_view.IsLeader || _producers is not { } producers)
+        if (!_view.IsLeader || _producers.States is not { } producers)
         {
             return NotLeader();
         }
@@ -550,12 +522,7 @@ public sealed class Partition : ILogListener
             return Refused(append.Fault.ToErrorCode(), append.Fault.Describe(Log));
         }
 
-        if (baseOffset > Offset.Zero && producers.IsSnapshotDue(append.StartsSegment))
-        {
-            Log.TakeProducerSnapshot(baseOffset, producers.Snapshot());
-            producers.SnapshotTaken();
-        }
-
+        _producers.KeepIfDue(baseOffset, append.StartsSegment);
         producers.Apply(header, baseOffset, options.Network, nowMs);
         PublishChange();
         if (origin == AppendOrigin.Client)

@@ -1,0 +1,94 @@
+using FlyMQ.Records;
+using FlyMQ.Storage;
+
+namespace FlyMQ.Partitions.Producers;
+
+/// <summary>
+/// Keeps a partition's <see cref="ProducerStates"/> from one leadership to the next: reads them back from the log, and gives the log snapshots. Touched by the partition's writer only, unless a member
+/// says otherwise.
+/// </summary>
+internal sealed class ProducerKeeper(IPartitionLog log, ProducerOptions options)
+{
+    private volatile ProducerStates? _states;
+
+    // Producers whose first batch came while nobody led.
+    private ProducerStates? _awaited;
+
+    // The next start reads the batches from here on.
+    private Offset _keptUpTo;
+
+    public ProducerRoom Room { get; set; } = new();
+
+    /// <summary>Null while this node does not lead. Any thread may ask whether there are some.</summary>
+    public ProducerStates? States => _states;
+
+    /// <summary>The table that remembers a refused batch, also while nobody leads.</summary>
+    public ProducerStates ForRefusals => _states ?? (_awaited ??= new ProducerStates(options, Room));
+
+    /// <summary>Reads the producers back, from files if need be. Called outside the partition's lock. Nothing is appended meanwhile, because the partition has no leader.</summary>
+    /// <exception cref="IOException"/>
+    public Recovered Recover(long nowMs)
+    {
+        var known = log.RecoverProducers();
+        return new Recovered(ProducerStates.Recover(options, Room, known, nowMs), known.Offset);
+    }
+
+    /// <summary>The producers of a log that takes no records, where nothing can be a duplicate. Any thread.</summary>
+    public Recovered None() => new(new ProducerStates(options, Room), log.EndOffset);
+
+    /// <summary>The node begins to lead.</summary>
+    public void Begin(Recovered recovered)
+    {
+        if (_awaited is not null)
+        {
+            recovered.States.Await(_awaited);
+        }
+
+        (_states, _awaited, _keptUpTo) = (recovered.States, null, recovered.UpTo);
+    }
+
+    /// <summary>Forgets the producers that have been silent for too long.</summary>
+    public void Expire(long nowMs)
+    {
+        _awaited?.Expire(nowMs);
+        _states?.Expire(nowMs);
+    }
+
+    /// <summary>Takes a snapshot at the log's end, so that the next start need not look for producers in the log.</summary>
+    public void Keep(long nowMs)
+    {
+        if (_states is { } states && _keptUpTo < log.EndOffset)
+        {
+            states.Expire(nowMs);
+            TakeSnapshot(states, log.EndOffset);
+            _keptUpTo = log.EndOffset;
+        }
+    }
+
+    /// <summary>Takes a snapshot before a batch that was just appended, if one is due. Called before the batch is applied.</summary>
+    public void KeepIfDue(Offset baseOffset, bool startsSegment)
+    {
+        if (baseOffset > Offset.Zero && _states is { } states && states.IsSnapshotDue(startsSegment))
+        {
+            TakeSnapshot(states, baseOffset);
+        }
+    }
+
+    /// <summary>The node no longer leads. Others get the room of the producers.</summary>
+    public void End()
+    {
+        _states?.ForgetAll();
+        _awaited?.ForgetAll();
+        (_states, _awaited) = (null, null);
+    }
+
+    private void TakeSnapshot(ProducerStates states, Offset offset)
+    {
+        log.TakeProducerSnapshot(offset, states.Snapshot());
+        states.SnapshotTaken();
+    }
+
+    /// <param name="States">The producers.</param>
+    /// <param name="UpTo">The offset of the snapshot that they were read from.</param>
+    internal sealed record Recovered(ProducerStates States, Offset UpTo);
+}
