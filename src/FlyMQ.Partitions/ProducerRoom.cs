@@ -1,5 +1,4 @@
 using System.Net;
-using System.Runtime.InteropServices;
 using FlyMQ.Protocol;
 
 namespace FlyMQ.Partitions;
@@ -44,11 +43,7 @@ public sealed class ProducerRoom
     {
         lock (_gate)
         {
-            if ((CollectionsMarshal.GetValueRefOrAddDefault(_charged, network, out _) += more) == 0)
-            {
-                _charged.Remove(network);
-                _charged.ShrinkIfSparse();
-            }
+            _charged.AddTo(network, more);
         }
     }
 }

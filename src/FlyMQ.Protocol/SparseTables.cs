@@ -1,3 +1,6 @@
+using System.Numerics;
+using System.Runtime.InteropServices;
+
 namespace FlyMQ.Protocol;
 
 /// <summary>
@@ -6,6 +9,22 @@ namespace FlyMQ.Protocol;
 /// </summary>
 public static class SparseTables
 {
+    /// <summary>Changes the sum of a key, such as what an address holds. A key whose sum is zero leaves the table, and the table shrinks with it.</summary>
+    /// <returns>The new sum.</returns>
+    public static TSum AddTo<TKey, TSum>(this Dictionary<TKey, TSum> sums, TKey key, TSum more)
+        where TKey : notnull
+        where TSum : struct, IBinaryInteger<TSum>
+    {
+        var sum = CollectionsMarshal.GetValueRefOrAddDefault(sums, key, out _) += more;
+        if (TSum.IsZero(sum))
+        {
+            sums.Remove(key);
+            sums.ShrinkIfSparse();
+        }
+
+        return sum;
+    }
+
     public static void ShrinkIfSparse<TKey, TValue>(this Dictionary<TKey, TValue> table)
         where TKey : notnull
     {

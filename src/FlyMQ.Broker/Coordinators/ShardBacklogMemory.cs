@@ -1,4 +1,5 @@
 using System.Net;
+using FlyMQ.Protocol;
 
 namespace FlyMQ.Broker.Coordinators;
 
@@ -58,10 +59,7 @@ internal sealed class ShardBacklogMemory
         lock (_gate)
         {
             _used -= bytes;
-            if ((_ofAddress[address] -= bytes) == 0)
-            {
-                _ofAddress.Remove(address);
-            }
+            _ofAddress.AddTo(address, -bytes);
         }
     }
 

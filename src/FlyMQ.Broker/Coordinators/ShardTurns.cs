@@ -1,5 +1,6 @@
 using System.Net;
 using System.Runtime.InteropServices;
+using FlyMQ.Protocol;
 
 namespace FlyMQ.Broker.Coordinators;
 
@@ -41,7 +42,7 @@ internal sealed class ShardTurns<TShard>
         line.Requests.Enqueue(new Waiting(request, ++_added, isAwaited));
         if (isAwaited)
         {
-            CollectionsMarshal.GetValueRefOrAddDefault(_awaited, key.Entry, out _)++;
+            _awaited.AddTo(key.Entry, 1);
         }
 
         Count++;
@@ -130,11 +131,7 @@ internal sealed class ShardTurns<TShard>
         }
 
         var entry = line.Key.Entry;
-        if (--_awaited[entry] == 0)
-        {
-            _awaited.Remove(entry);
-        }
-
+        _awaited.AddTo(entry, -1);
         if (_held.TryGetValue(entry, out var held) && number <= held.After && --held.Before == 0)
         {
             _held.Remove(entry);

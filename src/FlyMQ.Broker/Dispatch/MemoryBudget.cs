@@ -1,3 +1,5 @@
+using FlyMQ.Protocol;
+
 namespace FlyMQ.Broker.Dispatch;
 
 /// <summary>Limits the memory that requests of one kind hold while they wait for something else. Safe to call from any thread.</summary>
@@ -46,9 +48,9 @@ internal sealed class MemoryBudget(long limit, bool takesLargerAlone = true)
     private void Count(long bytes, object? holder)
     {
         _held += bytes;
-        if (holder is not null && (_ofHolder[holder] = _ofHolder.GetValueOrDefault(holder) + bytes) == 0)
+        if (holder is not null)
         {
-            _ofHolder.Remove(holder);
+            _ofHolder.AddTo(holder, bytes);
         }
     }
 

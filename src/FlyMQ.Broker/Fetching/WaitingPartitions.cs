@@ -1,5 +1,6 @@
 using System.Net;
 using FlyMQ.Broker.Network;
+using FlyMQ.Protocol;
 
 namespace FlyMQ.Broker.Fetching;
 
@@ -96,10 +97,7 @@ internal sealed class WaitingPartitions(int most, ConnectionMemory memory)
             lock (_lock)
             {
                 _free += count;
-                if ((_taken[client] -= count) == 0)
-                {
-                    _taken.Remove(client);
-                }
+                _taken.AddTo(client, -count);
             }
         }
     }

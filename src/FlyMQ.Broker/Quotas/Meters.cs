@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using FlyMQ.Protocol;
 
 namespace FlyMQ.Broker.Quotas;
 
@@ -52,7 +53,7 @@ internal sealed class Meters(QuotaWindows windows)
             ForgetIdle(owner, nowMs);
             if (key.ClientId is not { Length: > LongestClientId } && HasRoom(owner))
             {
-                _apart[owner] = _apart.GetValueOrDefault(owner) + 1;
+                _apart.AddTo(owner, 1);
                 _allApart++;
                 return _meters[key] = new Meter(windows, owner);
             }
@@ -77,10 +78,7 @@ internal sealed class Meters(QuotaWindows windows)
             if (meter.TryForget(nowMs) && _meters.TryRemove(key, out _) && meter.Owner is { } of)
             {
                 _allApart--;
-                if (--_apart[of] == 0)
-                {
-                    _apart.Remove(of);
-                }
+                _apart.AddTo(of, -1);
             }
         }
 

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using FlyMQ.Protocol;
 
 namespace FlyMQ.Coordination.Groups;
 
@@ -59,13 +60,8 @@ public sealed class GroupMemory(long limit)
 
         lock (_lock)
         {
-            _ofPayer.Remove(payer, out var before);
-            var after = before + bytes;
-            if (after != 0)
-            {
-                _ofPayer.Add(payer, after);
-            }
-
+            var after = _ofPayer.AddTo(payer, bytes);
+            var before = after - bytes;
             _used += bytes;
             _ofSmallPayers += (IsLittle(after) ? after : 0) - (IsLittle(before) ? before : 0);
         }

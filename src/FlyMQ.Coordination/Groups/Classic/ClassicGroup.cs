@@ -222,7 +222,6 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
     /// <summary>Gives back the room of members that have left. Called between decisions.</summary>
     public void ShrinkTables()
     {
-        _offers.ShrinkIfSparse();
         Members.ShrinkIfSparse();
         Instances.ShrinkIfSparse();
         Pending.ShrinkIfSparse();
@@ -457,15 +456,7 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
     {
         foreach (var name in member.Protocols.Select(p => p.Name).Distinct(StringComparer.Ordinal))
         {
-            var count = _offers.GetValueOrDefault(name) + change;
-            if (count == 0)
-            {
-                _offers.Remove(name);
-            }
-            else
-            {
-                _offers[name] = count;
-            }
+            _offers.AddTo(name, change);
         }
     }
 
