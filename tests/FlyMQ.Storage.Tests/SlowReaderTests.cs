@@ -131,6 +131,53 @@ public sealed class SlowReaderTests : IDisposable
         await store.DisposeAsync();
     }
 
+    /// <summary>One unread fetch and the deletion of its topic took all handles of the process. The next change of the metadata ended the broker.</summary>
+    [Fact]
+    public async Task Readers_of_a_deleted_log_keep_a_part_of_the_handles_and_the_others_learn_that_it_is_gone()
+    {
+        const int handles = 16, segments = 40;
+        var store = Open(handles);
+        for (var round = 0; round < 2; round++)
+        {
+            var log = await store.CreateAsync(Orders with { Partition = round }, "orders", LogConfig.Default with { SegmentBytes = 1500 });
+            for (var i = 0; i < segments; i++)
+            {
+                log.Append(TestBatches.Batch(1, valueBytes: 1000, fill: (byte)i), Epoch);
+            }
+
+            store.FlushOnce();
+            store.SettleOnce();
+            store.CheckpointOnce();
+            var readers = Enumerable.Range(0, segments).Select(i => log.Read(new Offset(i), new Offset(i + 1), int.MaxValue, atLeastOneBatch: true).Records!).ToList();
+
+            await store.DeleteAsync(log.Id);
+
+            Assert.InRange(store.LogFiles.Count, handles / 4, handles);
+            var read = readers.Select(LastValueOf).ToList();
+            Assert.Equal([0, 1, 2, 3], read.Take(handles / 4));
+            Assert.All(read.Index(), one => Assert.True(one.Item is null || one.Item == one.Index));
+            Assert.Contains(null, read);
+            readers.ForEach(reader => reader.Dispose());
+            Assert.Equal(0, store.LogFiles.Count);
+        }
+
+        await store.DisposeAsync();
+
+        static int? LastValueOf(IRecordsSource records)
+        {
+            var bytes = new ArrayBufferWriter<byte>();
+            try
+            {
+                records.CopyTo(bytes, 0, records.Length);
+                return bytes.WrittenSpan[^10];
+            }
+            catch (RecordsGoneException)
+            {
+                return null;
+            }
+        }
+    }
+
     private static void AppendSome(IPartitionLog log, Random random)
     {
         for (var count = random.Next(1, 12); count > 0; count--)
@@ -139,9 +186,9 @@ public sealed class SlowReaderTests : IDisposable
         }
     }
 
-    private LogStore Open()
+    private LogStore Open(int handles = LogStoreOptions.ManyLogFiles)
     {
-        var options = new LogStoreOptions { DataDir = _folder, Threads = false, MinFreeBytes = 0, JournalFileBytes = 8 << 20, ChunkBytes = ChunkBytes };
+        var options = new LogStoreOptions { DataDir = _folder, Threads = false, MinFreeBytes = 0, JournalFileBytes = 8 << 20, ChunkBytes = ChunkBytes, OpenLogFiles = handles };
         return LogStore.Open(OsFiles.Instance, options, _ => LogConfig.Default, TimeProvider.System, NullLogger.Instance);
     }
 }

@@ -269,11 +269,16 @@ internal sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
         }
     }
 
-    /// <summary>The name is about to be deleted. Readers continue with the open handle.</summary>
-    public void Keep()
+    /// <summary>The name is about to be deleted. Readers continue with the open handle, unless too many files are kept already.</summary>
+    public void KeepIfRoom()
     {
         lock (_gate)
         {
+            if (!_isKept && !open.TryKeep())
+            {
+                return;
+            }
+
             _isKept = true;
         }
 
@@ -285,6 +290,12 @@ internal sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
     {
         lock (_gate)
         {
+            if (_isKept)
+            {
+                _isKept = false;
+                open.EndKeeping();
+            }
+
             if (_file is not null)
             {
                 Volatile.Write(ref _needsFlush, false);

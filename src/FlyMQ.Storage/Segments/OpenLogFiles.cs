@@ -12,12 +12,16 @@ internal sealed class OpenLogFiles(int limit, Action<int>? firstShared = null)
 {
     private const int Looks = 16;
 
+    /// <summary>This part of the maximum may be kept for readers of deleted files. One fetch can name tens of thousands of segments, and its client need not read the answer.</summary>
+    private const int KeptPart = 4;
+
     // Multiples of the golden ratio are spread evenly, however many of them there are.
     private const uint GoldenRatio = 2654435769;
 
     private readonly Lock _lock = new();
     private readonly List<LogFile> _open = [];
     private int _count;
+    private int _kept;
     private uint _turn;
     private bool _isShared;
 
@@ -85,6 +89,26 @@ internal sealed class OpenLogFiles(int limit, Action<int>? firstShared = null)
             last.Place = file.Place;
             _open.RemoveAt(_open.Count - 1);
             _count--;
+        }
+    }
+
+    /// <summary>Counts a file that cannot be closed for another, until <see cref="EndKeeping"/>.</summary>
+    /// <returns>False when there are too many.</returns>
+    public bool TryKeep()
+    {
+        lock (_lock)
+        {
+            var hasRoom = _kept < Math.Max(1, limit / KeptPart);
+            _kept += hasRoom ? 1 : 0;
+            return hasRoom;
+        }
+    }
+
+    public void EndKeeping()
+    {
+        lock (_lock)
+        {
+            _kept--;
         }
     }
 

@@ -117,25 +117,26 @@ internal sealed class Segment
     public void Unlink()
     {
         KeepForReaders();
-        Volatile.Write(ref _unlinked, true);
         DeleteFiles();
         Release();
     }
 
-    /// <summary>The names are about to be deleted. The file stays open for readers until the last one is done.</summary>
+    /// <summary>The names are about to be deleted. The file stays open for readers until the last one is done. If there is no handle for that, they learn that the records are gone.</summary>
     public void KeepForReaders()
     {
         if (Volatile.Read(ref _references) > 1)
         {
             try
             {
-                _log.Keep();
+                _log.KeepIfRoom();
             }
             catch (IOException)
             {
                 // They learn it from their next read.
             }
         }
+
+        Volatile.Write(ref _unlinked, true);
     }
 
     private void DeleteFiles()
@@ -504,7 +505,7 @@ internal sealed class Segment
         // The name may be another's by now.
         if (Volatile.Read(ref _unlinked))
         {
-            throw new IOException($"{LogPath} was cut off.");
+            throw new RecordsGoneException($"{LogPath} was deleted or cut off.");
         }
 
         // A log that holds something is never created anew by accident.
