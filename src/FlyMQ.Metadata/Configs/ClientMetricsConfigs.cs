@@ -15,6 +15,9 @@ public static class ClientMetricsConfigs
     /// <summary>The most prefixes of metrics' names that all subscriptions may have together. Each client may be sent all of them.</summary>
     public const int MaxPrefixes = 1000;
 
+    /// <summary>Kafka's longest metric names have about eighty characters.</summary>
+    private const int LongestPrefix = 200;
+
     private static readonly string[] Selectors =
         ["client_instance_id", "client_id", "client_software_name", "client_software_version", "client_source_address", "client_source_port"];
 
@@ -28,7 +31,9 @@ public static class ClientMetricsConfigs
                     + "without large counts, back references, lookbehinds, named groups or possessive quantifiers",
                 v => PatternsOf(v) is not null),
             "The clients that the subscription is for: every pattern has to match the whole value. Without patterns: all clients."),
-        new ConfigKey(Metrics, List, "", Any, "The metrics that clients push, by prefixes of their names; '*' for all."));
+        new ConfigKey(
+            Metrics, List, "", Form($"prefixes of at most {LongestPrefix} characters", v => ConfigValues.List(v).All(prefix => prefix.Length <= LongestPrefix)),
+            "The metrics that clients push, by prefixes of their names; '*' for all."));
 
     /// <summary>The number of patterns in a subscription, without reading them.</summary>
     public static int PatternCount(IReadOnlyDictionary<string, string> subscription) => ConfigValues.List(subscription.GetValueOrDefault(Match, "")).Count;

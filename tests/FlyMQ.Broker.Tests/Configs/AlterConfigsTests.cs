@@ -72,6 +72,47 @@ public sealed class AlterConfigsTests(TestBroker broker) : IClassFixture<TestBro
         Assert.Equal(Enumerable.Repeat(ErrorCode.None, 5), await MatchAsync(1, validateOnly: false));
     }
 
+    /// <summary>Deletions that were refused made room all the same. 99 requests stored 100,000 prefixes, and each client kept a copy.</summary>
+    [Fact]
+    public async Task A_refused_deletion_of_prefixes_makes_no_room_for_others()
+    {
+        await using var client = await broker.ConnectAsync();
+        Assert.Equal(ErrorCode.None, await AlterAsync(client, ClientMetrics, "staying", ("metrics", Set, Prefixes(0, 900))));
+        var answer = await client.AskAsync(new IncrementalAlterConfigsRequest
+        {
+            Resources =
+            [
+                new() { ResourceType = ClientMetrics, ResourceName = "staying", Configs = [new() { Name = "metrics", ConfigOperation = Delete }, new() { Name = "interval.ms", Value = "1" }] },
+                new() { ResourceType = ClientMetrics, ResourceName = "further", Configs = [new() { Name = "metrics", Value = Prefixes(0, 900) }] },
+            ],
+        });
+        Assert.Equal(ErrorCode.None, await AlterAsync(client, ClientMetrics, "staying", ("metrics", Set, "")));
+        Assert.Equal([ErrorCode.InvalidConfig, ErrorCode.PolicyViolation], answer.Responses.Select(r => r.ErrorCode));
+    }
+
+    [Fact]
+    public async Task Prefixes_of_metrics_are_bounded_over_clients_that_ask_at_once()
+    {
+        var clients = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => broker.ConnectAsync()));
+        var errors = await Task.WhenAll(clients.Select((client, i) => AlterAsync(client, ClientMetrics, $"racing-{i}", ("metrics", Set, Prefixes(0, 600)))));
+        foreach (var (i, client) in clients.Index())
+        {
+            Assert.Equal(ErrorCode.None, await AlterAsync(client, ClientMetrics, $"racing-{i}", ("metrics", Set, "")));
+            await client.DisposeAsync();
+        }
+
+        Assert.Equal([ErrorCode.None, .. Enumerable.Repeat(ErrorCode.PolicyViolation, 19)], errors.Order());
+    }
+
+    [Theory]
+    [InlineData(200, ErrorCode.None)]
+    [InlineData(201, ErrorCode.InvalidConfig)]
+    public async Task A_prefix_of_metrics_is_short(int length, ErrorCode expected)
+    {
+        await using var client = await broker.ConnectAsync();
+        Assert.Equal(expected, await AlterAsync(client, ClientMetrics, "long", ("metrics", Set, $"org.,{new string('m', length)}")));
+    }
+
     [Fact]
     public async Task Prefixes_of_metrics_are_bounded_over_all_subscriptions_of_a_request()
     {

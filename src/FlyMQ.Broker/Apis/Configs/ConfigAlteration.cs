@@ -16,11 +16,37 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
 {
     private readonly ConfigEvents _events = new(loggers.CreateLogger("FlyMQ.Configs"));
 
+    // Subscriptions are bounded all together, so each change of them has to be judged with the one before.
+    private readonly SemaphoreSlim _subscribing = new(1);
+
     public static AccessNeeds Needs { get; } = AccessNeeds.Of(
         (AclOperation.AlterConfigs, AclResourceType.Topic), (AclOperation.AlterConfigs, AclResourceType.Group), (AclOperation.AlterConfigs, AclResourceType.Cluster));
 
     /// <returns>One error per change, in order.</returns>
     public async ValueTask<IReadOnlyList<(ErrorCode Error, string? Message)>> AlterAsync(IReadOnlyList<ConfigChange> asked, bool validateOnly, RequestContext context)
+    {
+        if (validateOnly || !asked.Any(c => c.Resource.Type == ConfigResourceType.ClientMetrics))
+        {
+            return await AlterAsync(asked, validateOnly, context, context.Aborted).ConfigureAwait(false);
+        }
+
+        await _subscribing.WaitAsync(context.Aborted).ConfigureAwait(false);
+        try
+        {
+            // The command goes on when its client has gone.
+            return await AlterAsync(asked, validateOnly, context, CancellationToken.None).ConfigureAwait(false);
+        }
+        finally
+        {
+            _subscribing.Release();
+        }
+    }
+
+    /// <summary>The list that append and subtract start from while nothing is set.</summary>
+    public static string? ListDefaultOf(ConfigResourceType type, string key) => ConfigTable.Of(type)?.Find(key)?.Default;
+
+    /// <param name="abandoned">Ends the wait for the command.</param>
+    private async ValueTask<IReadOnlyList<(ErrorCode Error, string? Message)>> AlterAsync(IReadOnlyList<ConfigChange> asked, bool validateOnly, RequestContext context, CancellationToken abandoned)
     {
         var image = metadata.Image;
         List<ConfigChange> changes = [.. asked.Select(change => Canonical(change, image))];
@@ -57,7 +83,7 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
         }
 
         var result = await audited.ProposeAsync(
-            new AlterConfigs(newId(), [.. wanted.Select(i => changes[i])]), [.. wanted.Select(i => ConfigAuditEvents.Altered(image, changes[i], context.Origin))], context.Aborted).ConfigureAwait(false);
+            new AlterConfigs(newId(), [.. wanted.Select(i => changes[i])]), [.. wanted.Select(i => ConfigAuditEvents.Altered(image, changes[i], context.Origin))], abandoned).ConfigureAwait(false);
         for (var i = 0; i < wanted.Count; i++)
         {
             outcomes[wanted[i]] = result.IsOk ? (result.Items[i].Error, result.Items[i].Message) : (result.Error, result.Message);
@@ -71,9 +97,6 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
         await local.WaitForAsync(metadata.Image.Version, context.Aborted).ConfigureAwait(false);
         return outcomes;
     }
-
-    /// <summary>The list that append and subtract start from while nothing is set.</summary>
-    public static string? ListDefaultOf(ConfigResourceType type, string key) => ConfigTable.Of(type)?.Find(key)?.Default;
 
     private async ValueTask<(ErrorCode Error, string? Message)> AlterLevelsAsync(ConfigChange change, bool validateOnly, RequestContext context)
     {

@@ -14,10 +14,10 @@ internal readonly record struct SubscriptionSizes(int Patterns, int Prefixes)
         return new SubscriptionSizes(all.Sum(ClientMetricsConfigs.PatternCount), all.Sum(ClientMetricsConfigs.PrefixCount));
     }
 
-    /// <summary>The sizes after a change of one subscription.</summary>
+    /// <summary>The greatest sizes after a change of one subscription. Room that it frees does not count yet, because the change may still be refused.</summary>
     public SubscriptionSizes With(IReadOnlyDictionary<string, string> before, IReadOnlyDictionary<string, string> after) => new(
-        Patterns + ClientMetricsConfigs.PatternCount(after) - ClientMetricsConfigs.PatternCount(before),
-        Prefixes + ClientMetricsConfigs.PrefixCount(after) - ClientMetricsConfigs.PrefixCount(before));
+        Patterns + Math.Max(0, ClientMetricsConfigs.PatternCount(after) - ClientMetricsConfigs.PatternCount(before)),
+        Prefixes + Math.Max(0, ClientMetricsConfigs.PrefixCount(after) - ClientMetricsConfigs.PrefixCount(before)));
 
     /// <summary>The reason why subscriptions may not grow to these sizes; null when they may.</summary>
     public string? RefusalAfter(SubscriptionSizes before) =>
