@@ -102,10 +102,14 @@ public sealed class ClientTelemetry
     internal async ValueTask<ErrorCode> PushAsync(PushTelemetryRequest request, RequestContext context)
     {
         var (error, client) = Judge(request, context);
-        if (error == ErrorCode.None)
+        if (error == ErrorCode.None && request.Metrics.Length == 0)
+        {
+            error = Take(request, client!);
+        }
+        else if (error == ErrorCode.None)
         {
             // The interval between pushes bounds a client's work, but anybody can make up clients.
-            using var place = request.Metrics.Length == 0 ? default : await _heavy.WaitToReadMetricsAsync(context.Client, context.Aborted).ConfigureAwait(false);
+            using var place = await _heavy.WaitToReadMetricsAsync(context.Client, context.Aborted).ConfigureAwait(false);
             await WorkThreads.Heavy.EnterAsync();
             error = Take(request, client!);
         }
@@ -190,7 +194,7 @@ public sealed class ClientTelemetry
         }
 
         using var data = new PooledBuffer(_limits.MaxBytes);
-        var pushed = new PushedMetrics(wanted.Prefixes, _limits.MaxSeriesPerClient);
+        var pushed = new PushedMetrics(request.Metrics.Length == 0 ? [] : wanted.Prefixes, _limits.MaxSeriesPerClient);
         var error = Decode(request, data, pushed);
         lock (_lock)
         {

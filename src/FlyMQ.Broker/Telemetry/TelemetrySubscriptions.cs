@@ -14,7 +14,7 @@ internal sealed class TelemetrySubscriptions
 
     private readonly ImmutableArray<Resource> _resources;
 
-    /// <summary>The subscriptions for all clients, and those for clients that match their patterns.</summary>
+    /// <summary>The subscriptions for all clients as one, if there are any, and those for clients that match their patterns. Only the number of the latter is bounded.</summary>
     private readonly ImmutableArray<Subscription> _general, _selective;
 
     /// <summary>The metrics that clients should send, by the selective subscriptions that they match. Under its own lock.</summary>
@@ -24,7 +24,10 @@ internal sealed class TelemetrySubscriptions
     {
         _resources = resources;
         var subscriptions = resources.Select(r => Subscription.Of(r.Configs)).ToLookup(s => s.Patterns.Count > 0);
-        (_general, _selective) = ([.. subscriptions[false]], [.. subscriptions[true]]);
+        _selective = [.. subscriptions[true]];
+        _general = subscriptions[false].ToList() is [var first, ..] general
+            ? [first with { Prefixes = [.. general.SelectMany(s => s.Prefixes)], IntervalMs = general.Min(s => s.IntervalMs) }]
+            : [];
     }
 
     public static TelemetrySubscriptions None { get; } = new([]);

@@ -115,6 +115,22 @@ public sealed class BoundsTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => push);
     }
 
+    /// <summary>Empty pushes took no place, and filled the threads of those that had one. Each sorted all prefixes.</summary>
+    [Fact]
+    public async Task An_empty_push_is_answered_at_once_and_costs_the_same_however_much_is_subscribed()
+    {
+        var bench = new TelemetryBench();
+        bench.Configure("all", ("metrics", string.Join(',', Enumerable.Range(0, 300).Select(i => $"{i}{new string('m', 100)}"))));
+        await bench.TellAsync([]);
+        var context = TelemetryBench.From("client");
+        var asked = bench.Ask(context: context);
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var push = bench.PushAsync(asked.ClientInstanceId, asked.SubscriptionId, [], context: context);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 10_000);
+        Assert.True(push.IsCompleted);
+        Assert.Equal(ErrorCode.None, await push);
+    }
+
     [Fact]
     public async Task Names_of_clients_are_cut_off()
     {
