@@ -6,10 +6,13 @@ namespace FlyMQ.Broker.Dispatch;
 /// </summary>
 internal sealed class KeptPlace(HeavyWork.Place place, TimeProvider time) : IDisposable
 {
-    public static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(50);
 
     private readonly long _since = time.GetTimestamp();
     private bool _isGivenBack;
+
+    /// <summary>How long the request has had the place. Zero until it is given back.</summary>
+    public TimeSpan Used { get; private set; }
 
     /// <summary>Gives the place back if its time is over.</summary>
     /// <returns>True if the request may use it for one more piece of work.</returns>
@@ -27,7 +30,7 @@ internal sealed class KeptPlace(HeavyWork.Place place, TimeProvider time) : IDis
     {
         if (!_isGivenBack)
         {
-            _isGivenBack = true;
+            (_isGivenBack, Used) = (true, time.GetElapsedTime(_since));
             place.Dispose();
         }
     }

@@ -121,6 +121,8 @@ public sealed class SearchWorkTests
         using (await other!)
         {
             Assert.Equal(searchedAtOnce, searched);
+            // However long it waits, it is answered for all partitions.
+            time.Advance(TimeSpan.FromSeconds(20));
         }
 
         Assert.All((await answering).Topics[0].Partitions, answer => Assert.Equal((ErrorCode.None, 0), (answer.ErrorCode, answer.Offset)));

@@ -151,18 +151,22 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
     /// <summary>The searches of one request. A search reads files and opens a batch, so it needs a place among the heavy work.</summary>
     private sealed class Searches(HeavyWork heavy, RequestContext context) : IDisposable
     {
-        /// <summary>After this time a request takes no further place. Partitions that still need one get a retriable error, and the client asks for them again.</summary>
+        /// <summary>
+        /// After this time in places a request takes no further one, and its other partitions get a retriable error. Waits do not count. Some clients repeat the whole request, so many of them
+        /// together would never be done.
+        /// </summary>
         private static readonly TimeSpan MostSearching = TimeSpan.FromSeconds(5);
 
-        private readonly long _began = context.Clock.GetTimestamp();
         private KeptPlace? _place;
+        private TimeSpan _searched;
 
         /// <inheritdoc cref="KeptPlace.TryKeep"/>
         public bool KeepsPlace() => _place?.TryKeep() == true;
 
         public async ValueTask<bool> TryTakePlaceAsync()
         {
-            if (_place is not null && context.Clock.GetElapsedTime(_began) > MostSearching)
+            (_searched, _place) = (_searched + (_place?.Used ?? TimeSpan.Zero), null);
+            if (_searched > MostSearching)
             {
                 return false;
             }
