@@ -178,6 +178,38 @@ public sealed class SlowReaderTests : IDisposable
         }
     }
 
+    [Fact]
+    public async Task Readers_of_a_deleted_log_get_no_handles_beyond_the_limit_while_all_open_files_wait_for_a_flush()
+    {
+        const int handles = 16;
+        var store = Open(handles);
+        var read = await store.CreateAsync("orders", [.. Enumerable.Range(0, handles / 4).Select(p => Orders with { Partition = p })], LogConfig.Default);
+        Write(read);
+        store.CheckpointOnce();
+        var readers = read.Select(log => log.Read(Offset.Zero, log.EndOffset, int.MaxValue, atLeastOneBatch: true).Records!).ToList();
+        var busy = await store.CreateAsync("busy", [.. Enumerable.Range(0, handles).Select(p => new TopicIdPartition(Guid.AllBitsSet, p))], LogConfig.Default);
+        for (var i = 0; i < 10; i++)
+        {
+            Write(busy);
+        }
+
+        foreach (var log in read)
+        {
+            await store.DeleteAsync(log.Id);
+        }
+
+        Assert.Equal(handles, store.LogFiles.Count);
+        readers.ForEach(reader => reader.Dispose());
+        await store.DisposeAsync();
+
+        void Write(IEnumerable<IPartitionLog> logs)
+        {
+            Assert.All(logs, log => Assert.Equal(LogFault.None, log.Append(TestBatches.Batch(1), Epoch).Fault));
+            store.FlushOnce();
+            store.SettleOnce();
+        }
+    }
+
     private static void AppendSome(IPartitionLog log, Random random)
     {
         for (var count = random.Next(1, 12); count > 0; count--)

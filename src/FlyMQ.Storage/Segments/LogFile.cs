@@ -269,20 +269,15 @@ internal sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
         }
     }
 
-    /// <summary>The name is about to be deleted. Readers continue with the open handle, unless too many files are kept already.</summary>
+    /// <summary>The name is about to be deleted. Readers continue with the open handle, unless too many files are open or kept already.</summary>
     public void KeepIfRoom()
     {
+        // Other files may be opened past the limit, because their users close them again.
+        using var use = UseIfOpen() ?? (open.Count < open.Limit || open.CloseOne(mayFlush: false) ? Use() : null);
         lock (_gate)
         {
-            if (!_isKept && !open.TryKeep())
-            {
-                return;
-            }
-
-            _isKept = true;
+            _isKept = _isKept || (use is not null && open.TryKeep());
         }
-
-        Use().Dispose();
     }
 
     /// <summary>By the owner, when nobody needs it any more.</summary>

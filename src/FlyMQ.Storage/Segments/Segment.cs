@@ -74,6 +74,9 @@ internal sealed class Segment
 
     public string LogPath => _files.PathOf(BaseOffset, LogFileNames.Log);
 
+    /// <summary>The files have lost their names, or are about to.</summary>
+    public bool IsUnlinked => Volatile.Read(ref _unlinked);
+
     public bool TryRetain()
     {
         while (true)
@@ -503,7 +506,7 @@ internal sealed class Segment
     private IFile OpenLog()
     {
         // The name may be another's by now.
-        if (Volatile.Read(ref _unlinked))
+        if (IsUnlinked)
         {
             throw new RecordsGoneException($"{LogPath} was deleted or cut off.");
         }

@@ -367,7 +367,7 @@ internal sealed class SegmentIndexes
             if (ends is null)
             {
                 ends = Complete(log, new IndexEnds(new(), new()))!;
-                _files.IndexRebuilt?.Invoke(_segment.LogPath);
+                SayRebuilt();
             }
 
             _saved = new IndexEntries(ends.Offsets.Written, ends.Times.Written);
@@ -394,7 +394,7 @@ internal sealed class SegmentIndexes
             }
 
             var ends = Complete(log, new IndexEnds(new(), new(), ReplacesFiles: true))!;
-            _files.IndexRebuilt?.Invoke(_segment.LogPath);
+            SayRebuilt();
             if (!_files.Indexes.IsOver && (claimed == 0 || ends.DamagedAt != claimed))
             {
                 Keep(ends);
@@ -420,6 +420,15 @@ internal sealed class SegmentIndexes
 
         using var use = _segment.UseLog();
         return IndexBuilder.Complete(_segment, use.File, ends);
+    }
+
+    private void SayRebuilt()
+    {
+        // A last reader of a deleted segment finds no index either.
+        if (!_segment.IsUnlinked)
+        {
+            _files.IndexRebuilt?.Invoke(_segment.LogPath);
+        }
     }
 
     private void Keep(IndexEnds? ends)
