@@ -21,11 +21,13 @@ internal sealed class WorkThreads(string name, int mostThreads)
     private int _threads;
     private int _idle;
 
-    /// <summary>The threads on which fetches read segments. There are enough that a few slow reads do not stop the others.</summary>
-    public static WorkThreads FileReaders { get; } = new("flymq-reader", Math.Max(16, Environment.ProcessorCount));
+    /// <summary>The threads on which fetches read segments. There are enough that a few slow reads do not stop the others. Enter them by <see cref="ThreadShares.FileReaders"/>.</summary>
+    public static WorkThreads FileReaders { get; } = new("flymq-reader", Math.Max(16, Environment.ProcessorCount) * 3 / 2);
 
     /// <summary>The threads of requests that have a place among the <see cref="HeavyWork"/>. There are more threads than places, so such a request does not wait again.</summary>
     public static WorkThreads Heavy { get; } = new("flymq-heavy", Math.Max(16, Environment.ProcessorCount));
+
+    public int MostThreads => mostThreads;
 
     /// <summary>True on one of these threads.</summary>
     public bool IsCurrent => _ofThread == this;
@@ -33,7 +35,8 @@ internal sealed class WorkThreads(string name, int mostThreads)
     /// <summary>The caller goes on on one of these threads, until its next wait.</summary>
     public Entry EnterAsync() => new(this);
 
-    private void Add(Action continuation)
+    /// <summary>Runs something on one of these threads.</summary>
+    public void Add(Action continuation)
     {
         lock (_gate)
         {

@@ -111,9 +111,9 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
         }
 
         // Before anything is read: records of the tail hold memory that producers need.
-        if (ReadsFilesAgain())
+        if (!WorkThreads.FileReaders.IsCurrent && ReadsFilesAgain())
         {
-            await WorkThreads.FileReaders.EnterAsync();
+            await ThreadShares.FileReaders.YieldAsync(context.Client.Network);
         }
 
         (_bytes, _heldBatches, _readableBytes) = (0, 0, 0);

@@ -49,7 +49,7 @@ internal sealed class RequestTurns(long requestMemoryBytes)
     private readonly MemoryBudget _ofQuickLines = new(requestMemoryBytes / 4), _ofSlowLine = new(requestMemoryBytes / 4);
 
     /// <summary>Requests that start at once take turns here, when a connection has many of them.</summary>
-    public BusyConnections Busy { get; } = new(Math.Max(2, Environment.ProcessorCount));
+    public ThreadShares Busy { get; } = new(Math.Max(2, Environment.ProcessorCount));
 
     /// <summary>Whether a request is good for nothing but its answer.</summary>
     public static bool OnlyAsks(ApiKey api) =>

@@ -166,7 +166,7 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
             {
                 // After a wait for the client the writer runs on the thread of the sockets. It releases the tail's memory before it waits for a reader's thread, because producers need it.
                 parts.ReleaseMemory();
-                await WorkThreads.FileReaders.EnterAsync();
+                await ThreadShares.FileReaders.YieldAsync(client.Network);
             }
 
             int moved;

@@ -93,6 +93,47 @@ public sealed class FileReadersTests
         }
     }
 
+    /// <summary>200 connections fetched from 900 partitions each. Another client's fetch of one record waited for 23 seconds.</summary>
+    [Fact]
+    public async Task The_slow_fetches_of_one_address_leave_threads_to_another()
+    {
+        var (slow, quick) = (new Scene(log: new MemoryLog { Topic = "slow", Id = new TopicIdPartition(Guid.NewGuid(), 0) }), new Scene());
+        var all = new PartitionSet();
+        foreach (var scene in new[] { slow, quick })
+        {
+            scene.Partition.Append(new ReadOnlySequence<byte>(Batches.Of("a")), new AppendOptions(RequiredAcks: 1));
+            scene.Log.SettledOffset = scene.Log.EndOffset;
+            scene.Log.Flush();
+            all.Add(scene.Partition);
+        }
+
+        using var goOn = new ManualResetEventSlim();
+        slow.Log.Reading = () => goOn.Wait(6 * Patience);
+        var services = new FetchServices(
+            new PartitionLookup(all, new InMemoryMetadataQuorum()), new PartitionOwners(), new FetchLimits(), new WaitingPartitions(new ConnectionMemory(new NetworkLimits())), TimeProvider.System);
+        var handler = new FetchHandler(services, new FetchSessions(1, TimeProvider.System, new Random(1)), tracing: null);
+
+        // Not from the loopback address, whose share other tests need meanwhile.
+        var hostile = await Task.Run(() => Enumerable.Range(0, 2 * WorkThreads.FileReaders.MostThreads).Select(_ => FetchAsync(slow, "10.0.0.1")).ToList());
+        try
+        {
+            Assert.Equal(Batches.Of("a").Length, await Task.Run(() => FetchAsync(quick, "10.0.0.2")).WaitAsync(3 * Patience));
+        }
+        finally
+        {
+            goOn.Set();
+        }
+
+        Assert.All(await Task.WhenAll(hostile), bytes => Assert.Equal(Batches.Of("a").Length, bytes));
+
+        async Task<int> FetchAsync(Scene scene, string address)
+        {
+            var context = new RequestContext(new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Parse(address), 4242)), 12, "client", CancellationToken.None);
+            using var response = await handler.HandleAsync(Fetch(scene.Log.Topic, 0, scene.Log.Id.Partition), context);
+            return response.Responses[0].Partitions[0].Records!.Length;
+        }
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

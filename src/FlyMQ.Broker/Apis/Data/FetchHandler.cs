@@ -100,7 +100,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
             return false;
         }
 
-        await WorkThreads.FileReaders.EnterAsync();
+        await ThreadShares.FileReaders.YieldAsync(client);
         round.ReadAll();
         return true;
     }

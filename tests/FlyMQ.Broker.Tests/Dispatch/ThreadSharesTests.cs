@@ -1,18 +1,18 @@
 using System.Collections.Concurrent;
 using System.Net;
-using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Dispatch;
 
-namespace FlyMQ.Broker.Tests.Network;
+namespace FlyMQ.Broker.Tests.Dispatch;
 
 /// <summary>190 connections with thousands of pipelined fetches filled the thread pool's queue. A new client waited for 14 seconds.</summary>
-public sealed class BusyConnectionsTests
+public sealed class ThreadSharesTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task The_connections_of_an_address_wait_for_its_place_in_their_order_and_another_address_does_not()
     {
-        var busy = new BusyConnections(places: 1);
+        var busy = new ThreadShares(places: 1);
         using var goOn = new ManualResetEventSlim();
         var ran = new ConcurrentQueue<int>();
         List<Task> hostile = [RunAsync(IPAddress.Loopback, () => goOn.Wait(Patience)), .. Enumerable.Range(0, 100).Select(i => RunAsync(IPAddress.Loopback, () => ran.Enqueue(i)))];
@@ -28,10 +28,12 @@ public sealed class BusyConnectionsTests
         }
     }
 
-    [Fact]
-    public async Task No_connection_is_left_waiting_when_lines_come_and_go()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task No_connection_is_left_waiting_when_lines_come_and_go(bool hasOwnThreads)
     {
-        var busy = new BusyConnections(places: 2);
+        var busy = new ThreadShares(places: 2, hasOwnThreads ? new WorkThreads("shared", mostThreads: 3) : null);
         var turns = await Task.WhenAll(Enumerable.Range(0, 8).Select(connection => Task.Run(async () =>
         {
             var turn = 0;
@@ -42,7 +44,7 @@ public sealed class BusyConnectionsTests
             }
 
             return turn;
-        }))).WaitAsync(Patience);
+        }))).WaitAsync(4 * Patience);
         Assert.All(turns, count => Assert.Equal(20_000, count));
     }
 }
