@@ -178,8 +178,8 @@ public sealed class SlowReaderTests : IDisposable
         }
     }
 
-    [Fact]
-    public async Task Readers_of_a_deleted_log_get_no_handles_beyond_the_limit_while_all_open_files_wait_for_a_flush()
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task Readers_of_a_deleted_log_get_no_handles_beyond_the_limit_while_all_open_files_wait_for_a_flush(bool areReading)
     {
         const int handles = 16;
         var store = Open(handles);
@@ -195,6 +195,7 @@ public sealed class SlowReaderTests : IDisposable
 
         foreach (var log in read)
         {
+            using var reading = areReading ? ((PartitionLog)log).State.Segments[0].UseLog() : default(Segments.LogFileUse?);
             await store.DeleteAsync(log.Id);
         }
 

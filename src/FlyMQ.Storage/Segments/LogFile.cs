@@ -272,11 +272,10 @@ internal sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
     /// <summary>The name is about to be deleted. Readers continue with the open handle, unless too many files are open or kept already.</summary>
     public void KeepIfRoom()
     {
-        // Other files may be opened past the limit, because their users close them again.
-        using var use = UseIfOpen() ?? (open.Count < open.Limit || open.CloseOne(mayFlush: false) ? Use() : null);
+        using var use = Use();
         lock (_gate)
         {
-            _isKept = _isKept || (use is not null && open.TryKeep());
+            _isKept = _isKept || open.TryKeep();
         }
     }
 

@@ -92,13 +92,13 @@ internal sealed class OpenLogFiles(int limit, Action<int>? firstShared = null)
         }
     }
 
-    /// <summary>Counts a file that cannot be closed for another, until <see cref="EndKeeping"/>.</summary>
-    /// <returns>False when there are too many.</returns>
+    /// <summary>Counts an open file that cannot be closed for another, until <see cref="EndKeeping"/>.</summary>
+    /// <returns>False when there are too many. Past the maximum none is kept, because only the user of such a file closes it again.</returns>
     public bool TryKeep()
     {
         lock (_lock)
         {
-            var hasRoom = _kept < Math.Max(1, limit / KeptPart);
+            var hasRoom = _count <= limit && _kept < Math.Max(1, limit / KeptPart);
             _kept += hasRoom ? 1 : 0;
             return hasRoom;
         }
