@@ -11,9 +11,6 @@ internal sealed class KeptPlace(HeavyWork.Place place, TimeProvider time) : IDis
     private readonly long _since = time.GetTimestamp();
     private bool _isGivenBack;
 
-    /// <summary>How long the request has had the place. Zero until it is given back.</summary>
-    public TimeSpan Used { get; private set; }
-
     /// <summary>Gives the place back if its time is over.</summary>
     /// <returns>True if the request may use it for one more piece of work.</returns>
     public bool TryKeep()
@@ -30,7 +27,7 @@ internal sealed class KeptPlace(HeavyWork.Place place, TimeProvider time) : IDis
     {
         if (!_isGivenBack)
         {
-            (_isGivenBack, Used) = (true, time.GetElapsedTime(_since));
+            _isGivenBack = true;
             place.Dispose();
         }
     }

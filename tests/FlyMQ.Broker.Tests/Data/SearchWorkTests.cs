@@ -151,10 +151,13 @@ public sealed class SearchWorkTests
         }
     }
 
+    /// <summary>kafka-python repeats the whole request. It never got the offsets of 400 partitions.</summary>
     [Theory]
-    [InlineData(7, ErrorCode.OffsetNotAvailable)]
-    [InlineData(4, ErrorCode.LeaderNotAvailable)]
-    public async Task A_request_that_searches_for_long_is_answered_and_its_client_asks_again_for_the_rest(short version, ErrorCode later)
+    [InlineData(7, true, false, ErrorCode.OffsetNotAvailable)]
+    [InlineData(4, true, false, ErrorCode.LeaderNotAvailable)]
+    [InlineData(7, false, false, ErrorCode.None)]
+    [InlineData(7, false, true, ErrorCode.None)]
+    public async Task A_request_searches_for_long_unless_it_keeps_its_turn_or_its_client_has_gone(short version, bool keepsTurn, bool hasGone, ErrorCode last)
     {
         var (time, id) = (new FakeTimeProvider(), Guid.NewGuid());
         var all = new PartitionSet();
@@ -172,11 +175,22 @@ public sealed class SearchWorkTests
         {
             Topics = [new() { Name = topic, Partitions = [.. ((int[])[0, 1, 2]).Select(i => new ListOffsetsRequest.ListOffsetsPartition { PartitionIndex = i, CurrentLeaderEpoch = -1, Timestamp = 0 })] }],
         };
-        var context = new RequestContext(new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), version, "client", CancellationToken.None) { Clock = time };
+        var context = new RequestContext(Client(1), version, "client", new CancellationToken(hasGone))
+        {
+            Clock = time, Bytes = 1000, Turn = keepsTurn ? new RequestTurn(new MemoryStream(), new MemoryBudget(0, takesLargerAlone: false)) : null,
+        };
 
-        var answers = (await new ListOffsetsHandler(all, new HeavyWork()).HandleAsync(request, context)).Topics[0].Partitions;
+        var answering = new ListOffsetsHandler(all, new HeavyWork()).HandleAsync(request, context).AsTask();
 
-        Assert.Equal([(0, ErrorCode.None, 0L), (1, ErrorCode.None, 0L), (2, later, -1L)], answers.Select(a => (a.PartitionIndex, a.ErrorCode, a.Offset)));
+        if (hasGone)
+        {
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => answering);
+            return;
+        }
+
+        Assert.Equal(
+            [(0, ErrorCode.None, 0L), (1, ErrorCode.None, 0L), (2, last, last == ErrorCode.None ? 0L : -1L)],
+            (await answering).Topics[0].Partitions.Select(a => (a.PartitionIndex, a.ErrorCode, a.Offset)));
     }
 
     private static ClientInfo Client(int address) => new(address, "clients", new IPEndPoint(new IPAddress([10, 0, 0, (byte)address]), 4242));

@@ -194,9 +194,8 @@ internal static class KnownDifferences
         "LeaveGroup of a member that has only been given its id starts no rebalance, and a group may choose another member as its leader.",
         "While a group rebalances, OffsetDelete goes by the subscriptions that the members have now. Kafka goes by those of the last generation.",
         "FlyMQ keeps offsets longer in two cases: a commit to an empty group renews them, and a static member that came back with other topics keeps those of its old ones.",
-        "ListOffsets searches by time for 5 seconds. Its other partitions get a retriable error, which librdkafka does not retry. Kafka searches on.",
         "The number of idempotent producers [has a bound](internals/partitions.md#idempotence). Kafka has none.",
-        "kafkajs 2.2.4 can lose and repeat records of an idempotent producer when a connection closes while several calls of `send` are under way, at Kafka too. FlyMQ also closes the connection of a producer beyond that bound. Await each `send`.",
+        "kafkajs 2.2.4 can lose and repeat records of an idempotent producer when a connection closes, at Kafka too. FlyMQ also closes the connection of a producer beyond that bound. Await each `send`, and give each record a key or a partition.",
     ];
 
     public static string ToMarkdown()

@@ -151,28 +151,28 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
     /// <summary>The searches of one request. A search reads files and opens a batch, so it needs a place among the heavy work.</summary>
     private sealed class Searches(HeavyWork heavy, RequestContext context) : IDisposable
     {
-        /// <summary>
-        /// After this time in places a request takes no further one, and its other partitions get a retriable error. Waits do not count. Some clients repeat the whole request, so many of them
-        /// together would never be done.
-        /// </summary>
-        private static readonly TimeSpan MostSearching = TimeSpan.FromSeconds(5);
+        /// <summary>The time that a request may search while it has to keep its turn. Then its other partitions get a retriable error. Few clients ask again for the rest, so other requests search on.</summary>
+        private static readonly TimeSpan MostInTurn = TimeSpan.FromSeconds(5);
 
+        private readonly long _began = context.Clock.GetTimestamp();
         private KeptPlace? _place;
-        private TimeSpan _searched;
 
         /// <inheritdoc cref="KeptPlace.TryKeep"/>
         public bool KeepsPlace() => _place?.TryKeep() == true;
 
         public async ValueTask<bool> TryTakePlaceAsync()
         {
-            (_searched, _place) = (_searched + (_place?.Used ?? TimeSpan.Zero), null);
-            if (_searched > MostSearching)
+            if (_place is not null)
             {
-                return false;
+                // A free place is given to a client that has gone, too.
+                context.Aborted.ThrowIfCancellationRequested();
             }
 
             // A request that has to keep its turn waits for no place, because clients that only ask where a log ends would wait behind it.
-            if ((context.TryEndTurn() ? await heavy.WaitToSearchAsync(context.Client, context.Aborted).ConfigureAwait(false) : heavy.TryToSearch()) is not { } place)
+            var taken = context.TryEndTurn() ? await heavy.WaitToSearchAsync(context.Client, context.Aborted).ConfigureAwait(false)
+                : _place is null || context.Clock.GetElapsedTime(_began) <= MostInTurn ? heavy.TryToSearch()
+                : null;
+            if (taken is not { } place)
             {
                 return false;
             }
