@@ -160,11 +160,11 @@ public sealed partial class HealthFaults
     public async Task Memory_that_is_high_is_told_of_while_it_is_and_given_back_when_the_load_is_gone()
     {
         SuiteEnvironment.OnlyFlyMQ();
-        // Twice what it has at rest, and much less than 64 clients with a megabyte each several times take.
+        // Much less than 64 clients with a megabyte each several times take. After a long load the JIT build keeps up to twice what it has at rest.
         int limitMb;
         await using (var atRest = await StartAsync())
         {
-            limitMb = 2 * (int)(ProcessFacts.ResidentBytes(atRest.Pid) >> 20);
+            limitMb = 5 * (int)(ProcessFacts.ResidentBytes(atRest.Pid) >> 20) / 2;
         }
 
         await using var broker = await StartAsync(("health.memory_limit_mb", $"{limitMb}"), ("health.probe_interval_ms", "100"));
