@@ -93,6 +93,22 @@ public sealed class FileReadersTests
         }
     }
 
+    /// <summary>A client sent 9 MB of fetches and went. The broker would have read for an hour.</summary>
+    [Fact]
+    public async Task No_segment_is_read_for_a_client_that_has_gone()
+    {
+        var scene = new Scene();
+        scene.Partition.Append(new ReadOnlySequence<byte>(Batches.Of("a")), new AppendOptions(RequiredAcks: 1));
+        scene.Log.SettledOffset = scene.Log.EndOffset;
+        scene.Log.Flush();
+        scene.Log.Reading = () => Assert.Fail("The segment was read.");
+        var all = new PartitionSet();
+        all.Add(scene.Partition);
+        var context = new RequestContext(new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), 12, "client", new CancellationToken(canceled: true));
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.Run(() => HandlerOf(all).HandleAsync(Fetch(scene.Log.Topic, 0, scene.Log.Id.Partition), context).AsTask()));
+    }
+
     /// <summary>200 connections fetched from 900 partitions each. Another client's fetch of one record waited for 23 seconds.</summary>
     [Fact]
     public async Task The_slow_fetches_of_one_address_leave_threads_to_another()
@@ -109,9 +125,7 @@ public sealed class FileReadersTests
 
         using var goOn = new ManualResetEventSlim();
         slow.Log.Reading = () => goOn.Wait(6 * Patience);
-        var services = new FetchServices(
-            new PartitionLookup(all, new InMemoryMetadataQuorum()), new PartitionOwners(), new FetchLimits(), new WaitingPartitions(new ConnectionMemory(new NetworkLimits())), TimeProvider.System);
-        var handler = new FetchHandler(services, new FetchSessions(1, TimeProvider.System, new Random(1)), tracing: null);
+        var handler = HandlerOf(all);
 
         // Not from the loopback address, whose share other tests need meanwhile.
         var hostile = await Task.Run(() => Enumerable.Range(0, 2 * WorkThreads.FileReaders.MostThreads).Select(_ => FetchAsync(slow, "10.0.0.1")).ToList());
@@ -142,9 +156,7 @@ public sealed class FileReadersTests
         var scene = new Scene();
         var all = new PartitionSet();
         all.Add(scene.Partition);
-        var services = new FetchServices(
-            new PartitionLookup(all, new InMemoryMetadataQuorum()), new PartitionOwners(), new FetchLimits(), new WaitingPartitions(new ConnectionMemory(new NetworkLimits())), TimeProvider.System);
-        var handler = new FetchHandler(services, new FetchSessions(1, TimeProvider.System, new Random(1)), tracing: null);
+        var handler = HandlerOf(all);
         var reads = new ConcurrentQueue<bool>();
         scene.Log.Reading = () => reads.Enqueue(WorkThreads.FileReaders.IsCurrent);
         Append("a", settles: false);
@@ -175,4 +187,10 @@ public sealed class FileReadersTests
             scene.Log.Flush();
         }
     }
+
+    private static FetchHandler HandlerOf(PartitionSet all) => new(
+        new FetchServices(
+            new PartitionLookup(all, new InMemoryMetadataQuorum()), new PartitionOwners(), new FetchLimits(), new WaitingPartitions(new ConnectionMemory(new NetworkLimits())), TimeProvider.System),
+        new FetchSessions(1, TimeProvider.System, new Random(1)),
+        tracing: null);
 }

@@ -62,7 +62,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
             {
                 round.ReadAll();
             }
-            else if (!await TryReadFilesAsync(round, context.Client.Network, places).ConfigureAwait(false))
+            else if (!await TryReadFilesAsync(round, context.Client.Network, places, context.Aborted).ConfigureAwait(false))
             {
                 context.PauseMs = Math.Max(context.PauseMs, BusyDiskPauseMs);
                 return sessions.AnswerWithoutRecords(fetch);
@@ -91,7 +91,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
     }
 
     /// <returns>False if nothing was read, because other fetches wait for the disk with too many partitions.</returns>
-    private async ValueTask<bool> TryReadFilesAsync(FetchRound round, IPAddress client, int places)
+    private async ValueTask<bool> TryReadFilesAsync(FetchRound round, IPAddress client, int places, CancellationToken aborted)
     {
         // Even the widest fetch can read when it is alone.
         using var wait = services.Reading.TryEnter(client, Math.Min(places, services.Reading.MostOfOne));
@@ -101,6 +101,8 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
         }
 
         await ThreadShares.FileReaders.YieldAsync(client);
+        // A client may leave thousands of fetches behind. Its connection skips the others when one has ended this way.
+        aborted.ThrowIfCancellationRequested();
         round.ReadAll();
         return true;
     }
