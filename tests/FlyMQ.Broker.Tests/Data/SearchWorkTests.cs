@@ -185,6 +185,7 @@ public sealed class SearchWorkTests
         if (hasGone)
         {
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => answering);
+            Assert.Equal(time.Start, time.GetUtcNow());
             return;
         }
 

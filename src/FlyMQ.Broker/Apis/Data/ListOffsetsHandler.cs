@@ -162,11 +162,8 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
 
         public async ValueTask<bool> TryTakePlaceAsync()
         {
-            if (_place is not null)
-            {
-                // A free place is given to a client that has gone, too.
-                context.Aborted.ThrowIfCancellationRequested();
-            }
+            // A free place is given to a client that has gone, too.
+            context.Aborted.ThrowIfCancellationRequested();
 
             // A request that has to keep its turn waits for no place, because clients that only ask where a log ends would wait behind it.
             var taken = context.TryEndTurn() ? await heavy.WaitToSearchAsync(context.Client, context.Aborted).ConfigureAwait(false)
