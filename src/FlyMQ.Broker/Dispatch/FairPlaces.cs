@@ -15,7 +15,7 @@ internal sealed class FairPlaces(int places)
     /// <summary>Waits for a place. <see cref="Release"/> gives it back.</summary>
     public async ValueTask WaitAsync(IPAddress client, CancellationToken aborted)
     {
-        var granted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        LinkedListNode<TaskCompletionSource> waiting;
         lock (_lock)
         {
             if (_free > 0)
@@ -24,12 +24,12 @@ internal sealed class FairPlaces(int places)
                 return;
             }
 
-            _waiting.Enqueue(client, granted);
+            waiting = _waiting.Enqueue(client, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
         }
 
-        // A client that has gone leaves its place in the queue, where it is passed over.
-        using var gone = aborted.UnsafeRegister(static state => ((TaskCompletionSource)state!).TrySetCanceled(), granted);
-        await granted.Task.ConfigureAwait(false);
+        // Clients may come and go much faster than places become free.
+        using var gone = aborted.UnsafeRegister(_ => Leave(client, waiting), null);
+        await waiting.Value.Task.ConfigureAwait(false);
     }
 
     /// <summary>Takes a place if one is free.</summary>
@@ -47,15 +47,26 @@ internal sealed class FairPlaces(int places)
     {
         lock (_lock)
         {
-            while (_waiting.TryDequeue(out var next))
+            if (_waiting.TryDequeue(out var next))
             {
-                if (next.TrySetResult())
-                {
-                    return;
-                }
+                next.SetResult();
             }
+            else
+            {
+                _free++;
+            }
+        }
+    }
 
-            _free++;
+    // A client that has its place keeps it, even if it goes at the same moment.
+    private void Leave(IPAddress client, LinkedListNode<TaskCompletionSource> waiting)
+    {
+        lock (_lock)
+        {
+            if (_waiting.TryRemove(client, waiting))
+            {
+                waiting.Value.SetCanceled();
+            }
         }
     }
 }

@@ -6,41 +6,54 @@ namespace FlyMQ.Broker.Dispatch;
 internal sealed class FairQueue<TOwner, TItem>
     where TOwner : notnull
 {
-    private readonly Dictionary<TOwner, Queue<TItem>> _items = [];
+    private readonly Dictionary<TOwner, LinkedListNode<Line>> _lines = [];
 
     /// <summary>Each owner that has items, once.</summary>
-    private readonly Queue<TOwner> _turns = new();
+    private readonly LinkedList<Line> _turns = [];
 
-    public void Enqueue(TOwner owner, TItem item)
+    /// <returns>The item's place, for <see cref="TryRemove"/>.</returns>
+    public LinkedListNode<TItem> Enqueue(TOwner owner, TItem item)
     {
-        if (!_items.TryGetValue(owner, out var items))
+        if (!_lines.TryGetValue(owner, out var line))
         {
-            _items[owner] = items = new Queue<TItem>();
-            _turns.Enqueue(owner);
+            _lines[owner] = line = _turns.AddLast(new Line(owner, []));
         }
 
-        items.Enqueue(item);
+        return line.Value.Items.AddLast(item);
     }
 
     public bool TryDequeue([MaybeNullWhen(false)] out TItem item)
     {
-        if (!_turns.TryDequeue(out var owner))
+        if (_turns.First is not { } line)
         {
             item = default;
             return false;
         }
 
-        var items = _items[owner];
-        item = items.Dequeue();
-        if (items.Count > 0)
+        _turns.Remove(line);
+        _turns.AddLast(line);
+        var first = line.Value.Items.First!;
+        item = first.Value;
+        return TryRemove(line.Value.Owner, first);
+    }
+
+    /// <summary>Takes an item out. That costs its owner no turn.</summary>
+    /// <returns>False when it has left the queue already.</returns>
+    public bool TryRemove(TOwner owner, LinkedListNode<TItem> place)
+    {
+        if (place.List is not { } items)
         {
-            _turns.Enqueue(owner);
+            return false;
         }
-        else
+
+        items.Remove(place);
+        if (items.Count == 0 && _lines.Remove(owner, out var line))
         {
-            _items.Remove(owner);
+            _turns.Remove(line);
         }
 
         return true;
     }
+
+    private sealed record Line(TOwner Owner, LinkedList<TItem> Items);
 }

@@ -22,4 +22,31 @@ public class HeavyWorkTests
 
         (await third).Dispose();
     }
+
+    /// <summary>Each abandoned request stayed in the queue, and cost its address a turn. Their memory grew by 17 MB every few seconds.</summary>
+    [Fact]
+    public async Task Requests_of_clients_that_have_gone_leave_the_queue_at_once()
+    {
+        var places = new FairPlaces(1);
+        await places.WaitAsync(IPAddress.Any, CancellationToken.None);
+        using var gone = new CancellationTokenSource();
+        List<Task> abandoned = [.. Enumerable.Range(0, 10).Select(_ => places.WaitAsync(IPAddress.Loopback, gone.Token).AsTask())];
+        await gone.CancelAsync();
+        abandoned.Add(places.WaitAsync(IPAddress.Loopback, gone.Token).AsTask());
+        var served = new List<IPAddress>();
+        IPAddress[] asking = [IPAddress.Any, IPAddress.Loopback, IPAddress.Any, IPAddress.Loopback];
+        var working = Task.WhenAll(asking.Select(async address =>
+        {
+            await places.WaitAsync(address, CancellationToken.None);
+            served.Add(address);
+            places.Release();
+        }));
+
+        places.Release();
+
+        await working.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
+        Assert.Equal(asking, served);
+        await Assert.AllAsync(abandoned, task => Assert.ThrowsAnyAsync<OperationCanceledException>(() => task));
+        Assert.Equal((true, false), (places.TryTake(), places.TryTake()));
+    }
 }
