@@ -38,7 +38,7 @@ internal sealed class TlsTermination(NetworkEvents events)
             }
             catch (NotSupportedException) when (!handshake.IsOver)
             {
-                // .NET asks for the certificate only after a hello. Without one it complains that it has none.
+                // If the client sends no hello, .NET never asks for our certificate, and throws because it is missing.
                 Refused("the client has not begun its TLS handshake with a hello.");
             }
 

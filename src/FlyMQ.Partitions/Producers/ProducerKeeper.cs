@@ -14,7 +14,7 @@ internal sealed class ProducerKeeper(IPartitionLog log, ProducerOptions options)
     // Producers whose first batch came while nobody led.
     private ProducerStates? _awaited;
 
-    // The next start reads the batches from here on.
+    // The offset of the snapshot that was recovered, or that Keep took last.
     private Offset _keptUpTo;
 
     public ProducerRoom Room { get; set; } = new();

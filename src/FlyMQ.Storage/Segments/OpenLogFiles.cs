@@ -93,7 +93,7 @@ internal sealed class OpenLogFiles(int limit, Action<int>? firstShared = null)
     }
 
     /// <summary>Counts an open file that cannot be closed for another, until <see cref="EndKeeping"/>.</summary>
-    /// <returns>False when there are too many. Past the maximum none is kept, because only the user of such a file closes it again.</returns>
+    /// <returns>False if too many files are kept already, or more are open than the maximum allows.</returns>
     public bool TryKeep()
     {
         lock (_lock)

@@ -14,7 +14,7 @@ internal sealed class Settler : IDisposable
 {
     private static readonly TimeSpan SettleInterval = TimeSpan.FromMilliseconds(500), IdleInterval = TimeSpan.FromSeconds(5), IdleFileInterval = TimeSpan.FromMinutes(5), LeftFolderInterval = TimeSpan.FromMinutes(1);
 
-    /// <summary>The time of a turn that others' work may take. Thousands of deletions follow one another for seconds, and the tails would fill meanwhile.</summary>
+    /// <summary>The time that the settler spends on queued work before it settles again. Thousands of deletions follow one another for seconds, and the tails would fill meanwhile.</summary>
     private static readonly TimeSpan WorkSlice = TimeSpan.FromMilliseconds(50);
 
     private readonly LogStore _store;

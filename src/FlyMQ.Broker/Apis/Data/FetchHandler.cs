@@ -44,7 +44,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
         ValueTask<FetchResponse> fetching;
         using (await _largeSessions.TakeAsync(fetch.Session!.Places, context.Client.Network, context.Aborted).ConfigureAwait(false))
         {
-            // The turn lasts until the fetch is answered or waits, for records or for the disk. A free one comes on the thread that polls sockets.
+            // The turn lasts until the fetch is answered or waits, for records or for the disk. If the turn was free, this is still the sockets' thread, so move to the thread pool.
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             fetching = FetchAsync(request, fetch.Listed(), context);
         }
@@ -101,7 +101,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
         }
 
         await ThreadShares.FileReaders.YieldAsync(client);
-        // A client may leave thousands of fetches behind. Its connection skips the others when one has ended this way.
+        // A client may leave thousands of fetches behind. Once one of them throws here, the connection skips the rest.
         aborted.ThrowIfCancellationRequested();
         round.ReadAll();
         return true;

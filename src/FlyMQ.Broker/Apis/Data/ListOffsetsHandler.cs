@@ -151,7 +151,10 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
     /// <summary>The searches of one request. A search reads files and opens a batch, so it needs a place among the heavy work.</summary>
     private sealed class Searches(HeavyWork heavy, RequestContext context) : IDisposable
     {
-        /// <summary>The time that a request may search while it has to keep its turn. Then its other partitions get a retriable error. Few clients ask again for the rest, so other requests search on.</summary>
+        /// <summary>
+        /// The time limit of a request that cannot give up its turn, and so blocks others. Its remaining searches get a retriable error. A request that blocks nobody has no limit, because few
+        /// clients retry.
+        /// </summary>
         private static readonly TimeSpan MostInTurn = TimeSpan.FromSeconds(5);
 
         private readonly long _began = context.Clock.GetTimestamp();
@@ -162,10 +165,10 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
 
         public async ValueTask<bool> TryTakePlaceAsync()
         {
-            // A free place is given to a client that has gone, too.
+            // HeavyWork hands out a free place without asking whether the client has gone.
             context.Aborted.ThrowIfCancellationRequested();
 
-            // A request that has to keep its turn waits for no place, because clients that only ask where a log ends would wait behind it.
+            // A request that cannot give up its turn takes a place only if one is free. Its wait would block quick requests for the latest offset.
             var taken = context.TryEndTurn() ? await heavy.WaitToSearchAsync(context.Client, context.Aborted).ConfigureAwait(false)
                 : _place is null || context.Clock.GetElapsedTime(_began) <= MostInTurn ? heavy.TryToSearch()
                 : null;

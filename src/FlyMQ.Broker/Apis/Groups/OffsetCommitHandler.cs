@@ -89,7 +89,7 @@ internal sealed class OffsetCommitHandler(GroupCoordinator groups, IMetadataQuor
         {
             results[i].ErrorCode = error == ErrorCode.None ? problems[i] : error;
             trace?.Failed(results[i].ErrorCode);
-            // A topic's partitions follow each other: one commit, however many there are.
+            // Count one commit for each topic. A topic's partitions are adjacent in the list.
             if (results[i].ErrorCode == ErrorCode.None && counted != offsets[i].TopicId)
             {
                 counted = offsets[i].TopicId;
