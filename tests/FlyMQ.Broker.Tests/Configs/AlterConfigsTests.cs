@@ -111,6 +111,8 @@ public sealed class AlterConfigsTests(TestBroker broker) : IClassFixture<TestBro
     {
         await using var client = await broker.ConnectAsync();
         Assert.Equal(expected, await AlterAsync(client, ClientMetrics, "long", ("metrics", Set, $"org.,{new string('m', length)}")));
+        // Other tests count the prefixes of all subscriptions.
+        Assert.Equal(ErrorCode.None, await AlterAsync(client, ClientMetrics, "long", ("metrics", Set, "")));
     }
 
     [Fact]
