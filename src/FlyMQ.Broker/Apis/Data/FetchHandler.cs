@@ -19,10 +19,10 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
 {
     private const short TopicIdsSince = 13;
 
-    /// <summary>The longest time that a client is throttled when its fetch may not wait, because other fetches wait for too many partitions.</summary>
+    /// <summary>The longest throttle for a fetch that is not allowed to wait, because the limit on watched partitions is reached.</summary>
     private const int LongestPauseMs = 1000;
 
-    /// <summary>The time that a client is throttled when its fetch may not wait for the disk.</summary>
+    /// <summary>The throttle for a fetch that is not allowed to wait for the disk.</summary>
     private const int BusyDiskPauseMs = 500;
 
     private readonly Turns _largeSessions = new();
@@ -44,7 +44,8 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
         ValueTask<FetchResponse> fetching;
         using (await _largeSessions.TakeAsync(fetch.Session!.Places, context.Client.Network, context.Aborted).ConfigureAwait(false))
         {
-            // The turn lasts until the fetch is answered or waits, for records or for the disk. If the turn was free, this is still the sockets' thread, so move to the thread pool.
+            // The turn ends when FetchAsync completes or first waits, so that call is awaited outside.
+            // If the turn was free, this is still the sockets' thread, so move to the thread pool.
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             fetching = FetchAsync(request, fetch.Listed(), context);
         }
@@ -93,7 +94,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
     /// <returns>False if nothing was read, because other fetches wait for the disk with too many partitions.</returns>
     private async ValueTask<bool> TryReadFilesAsync(FetchRound round, IPAddress client, int places, CancellationToken aborted)
     {
-        // Even the widest fetch can read when it is alone.
+        // The number is capped, so that a fetch with more partitions than the limit can read when no other does.
         using var wait = services.Reading.TryEnter(client, Math.Min(places, services.Reading.MostOfOne));
         if (wait is null)
         {

@@ -69,7 +69,7 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
 
     private static bool IsSearch(ListOffsetsRequest.ListOffsetsPartition asked) => asked.Timestamp is >= 0 or ListOffsetsTimestamp.MaxTimestamp;
 
-    // Waits until records that were appended before this request are committed. With acks=1 the client may know of them already, and the latest offset and searches end at the high watermark.
+    // Waits until records that were appended before this request are committed. Lookups stop at the high watermark, so they could miss a record that was acknowledged with acks=1.
     private async ValueTask WhenCommittedAsync(ListOffsetsRequest request, RequestContext context, HashSet<(string, int)> duplicates)
     {
         List<Task>? waits = null;
@@ -152,8 +152,8 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
     private sealed class Searches(HeavyWork heavy, RequestContext context) : IDisposable
     {
         /// <summary>
-        /// The time limit of a request that cannot give up its turn, and so blocks others. Its remaining searches get a retriable error. A request that blocks nobody has no limit, because few
-        /// clients retry.
+        /// How long a request may search while it blocks other requests. It blocks them when the memory for waiting requests is used up, so that it cannot give up its turn. Its remaining searches get a
+        /// retriable error. A request that blocks nobody has no limit, because few clients retry.
         /// </summary>
         private static readonly TimeSpan MostInTurn = TimeSpan.FromSeconds(5);
 
@@ -168,7 +168,7 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
             // HeavyWork hands out a free place without asking whether the client has gone.
             context.Aborted.ThrowIfCancellationRequested();
 
-            // A request that cannot give up its turn takes a place only if one is free. Its wait would block quick requests for the latest offset.
+            // A request that cannot give up its turn takes a place only if one is free. If it waited, quick requests for the latest offset would queue behind it.
             var taken = context.TryEndTurn() ? await heavy.WaitToSearchAsync(context.Client, context.Aborted).ConfigureAwait(false)
                 : _place is null || context.Clock.GetElapsedTime(_began) <= MostInTurn ? heavy.TryToSearch()
                 : null;

@@ -69,7 +69,7 @@ internal sealed class OffsetCommitHandler(GroupCoordinator groups, IMetadataQuor
         }
 
         var problems = new ErrorCode[offsets.Count];
-        // The decision may wait after its client has gone, so it must not hold the context, and through it the connection.
+        // The lambda below may stay queued after its client has gone. It captures only the host, because the context would keep the connection in memory.
         var host = context.Client.Host;
         var committed = groups.AskAsync(
             request.GroupId,
