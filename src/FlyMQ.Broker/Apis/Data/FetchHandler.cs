@@ -44,7 +44,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
         ValueTask<FetchResponse> fetching;
         using (await _largeSessions.TakeAsync(fetch.Session!.Places, context.Client.Network, context.Aborted).ConfigureAwait(false))
         {
-            // The turn ends when FetchAsync completes or first waits, so that call is awaited outside.
+            // Start FetchAsync inside the using block but await it outside, so that a waiting fetch does not hold the turn.
             // If the turn was free, this is still the sockets' thread, so move to the thread pool.
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             fetching = FetchAsync(request, fetch.Listed(), context);
@@ -91,10 +91,10 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
         }
     }
 
-    /// <returns>False if nothing was read, because other fetches wait for the disk with too many partitions.</returns>
+    /// <returns>False if nothing was read, because the limit on partitions queued for disk reads is reached.</returns>
     private async ValueTask<bool> TryReadFilesAsync(FetchRound round, IPAddress client, int places, CancellationToken aborted)
     {
-        // The number is capped, so that a fetch with more partitions than the limit can read when no other does.
+        // Cap the places that are requested. Otherwise a fetch larger than the limit could never read, even when alone.
         using var wait = services.Reading.TryEnter(client, Math.Min(places, services.Reading.MostOfOne));
         if (wait is null)
         {

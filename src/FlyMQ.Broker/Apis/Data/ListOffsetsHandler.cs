@@ -69,7 +69,7 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
 
     private static bool IsSearch(ListOffsetsRequest.ListOffsetsPartition asked) => asked.Timestamp is >= 0 or ListOffsetsTimestamp.MaxTimestamp;
 
-    // Waits until records that were appended before this request are committed. Lookups stop at the high watermark, so they could miss a record that was acknowledged with acks=1.
+    // Waits until records that were appended before this request are committed. Without this wait a lookup could miss a record acknowledged with acks=1, because lookups stop at the high watermark.
     private async ValueTask WhenCommittedAsync(ListOffsetsRequest request, RequestContext context, HashSet<(string, int)> duplicates)
     {
         List<Task>? waits = null;
@@ -152,8 +152,8 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
     private sealed class Searches(HeavyWork heavy, RequestContext context) : IDisposable
     {
         /// <summary>
-        /// How long a request may search while it blocks other requests. It blocks them when the memory for waiting requests is used up, so that it cannot give up its turn. Its remaining searches get a
-        /// retriable error. A request that blocks nobody has no limit, because few clients retry.
+        /// The time limit for a request that searches while it holds its turn. Normally a request gives its turn up, but it cannot when the memory for waiting requests is full. After this limit its
+        /// remaining searches get a retriable error. There is no limit otherwise, because few clients retry.
         /// </summary>
         private static readonly TimeSpan MostInTurn = TimeSpan.FromSeconds(5);
 
