@@ -19,10 +19,10 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
 {
     private const short TopicIdsSince = 13;
 
-    /// <summary>The longest throttle for a fetch that is not allowed to wait, because the limit on watched partitions is reached.</summary>
+    /// <summary>When too many partitions are watched, a fetch is throttled instead of waiting. This is the longest such throttle.</summary>
     private const int LongestPauseMs = 1000;
 
-    /// <summary>The throttle for a fetch that is not allowed to wait for the disk.</summary>
+    /// <summary>When too many partitions are queued for disk reads, a fetch is throttled for so long instead.</summary>
     private const int BusyDiskPauseMs = 500;
 
     private readonly Turns _largeSessions = new();
@@ -32,7 +32,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
     public ValueTask<FetchResponse> HandleAsync(FetchRequest request, RequestContext context)
     {
         var fetch = sessions.Enter(request, context.Version >= TopicIdsSince);
-        // The fetch may wait for days, so free the request's lists. `fetch` or its session holds each partition to read, without duplicates.
+        // Free the request's lists, because the wait may last for days. The partitions were copied into the FetchContext or its session, without duplicates.
         (request.Topics, request.ForgottenTopicsData, request.RackId, request.ClusterId) = ([], [], "", null);
         return fetch.Error != ErrorCode.None ? ValueTask.FromResult(new FetchResponse { ErrorCode = fetch.Error })
             : fetch.IsUnlisted ? FetchInTurnAsync(request, fetch, context)
@@ -102,7 +102,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
         }
 
         await ThreadShares.FileReaders.YieldAsync(client);
-        // A client may leave thousands of fetches behind. Once one of them throws here, the connection skips the rest.
+        // A client may disconnect with thousands of fetches still queued. Once one of them throws here, the connection skips the rest.
         aborted.ThrowIfCancellationRequested();
         round.ReadAll();
         return true;

@@ -63,7 +63,7 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
         return response;
     }
 
-    // OFFSET_NOT_AVAILABLE exists since version 5 (KIP-207). Older clients get LEADER_NOT_AVAILABLE, which is retriable too. Not every client retries it.
+    // OFFSET_NOT_AVAILABLE exists since version 5 (KIP-207). Older clients get LEADER_NOT_AVAILABLE, which is retriable too. Some clients retry neither, so this answer is a last resort.
     private static ListOffsetsResponse.ListOffsetsPartitionResponse Later(ListOffsetsRequest.ListOffsetsPartition asked, short version) =>
         new() { PartitionIndex = asked.PartitionIndex, ErrorCode = version >= 5 ? ErrorCode.OffsetNotAvailable : ErrorCode.LeaderNotAvailable };
 
@@ -153,7 +153,7 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
     {
         /// <summary>
         /// The time limit for a request that searches while it holds its turn. Normally a request gives its turn up, but it cannot when the memory for waiting requests is full. After this limit its
-        /// remaining searches get a retriable error. There is no limit otherwise, because few clients retry.
+        /// remaining searches get a retriable error. A request that has given up its turn has no time limit, because few clients would retry the error.
         /// </summary>
         private static readonly TimeSpan MostInTurn = TimeSpan.FromSeconds(5);
 

@@ -11,7 +11,9 @@ using PartitionResult = FlyMQ.Protocol.Messages.Groups.OffsetCommitResponse.Offs
 
 namespace FlyMQ.Broker.Apis.Groups;
 
-/// <summary>OffsetCommit: answered when the offsets are on disk. Topics by id since version 10; offsets of topics that do not exist are refused one by one.</summary>
+/// <summary>
+/// Handles OffsetCommit, and answers when the offsets are on disk. Since version 10 topics are named by id. An unknown topic or partition gets its own error, and the other offsets are still committed.
+/// </summary>
 internal sealed class OffsetCommitHandler(GroupCoordinator groups, IMetadataQuorum metadata, RequestTracing? tracing) : IApiHandler<OffsetCommitRequest, OffsetCommitResponse>
 {
     private const short GroupNotFoundSince = 9, TopicIdsSince = 10;
