@@ -22,7 +22,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
     /// <summary>When too many partitions are watched, a fetch is throttled instead of waiting. This is the longest such throttle.</summary>
     private const int LongestPauseMs = 1000;
 
-    /// <summary>When too many partitions are queued for disk reads, a fetch is throttled for so long instead.</summary>
+    /// <summary>How long a fetch is throttled when too many partitions are queued for disk reads. It is answered without records.</summary>
     private const int BusyDiskPauseMs = 500;
 
     private readonly Turns _largeSessions = new();
@@ -45,7 +45,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
         using (await _largeSessions.TakeAsync(fetch.Session!.Places, context.Client.Network, context.Aborted).ConfigureAwait(false))
         {
             // Start FetchAsync inside the using block but await it outside, so that a waiting fetch does not hold the turn.
-            // If the turn was free, this is still the sockets' thread, so move to the thread pool.
+            // Always move to the thread pool: TakeAsync may have completed at once, on the thread that polls sockets.
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             fetching = FetchAsync(request, fetch.Listed(), context);
         }

@@ -152,8 +152,8 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
     private sealed class Searches(HeavyWork heavy, RequestContext context) : IDisposable
     {
         /// <summary>
-        /// The time limit for a request that searches while it holds its turn. Normally a request gives its turn up, but it cannot when the memory for waiting requests is full. After this limit its
-        /// remaining searches get a retriable error. A request that has given up its turn has no time limit, because few clients would retry the error.
+        /// A request normally gives up its turn before it searches, and then has no time limit. If the memory for waiting requests is full, it keeps the turn and blocks the requests behind it. Then
+        /// it may search only this long, and its remaining searches get a retriable error.
         /// </summary>
         private static readonly TimeSpan MostInTurn = TimeSpan.FromSeconds(5);
 
@@ -165,7 +165,7 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
 
         public async ValueTask<bool> TryTakePlaceAsync()
         {
-            // HeavyWork hands out a free place without asking whether the client has gone.
+            // Check for a disconnect here, because HeavyWork does not check when a place is free.
             context.Aborted.ThrowIfCancellationRequested();
 
             // A request that cannot give up its turn takes a place only if one is free. If it waited, quick requests for the latest offset would queue behind it.

@@ -71,7 +71,7 @@ internal sealed class OffsetCommitHandler(GroupCoordinator groups, IMetadataQuor
         }
 
         var problems = new ErrorCode[offsets.Count];
-        // The lambda below may stay queued after its client has gone. It captures only the host, because the context would keep the connection in memory.
+        // The lambda below may stay queued after its client has gone. It captures `host` instead of `context`, which would keep the connection in memory.
         var host = context.Client.Host;
         var committed = groups.AskAsync(
             request.GroupId,
