@@ -63,6 +63,9 @@ public sealed record ClusterImage
     /// <summary>The memory that all configurations, users and quotas take, about. <see cref="ImageLimits"/> has its bound.</summary>
     public long ConfigBytes { get; internal init; }
 
+    /// <summary>The sizes of all client-metrics subscriptions together. <see cref="ImageLimits"/> has their bounds.</summary>
+    public Configs.SubscriptionSizes Subscriptions { get; internal init; }
+
     /// <summary>The access rules that clients have created.</summary>
     public ImmutableSortedSet<AclRule> Acls { get; internal init; } = [];
 

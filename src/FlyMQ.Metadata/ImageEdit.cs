@@ -73,6 +73,7 @@ internal sealed class ImageEdit(ClusterImage image)
         {
             Configs = configs.IsEmpty ? Image.Configs.Remove(resource) : Image.Configs.SetItem(resource, configs),
             ConfigBytes = Image.ConfigBytes + ImageLimits.SizeOf(resource, configs) - ImageLimits.SizeOf(resource, Image.ConfigsOf(resource)),
+            Subscriptions = Image.Subscriptions.With(resource, Image.ConfigsOf(resource), configs),
         };
     }
 

@@ -12,16 +12,17 @@ namespace FlyMQ.Metadata;
 /// <param name="Partitions">The most partitions of all topics together.</param>
 /// <param name="ConfigBytes">The most memory that the configurations of all topics and other resources take together with all users and quotas.</param>
 /// <param name="ValueBytes">The longest value of a configuration. A response can carry no longer one.</param>
-public sealed record ImageLimits(int Partitions, long ConfigBytes, int ValueBytes)
+/// <param name="Subscriptions">The greatest sizes of all client-metrics subscriptions together.</param>
+public sealed record ImageLimits(int Partitions, long ConfigBytes, int ValueBytes, SubscriptionSizes Subscriptions)
 {
     // A number of a partition has at most five digits, so its folder's name has room for the longest topic name.
-    public static readonly ImageLimits Current = new(100_000, 64L << 20, short.MaxValue);
+    public static readonly ImageLimits Current = new(100_000, 64L << 20, short.MaxValue, new(ClientMetricsConfigs.MaxPatterns, ClientMetricsConfigs.MaxPrefixes));
 
     /// <summary>For the brokers' own topics, which are created when they are first needed: topics of clients may have taken everything else by then.</summary>
     public static readonly ImageLimits Internal = Current with { Partitions = 110_000, ConfigBytes = 65L << 20 };
 
     /// <summary>For commands that were written before there were bounds.</summary>
-    public static readonly ImageLimits None = new(int.MaxValue, long.MaxValue, int.MaxValue);
+    public static readonly ImageLimits None = new(int.MaxValue, long.MaxValue, int.MaxValue, new(int.MaxValue, int.MaxValue));
 
     // Every release has to count alike. A pattern that selects clients is parsed, which can take half a megabyte.
     private const int EntryOverhead = 50, ResourceOverhead = 200, PatternBytes = 256 << 10;
@@ -43,6 +44,16 @@ public sealed record ImageLimits(int Partitions, long ConfigBytes, int ValueByte
         return added <= 0 || image.ConfigBytes + added <= ConfigBytes
             ? null
             : (ErrorCode.PolicyViolation, $"All configurations together would take more than {ConfigBytes} bytes. Delete some that are not needed.");
+    }
+
+    /// <summary>The reason why subscriptions cannot grow to these sizes; null when they can. Subscriptions from before there was a limit may exceed it. They stay, but do not grow.</summary>
+    public (ErrorCode Error, string Message)? RefusalOfSubscriptions(SubscriptionSizes before, SubscriptionSizes after)
+    {
+        return Refusal(before.Patterns, after.Patterns, Subscriptions.Patterns, "patterns") ?? Refusal(before.Prefixes, after.Prefixes, Subscriptions.Prefixes, "prefixes of metrics");
+
+        static (ErrorCode, string)? Refusal(int before, int after, int most, string what) => after > before && after > most
+            ? (ErrorCode.PolicyViolation, $"All client-metrics subscriptions together would have {after} {what}; accepted: at most {most}.")
+            : null;
     }
 
     /// <summary>The reason why a user cannot have these credentials; null when it can. Taking one away is always accepted.</summary>

@@ -50,16 +50,30 @@ public sealed class ImageLimitsTests
         Assert.Equal(ErrorCode.None, await SetAsync("again", new string('x', 30_000)));
     }
 
-    [Fact]
-    public async Task Patterns_count_for_the_memory_that_they_take_once_they_are_compiled()
+    [Theory]
+    [InlineData("match", "client_id=a", 30)]
+    [InlineData("metrics", "m", 400)]
+    public async Task Subscriptions_that_are_proposed_at_once_share_their_bounds_also_after_a_snapshot(string key, string element, int count)
     {
-        var accepted = 0;
-        while (accepted < 10_000 && await AlterAsync($"{accepted}", new ConfigEntryChange("match", ConfigOperation.Set, "client_id=[a-z]*x[a-z]{50}")) == ErrorCode.None)
-        {
-            accepted++;
-        }
+        var entry = new ConfigEntryChange(key, ConfigOperation.Set, string.Join(',', Enumerable.Repeat(element, count)));
+        Assert.Equal([ErrorCode.None, ErrorCode.None, ErrorCode.PolicyViolation], await Task.WhenAll(AlterAsync("a", entry), AlterAsync("b", entry), AlterAsync("c", entry)));
+        Assert.Equal(["a", "b"], _quorum.Image.Configs.Keys.Select(resource => resource.Name));
+        Assert.Equal(key == "match" ? new(2 * count, 0) : new(0, 2 * count), ImageCodec.Decode(ImageCodec.Encode(_quorum.Image).Span).Subscriptions);
 
-        Assert.InRange(accepted, 200, 300);
+        Assert.Equal(ErrorCode.None, await AlterAsync("a", entry with { Operation = ConfigOperation.Delete }));
+        Assert.Equal(ErrorCode.None, await AlterAsync("c", entry));
+    }
+
+    [Fact]
+    public void A_command_from_before_the_bounds_of_subscriptions_is_applied_without_them()
+    {
+        var writer = new MetadataWriter();
+        writer.Int(1);
+        writer.Int(2);
+        writer.Int(3);
+        var reader = new MetadataReader(writer.Written.Span);
+
+        Assert.Equal(new ImageLimits(1, 2, 3, new(int.MaxValue, int.MaxValue)), Structures.ReadLimits(ref reader));
     }
 
     [Fact]
@@ -102,7 +116,7 @@ public sealed class ImageLimitsTests
         Assert.InRange(ImageCodec.Encode(_quorum.Image).Length, 0, 25_000_000);
     }
 
-    private Task<ErrorCode> SetAsync(string resource, string value) => AlterAsync(resource, new ConfigEntryChange("metrics", ConfigOperation.Set, value));
+    private Task<ErrorCode> SetAsync(string resource, string value) => AlterAsync(resource, new ConfigEntryChange("interval.ms", ConfigOperation.Set, value));
 
     private async Task<ErrorCode> AlterAsync(string resource, ConfigEntryChange entry)
     {

@@ -38,8 +38,9 @@ public sealed record AlterConfigs(Guid Id, ImmutableArray<ConfigChange> Changes)
             return new CommandItem(resource.Name, Guid.Empty, -1, ErrorCode.UnknownTopicOrPartition);
         }
 
-        var after = change.ApplyTo(edit.Image.ConfigsOf(resource));
-        if (limits.RefusalOfConfigs(edit.Image, resource, after) is var (error, message))
+        var (before, subscriptions) = (edit.Image.ConfigsOf(resource), edit.Image.Subscriptions);
+        var after = change.ApplyTo(before);
+        if ((limits.RefusalOfConfigs(edit.Image, resource, after) ?? limits.RefusalOfSubscriptions(subscriptions, subscriptions.With(resource, before, after))) is var (error, message))
         {
             return new CommandItem(resource.Name, Guid.Empty, -1, error, message);
         }

@@ -108,6 +108,7 @@ public static class ImageCodec
             {
                 Configs = configs.ToImmutableSortedDictionary(),
                 ConfigBytes = image.ConfigBytes + configs.Sum(c => ImageLimits.SizeOf(c.Key, c.Value)),
+                Subscriptions = configs.Aggregate(image.Subscriptions, (sizes, c) => sizes.With(c.Key, ImmutableDictionary<string, string>.Empty, c.Value)),
             };
             image = image with
             {

@@ -25,9 +25,13 @@ internal static class Structures
         writer.Int(limits.Partitions);
         writer.Int(limits.ConfigBytes);
         writer.Int(limits.ValueBytes);
+        writer.Int(limits.Subscriptions.Patterns);
+        writer.Int(limits.Subscriptions.Prefixes);
     }
 
-    public static ImageLimits ReadLimits(ref MetadataReader reader) => new(reader.Int32(), reader.Int(), reader.Int32());
+    // Older commands end before the bounds of subscriptions.
+    public static ImageLimits ReadLimits(ref MetadataReader reader) =>
+        new(reader.Int32(), reader.Int(), reader.Int32(), reader.AtEnd ? ImageLimits.None.Subscriptions : new(reader.Int32(), reader.Int32()));
 
     public static void Broker(MetadataWriter writer, BrokerImage broker)
     {

@@ -77,7 +77,7 @@ public sealed class EncodingTests
     public void A_command_that_is_proposed_carries_the_bounds_of_its_release()
     {
         Assert.Null(CommandCodec.TryEncode(new UnregisterBroker(A, 7), out var bytes));
-        Assert.Equal("011d000000040100112233445566778899aabbccddeeff00c09a0c80808040feff03010000000e", Convert.ToHexStringLower(bytes.Span));
+        Assert.Equal("0121000000040100112233445566778899aabbccddeeff00c09a0c80808040feff038001d00f010000000e", Convert.ToHexStringLower(bytes.Span));
         Assert.Equal(ImageLimits.Current, CommandCodec.Decode(bytes).Limits);
     }
 

@@ -16,37 +16,14 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
 {
     private readonly ConfigEvents _events = new(loggers.CreateLogger("FlyMQ.Configs"));
 
-    // Subscriptions are bounded all together, so each change of them has to be judged with the one before.
-    private readonly SemaphoreSlim _subscribing = new(1);
-
     public static AccessNeeds Needs { get; } = AccessNeeds.Of(
         (AclOperation.AlterConfigs, AclResourceType.Topic), (AclOperation.AlterConfigs, AclResourceType.Group), (AclOperation.AlterConfigs, AclResourceType.Cluster));
-
-    /// <returns>One error per change, in order.</returns>
-    public async ValueTask<IReadOnlyList<(ErrorCode Error, string? Message)>> AlterAsync(IReadOnlyList<ConfigChange> asked, bool validateOnly, RequestContext context)
-    {
-        if (validateOnly || !asked.Any(c => c.Resource.Type == ConfigResourceType.ClientMetrics))
-        {
-            return await AlterAsync(asked, validateOnly, context, context.Aborted).ConfigureAwait(false);
-        }
-
-        await _subscribing.WaitAsync(context.Aborted).ConfigureAwait(false);
-        try
-        {
-            // The command goes on when its client has gone.
-            return await AlterAsync(asked, validateOnly, context, CancellationToken.None).ConfigureAwait(false);
-        }
-        finally
-        {
-            _subscribing.Release();
-        }
-    }
 
     /// <summary>The list that append and subtract start from while nothing is set.</summary>
     public static string? ListDefaultOf(ConfigResourceType type, string key) => ConfigTable.Of(type)?.Find(key)?.Default;
 
-    /// <param name="abandoned">Ends the wait for the command.</param>
-    private async ValueTask<IReadOnlyList<(ErrorCode Error, string? Message)>> AlterAsync(IReadOnlyList<ConfigChange> asked, bool validateOnly, RequestContext context, CancellationToken abandoned)
+    /// <returns>One error per change, in order.</returns>
+    public async ValueTask<IReadOnlyList<(ErrorCode Error, string? Message)>> AlterAsync(IReadOnlyList<ConfigChange> asked, bool validateOnly, RequestContext context)
     {
         var image = metadata.Image;
         List<ConfigChange> changes = [.. asked.Select(change => Canonical(change, image))];
@@ -54,7 +31,7 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
         var twice = changes.GroupBy(c => c.Resource).Where(g => g.Count() > 1).Select(g => g.Key).ToHashSet();
         var wanted = new List<int>();
         var unchanged = new List<int>();
-        var subscriptions = changes.Exists(c => c.Resource.Type == ConfigResourceType.ClientMetrics) ? SubscriptionSizes.Of(image) : default;
+        var subscriptions = image.Subscriptions;
         for (var i = 0; i < changes.Count; i++)
         {
             outcomes[i] = twice.Contains(changes[i].Resource) ? (ErrorCode.InvalidRequest, "The resource is named twice in one request.")
@@ -83,7 +60,7 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
         }
 
         var result = await audited.ProposeAsync(
-            new AlterConfigs(newId(), [.. wanted.Select(i => changes[i])]), [.. wanted.Select(i => ConfigAuditEvents.Altered(image, changes[i], context.Origin))], abandoned).ConfigureAwait(false);
+            new AlterConfigs(newId(), [.. wanted.Select(i => changes[i])]), [.. wanted.Select(i => ConfigAuditEvents.Altered(image, changes[i], context.Origin))], context.Aborted).ConfigureAwait(false);
         for (var i = 0; i < wanted.Count; i++)
         {
             outcomes[wanted[i]] = result.IsOk ? (result.Items[i].Error, result.Items[i].Message) : (result.Error, result.Message);
@@ -179,18 +156,15 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
             return refusal;
         }
 
-        if (resource.Type == ConfigResourceType.ClientMetrics)
+        // The state machine enforces this bound. It is checked here too, because patterns are costly to parse, and a request may only ask whether they would do.
+        var then = subscriptions.With(resource, image.ConfigsOf(resource), after);
+        if (ImageLimits.Current.RefusalOfSubscriptions(subscriptions, then) is { } tooMany)
         {
-            // Counted before they are parsed, also if the request only asks whether they would do.
-            var then = subscriptions.With(image.ConfigsOf(resource), after);
-            if (then.RefusalAfter(subscriptions) is { } tooMany)
-            {
-                return (ErrorCode.PolicyViolation, tooMany);
-            }
-
-            subscriptions = then;
+            return tooMany;
         }
 
+        // Room that the change frees does not count yet, because the change may still be refused.
+        subscriptions = subscriptions.Max(then);
         var changed = change.Entries.Select(e => e.Key).ToHashSet(StringComparer.Ordinal);
         var problem = table.Problem(after.Where(kv => changed.Contains(kv.Key)))
             ?? (resource.Type == ConfigResourceType.Topic ? InternalTopics.Problem(resource.Name, after, image.ConfigsOf(resource), image.TopicOrNull(resource.Name)!.Partitions[0].Replicas.Length) : null);
