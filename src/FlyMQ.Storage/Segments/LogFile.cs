@@ -272,6 +272,12 @@ internal sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
     /// <summary>The name is about to be deleted. Readers continue with the open handle, unless too many files are open or kept already.</summary>
     public void KeepIfRoom()
     {
+        // Opening the file may close that of a live log, so ask first.
+        if (!open.MayKeepMore)
+        {
+            return;
+        }
+
         using var use = Use();
         lock (_gate)
         {

@@ -92,13 +92,16 @@ internal sealed class OpenLogFiles(int limit, Action<int>? firstShared = null)
         }
     }
 
+    /// <summary>False while as many files are kept as may be.</summary>
+    public bool MayKeepMore => Volatile.Read(ref _kept) < Math.Max(1, limit / KeptPart);
+
     /// <summary>Counts an open file that cannot be closed for another, until <see cref="EndKeeping"/>.</summary>
     /// <returns>False if too many files are kept already, or more are open than the maximum allows.</returns>
     public bool TryKeep()
     {
         lock (_lock)
         {
-            var hasRoom = _count <= limit && _kept < Math.Max(1, limit / KeptPart);
+            var hasRoom = _count <= limit && MayKeepMore;
             _kept += hasRoom ? 1 : 0;
             return hasRoom;
         }
