@@ -28,6 +28,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
 
     private readonly Slot[] _slots = new Slot[fetch.Partitions.Count];
     private readonly int _maxBytes = Math.Clamp(request.MaxBytes, 0, Math.Min(services.Limits.MaxBytes, IsOfReplica(request) ? int.MaxValue : context.Quotas.MostFetchBytes(context)));
+    private readonly int _places = fetch.Partitions.Sum(static p => p.Key.Places) + FetchKey.PlacesOf(context.ClientId ?? "");
     private readonly long _began = services.Time.GetTimestamp();
     private FetchTrace? _trace = tracing?.Fetch(context, fetch.Partitions.Count);
     private int _bytes;
@@ -56,7 +57,54 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
 
     private static bool IsInFile(Partition? partition, long offset) => partition is not null && offset < partition.Log.TailStartOffset.Value && offset < partition.View.HighWatermark.Value;
 
-    public bool ReadsFiles()
+    /// <summary>Reads all partitions for the first time.</summary>
+    /// <returns>False if nothing was read, because too many partitions are queued for the disk.</returns>
+    public async ValueTask<bool> TryReadAsync()
+    {
+        if (WorkThreads.FileReaders.IsCurrent || !ReadsFiles())
+        {
+            ReadAll();
+            return true;
+        }
+
+        // Without the cap, a fetch that is larger than the limit could never read, even when alone.
+        using var queued = services.Reading.TryEnter(context.Client.Network, Math.Min(_places, services.Reading.MostOfOne));
+        if (queued is null)
+        {
+            return false;
+        }
+
+        await OnFileReaderAsync(static round => round.ReadAll()).ConfigureAwait(false);
+        return true;
+    }
+
+    /// <summary>Waits and reads again, as long as <see cref="ShouldWait"/> is true.</summary>
+    /// <returns>False if the fetch may not wait, because other fetches already wait for too many partitions.</returns>
+    public async ValueTask<bool> TryWaitAsync()
+    {
+        using var wait = services.Waiting.TryEnter(context.Client.Network, _places);
+        if (wait is null)
+        {
+            return false;
+        }
+
+        do
+        {
+            await WaitForMoreAsync().ConfigureAwait(false);
+        }
+        while (ShouldWait && wait.MayGoOn);
+        return true;
+    }
+
+    private async ValueTask OnFileReaderAsync(Action<FetchRound> read)
+    {
+        await ThreadShares.FileReaders.YieldAsync(context.Client.Network);
+        // A client may disconnect with thousands of fetches still queued. Once one of them throws here, the connection skips the rest.
+        context.Aborted.ThrowIfCancellationRequested();
+        read(this);
+    }
+
+    private bool ReadsFiles()
     {
         for (var i = 0; i < _slots.Length; i++)
         {
@@ -71,7 +119,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
         return false;
     }
 
-    public void ReadAll()
+    private void ReadAll()
     {
         for (var i = 0; i < _slots.Length; i++)
         {
@@ -85,7 +133,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
     }
 
     /// <summary>Waits until there are enough bytes, a partition has other news, or some seconds are over. Then reads the partitions again that have records or have changed.</summary>
-    public async ValueTask WaitForMoreAsync()
+    private async ValueTask WaitForMoreAsync()
     {
         ReleaseRecords();
         var began = services.Time.GetTimestamp();
@@ -113,9 +161,16 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
         // Before anything is read: records of the tail hold memory that producers need.
         if (!WorkThreads.FileReaders.IsCurrent && ReadsFilesAgain())
         {
-            await ThreadShares.FileReaders.YieldAsync(context.Client.Network);
+            await OnFileReaderAsync(static round => round.ReadAgain()).ConfigureAwait(false);
         }
+        else
+        {
+            ReadAgain();
+        }
+    }
 
+    private void ReadAgain()
+    {
         (_bytes, _heldBatches, _readableBytes) = (0, 0, 0);
         for (var i = 0; i < _slots.Length; i++)
         {

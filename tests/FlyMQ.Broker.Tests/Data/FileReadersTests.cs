@@ -109,6 +109,47 @@ public sealed class FileReadersTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.Run(() => HandlerOf(all).HandleAsync(Fetch(scene.Log.Topic, 0, scene.Log.Id.Partition), context).AsTask()));
     }
 
+    [Fact]
+    public async Task No_segment_is_read_for_a_client_that_went_when_its_wait_ended()
+    {
+        var scene = new Scene();
+        var all = new PartitionSet();
+        all.Add(scene.Partition);
+        using var goOn = new ManualResetEventSlim();
+        using var gone = new CancellationTokenSource();
+        var (address, reads) = (IPAddress.Parse("10.0.0.3"), 0);
+        var request = Fetch(scene.Log.Topic, 0, scene.Log.Id.Partition);
+        (request.MinBytes, request.MaxWaitMs) = (1, 60_000);
+        var context = new RequestContext(new ClientInfo(1, "clients", new IPEndPoint(address, 4242)), 12, "client", gone.Token);
+        var fetching = await Task.Run(() => new[] { HandlerOf(all).HandleAsync(request, context).AsTask() });
+
+        // Other work of the address takes all its threads, so the fetch queues for one when it wakes.
+        var others = Enumerable.Range(0, WorkThreads.FileReaders.MostThreads).Select(_ => BlockAsync()).ToList();
+        try
+        {
+            scene.Log.Reading = () => Interlocked.Increment(ref reads);
+            scene.Partition.Append(new ReadOnlySequence<byte>(Batches.Of("a")), new AppendOptions(RequiredAcks: 1));
+            scene.Log.SettledOffset = scene.Log.EndOffset;
+            scene.Log.Flush();
+            await Until.TrueAsync(() => Task.FromResult(context.Times[RequestStage.Purgatory] > TimeSpan.Zero), "the end of the wait");
+            await gone.CancelAsync();
+        }
+        finally
+        {
+            goOn.Set();
+            await Task.WhenAll(others);
+        }
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => fetching[0]);
+        Assert.Equal(0, reads);
+
+        async Task BlockAsync()
+        {
+            await ThreadShares.FileReaders.YieldAsync(address);
+            goOn.Wait(3 * Patience);
+        }
+    }
+
     /// <summary>200 connections fetched from 900 partitions each. Another client's fetch of one record waited for 23 seconds.</summary>
     [Fact]
     public async Task The_slow_fetches_of_one_address_leave_threads_to_another()

@@ -5,79 +5,84 @@ using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Records;
+using PartitionAnswer = FlyMQ.Protocol.Messages.Data.ListOffsetsResponse.ListOffsetsPartitionResponse;
+using PartitionQuestion = FlyMQ.Protocol.Messages.Data.ListOffsetsRequest.ListOffsetsPartition;
+using TopicAnswer = FlyMQ.Protocol.Messages.Data.ListOffsetsResponse.ListOffsetsTopicResponse;
 
 namespace FlyMQ.Broker.Apis.Data;
 
 /// <summary>
-/// Handles ListOffsets: finds the earliest or latest offset, an offset by timestamp, or the record with the greatest timestamp (KIP-734). There is no tiered storage: the earliest local offset is the
-/// log's start, and tiered offsets are not found (KIP-405, KIP-1005, KIP-1023).
+/// Handles ListOffsets. For each partition the client asks for one offset: the earliest, the latest, the first at a given time, or the one with the greatest timestamp (KIP-734).
+/// To find an offset by timestamp, the broker has to read files. This class calls such a lookup a search.
 /// </summary>
+/// <remarks>FlyMQ has no tiered storage. The earliest local offset is therefore the log's start, and tiered offsets are never found (KIP-405, KIP-1005, KIP-1023).</remarks>
 internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heavy) : IApiHandler<ListOffsetsRequest, ListOffsetsResponse>
 {
+    private const short OffsetNotAvailableSince = 5;
+
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Describe, AclResourceType.Topic));
 
     public async ValueTask<ListOffsetsResponse> HandleAsync(ListOffsetsRequest request, RequestContext context)
     {
-        var asked = request.Topics.ToLookup(t => context.May(AclOperation.Describe, Resource.Topic(t.Name)).IsGranted);
-        request.Topics = [.. asked[true]];
+        var topicsByAccess = request.Topics.ToLookup(t => context.May(AclOperation.Describe, Resource.Topic(t.Name)).IsGranted);
+        request.Topics = [.. topicsByAccess[true]];
         if (request.Topics.Exists(t => t.Partitions.Exists(IsSearch)))
         {
+            // Move to the thread pool, because this thread may be the one that polls the sockets.
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         }
 
-        // A partition that the request names more than once gets INVALID_REQUEST.
         var duplicates = request.Topics.SelectMany(t => t.Partitions.Select(p => (t.Name, p.PartitionIndex))).CountBy(p => p).Where(p => p.Value > 1).Select(p => p.Key).ToHashSet();
         await WhenCommittedAsync(request, context, duplicates).ConfigureAwait(false);
-        var response = new ListOffsetsResponse { Topics = new List<ListOffsetsResponse.ListOffsetsTopicResponse>(request.Topics.Count) };
-        using var searches = new Searches(heavy, context);
+        var response = new ListOffsetsResponse { Topics = new List<TopicAnswer>(request.Topics.Count) };
+        List<Lookup>? searches = null;
         foreach (var topic in request.Topics)
         {
-            var answer = new ListOffsetsResponse.ListOffsetsTopicResponse
+            var answers = new List<PartitionAnswer>(topic.Partitions.Count);
+            response.Topics.Add(new TopicAnswer { Name = topic.Name, Partitions = answers });
+            foreach (var asked in duplicates.Count == 0 ? topic.Partitions : topic.Partitions.DistinctBy(p => p.PartitionIndex, SeededComparer<int>.Instance))
             {
-                Name = topic.Name, Partitions = new List<ListOffsetsResponse.ListOffsetsPartitionResponse>(topic.Partitions.Count),
-            };
-            response.Topics.Add(answer);
-            foreach (var partition in duplicates.Count == 0 ? topic.Partitions : topic.Partitions.DistinctBy(p => p.PartitionIndex, SeededComparer<int>.Instance))
-            {
-                var hasPlace = searches.KeepsPlace();
-                if (IsSearch(partition) && !duplicates.Contains((topic.Name, partition.PartitionIndex)))
+                var lookup = new Lookup(topic.Name, asked, new PartitionAnswer { PartitionIndex = asked.PartitionIndex });
+                answers.Add(lookup.Answer);
+                if (duplicates.Contains((topic.Name, asked.PartitionIndex)))
                 {
-                    if (!hasPlace && !await searches.TryTakePlaceAsync().ConfigureAwait(false))
-                    {
-                        answer.Partitions.Add(Later(partition, context.Version));
-                        continue;
-                    }
-
-                    await WorkThreads.Heavy.EnterAsync();
+                    lookup.Answer.ErrorCode = ErrorCode.InvalidRequest;
                 }
-
-                answer.Partitions.Add(Answer(topic.Name, partition, request.IsolationLevel == 1, context.Version, duplicates));
+                else if (IsSearch(asked))
+                {
+                    (searches ??= []).Add(lookup);
+                }
+                else
+                {
+                    FillAnswer(lookup, request, context.Version);
+                }
             }
         }
 
-        response.Topics.AddRange(asked[false].Select(t => new ListOffsetsResponse.ListOffsetsTopicResponse
+        if (searches is not null)
+        {
+            await SearchAsync(searches, request, context).ConfigureAwait(false);
+        }
+
+        response.Topics.AddRange(topicsByAccess[false].Select(t => new TopicAnswer
         {
             Name = t.Name,
-            Partitions = [.. t.Partitions.Select(p => new ListOffsetsResponse.ListOffsetsPartitionResponse { PartitionIndex = p.PartitionIndex, ErrorCode = ErrorCode.TopicAuthorizationFailed })],
+            Partitions = [.. t.Partitions.Select(p => new PartitionAnswer { PartitionIndex = p.PartitionIndex, ErrorCode = ErrorCode.TopicAuthorizationFailed })],
         }));
         return response;
     }
 
-    // OFFSET_NOT_AVAILABLE exists since version 5 (KIP-207). Older clients get LEADER_NOT_AVAILABLE, which is retriable too. Some clients retry neither, so this answer is a last resort.
-    private static ListOffsetsResponse.ListOffsetsPartitionResponse Later(ListOffsetsRequest.ListOffsetsPartition asked, short version) =>
-        new() { PartitionIndex = asked.PartitionIndex, ErrorCode = version >= 5 ? ErrorCode.OffsetNotAvailable : ErrorCode.LeaderNotAvailable };
+    private static bool IsSearch(PartitionQuestion asked) => asked.Timestamp is >= 0 or ListOffsetsTimestamp.MaxTimestamp;
 
-    private static bool IsSearch(ListOffsetsRequest.ListOffsetsPartition asked) => asked.Timestamp is >= 0 or ListOffsetsTimestamp.MaxTimestamp;
-
-    // Waits until records that were appended before this request are committed. Without this wait a lookup could miss a record acknowledged with acks=1, because lookups stop at the high watermark.
+    // Lookups see only committed records. A record that was acknowledged with acks=1 may not be committed yet, but its producer expects to find it.
     private async ValueTask WhenCommittedAsync(ListOffsetsRequest request, RequestContext context, HashSet<(string, int)> duplicates)
     {
         List<Task>? waits = null;
-        // Before version 10 a request has no timeout, and some clients leave it at 0.
+        // A timeout of 0 means no timeout. The field exists only since version 10, and some clients do not set it.
         var timeoutMs = request.TimeoutMs > 0 ? request.TimeoutMs : int.MaxValue;
         foreach (var topic in request.Topics)
         {
-            foreach (var asked in topic.Partitions.Where(p => p.Timestamp is ListOffsetsTimestamp.Latest or ListOffsetsTimestamp.MaxTimestamp or >= 0 && !duplicates.Contains((topic.Name, p.PartitionIndex))))
+            foreach (var asked in topic.Partitions.Where(p => (p.Timestamp == ListOffsetsTimestamp.Latest || IsSearch(p)) && !duplicates.Contains((topic.Name, p.PartitionIndex))))
             {
                 var wait = partitions.Find(topic.Name, asked.PartitionIndex)?.WhenCommittedAsync(timeoutMs, context.Aborted) ?? ValueTask.CompletedTask;
                 if (!wait.IsCompletedSuccessfully)
@@ -90,55 +95,59 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
         await Task.WhenAll(waits ?? []).ConfigureAwait(false);
     }
 
-    private ListOffsetsResponse.ListOffsetsPartitionResponse Answer(
-        string topic, ListOffsetsRequest.ListOffsetsPartition asked, bool readCommitted, short version, HashSet<(string, int)> duplicates)
+    private async ValueTask SearchAsync(List<Lookup> searches, ListOffsetsRequest request, RequestContext context)
     {
-        var answer = new ListOffsetsResponse.ListOffsetsPartitionResponse { PartitionIndex = asked.PartitionIndex };
-        if (duplicates.Contains((topic, asked.PartitionIndex)))
+        using var runner = new SearchRunner(heavy, context);
+        foreach (var search in searches)
         {
-            answer.ErrorCode = ErrorCode.InvalidRequest;
-            return answer;
+            if (!await runner.TryRunAsync(() => FillAnswer(search, request, context.Version)).ConfigureAwait(false))
+            {
+                // The broker is too busy to search. Both errors tell the client to try again (KIP-207).
+                search.Answer.ErrorCode = context.Version >= OffsetNotAvailableSince ? ErrorCode.OffsetNotAvailable : ErrorCode.LeaderNotAvailable;
+            }
         }
+    }
 
+    private void FillAnswer(Lookup lookup, ListOffsetsRequest request, short version)
+    {
+        var (topic, asked, answer) = lookup;
         if (version < FirstVersionOf(asked.Timestamp))
         {
             answer.ErrorCode = ErrorCode.UnsupportedVersion;
-            return answer;
+            return;
         }
 
         if (partitions.Find(topic, asked.PartitionIndex) is not { } partition)
         {
             answer.ErrorCode = ErrorCode.UnknownTopicOrPartition;
-            return answer;
+            return;
         }
 
-        OffsetLookup lookup;
+        OffsetLookup found;
         try
         {
-            lookup = partition.ListOffset(asked.Timestamp, readCommitted, new LeaderEpoch(asked.CurrentLeaderEpoch));
+            found = partition.ListOffset(asked.Timestamp, readCommitted: request.IsolationLevel == 1, new LeaderEpoch(asked.CurrentLeaderEpoch));
         }
         catch (IOException)
         {
-            // The other partitions are answered all the same, as in Kafka.
+            // Only this partition fails, as in Kafka.
             answer.ErrorCode = ErrorCode.KafkaStorageError;
-            return answer;
+            return;
         }
 
-        answer.ErrorCode = lookup.Error;
-        answer.Timestamp = lookup.TimestampMs;
-        answer.Offset = lookup.Offset.Value;
-        answer.LeaderEpoch = lookup.LeaderEpoch.Value;
-        if (version == 0 && lookup.Error == ErrorCode.None && lookup.Offset.Value >= 0)
+        answer.ErrorCode = found.Error;
+        answer.Timestamp = found.TimestampMs;
+        answer.Offset = found.Offset.Value;
+        answer.LeaderEpoch = found.LeaderEpoch.Value;
+        if (version == 0 && found.Error == ErrorCode.None && found.Offset.Value >= 0)
         {
-            // Version 0 returns a list of segment base offsets (before KIP-79). We return the offset found and the log's start offset.
+            // Version 0 expects a list of offsets, newest first (before KIP-79). Our list has the offset that was found and the log's start offset.
             var start = partition.View.LogStartOffset.Value;
-            answer.OldStyleOffsets = asked.MaxNumOffsets <= 0 ? [] : asked.MaxNumOffsets == 1 || lookup.Offset.Value == start ? [lookup.Offset.Value] : [lookup.Offset.Value, start];
+            answer.OldStyleOffsets = asked.MaxNumOffsets <= 0 ? [] : asked.MaxNumOffsets == 1 || found.Offset.Value == start ? [found.Offset.Value] : [found.Offset.Value, start];
         }
-
-        return answer;
     }
 
-    // The first version that knows each special timestamp. Older versions get UNSUPPORTED_VERSION, as in Kafka.
+    // Negative timestamps have special meanings. This returns the version of the API that introduced each.
     private static short FirstVersionOf(long timestamp) => timestamp switch
     {
         ListOffsetsTimestamp.MaxTimestamp => 7,
@@ -148,39 +157,5 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
         _ => 0,
     };
 
-    /// <summary>The searches of one request. A search reads files and opens a batch, so it needs a place among the heavy work.</summary>
-    private sealed class Searches(HeavyWork heavy, RequestContext context) : IDisposable
-    {
-        /// <summary>
-        /// A request normally gives up its turn before it searches, and then has no time limit. If the memory for waiting requests is full, it keeps the turn and blocks the requests behind it. Then
-        /// it may search only this long, and its remaining searches get a retriable error.
-        /// </summary>
-        private static readonly TimeSpan MostInTurn = TimeSpan.FromSeconds(5);
-
-        private readonly long _began = context.Clock.GetTimestamp();
-        private KeptPlace? _place;
-
-        /// <inheritdoc cref="KeptPlace.TryKeep"/>
-        public bool KeepsPlace() => _place?.TryKeep() == true;
-
-        public async ValueTask<bool> TryTakePlaceAsync()
-        {
-            // Check for a disconnect here, because HeavyWork does not check when a place is free.
-            context.Aborted.ThrowIfCancellationRequested();
-
-            // A request that cannot give up its turn takes a place only if one is free. If it waited, quick requests for the latest offset would queue behind it.
-            var taken = context.TryEndTurn() ? await heavy.WaitToSearchAsync(context.Client, context.Aborted).ConfigureAwait(false)
-                : _place is null || context.Clock.GetElapsedTime(_began) <= MostInTurn ? heavy.TryToSearch()
-                : null;
-            if (taken is not { } place)
-            {
-                return false;
-            }
-
-            _place = new KeptPlace(place, context.Clock);
-            return true;
-        }
-
-        public void Dispose() => _place?.Dispose();
-    }
+    private readonly record struct Lookup(string Topic, PartitionQuestion Asked, PartitionAnswer Answer);
 }
