@@ -8,8 +8,8 @@ using FlyMQ.Protocol.Messages.Cluster;
 namespace FlyMQ.Broker.Apis.Cluster;
 
 /// <summary>
-/// ApiVersions: what is served here, and who the client says it is (KIP-511); finalized features (KIP-584). A client that meant another broker is sent back to
-/// its bootstrap servers (KIP-1242).
+/// Handles ApiVersions: lists the APIs that this broker serves, and the cluster's features (KIP-584). The broker notes the client's software name and version (KIP-511).
+/// A client that expected another broker is told to go back to its bootstrap servers (KIP-1242).
 /// </summary>
 internal sealed class ApiVersionsHandler(ApiRegistry apis, IMetadataQuorum metadata, int nodeId) : IApiHandler<ApiVersionsRequest, ApiVersionsResponse>
 {
@@ -45,7 +45,7 @@ internal sealed class ApiVersionsHandler(ApiRegistry apis, IMetadataQuorum metad
         });
     }
 
-    // Before version 5 a client does not name the cluster and node that it means.
+    // Since version 5 a client may say which cluster and node it expects. It has to name both or neither.
     private ErrorCode Misrouted(ApiVersionsRequest request, ClusterImage image) => (request.ClusterId, request.NodeId) switch
     {
         (null, -1) => ErrorCode.None,

@@ -7,7 +7,7 @@ using FlyMQ.Protocol.Messages.Cluster;
 
 namespace FlyMQ.Broker.Apis.Cluster;
 
-/// <summary>DescribeCluster (KIP-700): the brokers by the listener the client came in by; fenced ones on request (KIP-1073).</summary>
+/// <summary>Handles DescribeCluster (KIP-700): lists the brokers, each with its address on the client's listener. Fenced brokers are included on request (KIP-1073).</summary>
 internal sealed class DescribeClusterHandler(IMetadataQuorum metadata) : IApiHandler<DescribeClusterRequest, DescribeClusterResponse>
 {
     private const sbyte BrokerEndpoints = 1, ControllerEndpoints = 2;
@@ -18,7 +18,7 @@ internal sealed class DescribeClusterHandler(IMetadataQuorum metadata) : IApiHan
     {
         if (request.EndpointType != BrokerEndpoints)
         {
-            // KIP-919: the question is for a controller's own listener, of which there is none.
+            // The client asks for controllers (KIP-919). Only a controller's listener could answer that, and FlyMQ has none.
             return ValueTask.FromResult(new DescribeClusterResponse
             {
                 ErrorCode = request.EndpointType == ControllerEndpoints ? ErrorCode.MismatchedEndpointType : ErrorCode.UnsupportedEndpointType,

@@ -7,7 +7,7 @@ using FlyMQ.Protocol.Messages.Cluster;
 
 namespace FlyMQ.Broker.Apis.Cluster;
 
-/// <summary>DescribeLogDirs (KIP-113): how large the partitions of this node are. There is one folder.</summary>
+/// <summary>Handles DescribeLogDirs (KIP-113): returns the size of each partition on this node. FlyMQ has one log directory.</summary>
 internal sealed class DescribeLogDirsHandler(PartitionSet partitions, DataFolderSpace space) : IApiHandler<DescribeLogDirsRequest, DescribeLogDirsResponse>
 {
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Describe, AclResourceType.Cluster));
@@ -55,7 +55,7 @@ internal sealed class DescribeLogDirsHandler(PartitionSet partitions, DataFolder
     }
 }
 
-/// <summary>The data folder, and the room of the file system that holds it.</summary>
+/// <summary>The data folder, with the total and free space of its file system.</summary>
 internal sealed record DataFolderSpace(string Folder)
 {
     public (long TotalBytes, long UsableBytes) Measure()

@@ -10,8 +10,8 @@ using FlyMQ.Protocol.Messages.Cluster;
 namespace FlyMQ.Broker.Apis.Cluster;
 
 /// <summary>
-/// DescribeQuorum (KIP-595): the voters of the metadata quorum, under the name of Kafka's metadata topic. The leader has always just read its
-/// own log (KIP-836); a node knows nothing of when the others did.
+/// Handles DescribeQuorum (KIP-595): lists the voters of the metadata quorum. Clients ask for them by the name of Kafka's metadata topic.
+/// The leader's last fetch time is always the present (KIP-836). The fetch times of the other voters are unknown.
 /// </summary>
 internal sealed class DescribeQuorumHandler(IMetadataQuorum metadata, TimeProvider time) : IApiHandler<DescribeQuorumRequest, DescribeQuorumResponse>
 {

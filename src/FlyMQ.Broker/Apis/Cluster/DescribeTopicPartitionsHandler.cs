@@ -8,7 +8,7 @@ using FlyMQ.Protocol.Messages.Topics;
 
 namespace FlyMQ.Broker.Apis.Cluster;
 
-/// <summary>DescribeTopicPartitions (KIP-966): topics in order of their names, a page of partitions at a time; the cursor says where to go on.</summary>
+/// <summary>Handles DescribeTopicPartitions (KIP-966): returns one page of partitions, sorted by topic name. The answer's cursor says where the next page begins.</summary>
 internal sealed class DescribeTopicPartitionsHandler(IMetadataQuorum metadata, NamedLeaders leaders)
     : IApiHandler<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>
 {

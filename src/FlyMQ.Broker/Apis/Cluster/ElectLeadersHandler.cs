@@ -12,8 +12,8 @@ using PartitionResult = FlyMQ.Protocol.Messages.Cluster.ElectLeadersResponse.Par
 namespace FlyMQ.Broker.Apis.Cluster;
 
 /// <summary>
-/// ElectLeaders (KIP-460): the preferred replica, or with election type 1 any that is left. Null partitions are all that need it. The metadata log is given only
-/// those that an election would change.
+/// Handles ElectLeaders (KIP-460). Election type 0 chooses the preferred replica, and type 1 any live replica. A request without a partition list applies to all partitions.
+/// Only elections that change a leader are written to the metadata log.
 /// </summary>
 internal sealed class ElectLeadersHandler(IMetadataQuorum metadata, ILocalPartitions local, Func<Guid> newId) : IApiHandler<ElectLeadersRequest, ElectLeadersResponse>
 {
@@ -73,7 +73,7 @@ internal sealed class ElectLeadersHandler(IMetadataQuorum metadata, ILocalPartit
         };
     }
 
-    // As in Kafka, the error stands at every partition too.
+    // As in Kafka, the error is repeated for every partition.
     private static ElectLeadersResponse Denied(ElectLeadersRequest request) => new()
     {
         ErrorCode = ErrorCode.ClusterAuthorizationFailed,

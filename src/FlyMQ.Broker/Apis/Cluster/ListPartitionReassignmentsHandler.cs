@@ -6,7 +6,7 @@ using FlyMQ.Protocol.Messages.Cluster;
 
 namespace FlyMQ.Broker.Apis.Cluster;
 
-/// <summary>ListPartitionReassignments (KIP-455): none is ever under way, for nothing can be reassigned yet.</summary>
+/// <summary>Handles ListPartitionReassignments (KIP-455). The list is always empty, because FlyMQ cannot reassign partitions yet.</summary>
 internal sealed class ListPartitionReassignmentsHandler : IApiHandler<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>
 {
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Describe, AclResourceType.Cluster));

@@ -11,13 +11,13 @@ using MetadataResponseTopic = FlyMQ.Protocol.Messages.Cluster.MetadataResponse.M
 namespace FlyMQ.Broker.Apis.Cluster;
 
 /// <summary>
-/// Handles Metadata. Each broker has its address on the client's listener. Topics are found by name or id (KIP-516). A missing topic is created if that is allowed, and the answer waits
-/// until its partitions have leaders.
+/// Handles Metadata: lists the brokers, each with its address on the client's listener, and describes topics. The client names a topic by name or by id (KIP-516).
+/// A missing topic is created if that is allowed. The answer then waits until its partitions have leaders.
 /// </summary>
 internal sealed class MetadataHandler(IMetadataQuorum metadata, NamedLeaders leaders, ITopicCreation creation, Func<bool> autoCreate)
     : IApiHandler<MetadataRequest, MetadataResponse>
 {
-    /// <summary>After this time a request creates no further topics. Its client asks again for the rest.</summary>
+    /// <summary>A request may spend this long creating topics. Its client asks again for the rest.</summary>
     private static readonly TimeSpan MaxCreationTime = TimeSpan.FromSeconds(5);
 
     public AccessNeeds Needs { get; } = AccessNeeds.Of(
@@ -28,7 +28,7 @@ internal sealed class MetadataHandler(IMetadataQuorum metadata, NamedLeaders lea
     {
         // If a topic has an id, its name is ignored. Two entries with the same id are one topic.
         var asked = request.Topics?.DistinctBy(t => (t.TopicId == Guid.Empty ? t.Name : null, t.TopicId), AskedTopicComparer.Instance).ToList();
-        // Version 0 has no null: there "all" is an empty list.
+        // Null means all topics. Version 0 cannot send null, and sends an empty list instead.
         var all = asked is null || (context.Version == 0 && asked.Count == 0);
         List<string> names = all ? [] : [.. asked!.Where(t => t.TopicId == Guid.Empty).Select(t => t.Name).OfType<string>()];
         var refused = names.Where(name => !context.May(AclOperation.Describe, Resource.Topic(name))).ToDictionary(name => name, _ => ErrorCode.TopicAuthorizationFailed, StringComparer.Ordinal);
@@ -61,12 +61,12 @@ internal sealed class MetadataHandler(IMetadataQuorum metadata, NamedLeaders lea
     private async ValueTask CreateAsync(List<string> names, Dictionary<string, ErrorCode> refused, RequestContext context)
     {
         var before = metadata.Image;
-        // CreateTopics has the same limit for one request, and counts partitions.
+        // Every new topic has at least one partition, so the partition limit of CreateTopics applies to the number of topics.
         var tooMany = names.Count(name => before.TopicOrNull(name) is null) > CreateTopicsHandler.MostPartitions;
         var began = context.Clock.GetTimestamp();
         foreach (var name in names)
         {
-            // Also for topics that exist: another client may have asked for one just now, and its partitions are not there yet.
+            // EnsureAsync is also called for existing topics. Another client may have just created one, and its partitions may not be ready.
             var isNew = before.TopicOrNull(name) is null;
             var error = isNew && !context.MayList(AclOperation.Create, Resource.Cluster) && !context.May(AclOperation.Create, Resource.Topic(name)) ? ErrorCode.TopicAuthorizationFailed
                 : tooMany && isNew ? ErrorCode.PolicyViolation
@@ -80,7 +80,7 @@ internal sealed class MetadataHandler(IMetadataQuorum metadata, NamedLeaders lea
         }
     }
 
-    // An id tells nothing about a topic, so a client may learn that there is one that it may not see. It is not told the name.
+    // A client without the right to describe the topic learns that the id exists, but not the topic's name.
     private MetadataResponseTopic Find(ClusterImage image, Guid id, Func<string, int> operationsOn, RequestContext context) =>
         image.TopicOrNull(id) is not { } topic ? new MetadataResponseTopic { ErrorCode = ErrorCode.UnknownTopicId, TopicId = id, Name = null }
         : context.May(AclOperation.Describe, Resource.Topic(topic.Name)) ? Describe(image, topic, operationsOn(topic.Name))

@@ -11,8 +11,7 @@ using FlyMQ.Security.Audit;
 namespace FlyMQ.Broker.Apis.Cluster;
 
 /// <summary>
-/// UnregisterBroker (KIP-500): the cluster forgets a broker that is gone. The broker that answers is alive, and without its registration no partition of it would
-/// have a leader: it is refused.
+/// Handles UnregisterBroker (KIP-500): removes a dead broker from the cluster's metadata. A broker refuses to unregister itself, because its partitions would lose their leader.
 /// </summary>
 internal sealed class UnregisterBrokerHandler(IMetadataQuorum metadata, AuditedChanges changes, int nodeId, Func<Guid> newId) : IApiHandler<UnregisterBrokerRequest, UnregisterBrokerResponse>
 {

@@ -7,7 +7,7 @@ using FlyMQ.Protocol.Messages.Configs;
 
 namespace FlyMQ.Broker.Apis.Configs;
 
-/// <summary>AlterConfigs (KIP-133): the named values replace all that was set on a resource.</summary>
+/// <summary>Handles AlterConfigs (KIP-133): replaces the whole configuration of each resource. Keys that the request leaves out return to their defaults.</summary>
 internal sealed class AlterConfigsHandler(ConfigAlteration alteration) : IApiHandler<AlterConfigsRequest, AlterConfigsResponse>
 {
     public AccessNeeds Needs => ConfigAlteration.Needs;

@@ -11,13 +11,18 @@ using ResourceResult = FlyMQ.Protocol.Messages.Configs.DescribeConfigsResponse.D
 
 namespace FlyMQ.Broker.Apis.Configs;
 
-/// <summary>DescribeConfigs (KIP-133): topics, brokers and their loggers, groups, client metrics, with synonyms (KIP-226), types and documentation (KIP-569).</summary>
+/// <summary>
+/// Handles DescribeConfigs (KIP-133) for topics, brokers, broker loggers, groups and client metrics. Supports synonyms (KIP-226), and types and documentation (KIP-569).
+/// </summary>
 internal sealed class DescribeConfigsHandler(IMetadataQuorum metadata, ConfigResolver configs, LoggerConfigs logLevels) : IApiHandler<DescribeConfigsRequest, DescribeConfigsResponse>
 {
-    /// <summary>The most groups and subscriptions without settings that one answer describes. Every name is one of those, and ten bytes of a request bring kilobytes of defaults.</summary>
+    /// <summary>
+    /// A client may ask about any group or subscription name, even an unknown one, and gets kilobytes of defaults for it.
+    /// This constant limits how many groups and subscriptions without settings one answer describes.
+    /// </summary>
     internal const int MostOfDefaults = 1000;
 
-    /// <summary>The characters after which one answer describes no further resource. Every topic at its defaults takes two thousand, or ten thousand with synonyms and documentation.</summary>
+    /// <summary>The size limit of an answer, in characters. A topic needs about 2,000, or 10,000 with synonyms and documentation.</summary>
     private const long MostText = 64 << 20;
 
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.DescribeConfigs, AclResourceType.Topic), (AclOperation.DescribeConfigs, AclResourceType.Group), (AclOperation.DescribeConfigs, AclResourceType.Cluster));
@@ -61,7 +66,7 @@ internal sealed class DescribeConfigsHandler(IMetadataQuorum metadata, ConfigRes
     private static long TextOf(ConfigResult config)
         => config.Name.Length + (config.Value?.Length ?? 0) + (config.Documentation?.Length ?? 0) + config.Synonyms.Sum(s => (long)s.Name.Length + (s.Value?.Length ?? 0));
 
-    /// <param name="ofDefaultTopics">The configurations of the topics without settings of their own, which share one list. The first of them makes it.</param>
+    /// <param name="ofDefaultTopics">The list of defaults that all topics without settings share. It is null until the first such topic is described.</param>
     private ResourceResult Describe(
         ClusterImage image, DescribeConfigsRequest request, DescribeConfigsRequest.DescribeConfigsResource resource, ref List<ConfigResult>? ofDefaultTopics)
     {
@@ -97,7 +102,7 @@ internal sealed class DescribeConfigsHandler(IMetadataQuorum metadata, ConfigRes
     {
         Name = entry.Name,
         Value = entry.Key.Sensitive ? null : entry.Value,
-        // Only a broker's own keys can be out of reach; what is set on the resource "all brokers" is there to be changed.
+        // Only keys of brokers can be read-only.
         ReadOnly = (ConfigResourceType)resource.ResourceType == ConfigResourceType.Broker && entry.Key.ReadOnly,
         IsDefault = entry.Source == ConfigSource.Default,
         ConfigSource = (sbyte)entry.Source,

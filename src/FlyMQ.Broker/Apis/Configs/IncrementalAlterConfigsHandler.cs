@@ -7,7 +7,7 @@ using FlyMQ.Protocol.Messages.Configs;
 
 namespace FlyMQ.Broker.Apis.Configs;
 
-/// <summary>IncrementalAlterConfigs (KIP-339): set, delete, append, subtract, key by key; what is not named stays.</summary>
+/// <summary>Handles IncrementalAlterConfigs (KIP-339): sets or deletes single keys, or changes the elements of a list. All other keys keep their values.</summary>
 internal sealed class IncrementalAlterConfigsHandler(ConfigAlteration alteration) : IApiHandler<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>
 {
     public AccessNeeds Needs => ConfigAlteration.Needs;

@@ -9,7 +9,7 @@ using ListedResource = FlyMQ.Protocol.Messages.Configs.ListConfigResourcesRespon
 
 namespace FlyMQ.Broker.Apis.Configs;
 
-/// <summary>ListConfigResources (KIP-1142): the resources that have, or may have, a configuration. Version 0 lists only those of client metrics (KIP-714).</summary>
+/// <summary>Handles ListConfigResources (KIP-1142): lists the resources that can be configured. Version 0 lists only client-metrics subscriptions (KIP-714).</summary>
 internal sealed class ListConfigResourcesHandler(IMetadataQuorum metadata) : IApiHandler<ListConfigResourcesRequest, ListConfigResourcesResponse>
 {
     private static readonly ConfigResourceType[] Supported =

@@ -12,14 +12,17 @@ using PartitionResult = FlyMQ.Protocol.Messages.Data.DeleteRecordsResponse.Delet
 
 namespace FlyMQ.Broker.Apis.Data;
 
-/// <summary>DeleteRecords (KIP-107): logs start later from now on, durably. Topics that only compact, and the broker's own, refuse.</summary>
-/// <remarks>A deletion is answered after its line is in the audit trail. It goes on while the trail cannot be written, because it makes room on a full disk.</remarks>
+/// <summary>
+/// Handles DeleteRecords (KIP-107): raises the start offset of partitions, and answers when that is on disk.
+/// It is refused for internal topics, and for topics whose only cleanup policy is compaction.
+/// </summary>
+/// <remarks>Each deletion is written to the audit trail before it is answered. If the trail cannot be written, records are still deleted, because that may free a full disk.</remarks>
 internal sealed class DeleteRecordsHandler(PartitionSet partitions, IMetadataQuorum metadata, IAuditTrail audit) : IApiHandler<DeleteRecordsRequest, DeleteRecordsResponse>
 {
-    /// <summary>The deletions that are started together. Each waits for the disk, and they share its flushes.</summary>
+    /// <summary>This many deletions are started together, so that they share a flush.</summary>
     private const int Together = 1000;
 
-    /// <summary>The time that one request may start deletions for. Its client asks again for the rest.</summary>
+    /// <summary>A request starts no further deletions after this time. Its client asks again for the rest.</summary>
     private static readonly TimeSpan MostDeleting = TimeSpan.FromSeconds(5);
 
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Delete, AclResourceType.Topic));
@@ -33,7 +36,7 @@ internal sealed class DeleteRecordsHandler(PartitionSet partitions, IMetadataQuo
             var result = new DeleteRecordsResponse.DeleteRecordsTopicResult { Name = topic.Name };
             response.Topics.Add(result);
             var mayDelete = context.May(AclOperation.Delete, Resource.Topic(topic.Name));
-            // As in Kafka the last one counts of a partition that is named often.
+            // If the request names a partition more than once, the last entry counts, as in Kafka.
             foreach (var asked in topic.Partitions.GroupBy(p => p.PartitionIndex, SeededComparer<int>.Instance).Select(p => p.Last()))
             {
                 var answer = new PartitionResult { PartitionIndex = asked.PartitionIndex, ErrorCode = ErrorCode.RequestTimedOut, LowWatermark = -1 };
@@ -71,7 +74,7 @@ internal sealed class DeleteRecordsHandler(PartitionSet partitions, IMetadataQuo
 
     private static async Task DeleteAsync(Deletion deletion, int timeoutMs, RequestContext context)
     {
-        // Records that the client was told of count, also when their flush is still under way (acks=1).
+        // A record that was acknowledged with acks=1 may not be committed yet. Wait for it, because the client may want to delete it.
         await deletion.Partition.WhenCommittedAsync(timeoutMs > 0 ? timeoutMs : int.MaxValue, context.Aborted).ConfigureAwait(false);
         var outcome = await deletion.Partition.DeleteRecordsAsync(deletion.Asked).ConfigureAwait(false);
         (deletion.Answer.ErrorCode, deletion.Answer.LowWatermark) = (outcome.Error, outcome.LowWatermark.Value);
@@ -83,7 +86,7 @@ internal sealed class DeleteRecordsHandler(PartitionSet partitions, IMetadataQuo
         using var room = audit.TakeRoom([.. EventsOf(deletions, d => d.Asked, by)], freesDisk: true);
         if (room is null)
         {
-            // The answers stay REQUEST_TIMED_OUT, and the client asks again.
+            // The audit trail's queue is full. The answers keep their initial error, REQUEST_TIMED_OUT, and the client asks again.
             return;
         }
 
@@ -93,7 +96,7 @@ internal sealed class DeleteRecordsHandler(PartitionSet partitions, IMetadataQuo
         }
         finally
         {
-            // Some deletions may be made although the client has left. One that the disk has failed may have taken effect, too.
+            // Audit the deletions even if the client has disconnected. Include those with a storage error, because they may have taken effect.
             var made = EventsOf(deletions.Where(d => d.Answer.ErrorCode == ErrorCode.None), d => new Offset(d.Answer.LowWatermark), by);
             var failed = EventsOf(deletions.Where(d => d.Answer.ErrorCode == ErrorCode.KafkaStorageError), d => d.Asked, by)
                 .Select(e => e with { Result = AuditResult.Failure, Error = nameof(ErrorCode.KafkaStorageError) });
@@ -101,6 +104,6 @@ internal sealed class DeleteRecordsHandler(PartitionSet partitions, IMetadataQuo
         }
     }
 
-    /// <summary>The deletion in one partition. <paramref name="Start"/> is the log's start before it.</summary>
+    /// <summary>The deletion in one partition. <paramref name="Start"/> is the log's start offset before the deletion.</summary>
     private sealed record Deletion(string Topic, Partition Partition, Offset Start, Offset Asked, PartitionResult Answer);
 }

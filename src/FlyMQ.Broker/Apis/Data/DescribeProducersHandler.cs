@@ -8,10 +8,10 @@ using PartitionResponse = FlyMQ.Protocol.Messages.Data.DescribeProducersResponse
 
 namespace FlyMQ.Broker.Apis.Data;
 
-/// <summary>DescribeProducers (KIP-664): the idempotent producers that a partition remembers.</summary>
+/// <summary>Handles DescribeProducers (KIP-664): lists the idempotent producers of each partition.</summary>
 internal sealed class DescribeProducersHandler(PartitionSet partitions) : IApiHandler<DescribeProducersRequest, DescribeProducersResponse>
 {
-    /// <summary>An answer that has so many producers takes no more partitions that have some. They get REQUEST_TIMED_OUT, and can be asked for in another request.</summary>
+    /// <summary>An answer is full when it lists this many producers. Further partitions with producers get REQUEST_TIMED_OUT, and the client can ask for them again.</summary>
     public const int MostProducers = 50_000;
 
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Read, AclResourceType.Topic));

@@ -8,7 +8,7 @@ using FlyMQ.Records;
 
 namespace FlyMQ.Broker.Apis.Data;
 
-/// <summary>OffsetForLeaderEpoch (KIP-101, KIP-279, KIP-320): where an epoch's records end, so that a client learns whether its log and this one part.</summary>
+/// <summary>Handles OffsetForLeaderEpoch (KIP-101, KIP-279, KIP-320): returns the offset at which a leader epoch ends. Clients use it to detect that a log was truncated.</summary>
 internal sealed class OffsetForLeaderEpochHandler(PartitionSet partitions) : IApiHandler<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse>
 {
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.ClusterAction, AclResourceType.Cluster), (AclOperation.Describe, AclResourceType.Topic));

@@ -9,8 +9,8 @@ using FlyMQ.Protocol.Wire;
 namespace FlyMQ.Broker.Apis.Data;
 
 /// <summary>
-/// Handles Produce: appends one v2 batch to each partition, and answers when the batches are as durable as <c>acks</c> requires. With acks=0 there is no answer, so an error
-/// closes the connection. zstd needs version 7 (KIP-110), topic ids need version 13 (KIP-516). The answer says which records of a batch are invalid (KIP-467).
+/// Handles Produce: appends one batch to each partition, and answers when the batches are as durable as <c>acks</c> requires.
+/// With acks=0 there is no answer, so an error closes the connection. Supports zstd (KIP-110), topic ids (KIP-516) and errors for single records (KIP-467).
 /// </summary>
 internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHandler<ProduceRequest, ProduceResponse>
 {
@@ -20,7 +20,7 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
 
     public async ValueTask<StartedRequest> StartAsync(ProduceRequest request, RequestContext context)
     {
-        // Back-pressure: while the tails are full, this connection reads no further request.
+        // Back-pressure: wait while the logs have too many records in memory. Meanwhile this connection starts no further request.
         var room = services.Logs.WaitForRoomAsync(ProduceRound.Abandoned(request, context));
         if (!room.IsCompletedSuccessfully)
         {
@@ -33,7 +33,8 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
         await round.AppendAllAsync().ConfigureAwait(false);
         if (request.Acks != 0)
         {
-            // A wide produce's line counts the memory of its answer only until it is started. So the start includes the wait for the disk.
+            // Usually this method returns before the flush, so that the connection can start its next produce.
+            // Requests with very many partitions run one at a time, because their answers take much memory. For them `context.Turn` is set, and this method waits for the answer.
             return new StartedRequest(context.Turn is null ? round.AnswerAsync() : ValueTask.FromResult(await round.AnswerAsync().ConfigureAwait(false)))
             {
                 ExtraBytes = round.ReasonBytes, CloseReason = round.CloseReason,

@@ -7,7 +7,7 @@ using FlyMQ.Protocol.Messages.Groups;
 
 namespace FlyMQ.Broker.Apis.Groups;
 
-/// <summary>DeleteGroups (KIP-229): empty groups, with their offsets.</summary>
+/// <summary>Handles DeleteGroups (KIP-229): deletes groups that have no members, together with their offsets.</summary>
 internal sealed class DeleteGroupsHandler(GroupCoordinator groups) : IApiHandler<DeleteGroupsRequest, DeleteGroupsResponse>
 {
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Delete, AclResourceType.Group));
@@ -15,7 +15,7 @@ internal sealed class DeleteGroupsHandler(GroupCoordinator groups) : IApiHandler
     public async ValueTask<DeleteGroupsResponse> HandleAsync(DeleteGroupsRequest request, RequestContext context)
     {
         var asked = request.GroupsNames.Distinct(StringComparer.Ordinal).ToLookup(groupId => context.May(AclOperation.Delete, Resource.Group(groupId)).IsGranted);
-        // The empty id is a group like others: old clients commit offsets to it.
+        // An empty group id is valid, because old clients commit offsets under it.
         var results = await groups.AskEachAsync(
             asked[true],
             groupId => groupId,

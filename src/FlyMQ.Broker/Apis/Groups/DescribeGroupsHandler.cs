@@ -7,19 +7,18 @@ using FlyMQ.Protocol.Messages.Groups;
 
 namespace FlyMQ.Broker.Apis.Groups;
 
-/// <summary>DescribeGroups: a group that is not there is Dead, and since version 6 an error (KIP-1043).</summary>
+/// <summary>Handles DescribeGroups. An unknown group is reported in the state Dead. Since version 6 it also gets an error (KIP-1043).</summary>
 internal sealed class DescribeGroupsHandler(GroupCoordinator groups) : IApiHandler<DescribeGroupsRequest, DescribeGroupsResponse>
 {
     private const short NotFoundSince = 6;
 
-    // Nobody adds to it. A list for each of a million groups would take 32 MB.
+    // All groups without members share this list, so it must stay empty. A million separate lists would take 32 MB.
     private static readonly List<DescribeGroupsResponse.DescribedGroupMember> NoMembers = [];
 
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Describe, AclResourceType.Group));
 
     public async ValueTask<DescribeGroupsResponse> HandleAsync(DescribeGroupsRequest request, RequestContext context)
     {
-        // The answer about a million groups takes a hundred MiB.
         List<string> allowed = [];
         List<DescribeGroupsResponse.DescribedGroup> denied = [];
         foreach (var groupId in request.Groups.Distinct())

@@ -11,8 +11,9 @@ using Coordinator = FlyMQ.Protocol.Messages.Groups.FindCoordinatorResponse.Coord
 namespace FlyMQ.Broker.Apis.Groups;
 
 /// <summary>
-/// FindCoordinator: the leader of the partition of <c>__consumer_offsets</c> that a group hashes to, several at once since version 4 (KIP-699). There are no
-/// transactions and share groups yet, and who asks for them is told for good.
+/// Handles FindCoordinator. A group's id hashes to a partition of <c>__consumer_offsets</c>, and that partition's leader is the coordinator.
+/// Since version 4 a request may name several groups (KIP-699). FlyMQ has no transactions and no share groups yet.
+/// Requests for their coordinators get an error that clients do not retry.
 /// </summary>
 internal sealed class FindCoordinatorHandler(IMetadataQuorum metadata, GroupCoordinator groups, ITopicCreation creation, int nodeId)
     : IApiHandler<FindCoordinatorRequest, FindCoordinatorResponse>
@@ -28,7 +29,7 @@ internal sealed class FindCoordinatorHandler(IMetadataQuorum metadata, GroupCoor
         var denied = keys.Where(key => !MayFind(context, request.KeyType, key)).ToHashSet(StringComparer.Ordinal);
         if (request.KeyType == GroupKey && denied.Count < keys.Count)
         {
-            // The first group of a cluster brings the topic about.
+            // The topic is created when the first group needs it.
             await creation.EnsureAsync(TopicNames.ConsumerOffsets, context.Origin, context.Aborted).ConfigureAwait(false);
         }
 
@@ -66,7 +67,7 @@ internal sealed class FindCoordinatorHandler(IMetadataQuorum metadata, GroupCoor
         var image = metadata.Image;
         if (groups.PartitionOf(key) is not { } index || image.TopicOrNull(TopicNames.ConsumerOffsets)?.PartitionOrNull(index) is not { HasLeader: true } partition
             || image.BrokerOrNull(partition.Leader)?.EndpointOf(listener) is not { } endpoint
-            // Known to lead, and not there yet: who came now would be sent away again, which is the end of some clients' commits.
+            // This node leads the partition, but its coordinator has not started yet. A client sent here would get an error, and some clients then stop committing.
             || (partition.Leader == nodeId && !groups.Coordinates(index)))
         {
             return Refused(key, ErrorCode.CoordinatorNotAvailable, "The coordinator is not available.");

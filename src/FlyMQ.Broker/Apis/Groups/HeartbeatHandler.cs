@@ -7,7 +7,7 @@ using FlyMQ.Protocol.Messages.Groups;
 
 namespace FlyMQ.Broker.Apis.Groups;
 
-/// <summary>Heartbeat: keeps a member in its group and tells it of a rebalance.</summary>
+/// <summary>Handles Heartbeat: renews a member's session, and tells the member when its group is rebalancing.</summary>
 internal sealed class HeartbeatHandler(GroupCoordinator groups) : IApiHandler<HeartbeatRequest, HeartbeatResponse>
 {
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Read, AclResourceType.Group));
@@ -31,7 +31,7 @@ internal sealed class HeartbeatHandler(GroupCoordinator groups) : IApiHandler<He
             context,
             isForAnswer: false,
             request.MemberId).ConfigureAwait(false);
-        // As in Kafka: a coordinator that loads has no reason to throw its members out.
+        // As in Kafka, a heartbeat succeeds while the coordinator is loading. An error would make the member leave for no reason.
         return new HeartbeatResponse { ErrorCode = error == ErrorCode.CoordinatorLoadInProgress ? ErrorCode.None : error };
     }
 }

@@ -9,8 +9,8 @@ using FlyMQ.Protocol.Messages.Groups;
 namespace FlyMQ.Broker.Apis.Groups;
 
 /// <summary>
-/// Handles JoinGroup, and answers when the rebalance is over. From version 4 on, a new member first gets an id and has to join again with it (KIP-394). Static members
-/// keep their id and their place (KIP-345).
+/// Handles JoinGroup, and answers when the rebalance is over. Since version 4 a new member first gets an id, and has to join again with it (KIP-394).
+/// A static member can restart without causing a rebalance (KIP-345).
 /// </summary>
 internal sealed class JoinGroupHandler(GroupCoordinator groups) : IApiHandler<JoinGroupRequest, JoinGroupResponse>
 {
@@ -44,7 +44,7 @@ internal sealed class JoinGroupHandler(GroupCoordinator groups) : IApiHandler<Jo
             [.. request.Protocols.Select(p => (p.Name, p.Metadata))],
             RequiresKnownMemberId: context.Version >= KnownMemberIdSince,
             KnowsSkipAssignment: context.Version >= SkipAssignmentSince);
-        // The member may wait for minutes. Nobody reads its reason (KIP-800) or counts the memory of it.
+        // The request may wait for minutes. Free its reason text (KIP-800), which FlyMQ does not use.
         request.Reason = null;
         var joined = groups.AskAsync<JoinGroupResponse>(
             request.GroupId, (shard, effects, now, reply) => shard.Join(join, reply, effects, now), Refused, context, request.GroupInstanceId ?? request.MemberId);

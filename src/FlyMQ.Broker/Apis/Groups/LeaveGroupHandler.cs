@@ -30,7 +30,7 @@ internal sealed class LeaveGroupHandler(GroupCoordinator groups) : IApiHandler<L
         List<(string MemberId, string? InstanceId)> leaving = context.Version >= SeveralSince
             ? [.. request.Members.Select(m => (m.MemberId, m.GroupInstanceId))]
             : [(request.MemberId, null)];
-        // A client that ends may not wait for the answer. If the member stayed, its group would wait for the end of its session.
+        // Remove the member even if its client has disconnected. Otherwise the group would wait until the member's session expires.
         var (error, errors) = await groups.AskAsync(
             request.GroupId,
             (shard, effects, shardContext) => (Error: ErrorCode.None, Errors: shard.Leave(request.GroupId, leaving, effects, shardContext)),

@@ -6,10 +6,10 @@ using FlyMQ.Protocol.Messages.Groups;
 
 namespace FlyMQ.Broker.Apis.Groups;
 
-/// <summary>ListGroups, by states (KIP-518) and types (KIP-848); every group here is a classic one.</summary>
+/// <summary>Handles ListGroups. The client may filter by state (KIP-518) and by type (KIP-848). All groups in FlyMQ have the type "classic".</summary>
 internal sealed class ListGroupsHandler(GroupCoordinator groups) : IApiHandler<ListGroupsRequest, ListGroupsResponse>
 {
-    // A node may have a million groups, whose list takes 100 MB until it is encoded. So requests are answered one after the other, in the order of their arrival.
+    // Requests are answered one at a time, because a list of a million groups takes 100 MB.
     private readonly SemaphoreSlim _turn = new(1);
 
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Describe, AclResourceType.Cluster), (AclOperation.Describe, AclResourceType.Group));
@@ -39,6 +39,6 @@ internal sealed class ListGroupsHandler(GroupCoordinator groups) : IApiHandler<L
         };
     }
 
-    /// <summary>Null for all.</summary>
+    /// <summary>Returns null for an empty filter, which matches everything.</summary>
     private static HashSet<string>? Wanted(List<string> filter) => filter.Count == 0 ? null : filter.ToHashSet(StringComparer.OrdinalIgnoreCase);
 }

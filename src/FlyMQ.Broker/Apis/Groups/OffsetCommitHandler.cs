@@ -12,7 +12,8 @@ using PartitionResult = FlyMQ.Protocol.Messages.Groups.OffsetCommitResponse.Offs
 namespace FlyMQ.Broker.Apis.Groups;
 
 /// <summary>
-/// Handles OffsetCommit, and answers when the offsets are on disk. Since version 10 topics are named by id. An unknown topic or partition gets its own error, and the other offsets are still committed.
+/// Handles OffsetCommit, and answers when the offsets are on disk. Since version 10 topics are named by id.
+/// An unknown topic or partition gets its own error, and the other offsets are still committed.
 /// </summary>
 internal sealed class OffsetCommitHandler(GroupCoordinator groups, IMetadataQuorum metadata, RequestTracing? tracing) : IApiHandler<OffsetCommitRequest, OffsetCommitResponse>
 {
@@ -71,7 +72,7 @@ internal sealed class OffsetCommitHandler(GroupCoordinator groups, IMetadataQuor
         }
 
         var problems = new ErrorCode[offsets.Count];
-        // The lambda below may stay queued after its client has gone. It captures `host` instead of `context`, which would keep the connection in memory.
+        // Copy the host, so that the lambda does not capture `context`. A queued lambda would otherwise keep a closed connection in memory.
         var host = context.Client.Host;
         var committed = groups.AskAsync(
             request.GroupId,

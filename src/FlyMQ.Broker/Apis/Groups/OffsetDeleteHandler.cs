@@ -9,7 +9,7 @@ using PartitionResult = FlyMQ.Protocol.Messages.Groups.OffsetDeleteResponse.Offs
 
 namespace FlyMQ.Broker.Apis.Groups;
 
-/// <summary>OffsetDelete (KIP-496): a group forgets offsets of topics that it does not read any more.</summary>
+/// <summary>Handles OffsetDelete (KIP-496): deletes a group's committed offsets. The group must no longer be subscribed to their topics.</summary>
 internal sealed class OffsetDeleteHandler(GroupCoordinator groups, IMetadataQuorum metadata) : IApiHandler<OffsetDeleteRequest, OffsetDeleteResponse>
 {
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Delete, AclResourceType.Group), (AclOperation.Read, AclResourceType.Topic));

@@ -7,7 +7,7 @@ using FlyMQ.Protocol.Messages.Groups;
 
 namespace FlyMQ.Broker.Apis.Groups;
 
-/// <summary>SyncGroup: the leader brings assignments, everybody is answered with theirs once they are on disk.</summary>
+/// <summary>Handles SyncGroup. The group's leader sends the assignments of all members. Once they are on disk, each member gets its own as the answer.</summary>
 internal sealed class SyncGroupHandler(GroupCoordinator groups) : IApiHandler<SyncGroupRequest, SyncGroupResponse>
 {
     private const short NamesProtocolSince = 5;
@@ -45,7 +45,7 @@ internal sealed class SyncGroupHandler(GroupCoordinator groups) : IApiHandler<Sy
             (shard, effects, now, reply) =>
             {
                 shard.Sync(request.GroupId, request.GenerationId, request.MemberId, request.GroupInstanceId, request.ProtocolType, request.ProtocolName, assignments, reply, effects, now);
-                // A follower may wait for its leader for minutes. Assignments that it brought along are not needed, and nobody counts them.
+                // Any member can send assignments, and may then wait minutes for the leader's SyncGroup. The shard has taken what it needs, so free them now.
                 assignments = [];
             },
             Refused,

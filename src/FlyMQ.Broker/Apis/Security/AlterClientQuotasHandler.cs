@@ -11,7 +11,10 @@ using Entry = FlyMQ.Protocol.Messages.Quotas.AlterClientQuotasResponse.EntryData
 
 namespace FlyMQ.Broker.Apis.Security;
 
-/// <summary>AlterClientQuotas (KIP-546, KIP-612): sets and removes the quotas of users, client ids and addresses. An entity with a wrong quota keeps all that it has.</summary>
+/// <summary>
+/// Handles AlterClientQuotas (KIP-546, KIP-612): sets and removes quotas of users, client ids and addresses.
+/// If one change of an entity is invalid, none of that entity's changes is made.
+/// </summary>
 internal sealed class AlterClientQuotasHandler(IMetadataQuorum metadata, AuditedChanges audited, Func<Guid> newId) : IApiHandler<AlterClientQuotasRequest, AlterClientQuotasResponse>
 {
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.AlterConfigs, AclResourceType.Cluster));
@@ -63,14 +66,14 @@ internal sealed class AlterClientQuotasHandler(IMetadataQuorum metadata, Audited
             return (null, refusal);
         }
 
-        // As in Kafka, an unknown key can be removed. It is left out of the change, because the metadata log and the audit trail would have to hold any number of them.
+        // As in Kafka, removing an unknown key succeeds. The key is left out of the change, so that a client cannot fill the metadata log and the audit trail with such keys.
         refusal = asked.Ops.DistinctBy(o => o.Key).Count() < asked.Ops.Count
             ? "A quota cannot be altered twice in the same entry"
             : asked.Ops.Select(o => o.Remove ? null : QuotaRules.Refusal(entity, o.Key, o.Value)).FirstOrDefault(r => r is not null);
         return (new QuotaChange(entity, [.. asked.Ops.Where(o => QuotaKeys.IsKnown(o.Key)).Select(o => (o.Key, o.Remove ? (double?)null : o.Value))]), refusal);
     }
 
-    // A change that changes nothing needs no entry in the metadata log.
+    // Nothing is written to the metadata log if the quotas stay the same.
     private static bool ChangesAnything(ClusterImage image, QuotaChange change)
     {
         var before = image.QuotasOf(change.Entity);

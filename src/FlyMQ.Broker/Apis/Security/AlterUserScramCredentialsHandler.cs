@@ -12,12 +12,12 @@ using Result = FlyMQ.Protocol.Messages.Security.AlterUserScramCredentialsRespons
 namespace FlyMQ.Broker.Apis.Security;
 
 /// <summary>
-/// AlterUserScramCredentials (KIP-554): adds, replaces and removes the passwords of users, one credential of each user in a request. The salted password becomes the keys that check it
-/// here already, so that it is in no log.
+/// Handles AlterUserScramCredentials (KIP-554): adds, replaces and removes passwords. A request may change one credential of each user.
+/// The handler derives the verification keys from the salted password. Only those keys are stored.
 /// </summary>
 internal sealed class AlterUserScramCredentialsHandler(IMetadataQuorum metadata, AuditedChanges audited, Func<Guid> newId) : IApiHandler<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>
 {
-    /// <summary>Kafka's clients draw about 30 bytes. Every first answer to a client that logs in carries the salt.</summary>
+    /// <summary>The salt is limited because every login sends it to the client. Kafka's clients use about 30 bytes.</summary>
     private const int LongestSalt = 1024;
 
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Alter, AclResourceType.Cluster));

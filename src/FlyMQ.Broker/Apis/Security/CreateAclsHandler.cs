@@ -10,7 +10,7 @@ using Result = FlyMQ.Protocol.Messages.Security.CreateAclsResponse.AclCreationRe
 
 namespace FlyMQ.Broker.Apis.Security;
 
-/// <summary>CreateAcls (KIP-140): each rule for itself. A rule that exists already is no error. The rules are in force when the answer is sent.</summary>
+/// <summary>Handles CreateAcls (KIP-140). Each rule succeeds or fails on its own. Creating an existing rule is no error. The rules are in force when the answer is sent.</summary>
 /// <param name="authorizer">Applies the rules. Null if there is none.</param>
 internal sealed class CreateAclsHandler(IMetadataQuorum metadata, AclChanges changes, Authorizer? authorizer, Func<Guid> newId) : IApiHandler<CreateAclsRequest, CreateAclsResponse>
 {

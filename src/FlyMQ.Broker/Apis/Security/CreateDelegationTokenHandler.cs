@@ -4,7 +4,7 @@ using FlyMQ.Protocol.Messages.Security;
 
 namespace FlyMQ.Broker.Apis.Security;
 
-/// <summary>CreateDelegationToken (KIP-48): nobody gets a token, because there are none.</summary>
+/// <summary>Handles CreateDelegationToken (KIP-48) by refusing it. FlyMQ has no delegation tokens.</summary>
 internal sealed class CreateDelegationTokenHandler : IApiHandler<CreateDelegationTokenRequest, CreateDelegationTokenResponse>
 {
     public AccessNeeds Needs { get; } = AccessNeeds.Nothing(because: "There are no tokens, and everybody is told so.");

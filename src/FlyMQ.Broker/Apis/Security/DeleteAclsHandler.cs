@@ -10,7 +10,7 @@ using FilterResult = FlyMQ.Protocol.Messages.Security.DeleteAclsResponse.DeleteA
 
 namespace FlyMQ.Broker.Apis.Security;
 
-/// <summary>DeleteAcls (KIP-140): deletes the rules that each filter selects, and names them.</summary>
+/// <summary>Handles DeleteAcls (KIP-140): deletes the rules that match each filter, and lists them in the answer.</summary>
 /// <param name="authorizer">Applies the rules. Null if there is none.</param>
 internal sealed class DeleteAclsHandler(IMetadataQuorum metadata, AclChanges changes, Authorizer? authorizer, Func<Guid> newId) : IApiHandler<DeleteAclsRequest, DeleteAclsResponse>
 {
@@ -31,7 +31,7 @@ internal sealed class DeleteAclsHandler(IMetadataQuorum metadata, AclChanges cha
             return All(ErrorCode.SecurityDisabled, null);
         }
 
-        // Each filter looks at all rules.
+        // Filters are limited, because each is compared with all rules.
         if (filters.Count > AclLimits.FiltersOfRequest)
         {
             return All(ErrorCode.PolicyViolation, $"{filters.Count} filters in one request; accepted: at most {AclLimits.FiltersOfRequest}.");
@@ -63,7 +63,7 @@ internal sealed class DeleteAclsHandler(IMetadataQuorum metadata, AclChanges cha
         var (error, message) = deleted.Count == 0
             ? (ErrorCode.None, null)
             : await changes.MakeAsync(new DeleteAcls(newId(), [.. deleted]), AclOperation.Delete, deleted, context).ConfigureAwait(false);
-        // Also without a change: another client may just have deleted the same rules.
+        // Wait for the authorizer even if this request deleted nothing. Another client may have just deleted the same rules, and they must not apply after our answer.
         await authorizer.CatchUpAsync().ConfigureAwait(false);
         return error == ErrorCode.None ? new DeleteAclsResponse { FilterResults = results } : All(error, message);
     }

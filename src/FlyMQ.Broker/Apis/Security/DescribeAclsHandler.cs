@@ -7,7 +7,7 @@ using FlyMQ.Protocol.Messages.Security;
 
 namespace FlyMQ.Broker.Apis.Security;
 
-/// <summary>DescribeAcls (KIP-140): the rules that a filter selects, by resource.</summary>
+/// <summary>Handles DescribeAcls (KIP-140): lists the rules that match a filter, grouped by resource.</summary>
 /// <param name="isEnabled">Whether there is an authorizer that applies the rules.</param>
 internal sealed class DescribeAclsHandler(IMetadataQuorum metadata, bool isEnabled) : IApiHandler<DescribeAclsRequest, DescribeAclsResponse>
 {

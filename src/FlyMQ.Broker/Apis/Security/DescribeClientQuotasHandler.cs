@@ -9,7 +9,10 @@ using Component = FlyMQ.Protocol.Messages.Quotas.DescribeClientQuotasRequest.Com
 
 namespace FlyMQ.Broker.Apis.Security;
 
-/// <summary>DescribeClientQuotas (KIP-546): the quotas whose entities have all the names and types that are asked for. A strict question leaves out those that have more.</summary>
+/// <summary>
+/// Handles DescribeClientQuotas (KIP-546): lists the quotas of the entities that match a filter. An entity has one or more parts, such as a user and a client id.
+/// With a strict filter, an entity must have no parts that the filter does not name.
+/// </summary>
 internal sealed class DescribeClientQuotasHandler(IMetadataQuorum metadata) : IApiHandler<DescribeClientQuotasRequest, DescribeClientQuotasResponse>
 {
     private const sbyte Exactly = 0, TheDefault = 1, Any = 2;
@@ -71,7 +74,7 @@ internal sealed class DescribeClientQuotasHandler(IMetadataQuorum metadata) : IA
             matched += request.Components.Exists(c => c.EntityType == type && c.MatchType switch { Exactly => name.Length > 0 && c.Match == name, TheDefault => name.Length == 0, _ => true }) ? 1 : 0;
         }
 
-        // As in Kafka, a strict question about nothing finds nothing.
+        // As in Kafka, an empty strict filter matches nothing.
         return matched == request.Components.Count && (!request.Strict || matched == entity.Parts().Count());
     }
 

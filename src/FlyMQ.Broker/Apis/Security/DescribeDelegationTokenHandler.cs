@@ -4,7 +4,7 @@ using FlyMQ.Protocol.Messages.Security;
 
 namespace FlyMQ.Broker.Apis.Security;
 
-/// <summary>DescribeDelegationToken (KIP-48): refused, because there are no tokens.</summary>
+/// <summary>Handles DescribeDelegationToken (KIP-48) by refusing it. FlyMQ has no delegation tokens.</summary>
 internal sealed class DescribeDelegationTokenHandler : IApiHandler<DescribeDelegationTokenRequest, DescribeDelegationTokenResponse>
 {
     public AccessNeeds Needs { get; } = AccessNeeds.Nothing(because: "There are no tokens, and everybody is told so.");

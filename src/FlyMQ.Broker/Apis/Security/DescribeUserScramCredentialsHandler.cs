@@ -8,7 +8,7 @@ using Result = FlyMQ.Protocol.Messages.Security.DescribeUserScramCredentialsResp
 
 namespace FlyMQ.Broker.Apis.Security;
 
-/// <summary>DescribeUserScramCredentials (KIP-554): the mechanisms and iterations of the users that are named, or of all. No salt and no key.</summary>
+/// <summary>Handles DescribeUserScramCredentials (KIP-554): lists the mechanisms and iteration counts of the named users, or of all users. It never returns a salt or a key.</summary>
 internal sealed class DescribeUserScramCredentialsHandler(IMetadataQuorum metadata) : IApiHandler<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>
 {
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Describe, AclResourceType.Cluster));
@@ -17,7 +17,7 @@ internal sealed class DescribeUserScramCredentialsHandler(IMetadataQuorum metada
     {
         if (!context.May(AclOperation.Describe, Resource.Cluster))
         {
-            // As in Kafka, the error stands at every user too.
+            // As in Kafka, the error is repeated for every user.
             return ValueTask.FromResult(new DescribeUserScramCredentialsResponse
             {
                 ErrorCode = ErrorCode.ClusterAuthorizationFailed,

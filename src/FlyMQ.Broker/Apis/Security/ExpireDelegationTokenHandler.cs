@@ -4,7 +4,7 @@ using FlyMQ.Protocol.Messages.Security;
 
 namespace FlyMQ.Broker.Apis.Security;
 
-/// <summary>ExpireDelegationToken (KIP-48): refused, because there are no tokens.</summary>
+/// <summary>Handles ExpireDelegationToken (KIP-48) by refusing it. FlyMQ has no delegation tokens.</summary>
 internal sealed class ExpireDelegationTokenHandler : IApiHandler<ExpireDelegationTokenRequest, ExpireDelegationTokenResponse>
 {
     public AccessNeeds Needs { get; } = AccessNeeds.Nothing(because: "There are no tokens, and everybody is told so.");

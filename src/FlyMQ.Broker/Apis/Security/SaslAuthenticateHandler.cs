@@ -5,7 +5,7 @@ using FlyMQ.Protocol.Messages.Security;
 
 namespace FlyMQ.Broker.Apis.Security;
 
-/// <summary>SaslAuthenticate (KIP-152): one step of the exchange that the handshake began. The last one tells how long the session lasts (KIP-368).</summary>
+/// <summary>Handles SaslAuthenticate (KIP-152): runs one step of a login. The answer to the last step says how long the session lasts (KIP-368).</summary>
 internal sealed class SaslAuthenticateHandler : IApiHandler<SaslAuthenticateRequest, SaslAuthenticateResponse>
 {
     public AccessNeeds Needs { get; } = AccessNeeds.Nothing(because: "A client authenticates.");

@@ -7,7 +7,8 @@ using FlyMQ.Protocol.Messages.Security;
 namespace FlyMQ.Broker.Apis.Security;
 
 /// <summary>
-/// SaslHandshake: the client chooses a mechanism. Also before its session ends, to stay connected (KIP-368). Refused on a listener without SASL, and when there is nothing to renew.
+/// Handles SaslHandshake, with which a client chooses its login mechanism. A client sends it again to renew a session that is about to expire (KIP-368).
+/// It is refused on a listener without SASL, and for a session that never expires.
 /// </summary>
 internal sealed class SaslHandshakeHandler : IApiHandler<SaslHandshakeRequest, SaslHandshakeResponse>
 {
@@ -20,7 +21,7 @@ internal sealed class SaslHandshakeHandler : IApiHandler<SaslHandshakeRequest, S
             return ValueTask.FromResult(new SaslHandshakeResponse { ErrorCode = ErrorCode.IllegalSaslState });
         }
 
-        // KIP-152: with version 0 the tokens follow without requests around them.
+        // After a handshake of version 0 the client sends bare SASL tokens instead of SaslAuthenticate requests (KIP-152).
         sasl.TakesBareTokens = context.Version == 0;
         return ValueTask.FromResult(new SaslHandshakeResponse
         {

@@ -6,7 +6,7 @@ using FlyMQ.Protocol.Messages.Telemetry;
 
 namespace FlyMQ.Broker.Apis.Telemetry;
 
-/// <summary>GetTelemetrySubscriptions (KIP-714): which of its metrics a client should push, how often, and what it is called.</summary>
+/// <summary>Handles GetTelemetrySubscriptions (KIP-714): tells a client which metrics to push, and how often. A new client also gets its instance id.</summary>
 internal sealed class GetTelemetrySubscriptionsHandler(ClientTelemetry telemetry) : IApiHandler<GetTelemetrySubscriptionsRequest, GetTelemetrySubscriptionsResponse>
 {
     public AccessNeeds Needs { get; } = AccessNeeds.Nothing(because: "Every client may give its own metrics. Kafka asks for no right either.");

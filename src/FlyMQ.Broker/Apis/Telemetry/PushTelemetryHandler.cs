@@ -6,7 +6,7 @@ using FlyMQ.Protocol.Messages.Telemetry;
 
 namespace FlyMQ.Broker.Apis.Telemetry;
 
-/// <summary>PushTelemetry (KIP-714): takes a client's own metrics.</summary>
+/// <summary>Handles PushTelemetry (KIP-714): receives a client's own metrics.</summary>
 internal sealed class PushTelemetryHandler(ClientTelemetry telemetry) : IApiHandler<PushTelemetryRequest, PushTelemetryResponse>
 {
     public AccessNeeds Needs { get; } = AccessNeeds.Nothing(because: "Every client may give its own metrics. Kafka asks for no right either.");

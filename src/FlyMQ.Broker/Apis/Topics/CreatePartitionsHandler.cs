@@ -15,7 +15,10 @@ using TopicResult = FlyMQ.Protocol.Messages.Topics.CreatePartitionsResponse.Crea
 
 namespace FlyMQ.Broker.Apis.Topics;
 
-/// <summary>CreatePartitions (KIP-195): each topic for itself, placed by the broker or as told, or only judged.</summary>
+/// <summary>
+/// Handles CreatePartitions (KIP-195). Each topic succeeds or fails on its own. The broker chooses the replicas unless the client names them.
+/// With <c>validate_only</c> nothing is created.
+/// </summary>
 internal sealed class CreatePartitionsHandler(IMetadataQuorum metadata, AuditedChanges changes, ILocalPartitions local, Func<Guid> newId) : IApiHandler<CreatePartitionsRequest, CreatePartitionsResponse>
 {
     private const short QuotaErrorSince = 3;
@@ -88,7 +91,7 @@ internal sealed class CreatePartitionsHandler(IMetadataQuorum metadata, AuditedC
         {
             if (await local.WaitForAsync(version, partitions.TopicId, cancellation).ConfigureAwait(false) is { } failure)
             {
-                // Partitions are never taken away: these come when what was lacking is there.
+                // The new partitions stay in the metadata, and the node keeps trying to create their logs.
                 (result.ErrorCode, result.ErrorMessage) = (ErrorCode.KafkaStorageError, $"The topic has its new partitions, but not all can be used yet: {failure}");
             }
         }

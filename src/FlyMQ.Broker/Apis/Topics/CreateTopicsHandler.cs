@@ -49,7 +49,7 @@ internal sealed class CreateTopicsHandler(
         var duplicates = request.Topics.GroupBy(t => t.Name, StringComparer.Ordinal).Where(g => g.Count() > 1).Select(g => g.Key).ToHashSet(StringComparer.Ordinal);
         var results = new Dictionary<string, CreatableTopicResult>(StringComparer.Ordinal);
         var wanted = new List<NewTopic>();
-        // Ten thousand topics without settings of their own share one list. Each would take kilobytes otherwise, also while it is created.
+        // All topics without settings share this list of defaults. A request may create 10,000 topics, and each list takes kilobytes.
         List<CreateTopicsResponse.CreatableTopicConfigs>? defaultConfigs = null;
         List<CreateTopicsResponse.CreatableTopicConfigs> ConfigsOf(NewTopic topic) => topic.Configs.IsEmpty ? defaultConfigs ??= Describe(image, topic) : Describe(image, topic);
         var mayCreateAll = context.MayList(AclOperation.Create, Resource.Cluster);
@@ -230,7 +230,7 @@ internal sealed class CreateTopicsHandler(
     }
 
     /// <param name="topic">The topic.</param>
-    /// <param name="described">Its configuration; null if the client may not know it.</param>
+    /// <param name="described">Its configuration; null if the client may not describe it.</param>
     private static CreatableTopicResult Accepted(NewTopic topic, List<CreateTopicsResponse.CreatableTopicConfigs>? described) => described is null
         ? new() { Name = topic.Name, TopicId = topic.TopicId, TopicConfigErrorCode = ErrorCode.TopicAuthorizationFailed, Configs = [] }
         : new() { Name = topic.Name, TopicId = topic.TopicId, NumPartitions = topic.Assignments.Length, ReplicationFactor = (short)topic.Assignments[0].Length, Configs = described };

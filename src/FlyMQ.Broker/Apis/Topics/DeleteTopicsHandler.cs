@@ -13,7 +13,7 @@ using DeletableTopicResult = FlyMQ.Protocol.Messages.Topics.DeleteTopicsResponse
 
 namespace FlyMQ.Broker.Apis.Topics;
 
-/// <summary>DeleteTopics, by name, or since version 6 by id (KIP-516); answered once the partitions are gone from this node.</summary>
+/// <summary>Handles DeleteTopics, and answers once the partitions are gone from this node. Since version 6 a client may name topics by id (KIP-516).</summary>
 internal sealed class DeleteTopicsHandler(IMetadataQuorum metadata, AuditedChanges changes, ILocalPartitions local, TopicDefaults defaults, Func<Guid> newId)
     : IApiHandler<DeleteTopicsRequest, DeleteTopicsResponse>
 {
@@ -30,7 +30,7 @@ internal sealed class DeleteTopicsHandler(IMetadataQuorum metadata, AuditedChang
         var response = new DeleteTopicsResponse();
         var wanted = new List<DeletableTopicResult>();
         var found = asked.Distinct(AskedTopicComparer.Instance).Select(a => (a.Name, a.Id, Topic: a.Name is not null ? image.TopicOrNull(a.Name) : image.TopicOrNull(a.Id))).ToList();
-        // A request that names a topic twice is probably a mistake, and a deleted topic does not come back.
+        // A topic that is named twice is not deleted. The request is probably a mistake, and a deletion cannot be undone.
         var twice = asked.CountBy(a => a, AskedTopicComparer.Instance).Where(a => a.Value > 1).Select(a => a.Key).ToHashSet(AskedTopicComparer.Instance);
         var bothWays = found.Where(f => f.Topic is not null).CountBy(f => f.Topic!.Id).Where(t => t.Value > 1).Select(t => t.Key).ToHashSet();
         var mayDeleteAll = context.MayList(AclOperation.Delete, Resource.Cluster);
@@ -77,7 +77,7 @@ internal sealed class DeleteTopicsHandler(IMetadataQuorum metadata, AuditedChang
         return response;
     }
 
-    // A name that the client does not know by right is shown only to a client that named it, and the id only to one that gave it.
+    // A refusal must not reveal a topic's name or id to a client that may not describe the topic. Such a client gets back only what it has sent.
     private static DeletableTopicResult? Denied(RequestContext context, string? name, TopicImage? topic)
     {
         if ((name ?? topic?.Name) is not { } asked || context.May(AclOperation.Delete, Resource.Topic(asked)))
@@ -112,7 +112,7 @@ internal sealed class DeleteTopicsHandler(IMetadataQuorum metadata, AuditedChang
     private ErrorCode Problem(string? name, Guid id, TopicImage? topic, bool repeated, short version) => topic switch
     {
         _ when !defaults.AllowDelete => version >= DisabledSince ? ErrorCode.TopicDeletionDisabled : ErrorCode.InvalidRequest,
-        // Exactly one of the two names a topic.
+        // The client must give either a name or an id, not both.
         _ when name is null == (id == Guid.Empty) || repeated => ErrorCode.InvalidRequest,
         null => name is null ? ErrorCode.UnknownTopicId : ErrorCode.UnknownTopicOrPartition,
         _ => ErrorCode.None,

@@ -8,8 +8,8 @@ using FlyMQ.Protocol.Messages.Transactions;
 namespace FlyMQ.Broker.Apis.Transactions;
 
 /// <summary>
-/// InitProducerId (KIP-98) for idempotent producers: always a new id with epoch 0, as in Kafka; without a transactional id an epoch is the client's own to raise
-/// (KIP-360). A transactional id is answered with a fatal error, because there are no transactions yet.
+/// Handles InitProducerId (KIP-98). As in Kafka, an idempotent producer always gets a new id with epoch 0. It raises its epoch by itself later (KIP-360).
+/// A request with a transactional id gets a fatal error, because FlyMQ has no transactions yet.
 /// </summary>
 internal sealed class InitProducerIdHandler(ProducerIds ids) : IApiHandler<InitProducerIdRequest, InitProducerIdResponse>
 {
@@ -34,7 +34,7 @@ internal sealed class InitProducerIdHandler(ProducerIds ids) : IApiHandler<InitP
             return Refused(request.TransactionalId.Length == 0 ? ErrorCode.InvalidRequest : ErrorCode.TransactionalIdAuthorizationFailed);
         }
 
-        // One without the other names no producer.
+        // The client must send both a producer id and an epoch, or neither.
         if (request.ProducerId == NoProducer != (request.ProducerEpoch == NoProducer))
         {
             return Refused(ErrorCode.InvalidRequest);
