@@ -74,7 +74,8 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
 
     private static bool IsSearch(PartitionQuestion asked) => asked.Timestamp is >= 0 or ListOffsetsTimestamp.MaxTimestamp;
 
-    // Lookups see only committed records. A record that was acknowledged with acks=1 may not be committed yet, but its producer expects to find it.
+    // Waits until the records appended so far are committed, because lookups see only committed records.
+    // Without this wait, a producer that uses acks=1 might not find a record that was already acknowledged.
     private async ValueTask WhenCommittedAsync(ListOffsetsRequest request, RequestContext context, HashSet<(string, int)> duplicates)
     {
         List<Task>? waits = null;

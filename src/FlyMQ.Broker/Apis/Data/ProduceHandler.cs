@@ -47,6 +47,6 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
         }
 
         context.EndTrace();
-        throw new CloseConnectionException($"A produce with acks=0 failed with {error}; closing the connection is how its client learns of it.");
+        throw new CloseConnectionException($"A produce with acks=0 failed with {error}. The connection is closed so that the client notices.");
     }
 }

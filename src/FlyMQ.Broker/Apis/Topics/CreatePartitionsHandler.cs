@@ -114,7 +114,7 @@ internal sealed class CreatePartitionsHandler(IMetadataQuorum metadata, AuditedC
 
         if (topic.IsInternal)
         {
-            return (null, ErrorCode.InvalidPartitions, $"{asked.Name} cannot have more partitions: groups are found by their number, and their committed offsets would seem gone.");
+            return (null, ErrorCode.InvalidPartitions, $"{asked.Name} cannot have more partitions: the partition count decides where each group is stored. If it changed, groups would not find their committed offsets.");
         }
 
         var before = topic.Partitions.Length;
@@ -148,7 +148,7 @@ internal sealed class CreatePartitionsHandler(IMetadataQuorum metadata, AuditedC
         {
             if (replicas.Count != replicationFactor || replicas.Distinct().Count() != replicas.Count)
             {
-                return (null, ErrorCode.InvalidReplicaAssignment, $"Each partition needs {replicationFactor} distinct replica(s); told were {string.Join(", ", replicas)}.");
+                return (null, ErrorCode.InvalidReplicaAssignment, $"Each partition needs {replicationFactor} distinct replica(s), but the request assigns the brokers {string.Join(", ", replicas)}.");
             }
 
             if (replicas.FindIndex(b => image.BrokerOrNull(b) is null) is >= 0 and var at)
