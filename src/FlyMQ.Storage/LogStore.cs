@@ -78,6 +78,8 @@ public sealed class LogStore : ILogStore
 
     internal CacheBypass CacheBypass { get; }
 
+    internal SettlePace Pace => _settler.Pace;
+
     public bool LacksRoom => _queue.LacksRoom || Journal.LacksRoom;
 
     public string? Failure => Volatile.Read(ref _failure);

@@ -93,6 +93,38 @@ public sealed class DirectWriteTests : IDisposable
     }
 
     [Fact]
+    public async Task Only_a_busy_settler_sleeps_for_the_journal_and_it_finishes_when_producers_stop()
+    {
+        await using var store = LogStore.Open(OsFiles.Instance, new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0, TailMemoryBytes = 96 * Mebi }, _ => LogConfig.Default, _time, NullLogger.Instance);
+        var log = await store.CreateAsync(Orders, "orders", LogConfig.Default);
+        // Too little to make the store busy by itself.
+        Load();
+        Assert.Equal(0, store.Pace.Sleeps);
+
+        store.CacheBypass.NoteBusy();
+        // The settler's clock may split a load into rounds that its credit pays for.
+        for (var loads = 0; loads < 20 && store.Pace.Sleeps == 0; loads++)
+        {
+            Load();
+        }
+
+        Assert.NotEqual(0, store.Pace.Sleeps);
+        Assert.Equal(Enumerable.Range(0, (int)log.EndOffset.Value).Select(i => (byte)i), log.ReadAll(Offset.Zero).Select(batch => batch.Bytes[BatchBytes / 2]));
+
+        void Load()
+        {
+            for (var i = 0; i < 50; i++)
+            {
+                Assert.Equal(LogFault.None, log.Append(TestBatches.Batch(1, valueBytes: BatchBytes, fill: (byte)log.EndOffset.Value), new LeaderEpoch(1)).Fault);
+            }
+
+            Assert.True(SpinWait.SpinUntil(() => store.Progress.Flushed == store.Progress.Appended, TimeSpan.FromMinutes(1)));
+            store.SettleSoon();
+            Assert.True(SpinWait.SpinUntil(() => log.TailStartOffset == log.EndOffset, TimeSpan.FromMinutes(1)));
+        }
+    }
+
+    [Fact]
     public async Task The_operator_can_send_everything_through_the_cache()
     {
         await using var store = Open(directWrites: false);

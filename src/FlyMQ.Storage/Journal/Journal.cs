@@ -83,6 +83,9 @@ internal sealed class Journal : IDisposable
     /// <summary>True while more records wait for the writer than it writes in a few milliseconds. Takes no lock.</summary>
     public bool IsBehind => Volatile.Read(ref _appendedBytes) - Volatile.Read(ref _writtenBytes) > BehindBytes;
 
+    /// <summary>The bytes of all records that were written. Takes no lock.</summary>
+    public long WrittenBytes => Volatile.Read(ref _writtenBytes);
+
     /// <summary>The last record's in memory.</summary>
     public long AppendedSequence => Volatile.Read(ref _sequence);
 

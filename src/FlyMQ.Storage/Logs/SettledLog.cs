@@ -22,7 +22,7 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
     private const int SettlePieceBatches = 1024;
 
     // Larger, because each piece leaves a part of a page at its end that needs a write of its own.
-    private const int DirectPieceBytes = 8 << 20;
+    private const int DirectPieceBytes = 4 << 20;
     private const long Never = long.MinValue;
 
     private int _queued;
@@ -46,7 +46,8 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
 
     /// <summary>Moves flushed batches from the tail into segments.</summary>
     /// <param name="bypassesCache">True if the page cache need not keep them.</param>
-    public void Settle(bool bypassesCache = false)
+    /// <param name="pace">Slows the writes down. Null for full speed.</param>
+    public void Settle(bool bypassesCache = false, SettlePace? pace = null)
     {
         var batches = ArrayPool<TailBatch>.Shared.Rent(SettlePieceBatches);
         // Stop at what is flushed now. Otherwise a fast producer could keep the settler at this log while other logs wait.
@@ -57,7 +58,8 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
             while (TakePiece(batches, flushed, bypassesCache ? DirectPieceBytes : SettlePieceBytes) is > 0 and var count)
             {
                 used = Math.Max(used, count);
-                SettlePiece(batches.AsSpan(0, count), bypassesCache);
+                var bytes = SettlePiece(batches.AsSpan(0, count), bypassesCache);
+                pace?.Spend(bytes);
             }
         }
         finally
@@ -330,7 +332,7 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
         }
     }
 
-    private void SettlePiece(ReadOnlySpan<TailBatch> batches, bool bypassesCache)
+    private long SettlePiece(ReadOnlySpan<TailBatch> batches, bool bypassesCache)
     {
         var segment = batches[0].StartsSegment ? StartSegment(batches[0].BaseOffset) : state.Segments[^1];
         var (records, bytes) = (0L, 0L);
@@ -374,6 +376,8 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
         {
             batch.Chunk.Release();
         }
+
+        return bytes;
     }
 
     private Segment StartSegment(Offset firstBatch)

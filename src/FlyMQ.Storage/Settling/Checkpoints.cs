@@ -37,10 +37,11 @@ internal sealed class Checkpoints(LogStore store, ConcurrentDictionary<TopicIdPa
 
     /// <summary>The first of a checkpoint's three steps; <see cref="FlushOnce"/> and <see cref="EndOnce"/> follow, with anything in between.</summary>
     /// <param name="flush">Runs the second step on another thread; null when the caller takes it.</param>
+    /// <param name="pace">Slows the settling down. Null for full speed.</param>
     /// <returns>False when one is under way already, or nothing can be written.</returns>
-    public bool BeginOnce(Func<Action, Task>? flush = null)
+    public bool BeginOnce(Func<Action, Task>? flush = null, SettlePace? pace = null)
     {
-        if (_underWay is not null || Begin(whole: false, withIndexes: false) is not { } round)
+        if (_underWay is not null || Begin(whole: false, withIndexes: false, pace) is not { } round)
         {
             return false;
         }
@@ -96,7 +97,7 @@ internal sealed class Checkpoints(LogStore store, ConcurrentDictionary<TopicIdPa
         return Took(round);
     }
 
-    private CheckpointRound? Begin(bool whole, bool withIndexes)
+    private CheckpointRound? Begin(bool whole, bool withIndexes, SettlePace? pace = null)
     {
         if (store.Failure is not null)
         {
@@ -114,7 +115,7 @@ internal sealed class Checkpoints(LogStore store, ConcurrentDictionary<TopicIdPa
             queue.Add(log);
         }
 
-        queue.SettleOnce();
+        queue.SettleOnce(pace);
         if (store.Failure is not null || (queue.IsStalled && whole))
         {
             return null;

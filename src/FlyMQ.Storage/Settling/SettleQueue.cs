@@ -53,13 +53,14 @@ internal sealed class SettleQueue(LogStore store, ConcurrentDictionary<TopicIdPa
     }
 
     /// <summary>Moves everything flushed into segments.</summary>
+    /// <param name="pace">Slows the writes down. Null for full speed.</param>
     /// <returns>False when there was nothing to do.</returns>
-    public bool SettleOnce()
+    public bool SettleOnce(SettlePace? pace = null)
     {
         _isSettling = true;
         try
         {
-            return SettleQueued();
+            return SettleQueued(pace);
         }
         finally
         {
@@ -67,7 +68,7 @@ internal sealed class SettleQueue(LogStore store, ConcurrentDictionary<TopicIdPa
         }
     }
 
-    private bool SettleQueued()
+    private bool SettleQueued(SettlePace? pace)
     {
         var any = false;
         IsStalled = false;
@@ -93,7 +94,7 @@ internal sealed class SettleQueue(LogStore store, ConcurrentDictionary<TopicIdPa
             try
             {
                 checkpointer.Add(log);
-                log.Settled.Settle(store.CacheBypass.Suits(log.Settled.SegmentsReadAt));
+                log.Settled.Settle(store.CacheBypass.Suits(log.Settled.SegmentsReadAt), pace);
             }
             catch (StorageShortageException e)
             {

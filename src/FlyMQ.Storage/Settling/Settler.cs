@@ -24,6 +24,7 @@ internal sealed class Settler : IDisposable
     private readonly Checkpointer _checkpointer;
     private readonly ConcurrentQueue<Action> _work = new();
     private readonly SemaphoreSlim _wake = new(0);
+    private readonly ManualResetEventSlim _sleepEnds = new();
     private readonly ChunkPool _chunks;
     private readonly TimeSpan _retentionInterval;
     private readonly Job _watchSpace;
@@ -47,9 +48,16 @@ internal sealed class Settler : IDisposable
     {
         (_store, _logs, _queue, _checkpoints, _checkpointer, _chunks, _retentionInterval) = (store, logs, queue, checkpoints, checkpointer, chunks, retentionInterval);
         _watchSpace = new Job(store.Time, SettleInterval, space.LookOnce);
+        Pace = new SettlePace(() => store.Journal.WrittenBytes, () => store.Room.Pressure, () => IsPaced, () => _sleepEnds.Wait(1));
     }
 
     public bool IsRunning => _thread is not null;
+
+    public SettlePace Pace { get; }
+
+    private bool IsPaced => _store.CacheBypass.IsBusy && !_stopping && _work.IsEmpty && !_store.Journal.IsOverLimit;
+
+    private bool WantsCheckpoint => _store.Failure is null && _checkpoints.MayStart && (_checkpointWanted || _store.Journal.NeedsCheckpoint || _checkpoints.IsDue);
 
     public void Start()
     {
@@ -71,6 +79,7 @@ internal sealed class Settler : IDisposable
         _stopping = true;
         if (_thread is not null)
         {
+            _sleepEnds.Set();
             Wake();
             _thread.Join();
             _thread = null;
@@ -178,7 +187,11 @@ internal sealed class Settler : IDisposable
         return expired;
     }
 
-    public void Dispose() => _wake.Dispose();
+    public void Dispose()
+    {
+        _wake.Dispose();
+        _sleepEnds.Dispose();
+    }
 
     private void Run()
     {
@@ -239,7 +252,12 @@ internal sealed class Settler : IDisposable
 
         if (_store.Failure is null)
         {
-            _queue.SettleOnce();
+            // A checkpoint begins by settling. A paced round before it would only let the journal grow.
+            if (!IsPaced || !WantsCheckpoint)
+            {
+                _queue.SettleOnce(Pace);
+            }
+
             if (_store.LacksRoom)
             {
                 // Producers that wait for memory are refused now.
@@ -255,7 +273,7 @@ internal sealed class Settler : IDisposable
             job.RunIfDue();
         }
 
-        if (_store.Failure is null && _checkpoints.MayStart && (_checkpointWanted || _store.Journal.NeedsCheckpoint || _checkpoints.IsDue))
+        if (WantsCheckpoint)
         {
             StartCheckpoint();
         }
@@ -294,11 +312,13 @@ internal sealed class Settler : IDisposable
     private void StartCheckpoint()
     {
         _checkpointWanted = false;
-        _checkpoints.BeginOnce(flush => _store.OnOwnThreadAsync(() =>
-        {
-            flush();
-            WakeOnce();
-        }));
+        _checkpoints.BeginOnce(
+            flush => _store.OnOwnThreadAsync(() =>
+            {
+                flush();
+                WakeOnce();
+            }),
+            Pace);
     }
 
     private void PrepareJournal()
