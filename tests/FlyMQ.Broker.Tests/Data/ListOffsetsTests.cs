@@ -115,6 +115,8 @@ public sealed class ListOffsetsTests(TestBroker broker) : IClassFixture<TestBrok
         var topic = $"negative{timestamp}";
         await FilledAsync(client, topic);
         Assert.Equal((ErrorCode.UnsupportedVersion, -1L, -1), Facts(await client.ListOffsetAsync(topic, timestamp)));
+        // Kafka looks at the time before it looks for the partition.
+        Assert.Equal((ErrorCode.UnsupportedVersion, -1L, -1), Facts(await client.ListOffsetAsync("negative-and-unknown", timestamp)));
     }
 
     [Fact]

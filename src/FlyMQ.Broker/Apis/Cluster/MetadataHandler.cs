@@ -26,7 +26,7 @@ internal sealed class MetadataHandler(IMetadataQuorum metadata, NamedLeaders lea
 
     public async ValueTask<MetadataResponse> HandleAsync(MetadataRequest request, RequestContext context)
     {
-        // If a topic has an id, its name is ignored. Two entries with the same id are one topic.
+        // If an entry of the request gives a topic id, the name in that entry is ignored. Two entries with the same id are one topic.
         var asked = request.Topics?.DistinctBy(t => (t.TopicId == Guid.Empty ? t.Name : null, t.TopicId), AskedTopicComparer.Instance).ToList();
         // Null means all topics. Version 0 cannot send null, and sends an empty list instead.
         var all = asked is null || (context.Version == 0 && asked.Count == 0);
@@ -61,7 +61,7 @@ internal sealed class MetadataHandler(IMetadataQuorum metadata, NamedLeaders lea
     private async ValueTask CreateAsync(List<string> names, Dictionary<string, ErrorCode> refused, RequestContext context)
     {
         var before = metadata.Image;
-        // Every new topic has at least one partition, so the partition limit of CreateTopics applies to the number of topics.
+        // One CreateTopics request may create at most MostPartitions partitions. Each topic needs at least one, so this request may create at most that many topics.
         var tooMany = names.Count(name => before.TopicOrNull(name) is null) > CreateTopicsHandler.MostPartitions;
         var began = context.Clock.GetTimestamp();
         foreach (var name in names)

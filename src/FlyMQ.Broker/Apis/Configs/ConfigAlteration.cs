@@ -163,7 +163,7 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
             return tooMany;
         }
 
-        // Room that the change frees does not count yet, because the change may still be refused.
+        // The change may still be refused, so room that it frees does not count. Room that it takes counts even then, which bounds the parsing for one request.
         subscriptions = subscriptions.Max(then);
         var changed = change.Entries.Select(e => e.Key).ToHashSet(StringComparer.Ordinal);
         var problem = table.Problem(after.Where(kv => changed.Contains(kv.Key)))

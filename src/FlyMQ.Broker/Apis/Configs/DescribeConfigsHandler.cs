@@ -22,7 +22,7 @@ internal sealed class DescribeConfigsHandler(IMetadataQuorum metadata, ConfigRes
     /// </summary>
     internal const int MostOfDefaults = 1000;
 
-    /// <summary>The size limit of an answer, in characters. A topic needs about 2,000, or 10,000 with synonyms and documentation.</summary>
+    /// <summary>An answer that has this many characters takes no further resource. A topic needs about 2,000, or 10,000 with synonyms and documentation.</summary>
     private const long MostText = 64 << 20;
 
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.DescribeConfigs, AclResourceType.Topic), (AclOperation.DescribeConfigs, AclResourceType.Group), (AclOperation.DescribeConfigs, AclResourceType.Cluster));

@@ -33,7 +33,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
             : FetchAsync(request, fetch, context);
     }
 
-    // A session with thousands of partitions takes long to read. Such sessions are read one at a time, so that other clients still get a thread.
+    // A session with thousands of partitions takes long to go through. Such fetches start one at a time, so that other clients still get a thread.
     private async ValueTask<FetchResponse> FetchLargeSessionAsync(FetchRequest request, FetchContext fetch, RequestContext context)
     {
         ValueTask<FetchResponse> fetching;

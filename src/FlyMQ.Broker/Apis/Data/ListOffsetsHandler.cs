@@ -148,13 +148,14 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
         }
     }
 
-    // Negative timestamps have special meanings. This returns the version of the API that introduced each.
+    // Negative timestamps have special meanings. This returns the version of the API that introduced each. No version supports an unknown one.
     private static short FirstVersionOf(long timestamp) => timestamp switch
     {
         ListOffsetsTimestamp.MaxTimestamp => 7,
         ListOffsetsTimestamp.EarliestLocal => 8,
         ListOffsetsTimestamp.LatestTiered => 9,
         ListOffsetsTimestamp.EarliestPendingUpload => 11,
+        < ListOffsetsTimestamp.EarliestPendingUpload => short.MaxValue,
         _ => 0,
     };
 

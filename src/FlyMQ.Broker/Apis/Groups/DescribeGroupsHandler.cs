@@ -12,7 +12,7 @@ internal sealed class DescribeGroupsHandler(GroupCoordinator groups) : IApiHandl
 {
     private const short NotFoundSince = 6;
 
-    // All groups without members share this list, so it must stay empty. A million separate lists would take 32 MB.
+    // All unknown groups share this list, so it must stay empty. A million separate lists would take 32 MB.
     private static readonly List<DescribeGroupsResponse.DescribedGroupMember> NoMembers = [];
 
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Describe, AclResourceType.Group));

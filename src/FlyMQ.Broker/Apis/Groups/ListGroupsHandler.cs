@@ -9,7 +9,7 @@ namespace FlyMQ.Broker.Apis.Groups;
 /// <summary>Handles ListGroups. The client may filter by state (KIP-518) and by type (KIP-848). All groups in FlyMQ have the type "classic".</summary>
 internal sealed class ListGroupsHandler(GroupCoordinator groups) : IApiHandler<ListGroupsRequest, ListGroupsResponse>
 {
-    // Requests are answered one at a time, because a list of a million groups takes 100 MB.
+    // Lists are built one at a time, because a list of a million groups takes 100 MB.
     private readonly SemaphoreSlim _turn = new(1);
 
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Describe, AclResourceType.Cluster), (AclOperation.Describe, AclResourceType.Group));

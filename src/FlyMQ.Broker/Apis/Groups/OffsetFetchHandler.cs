@@ -14,8 +14,8 @@ using FlyMQ.Protocol.Messages.Groups;
 namespace FlyMQ.Broker.Apis.Groups;
 
 /// <summary>
-/// Handles OffsetFetch: returns the offsets that groups have committed. A request may name several groups since version 8 (KIP-709), and topics by id since version 10. If its topics are
-/// null, the answer has all offsets of the group.
+/// Handles OffsetFetch: returns the offsets that groups have committed. A request without a topic list gets all offsets of the group.
+/// Since version 8 a request may name several groups (KIP-709). Since version 10 it names topics by id.
 /// </summary>
 internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuorum metadata) : IApiHandler<OffsetFetchRequest, OffsetFetchResponse>
 {
@@ -47,7 +47,10 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
         return new OffsetFetchResponse { Groups = [.. fetched, .. wanted[false].Select(g => Failed(g, ErrorCode.GroupAuthorizationFailed))] };
     }
 
-    /// <summary>Takes out the offsets of topics that the client may not see. Those that it named get an error instead.</summary>
+    /// <summary>
+    /// Hides the offsets of topics that the client may not describe. If the client asked for all offsets, such a topic is left out.
+    /// If the client named the topic, its partitions get an error.
+    /// </summary>
     private void Hide(OffsetFetchResponse.OffsetFetchResponseGroup group, bool isListed, RequestContext context)
     {
         if (isListed)
@@ -82,7 +85,7 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
         Hide(fetched, isListed: group.Topics is null, context);
         if (fetched.ErrorCode != ErrorCode.None && context.Version < GroupErrorSince)
         {
-            // Version 0 and 1 have no place for an error of the group.
+            // Versions 0 and 1 have no error field for the group, so each partition gets the error.
             fetched.Topics =
             [
                 .. (request.Topics ?? []).Select(t => new OffsetFetchResponse.OffsetFetchResponseTopics
@@ -123,7 +126,7 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
             }
         }
 
-        // Clients ask for this group again after this error.
+        // This error makes the client ask for the group again.
         return Failed(asked, ErrorCode.CoordinatorLoadInProgress);
     }
 
@@ -139,7 +142,7 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
         };
     }
 
-    // Kafka's consumers before 3.9 end when they get COORDINATOR_NOT_AVAILABLE here. After NOT_COORDINATOR they ask again.
+    // Kafka's consumers older than 3.9 treat COORDINATOR_NOT_AVAILABLE as fatal here. They get NOT_COORDINATOR instead, which makes them ask again.
     private static OffsetFetchResponse.OffsetFetchResponseGroup Failed(OffsetFetchRequest.OffsetFetchRequestGroup asked, ErrorCode error)
         => new() { GroupId = asked.GroupId, ErrorCode = error == ErrorCode.CoordinatorNotAvailable ? ErrorCode.NotCoordinator : error };
 
@@ -155,7 +158,7 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
            },
     ];
 
-    // Each partition once, however often it is named: four bytes of the request may bring kilobytes of a commit's metadata.
+    // Each partition is answered once, even if the request repeats it. A partition takes four bytes in the request, but may take kilobytes in the answer.
     private OffsetFetchResponse.OffsetFetchResponseTopics Topic(
         GroupOffsets? committed, (string? Name, Guid TopicId) asked, IEnumerable<int> partitions, short version, ShardContext now)
     {
@@ -176,8 +179,8 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
     };
 
     /// <summary>
-    /// Bounds the answer about several groups, because a few bytes of the request can ask for all offsets of a group. The first group is always answered, however large it is. So a client
-    /// that asks again for the refused groups gets them all in the end. Several shards may call this at once.
+    /// Limits the size of the answer when a request names several groups. The first group is always answered, however large it is.
+    /// So a client that asks again for the refused groups gets them all in the end. Several shards may use this object at once.
     /// </summary>
     private sealed class AnswerRoom
     {

@@ -45,7 +45,7 @@ internal sealed class SyncGroupHandler(GroupCoordinator groups) : IApiHandler<Sy
             (shard, effects, now, reply) =>
             {
                 shard.Sync(request.GroupId, request.GenerationId, request.MemberId, request.GroupInstanceId, request.ProtocolType, request.ProtocolName, assignments, reply, effects, now);
-                // Any member can send assignments, and may then wait minutes for the leader's SyncGroup. The shard has taken what it needs, so free them now.
+                // Free the assignments, because the shard has taken what it needs. Otherwise they would stay in memory until the request is answered, which may take minutes.
                 assignments = [];
             },
             Refused,

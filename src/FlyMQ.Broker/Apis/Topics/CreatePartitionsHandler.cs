@@ -128,7 +128,7 @@ internal sealed class CreatePartitionsHandler(IMetadataQuorum metadata, AuditedC
         var added = asked.Count - before;
         if (added > left)
         {
-            return (null, ErrorCode.PolicyViolation, $"{added} more partitions for {asked.Name}; accepted: at most {CreateTopicsHandler.MostPartitions} for all topics of one request.");
+            return (null, ErrorCode.PolicyViolation, $"Cannot add {added} partitions to {asked.Name}: one request may add at most {CreateTopicsHandler.MostPartitions} to all its topics together.");
         }
 
         var replicationFactor = topic.Partitions[0].Replicas.Length;
