@@ -10,7 +10,7 @@ using FlyMQ.Protocol.Messages.Cluster;
 namespace FlyMQ.Broker.Apis.Cluster;
 
 /// <summary>
-/// Handles DescribeQuorum (KIP-595): lists the voters of the metadata quorum. Clients ask for them by the name of Kafka's metadata topic.
+/// Handles DescribeQuorum (KIP-595): lists the voters of the metadata quorum. The request identifies the quorum by Kafka's metadata topic, <c>__cluster_metadata</c>.
 /// The leader's last fetch time is always the present (KIP-836). The fetch times of the other voters are unknown.
 /// </summary>
 internal sealed class DescribeQuorumHandler(IMetadataQuorum metadata, TimeProvider time) : IApiHandler<DescribeQuorumRequest, DescribeQuorumResponse>

@@ -61,7 +61,7 @@ internal sealed class MetadataHandler(IMetadataQuorum metadata, NamedLeaders lea
     private async ValueTask CreateAsync(List<string> names, Dictionary<string, ErrorCode> refused, RequestContext context)
     {
         var before = metadata.Image;
-        // One CreateTopics request may create at most MostPartitions partitions. Each topic needs at least one, so this request may create at most that many topics.
+        // Automatic creation borrows its limit from CreateTopics: a Metadata request may create at most MostPartitions topics.
         var tooMany = names.Count(name => before.TopicOrNull(name) is null) > CreateTopicsHandler.MostPartitions;
         var began = context.Clock.GetTimestamp();
         foreach (var name in names)

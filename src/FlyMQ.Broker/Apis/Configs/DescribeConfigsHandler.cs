@@ -18,11 +18,11 @@ internal sealed class DescribeConfigsHandler(IMetadataQuorum metadata, ConfigRes
 {
     /// <summary>
     /// A client may ask about any group or subscription name, even an unknown one, and gets kilobytes of defaults for it.
-    /// This constant limits how many groups and subscriptions without settings one answer describes.
+    /// So one answer describes at most this many groups and subscriptions that have no settings of their own.
     /// </summary>
     internal const int MostOfDefaults = 1000;
 
-    /// <summary>An answer that has this many characters takes no further resource. A topic needs about 2,000, or 10,000 with synonyms and documentation.</summary>
+    /// <summary>Once an answer exceeds this many characters, the remaining resources of the request get an error. A topic needs about 2,000, or 10,000 with synonyms and documentation.</summary>
     private const long MostText = 64 << 20;
 
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.DescribeConfigs, AclResourceType.Topic), (AclOperation.DescribeConfigs, AclResourceType.Group), (AclOperation.DescribeConfigs, AclResourceType.Cluster));

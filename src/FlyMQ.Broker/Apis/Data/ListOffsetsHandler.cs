@@ -148,7 +148,7 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
         }
     }
 
-    // Negative timestamps have special meanings. This returns the version of the API that introduced each. No version supports an unknown one.
+    // Negative timestamps have special meanings. This returns the version of the API that introduced each. An unknown negative timestamp is refused in every version.
     private static short FirstVersionOf(long timestamp) => timestamp switch
     {
         ListOffsetsTimestamp.MaxTimestamp => 7,

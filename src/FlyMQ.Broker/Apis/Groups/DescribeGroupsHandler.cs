@@ -12,7 +12,7 @@ internal sealed class DescribeGroupsHandler(GroupCoordinator groups) : IApiHandl
 {
     private const short NotFoundSince = 6;
 
-    // All unknown groups share this list, so it must stay empty. A million separate lists would take 32 MB.
+    // A request may name a million unknown groups, and an empty list for each would take 32 MB. So they all share this list, which must stay empty.
     private static readonly List<DescribeGroupsResponse.DescribedGroupMember> NoMembers = [];
 
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Describe, AclResourceType.Group));

@@ -186,7 +186,7 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
     {
         private const long Limit = 16 << 20;
 
-        /// <summary>The memory of an offset without its metadata.</summary>
+        /// <summary>Roughly the bytes of memory that one partition's entry in the answer takes, not counting its metadata string.</summary>
         private const int OffsetBytes = 100;
 
         private long _taken;

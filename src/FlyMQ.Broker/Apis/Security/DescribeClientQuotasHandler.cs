@@ -11,7 +11,7 @@ namespace FlyMQ.Broker.Apis.Security;
 
 /// <summary>
 /// Handles DescribeClientQuotas (KIP-546): lists the quotas of the entities that match a filter. An entity has one or more parts, such as a user and a client id.
-/// With a strict filter, an entity must have no parts that the filter does not name.
+/// A strict filter matches an entity only if it names all of the entity's parts.
 /// </summary>
 internal sealed class DescribeClientQuotasHandler(IMetadataQuorum metadata) : IApiHandler<DescribeClientQuotasRequest, DescribeClientQuotasResponse>
 {

@@ -8,7 +8,7 @@ namespace FlyMQ.Broker.Apis.Security;
 
 /// <summary>
 /// Handles SaslHandshake, with which a client chooses its login mechanism. A client sends it again to renew a session that is about to expire (KIP-368).
-/// It is refused on a listener without SASL, and for a session that never expires.
+/// A listener without SASL refuses every handshake. A second handshake is refused if the client's session never expires.
 /// </summary>
 internal sealed class SaslHandshakeHandler : IApiHandler<SaslHandshakeRequest, SaslHandshakeResponse>
 {
