@@ -95,8 +95,9 @@ public sealed class DirectWriteTests : IDisposable
     [Fact]
     public async Task Only_a_busy_settler_sleeps_for_the_journal_and_it_finishes_when_producers_stop()
     {
-        await using var store = LogStore.Open(OsFiles.Instance, new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0, TailMemoryBytes = 96 * Mebi }, _ => LogConfig.Default, _time, NullLogger.Instance);
-        var log = await store.CreateAsync(Orders, "orders", LogConfig.Default);
+        const int SmallBytes = 200_000;
+        await using var store = LogStore.Open(OsFiles.Instance, new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0 }, _ => LogConfig.Default, _time, NullLogger.Instance);
+        var logs = await Task.WhenAll(Enumerable.Range(0, 60).Select(async i => await store.CreateAsync(Orders with { Partition = i }, "orders", LogConfig.Default)));
         // Too little to make the store busy by itself.
         Load();
         Assert.Equal(0, store.Pace.Sleeps);
@@ -109,18 +110,19 @@ public sealed class DirectWriteTests : IDisposable
         }
 
         Assert.NotEqual(0, store.Pace.Sleeps);
-        Assert.Equal(Enumerable.Range(0, (int)log.EndOffset.Value).Select(i => (byte)i), log.ReadAll(Offset.Zero).Select(batch => batch.Bytes[BatchBytes / 2]));
+        Assert.All(logs, log => Assert.Equal(
+            Enumerable.Range(log.Id.Partition, (int)log.EndOffset.Value).Select(i => (byte)i), log.ReadAll(Offset.Zero).Select(batch => batch.Bytes[SmallBytes / 2])));
 
         void Load()
         {
-            for (var i = 0; i < 50; i++)
+            foreach (var log in logs)
             {
-                Assert.Equal(LogFault.None, log.Append(TestBatches.Batch(1, valueBytes: BatchBytes, fill: (byte)log.EndOffset.Value), new LeaderEpoch(1)).Fault);
+                Assert.Equal(LogFault.None, log.Append(TestBatches.Batch(1, valueBytes: SmallBytes, fill: (byte)(log.Id.Partition + log.EndOffset.Value)), new LeaderEpoch(1)).Fault);
             }
 
             Assert.True(SpinWait.SpinUntil(() => store.Progress.Flushed == store.Progress.Appended, TimeSpan.FromMinutes(1)));
             store.SettleSoon();
-            Assert.True(SpinWait.SpinUntil(() => log.TailStartOffset == log.EndOffset, TimeSpan.FromMinutes(1)));
+            Assert.True(SpinWait.SpinUntil(() => logs.All(log => log.TailStartOffset == log.EndOffset), TimeSpan.FromMinutes(1)));
         }
     }
 

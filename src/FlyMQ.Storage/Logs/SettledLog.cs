@@ -22,7 +22,7 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
     private const int SettlePieceBatches = 1024;
 
     // Larger, because each piece leaves a part of a page at its end that needs a write of its own.
-    private const int DirectPieceBytes = 4 << 20;
+    private const int DirectPieceBytes = 8 << 20;
     private const long Never = long.MinValue;
 
     private int _queued;
@@ -46,7 +46,7 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
 
     /// <summary>Moves flushed batches from the tail into segments.</summary>
     /// <param name="bypassesCache">True if the page cache need not keep them.</param>
-    /// <param name="pace">Slows the writes down. Null for full speed.</param>
+    /// <param name="pace">Slows the writes of small pieces down. Null for full speed.</param>
     public void Settle(bool bypassesCache = false, SettlePace? pace = null)
     {
         var batches = ArrayPool<TailBatch>.Shared.Rent(SettlePieceBatches);
@@ -59,7 +59,11 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
             {
                 used = Math.Max(used, count);
                 var bytes = SettlePiece(batches.AsSpan(0, count), bypassesCache);
-                pace?.Spend(bytes);
+                // A pace for larger pieces cost throughput and gained no latency.
+                if (bytes < LogFile.LeastDirectBytes)
+                {
+                    pace?.Spend(bytes);
+                }
             }
         }
         finally

@@ -15,7 +15,7 @@ internal sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
     private const int WriteBackBytes = 64 << 10;
 
     /// <summary>The settler waits for each write past the page cache, so smaller ones would take longer than they save.</summary>
-    private const int LeastDirectBytes = 256 << 10;
+    public const int LeastDirectBytes = 256 << 10;
 
     private readonly Lock _gate = new();
     // Held by whoever starts writes to the disk until an error of theirs is noted in _lost. Taken after the gate.

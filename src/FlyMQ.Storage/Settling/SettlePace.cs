@@ -29,7 +29,7 @@ internal sealed class SettlePace(Func<long> journalBytes, Func<double> pressure,
     /// <summary>How often the settler has slept. Any thread.</summary>
     public long Sleeps => Volatile.Read(ref _sleeps);
 
-    /// <summary>Called after each write to a segment. Returns when the next one may begin.</summary>
+    /// <summary>Called after each small write to a segment. Returns when the next one may begin.</summary>
     public void Spend(long bytes)
     {
         _credit -= bytes;
