@@ -61,7 +61,7 @@ internal sealed class MetadataHandler(IMetadataQuorum metadata, NamedLeaders lea
     private async ValueTask CreateAsync(List<string> names, Dictionary<string, ErrorCode> refused, RequestContext context)
     {
         var before = metadata.Image;
-        // Automatic creation borrows its limit from CreateTopics: a Metadata request may create at most MostPartitions topics.
+        // If a request names too many new topics, none of them is created. The limit is the same number that limits the partitions of a CreateTopics request.
         var tooMany = names.Count(name => before.TopicOrNull(name) is null) > CreateTopicsHandler.MostPartitions;
         var began = context.Clock.GetTimestamp();
         foreach (var name in names)
