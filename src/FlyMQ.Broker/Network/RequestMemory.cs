@@ -31,7 +31,7 @@ internal sealed class RequestMemory(long limit)
     /// <summary>Each reserve is this part of the limit.</summary>
     private const int ReservePart = 8;
 
-    /// <summary>A response in the reserve has this part of the limit at most.</summary>
+    /// <summary>An ordinary request or response has this part of the limit at most. No larger response uses a reserve.</summary>
     private const int OrdinaryPart = 64;
 
     private readonly Lock _lock = new();
@@ -261,7 +261,11 @@ internal sealed class RequestMemory(long limit)
         }
     }
 
-    private bool TryReserve(Share request) => (request.Reserved = _requestReserve.TryHold(Math.Max(1, request.Size - request.Bytes), request.Account!.Network)) is not null;
+    private bool TryReserve(Share request) =>
+        MayReserve(request) && (request.Reserved = _requestReserve.TryHold(Math.Max(1, request.Size - request.Bytes), request.Account!.Network)) is not null;
+
+    // An address that is full of large requests needs its reserve for ordinary ones. The end of a large request could take all of it, for as long as that request is handled.
+    private bool MayReserve(Share request) => request.Size <= limit / OrdinaryPart || request.Account!.Held == request.Bytes;
 
     private void EndPassing(Share request) => _passing = _passing == request ? null : _passing;
 

@@ -99,6 +99,25 @@ public class SharedMemoryTests
         Assert.False(reserved.HoldsAny);
     }
 
+    /// <summary>The last 3 MB of a slow produce took the address's whole share of the reserve. An ordinary producer on the same host then waited for seconds.</summary>
+    [Fact]
+    public async Task The_end_of_a_large_request_leaves_the_reserve_to_ordinary_requests_of_its_address()
+    {
+        var handled = await ReceiveAsync(IPAddress.Loopback, pieces: 40);
+        // Ten pieces fill the address's half of the memory. The other six would fit its half of the reserve.
+        var large = ReceiveAsync(IPAddress.Loopback, pieces: 16);
+        await Running.Until.TrueAsync(() => Task.FromResult(large.IsCompleted || _memory.Waiting == 1), "the large request at the end of its room");
+
+        using (var ordinary = _memory.Begin(IPAddress.Loopback, size: 10))
+        {
+            Assert.True(ordinary.GrowAsync(10, CancellationToken.None).AsTask().IsCompleted);
+        }
+
+        handled.Dispose();
+        (await large.WaitAsync(Patience)).Dispose();
+        Assert.Equal((0, 0), (_memory.Used, _memory.Waiting));
+    }
+
     [Fact]
     public async Task Requests_of_any_size_from_several_addresses_all_arrive_within_the_bound()
     {
