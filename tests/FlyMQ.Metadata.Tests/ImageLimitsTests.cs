@@ -50,6 +50,14 @@ public sealed class ImageLimitsTests
         Assert.Equal(ErrorCode.None, await SetAsync("again", new string('x', 30_000)));
     }
 
+    [Fact]
+    public async Task Patterns_count_for_the_memory_that_they_take_once_they_are_compiled()
+    {
+        Assert.Equal(ErrorCode.None, await AlterAsync("a", new ConfigEntryChange("match", ConfigOperation.Set, "client_id=a,client_id=b")));
+
+        Assert.InRange(_quorum.Image.ConfigBytes, 512 << 10, 513 << 10);
+    }
+
     [Theory]
     [InlineData("match", "client_id=a", 30)]
     [InlineData("metrics", "m", 400)]

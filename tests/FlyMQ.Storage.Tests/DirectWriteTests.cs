@@ -92,10 +92,11 @@ public sealed class DirectWriteTests : IDisposable
         Assert.Equal(Enumerable.Range(0, 181).Select(i => (i, (byte)i)), batches.Select(batch => ((int)batch.Header.BaseOffset.Value, batch.Bytes[BatchBytes / 2])));
     }
 
-    [Fact]
-    public async Task Only_a_busy_settler_sleeps_for_the_journal_and_it_finishes_when_producers_stop()
+    [Theory]
+    [InlineData(200_000, true)]
+    [InlineData(300_000, false)]
+    public async Task Only_a_busy_settler_with_small_pieces_sleeps_for_the_journal_and_it_finishes_when_producers_stop(int pieceBytes, bool sleeps)
     {
-        const int SmallBytes = 200_000;
         await using var store = LogStore.Open(OsFiles.Instance, new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0 }, _ => LogConfig.Default, _time, NullLogger.Instance);
         var logs = await Task.WhenAll(Enumerable.Range(0, 60).Select(async i => await store.CreateAsync(Orders with { Partition = i }, "orders", LogConfig.Default)));
         // Too little to make the store busy by itself.
@@ -104,20 +105,20 @@ public sealed class DirectWriteTests : IDisposable
 
         store.CacheBypass.NoteBusy();
         // The settler's clock may split a load into rounds that its credit pays for.
-        for (var loads = 0; loads < 20 && store.Pace.Sleeps == 0; loads++)
+        for (var loads = 0; loads < (sleeps ? 20 : 3) && store.Pace.Sleeps == 0; loads++)
         {
             Load();
         }
 
-        Assert.NotEqual(0, store.Pace.Sleeps);
+        Assert.Equal(sleeps, store.Pace.Sleeps > 0);
         Assert.All(logs, log => Assert.Equal(
-            Enumerable.Range(log.Id.Partition, (int)log.EndOffset.Value).Select(i => (byte)i), log.ReadAll(Offset.Zero).Select(batch => batch.Bytes[SmallBytes / 2])));
+            Enumerable.Range(log.Id.Partition, (int)log.EndOffset.Value).Select(i => (byte)i), log.ReadAll(Offset.Zero).Select(batch => batch.Bytes[pieceBytes / 2])));
 
         void Load()
         {
             foreach (var log in logs)
             {
-                Assert.Equal(LogFault.None, log.Append(TestBatches.Batch(1, valueBytes: SmallBytes, fill: (byte)(log.Id.Partition + log.EndOffset.Value)), new LeaderEpoch(1)).Fault);
+                Assert.Equal(LogFault.None, log.Append(TestBatches.Batch(1, valueBytes: pieceBytes, fill: (byte)(log.Id.Partition + log.EndOffset.Value)), new LeaderEpoch(1)).Fault);
             }
 
             Assert.True(SpinWait.SpinUntil(() => store.Progress.Flushed == store.Progress.Appended, TimeSpan.FromMinutes(1)));

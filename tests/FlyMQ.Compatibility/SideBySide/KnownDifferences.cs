@@ -187,7 +187,7 @@ internal static class KnownDifferences
     private static readonly string[] Untested =
     [
         "A client-metrics subscription may have empty elements in its lists, and a pattern may contain `=`. Its list `match` can be appended to. Kafka refuses all three, and drops repeated elements.",
-        "One request may try to add at most 64 patterns to subscriptions. Those of its refused changes count too.",
+        "All subscriptions together have at most 64 patterns. Within one request, the patterns of its refused changes count too.",
         "ListOffsets ignores a negative leader epoch. Kafka ignores only −1.",
         "`retention.bytes=0` keeps the last segment. Kafka deletes it.",
         "A segment with old records and records without a timestamp stays until the append of these is old too. Kafka goes by the old timestamps.",
