@@ -20,9 +20,10 @@ internal static class CompareCommand
         var seconds = new Option<double?>("--seconds") { Description = "The length of a run (10)" };
         var quick = new Option<bool>("--quick") { Description = "The cells that tell most, 2 rounds of 4 s, without kafka-flush; 10 minutes at most" };
         var check = new Option<bool>("--check") { Description = "Shows that every cell works with FlyMQ: 1 round of 0.5 s, and each topic is read back" };
+        var cold = new Option<bool>("--cold") { Description = "Touches no memory before a run. On a virtual machine the disk then pauses less, and Kafka's page cache is slower" };
         var json = new Option<string>("--json") { Description = "The file that gets a line for each run (a new one in artifacts/bench)" };
         var list = new Option<bool>("--list") { Description = "Names the cells and measures nothing" };
-        var command = new Command("compare", "Measures brokers side by side and prints a table in Markdown") { binaries, peer, brokers, pattern, rounds, seconds, quick, check, json, list };
+        var command = new Command("compare", "Measures brokers side by side and prints a table in Markdown") { binaries, peer, brokers, pattern, rounds, seconds, quick, check, cold, json, list };
         command.SetAction(parsed =>
         {
             if (parsed.GetValue(list))
@@ -62,7 +63,7 @@ internal static class CompareCommand
             var plan = new Plan(
                 compared, against, cells,
                 parsed.GetValue(rounds) ?? (isCheck ? 1 : isQuick ? 2 : 5), parsed.GetValue(seconds) ?? (isCheck ? 0.5 : isQuick ? 4 : 10),
-                isQuick ? QuickLimit : null, isCheck, leftOut, file);
+                isQuick ? QuickLimit : null, isCheck, leftOut, file, parsed.GetValue(cold));
             return new Comparison(plan).Run() ? 0 : 1;
         });
         return command;

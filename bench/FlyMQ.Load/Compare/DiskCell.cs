@@ -19,6 +19,7 @@ internal sealed class DiskCell(string name, string title, bool quick) : Cell(nam
         {
             Random.Shared.NextBytes(piece);
             using var file = OsFiles.Instance.Open(path, FileOpenMode.CreateNew, FileAccessHint.DirectDataSync);
+            WarmMemory.Prepare(contestant.Plan);
             var (began, latencies) = (Stopwatch.GetTimestamp(), new List<long>());
             while (Stopwatch.GetElapsedTime(began).TotalSeconds < contestant.Plan.Seconds)
             {

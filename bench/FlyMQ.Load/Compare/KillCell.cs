@@ -11,7 +11,7 @@ internal sealed class KillCell(string name, string title, bool quick, Settings l
         using var broker = contestant.Another(Contestant.LoadedCore);
         var settings = contestant.On(broker, load);
         broker.StartUntilReady(settings, create: true);
-        WarmMemory.Prepare(settings.Seconds);
+        WarmMemory.Prepare(contestant.Plan);
         var produce = new Produce(settings with { Seconds = int.MaxValue });
         var running = Task.Run(produce.Run);
         var ended = Task.WaitAny([running], TimeSpan.FromSeconds(settings.Seconds)) == 0;

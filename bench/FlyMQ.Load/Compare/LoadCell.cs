@@ -12,7 +12,7 @@ internal abstract class LoadCell(string name, string title, bool quick, Settings
         var topic = new Topic(settings);
         topic.Create();
         Fill(settings);
-        WarmMemory.Prepare(settings.Seconds);
+        WarmMemory.Prepare(contestant.Plan);
         broker.AwaitIdle();
 
         var (began, cpuBefore) = (Stopwatch.GetTimestamp(), broker.CpuSeconds);

@@ -7,6 +7,7 @@ namespace FlyMQ.Load.Compare;
 /// <param name="ReadBack">Whether every topic is read after the run, and its bytes are counted.</param>
 /// <param name="LeftOut">What a quick comparison does not measure; the text below the table says so.</param>
 /// <param name="Json">The file that gets a line for each run.</param>
+/// <param name="IsCold">True if no memory is touched before a run (<see cref="WarmMemory"/>).</param>
 internal sealed record Plan(
     IReadOnlyList<BrokerKind> Brokers, IReadOnlyList<string> Against, IReadOnlyList<Cell> Cells, int Rounds, double Seconds, TimeSpan? Limit, bool ReadBack, IReadOnlyList<string> LeftOut,
-    string Json);
+    string Json, bool IsCold);

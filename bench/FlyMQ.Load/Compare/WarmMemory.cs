@@ -5,7 +5,7 @@ namespace FlyMQ.Load.Compare;
 
 /// <summary>
 /// A virtual machine gives its free memory back to its host, and the first touch of a page costs six times as much afterwards. Memory that was just touched and released
-/// makes that the same for every broker.
+/// makes that the same for every broker. It has a price: the disk can stand still for a tenth of a second and more while the host takes that memory back.
 /// </summary>
 internal static partial class WarmMemory
 {
@@ -13,12 +13,17 @@ internal static partial class WarmMemory
     private const int PageBytes = 4096;
 
     /// <summary>Writes out what is unwritten, then touches half a GiB for each second that will be measured: at least 1 and at most 8, and never more than half of what is free.</summary>
-    public static unsafe void Prepare(double seconds)
+    public static unsafe void Prepare(Plan plan)
     {
         Sync();
+        if (plan.IsCold)
+        {
+            return;
+        }
+
         var line = File.ReadLines("/proc/meminfo").First(l => l.StartsWith("MemAvailable:", StringComparison.Ordinal));
         var available = long.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1], CultureInfo.InvariantCulture) * 1024;
-        var bytes = Math.Min(Math.Clamp((long)(seconds * GiB / 2), GiB, 8 * GiB), available / 2);
+        var bytes = Math.Min(Math.Clamp((long)(plan.Seconds * GiB / 2), GiB, 8 * GiB), available / 2);
         var memory = (byte*)NativeMemory.Alloc((nuint)bytes);
         for (var at = 0L; at < bytes; at += PageBytes)
         {
