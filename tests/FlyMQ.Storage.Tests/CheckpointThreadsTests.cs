@@ -64,6 +64,28 @@ public sealed class CheckpointThreadsTests : IDisposable
         await next;
     }
 
+    [Theory]
+    [InlineData(5, 10_000, false)]
+    [InlineData(10, 400, false)]
+    [InlineData(10, 600, true)]
+    [InlineData(18, 0, true)]
+    public async Task A_checkpoint_begins_at_half_of_the_journal_or_at_a_quarter_after_half_a_second(int mebibytes, int milliseconds, bool begins)
+    {
+        var time = new FakeTimeProvider(DateTimeOffset.UnixEpoch);
+        await using var store = Open(new HeldFlushes(path => _ = path.EndsWith(".log", StringComparison.Ordinal) && _flushing.TrySetResult()), time);
+        var log = await store.CreateAsync(Orders, "orders", LogConfig.Default);
+        for (var i = 0; i < mebibytes * Mebi / BatchBytes; i++)
+        {
+            await AppendAsync(store, log, i);
+        }
+
+        Assert.True(SpinWait.SpinUntil(() => log.FlushedOffset == log.EndOffset, TimeSpan.FromMinutes(1)));
+        time.Advance(TimeSpan.FromMilliseconds(milliseconds));
+        store.SettleSoon();
+
+        Assert.Equal(begins, SpinWait.SpinUntil(() => _flushing.Task.IsCompleted, TimeSpan.FromSeconds(begins ? 60 : 1)));
+    }
+
     [Fact]
     public async Task A_deletion_leaves_the_files_alone_that_a_checkpoint_flushes()
     {

@@ -17,6 +17,9 @@ internal sealed class Checkpoints(LogStore store, ConcurrentDictionary<TopicIdPa
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1), RetryInterval = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>A fast disk fills a quarter of the journal in less time than this, and replays it as fast. More checkpoints would only cost it throughput.</summary>
+    private static readonly TimeSpan LeastInterval = TimeSpan.FromMilliseconds(500);
+
     private (CheckpointRound Round, Task Flushed)? _underWay;
     private long _last = store.Time.GetTimestamp();
     private long? _failedAt;
@@ -32,8 +35,8 @@ internal sealed class Checkpoints(LogStore store, ConcurrentDictionary<TopicIdPa
     /// <summary>True when a checkpoint may begin. One that found no room is not repeated at once: whoever flushed it has just woken the settler.</summary>
     public bool MayStart => _underWay is null && (_failedAt is not { } failedAt || store.Time.GetElapsedTime(failedAt) >= RetryInterval);
 
-    /// <summary>True when something has changed and the last checkpoint is old.</summary>
-    public bool IsDue => checkpointer.HasWork && store.Time.GetElapsedTime(_last) > Interval;
+    /// <summary>True when something has changed and the last checkpoint is old. It is old sooner if a start after a crash would have much to replay.</summary>
+    public bool IsDue => checkpointer.HasWork && store.Time.GetElapsedTime(_last) > (store.Journal.IsLongToReplay ? LeastInterval : Interval);
 
     /// <summary>The first of a checkpoint's three steps; <see cref="FlushOnce"/> and <see cref="EndOnce"/> follow, with anything in between.</summary>
     /// <param name="flush">Runs the second step on another thread; null when the caller takes it.</param>
