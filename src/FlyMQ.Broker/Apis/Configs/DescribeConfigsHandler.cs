@@ -17,7 +17,7 @@ namespace FlyMQ.Broker.Apis.Configs;
 internal sealed class DescribeConfigsHandler(IMetadataQuorum metadata, ConfigResolver configs, LoggerConfigs logLevels) : IApiHandler<DescribeConfigsRequest, DescribeConfigsResponse>
 {
     /// <summary>
-    /// A client may ask about any group or subscription name, even an unknown one, and gets kilobytes of defaults for it.
+    /// A client may ask about any group or client-metrics subscription, even one that does not exist. The answer then holds kilobytes of default values.
     /// So one answer describes at most this many groups and subscriptions that have no settings of their own.
     /// </summary>
     internal const int MostOfDefaults = 1000;
