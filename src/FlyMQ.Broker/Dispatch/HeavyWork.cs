@@ -41,7 +41,7 @@ internal sealed class HeavyWork(int places)
     /// <summary>Waits for a place to read the records of a batch that is compressed far more than ordinary data.</summary>
     public ValueTask<Place> WaitToDecompressAsync(ClientInfo client, CancellationToken aborted) => EnterAsync(_decompressions, client.Network, aborted);
 
-    /// <summary>Waits for a place to read what a client says of itself. A kilobyte may become half a million metrics. Dispose it after each push.</summary>
+    /// <summary>Waits for a place to read a client's metrics, or to match it against subscriptions. A kilobyte may become half a million metrics. Dispose it after each request.</summary>
     public ValueTask<Place> WaitToReadMetricsAsync(ClientInfo client, CancellationToken aborted) => EnterAsync(_metrics, client.Network, aborted);
 
     private async ValueTask<Place> EnterAsync(FairPlaces kind, IPAddress client, CancellationToken aborted)

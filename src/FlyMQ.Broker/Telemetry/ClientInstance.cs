@@ -9,7 +9,6 @@ internal sealed class ClientInstance(ClientIdentity identity, TimeProvider time)
     /// <summary>The least time after which silence means that the client is gone, and how long the last numbers of one that ended can still be seen.</summary>
     private static readonly TimeSpan ShortestLife = TimeSpan.FromMinutes(1);
 
-    private object? _subscriptionsVersion;
     private long? _asked;
     private long? _pushed;
     private bool _askedSincePush;
@@ -18,9 +17,7 @@ internal sealed class ClientInstance(ClientIdentity identity, TimeProvider time)
 
     public ClientIdentity Identity => identity;
 
-    public WantedMetrics Wanted { get; private set; } = WantedMetrics.None;
-
-    public int SubscriptionId { get; private set; }
+    public ClientSubscription Subscription { get; private set; } = ClientSubscription.None;
 
     /// <summary>It has said that it ends.</summary>
     public bool IsTerminating { get; private set; }
@@ -35,22 +32,17 @@ internal sealed class ClientInstance(ClientIdentity identity, TimeProvider time)
 
     public bool IsDead(long now) => now >= _diesAt;
 
-    /// <summary>Whether the client is asked for what these subscriptions say.</summary>
-    public bool Follows(TelemetrySubscriptions subscriptions) => ReferenceEquals(subscriptions.Version, _subscriptionsVersion);
-
-    /// <summary>It has been heard from: it lives on, and is asked for what the subscriptions now say.</summary>
-    /// <param name="wanted">The metrics that the subscriptions want from this client.</param>
-    public void Hear(TelemetrySubscriptions subscriptions, WantedMetrics wanted, long now)
+    /// <summary>The client has sent a request. It lives on, with the subscription that applies to it now.</summary>
+    public void Hear(ClientSubscription subscription, long now)
     {
-        if (!Follows(subscriptions))
+        if (!ReferenceEquals(subscription.Version, Subscription.Version))
         {
-            _subscriptionsVersion = subscriptions.Version;
-            Resubscribe(wanted);
+            Resubscribe(subscription);
         }
 
         if (!IsTerminating)
         {
-            _diesAt = now + Ticks(Wanted.Interval * 3 > ShortestLife ? Wanted.Interval * 3 : ShortestLife);
+            _diesAt = now + Ticks(Subscription.Interval * 3 > ShortestLife ? Subscription.Interval * 3 : ShortestLife);
         }
     }
 
@@ -111,20 +103,19 @@ internal sealed class ClientInstance(ClientIdentity identity, TimeProvider time)
         return pushed.Values.Count - kept;
     }
 
-    private void Resubscribe(WantedMetrics wanted)
+    private void Resubscribe(ClientSubscription subscription)
     {
-        if (!wanted.Prefixes.SequenceEqual(Wanted.Prefixes))
+        if (subscription.PrefixesHash != Subscription.PrefixesHash)
         {
             // Metrics that no subscription asks for any more would keep their last values for ever.
             Series = ImmutableDictionary<SeriesKey, double>.Empty;
         }
 
-        Wanted = wanted;
-        SubscriptionId = wanted.SubscriptionIdOf(identity.InstanceId);
+        Subscription = subscription;
         (_asked, _pushed, _askedSincePush, _lastError) = (null, null, false, ErrorCode.None);
     }
 
-    private bool HasPassed(long? since, long now) => since is not { } then || time.GetElapsedTime(then, now) >= Wanted.Interval;
+    private bool HasPassed(long? since, long now) => since is not { } then || time.GetElapsedTime(then, now) >= Subscription.Interval;
 
     private long Ticks(TimeSpan span) => (long)(span.TotalSeconds * time.TimestampFrequency);
 }

@@ -29,7 +29,7 @@ internal sealed class ClientInstances(int max, TimeProvider time)
 
     /// <summary>The one with this identity, which is made when it is not there.</summary>
     /// <returns>And whether another one had to go for it.</returns>
-    public (ClientInstance Instance, bool Evicted) Hear(ClientIdentity identity, TelemetrySubscriptions subscriptions, WantedMetrics wanted, long now)
+    public (ClientInstance Instance, bool Evicted) Hear(ClientIdentity identity, ClientSubscription subscription, long now)
     {
         var id = identity.InstanceId;
         Expire(now);
@@ -51,7 +51,7 @@ internal sealed class ClientInstances(int max, TimeProvider time)
         }
 
         _byLastHeard.AddLast(node);
-        Change(node.Value, instance => instance.Hear(subscriptions, wanted, now));
+        Change(node.Value, instance => instance.Hear(subscription, now));
         return (node.Value, evicted);
     }
 

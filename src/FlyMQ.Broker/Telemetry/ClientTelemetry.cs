@@ -30,8 +30,7 @@ public sealed class ClientTelemetry
     private readonly Lock _subscribing = new();
     private readonly ClientInstances _clients;
     private readonly TelemetryCounters _counters = new();
-    private TelemetrySubscriptions _subscriptions = TelemetrySubscriptions.None;
-    private object? _subscriptionsOf;
+    private volatile Parsed _parsed = new(TelemetrySubscriptions.None, null);
 
     internal ClientTelemetry(
         IMetadataQuorum metadata, TelemetryLimits limits, int nodeId, IClientMetricsForwarder? forwarder, HeavyWork heavy, TimeProvider time, Func<Guid> newId,
@@ -71,10 +70,11 @@ public sealed class ClientTelemetry
     }
 
     /// <summary>The subscription that a client is sent.</summary>
-    internal GetTelemetrySubscriptionsResponse Subscribe(GetTelemetrySubscriptionsRequest request, RequestContext context)
+    internal async ValueTask<GetTelemetrySubscriptionsResponse> SubscribeAsync(GetTelemetrySubscriptionsRequest request, RequestContext context)
     {
+        var asking = await AskingOfAsync(request.ClientInstanceId == Guid.Empty ? _newId() : request.ClientInstanceId, context).ConfigureAwait(false);
         var now = _time.GetTimestamp();
-        var asking = AskingOf(request.ClientInstanceId == Guid.Empty ? _newId() : request.ClientInstanceId, context);
+        ClientSubscription subscription;
         lock (_lock)
         {
             var client = Hear(asking, now);
@@ -84,34 +84,38 @@ public sealed class ClientTelemetry
                 return new GetTelemetrySubscriptionsResponse { ErrorCode = ErrorCode.ThrottlingQuotaExceeded };
             }
 
-            return new GetTelemetrySubscriptionsResponse
-            {
-                ClientInstanceId = client.Identity.InstanceId,
-                SubscriptionId = client.SubscriptionId,
-                RequestedMetrics = [.. client.Wanted.Prefixes],
-                // The one that is liked best comes first, as in Kafka.
-                AcceptedCompressionTypes = [(sbyte)CompressionType.Zstd, (sbyte)CompressionType.Lz4, (sbyte)CompressionType.Gzip, (sbyte)CompressionType.Snappy],
-                PushIntervalMs = client.Wanted.IntervalMs,
-                TelemetryMaxBytes = _limits.MaxBytes,
-                DeltaTemporality = false,
-            };
+            subscription = client.Subscription;
         }
+
+        return new GetTelemetrySubscriptionsResponse
+        {
+            ClientInstanceId = asking.Identity.InstanceId,
+            SubscriptionId = subscription.Id,
+            RequestedMetrics = [.. asking.Subscriptions.WantedOf(subscription.Matches).Prefixes],
+            // The one that is liked best comes first, as in Kafka.
+            AcceptedCompressionTypes = [(sbyte)CompressionType.Zstd, (sbyte)CompressionType.Lz4, (sbyte)CompressionType.Gzip, (sbyte)CompressionType.Snappy],
+            PushIntervalMs = subscription.IntervalMs,
+            TelemetryMaxBytes = _limits.MaxBytes,
+            DeltaTemporality = false,
+        };
     }
 
     /// <summary>Takes what a client says of itself.</summary>
     internal async ValueTask<ErrorCode> PushAsync(PushTelemetryRequest request, RequestContext context)
     {
-        var (error, client) = Judge(request, context);
+        var (error, client) = await JudgeAsync(request, context).ConfigureAwait(false);
         if (error == ErrorCode.None && request.Metrics.Length == 0)
         {
-            error = Take(request, client!);
+            error = Take(request, client!, WantedMetrics.None);
         }
         else if (error == ErrorCode.None)
         {
             // The interval between pushes bounds a client's work, but anybody can make up clients.
             using var place = await _heavy.WaitToReadMetricsAsync(context.Client, context.Aborted).ConfigureAwait(false);
             await WorkThreads.Heavy.EnterAsync();
-            error = Take(request, client!);
+            // The subscriptions may have changed during the wait.
+            var asking = AskingOf(request.ClientInstanceId, context, Subscriptions());
+            error = Take(request, client!, asking.Subscriptions.WantedOf(asking.Subscription.Matches));
         }
 
         if (error != ErrorCode.None)
@@ -122,9 +126,8 @@ public sealed class ClientTelemetry
         return error;
     }
 
-    private (ErrorCode Error, ClientInstance? Client) Judge(PushTelemetryRequest request, RequestContext context)
+    private async ValueTask<(ErrorCode Error, ClientInstance? Client)> JudgeAsync(PushTelemetryRequest request, RequestContext context)
     {
-        var now = _time.GetTimestamp();
         if (IsReserved(request.ClientInstanceId))
         {
             lock (_lock)
@@ -134,7 +137,8 @@ public sealed class ClientTelemetry
             }
         }
 
-        var asking = AskingOf(request.ClientInstanceId, context);
+        var asking = await AskingOfAsync(request.ClientInstanceId, context).ConfigureAwait(false);
+        var now = _time.GetTimestamp();
         lock (_lock)
         {
             var client = Hear(asking, now);
@@ -164,7 +168,7 @@ public sealed class ClientTelemetry
             return ErrorCode.ThrottlingQuotaExceeded;
         }
 
-        if (request.SubscriptionId != client.SubscriptionId)
+        if (request.SubscriptionId != client.Subscription.Id)
         {
             _counters.UnknownSubscription++;
             return ErrorCode.UnknownSubscriptionId;
@@ -185,16 +189,10 @@ public sealed class ClientTelemetry
         return ErrorCode.None;
     }
 
-    private ErrorCode Take(PushTelemetryRequest request, ClientInstance client)
+    private ErrorCode Take(PushTelemetryRequest request, ClientInstance client, WantedMetrics wanted)
     {
-        WantedMetrics wanted;
-        lock (_lock)
-        {
-            wanted = client.Wanted;
-        }
-
         using var data = new PooledBuffer(_limits.MaxBytes);
-        var pushed = new PushedMetrics(request.Metrics.Length == 0 ? [] : wanted.Prefixes, _limits.MaxSeriesPerClient);
+        var pushed = new PushedMetrics(wanted.Prefixes, _limits.MaxSeriesPerClient);
         var error = Decode(request, data, pushed);
         lock (_lock)
         {
@@ -239,7 +237,7 @@ public sealed class ClientTelemetry
     private void Show(ClientInstance client, WantedMetrics wanted, PushedMetrics pushed)
     {
         // Somebody may have forgotten it in the meantime, or asked it for something else.
-        if (!_clients.TryFind(client.Identity.InstanceId, out var present) || present != client || client.Wanted != wanted)
+        if (!_clients.TryFind(client.Identity.InstanceId, out var present) || present != client || (pushed.Values.Count > 0 && client.Subscription.PrefixesHash != wanted.PrefixesHash))
         {
             return;
         }
@@ -265,22 +263,47 @@ public sealed class ClientTelemetry
         }
     }
 
-    /// <summary>Finds the metrics that a client is asked for. Patterns are matched without the lock, because some names take long and other clients would wait.</summary>
-    private Asking AskingOf(Guid id, RequestContext context)
+    /// <summary>Finds a client's subscription. Parsing subscriptions and matching their patterns is heavy work, because anybody can make up new clients.</summary>
+    private async ValueTask<Asking> AskingOfAsync(Guid id, RequestContext context)
     {
-        var subscriptions = Subscriptions();
-        ClientIdentity identity;
-        lock (_lock)
+        if (QuickAskingOf(id, context) is { } asking)
         {
-            if (_clients.TryFind(id, out var client) && client.Follows(subscriptions))
-            {
-                return new Asking(client.Identity, subscriptions, client.Wanted);
-            }
-
-            identity = client?.Identity ?? ClientIdentity.Of(id, context);
+            return asking;
         }
 
-        return new Asking(identity, subscriptions, subscriptions.WantedOf(identity));
+        using var place = await _heavy.WaitToReadMetricsAsync(context.Client, context.Aborted).ConfigureAwait(false);
+        await WorkThreads.Heavy.EnterAsync();
+        return AskingOf(id, context, Subscriptions());
+    }
+
+    /// <returns>Null if there is something to parse or to match.</returns>
+    private Asking? QuickAskingOf(Guid id, RequestContext context)
+    {
+        var (subscriptions, configs) = _parsed;
+        if (!ReferenceEquals(_metadata.Image.Configs, configs))
+        {
+            return null;
+        }
+
+        var (identity, subscription) = Find(id, context);
+        return subscriptions.Made(subscription) ? new Asking(identity, subscriptions, subscription)
+            : subscriptions.HasPatterns ? null
+            : new Asking(identity, subscriptions, subscriptions.Match(identity));
+    }
+
+    // Patterns are matched without the lock, because other clients would wait.
+    private Asking AskingOf(Guid id, RequestContext context, TelemetrySubscriptions subscriptions)
+    {
+        var (identity, subscription) = Find(id, context);
+        return new Asking(identity, subscriptions, subscriptions.Made(subscription) ? subscription : subscriptions.Match(identity));
+    }
+
+    private (ClientIdentity Identity, ClientSubscription Subscription) Find(Guid id, RequestContext context)
+    {
+        lock (_lock)
+        {
+            return _clients.TryFind(id, out var client) ? (client.Identity, client.Subscription) : (ClientIdentity.Of(id, context), ClientSubscription.None);
+        }
     }
 
     private TelemetrySubscriptions Subscriptions()
@@ -288,19 +311,18 @@ public sealed class ClientTelemetry
         lock (_subscribing)
         {
             var image = _metadata.Image;
-            if (!ReferenceEquals(image.Configs, _subscriptionsOf))
+            if (!ReferenceEquals(image.Configs, _parsed.Configs))
             {
-                _subscriptions = _subscriptions.Of(image);
-                _subscriptionsOf = image.Configs;
+                _parsed = new Parsed(_parsed.Subscriptions.Of(image), image.Configs);
             }
 
-            return _subscriptions;
+            return _parsed.Subscriptions;
         }
     }
 
     private ClientInstance Hear(in Asking asking, long now)
     {
-        var (client, evicted) = _clients.Hear(asking.Identity, asking.Subscriptions, asking.Wanted, now);
+        var (client, evicted) = _clients.Hear(asking.Identity, asking.Subscription, now);
         _counters.Evicted += evicted ? 1 : 0;
         return client;
     }
@@ -308,6 +330,9 @@ public sealed class ClientTelemetry
     // Kafka's reserved uuids: zero, and one, which is the topic of the metadata.
     private static bool IsReserved(Guid id) => id == Guid.Empty || id == new Guid(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1);
 
-    /// <summary>A client, and the metrics that the subscriptions want from it.</summary>
-    private readonly record struct Asking(ClientIdentity Identity, TelemetrySubscriptions Subscriptions, WantedMetrics Wanted);
+    /// <summary>A client, and its subscription among all. A request must not hold it while it waits, because it keeps that version of the subscriptions in memory.</summary>
+    private readonly record struct Asking(ClientIdentity Identity, TelemetrySubscriptions Subscriptions, ClientSubscription Subscription);
+
+    /// <summary>The subscriptions, and the image's configurations that they were parsed from.</summary>
+    private sealed record Parsed(TelemetrySubscriptions Subscriptions, object? Configs);
 }

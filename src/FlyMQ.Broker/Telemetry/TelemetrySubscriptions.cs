@@ -32,8 +32,11 @@ internal sealed class TelemetrySubscriptions
 
     public static TelemetrySubscriptions None { get; } = new([]);
 
-    /// <summary>Stands for this instance. Clients remember it instead, because silent ones would keep all patterns in memory after each change.</summary>
+    /// <summary>Stands for this instance. A <see cref="ClientSubscription"/> refers to it instead.</summary>
     public object Version { get; } = new();
+
+    /// <summary>True when <see cref="Match"/> runs patterns. That can take a large part of a second.</summary>
+    public bool HasPatterns => !_selective.IsEmpty;
 
     /// <summary>The subscriptions of an image; this instance if they have not changed.</summary>
     public TelemetrySubscriptions Of(ClusterImage image)
@@ -45,10 +48,21 @@ internal sealed class TelemetrySubscriptions
         return resources.SequenceEqual(_resources) ? this : new TelemetrySubscriptions(resources);
     }
 
-    /// <summary>The metrics that a client should send. Clients that match the same subscriptions get the same object, because it may have a thousand prefixes.</summary>
-    public WantedMetrics WantedOf(ClientIdentity client)
+    /// <summary>Finds the subscriptions that apply to a client.</summary>
+    public ClientSubscription Match(ClientIdentity client)
     {
         var matches = string.Concat(_selective.Select(s => s.Matches(client) ? '+' : '-'));
+        var wanted = WantedOf(matches);
+        return new ClientSubscription(Version, matches, wanted.PrefixesHash, wanted.IntervalMs, wanted.SubscriptionIdOf(client.InstanceId));
+    }
+
+    /// <summary>True if the subscription came from this instance's <see cref="Match"/>.</summary>
+    public bool Made(ClientSubscription subscription) => ReferenceEquals(subscription.Version, Version);
+
+    /// <summary>The metrics that a client should send. Clients that match the same subscriptions get the same object, because it may have a thousand prefixes.</summary>
+    /// <param name="matches">The <see cref="ClientSubscription.Matches"/> of a subscription that this instance has made.</param>
+    public WantedMetrics WantedOf(string matches)
+    {
         lock (_shared)
         {
             if (!_shared.TryGetValue(matches, out var wanted))

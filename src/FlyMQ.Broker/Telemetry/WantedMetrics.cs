@@ -21,7 +21,8 @@ internal sealed record WantedMetrics(IReadOnlyList<string> Prefixes, int Interva
     /// <summary>No metrics, for a client that matches no subscription.</summary>
     public static WantedMetrics None { get; } = new([], DefaultIntervalMs);
 
-    public TimeSpan Interval => TimeSpan.FromMilliseconds(IntervalMs);
+    /// <summary>Tells whether the prefixes have changed. Its seed is random, so nobody can choose two lists with the same hash.</summary>
+    public int PrefixesHash { get; } = Prefixes.Aggregate(0, HashCode.Combine);
 
     /// <summary>
     /// The subscription id that a push names: CRC-32C of the prefixes and the interval, mixed with the client's instance id, as in Kafka. It is the same on every node and after

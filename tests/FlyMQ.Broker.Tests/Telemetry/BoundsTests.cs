@@ -1,6 +1,8 @@
+using System.Runtime.CompilerServices;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Telemetry;
 using FlyMQ.Protocol;
+using FlyMQ.Protocol.Messages.Telemetry;
 
 namespace FlyMQ.Broker.Tests.Telemetry;
 
@@ -129,6 +131,51 @@ public sealed class BoundsTests
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 10_000);
         Assert.True(push.IsCompleted);
         Assert.Equal(ErrorCode.None, await push);
+    }
+
+    [Fact]
+    public void A_silent_client_keeps_no_prefixes_of_an_old_subscription_in_memory()
+    {
+        var bench = new TelemetryBench();
+        var prefixes = Enumerable.Range(0, 20).Select(i => Ask(bench, $"first{i}", $"second{i}")).ToList();
+        GC.Collect();
+
+        Assert.Equal(20, bench.Telemetry.Clients().Count);
+        Assert.True(prefixes[^1].IsAlive);
+        // The stack of a thread that has worked for one of the clients may still hold its answer.
+        Assert.InRange(prefixes.Count(prefix => prefix.IsAlive), 1, 10);
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        static WeakReference Ask(TelemetryBench bench, params string[] metrics)
+        {
+            bench.Configure("all", ("metrics", string.Join(',', metrics)));
+            var asked = bench.Ask();
+            Assert.Equal(metrics, asked.RequestedMetrics);
+            return new WeakReference(asked.RequestedMetrics[0]);
+        }
+    }
+
+    [Fact]
+    public async Task Patterns_are_matched_among_the_heavy_work_and_only_once_for_a_client()
+    {
+        var heavy = new HeavyWork(places: 1);
+        var bench = new TelemetryBench(heavy: heavy);
+        bench.Configure("some", ("metrics", "m"), ("match", "client_id=cl.*"), ("interval.ms", "1000"));
+        var known = bench.Ask().ClientInstanceId;
+        bench.Time.Advance(TimeSpan.FromSeconds(1));
+        Task<GetTelemetrySubscriptionsResponse> asking;
+        Task<ErrorCode> pushing;
+        using (await heavy.WaitToSearchAsync(TelemetryBench.From("other").Client, CancellationToken.None))
+        {
+            (asking, pushing) = (bench.AskAsync(), bench.PushAsync(Guid.NewGuid(), 0, []));
+            var again = bench.AskAsync(known);
+            Assert.Equal((false, false, true), (asking.IsCompleted, pushing.IsCompleted, again.IsCompleted));
+            Assert.Equal(["m"], (await again).RequestedMetrics);
+            bench.Configure("some", ("metrics", "newer"));
+        }
+
+        Assert.Equal(["newer"], (await asking).RequestedMetrics);
+        Assert.Equal(ErrorCode.UnknownSubscriptionId, await pushing);
     }
 
     [Fact]

@@ -50,7 +50,7 @@ public sealed class SubscriptionTests
         _bench.Configure("some", ("metrics", "org.c"), ("match", "client_id=a.*"));
         _bench.Configure("others", ("metrics", "org.d"), ("match", "client_id=b.*"));
         var subscriptions = TelemetrySubscriptions.None.Of(_bench.Image);
-        WantedMetrics Wanted(string clientId) => subscriptions.WantedOf(ClientIdentity.Of(Guid.NewGuid(), TelemetryBench.From(clientId)));
+        WantedMetrics Wanted(string clientId) => subscriptions.WantedOf(subscriptions.Match(ClientIdentity.Of(Guid.NewGuid(), TelemetryBench.From(clientId))).Matches);
         Assert.Same(Wanted("a1"), Wanted("a2"));
         Assert.Same(Wanted("b1"), Wanted("b2"));
         Assert.Same(Wanted("x"), Wanted("y"));

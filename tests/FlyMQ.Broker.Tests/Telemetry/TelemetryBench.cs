@@ -47,8 +47,10 @@ internal sealed class TelemetryBench : IClientMetricsForwarder
     public static RequestContext From(string? clientId, string address = "127.0.0.1", string software = "test-client", string version = "1.2") =>
         new(new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Parse(address), 4242)) { SoftwareName = software, SoftwareVersion = version }, 0, clientId, CancellationToken.None);
 
-    public GetTelemetrySubscriptionsResponse Ask(Guid id = default, RequestContext? context = null) =>
-        Telemetry.Subscribe(new GetTelemetrySubscriptionsRequest { ClientInstanceId = id }, context ?? From("client"));
+    public GetTelemetrySubscriptionsResponse Ask(Guid id = default, RequestContext? context = null) => AskAsync(id, context).GetAwaiter().GetResult();
+
+    public async Task<GetTelemetrySubscriptionsResponse> AskAsync(Guid id = default, RequestContext? context = null) =>
+        await Telemetry.SubscribeAsync(new GetTelemetrySubscriptionsRequest { ClientInstanceId = id }, context ?? From("client")).ConfigureAwait(false);
 
     public async Task<ErrorCode> PushAsync(
         Guid id, int subscription, byte[] metrics, CompressionType codec = CompressionType.None, bool terminating = false, RequestContext? context = null) =>
@@ -59,7 +61,7 @@ internal sealed class TelemetryBench : IClientMetricsForwarder
     /// <summary>A client that asks and pushes at once.</summary>
     public async Task<(Guid Id, int Subscription)> TellAsync(byte[] metrics, string clientId = "client")
     {
-        var asked = Ask(context: From(clientId));
+        var asked = await AskAsync(context: From(clientId));
         Assert.Equal(ErrorCode.None, await PushAsync(asked.ClientInstanceId, asked.SubscriptionId, metrics, context: From(clientId)));
         return (asked.ClientInstanceId, asked.SubscriptionId);
     }

@@ -190,7 +190,7 @@ internal static class KnownDifferences
         "All subscriptions together have at most 64 patterns. Within one request, the patterns of its refused changes count too.",
         "ListOffsets ignores a negative leader epoch. Kafka ignores only −1.",
         "A JoinGroup that is repeated without a change renews the member's session. In Kafka it does not.",
-        "A group without members and offsets is forgotten at once, and described as `Dead`. Kafka keeps it as `Empty` for a while.",
+        "A group that never had a member is forgotten as soon as it has no offsets, and described as `Dead`. Kafka keeps it as `Empty` for a while.",
         "`retention.bytes=0` keeps the last segment. Kafka deletes it.",
         "A segment with old records and records without a timestamp stays until the append of these is old too. Kafka goes by the old timestamps.",
         "After DeleteRecords, a search by time finds the first record that is left and fits. Kafka sometimes finds none.",

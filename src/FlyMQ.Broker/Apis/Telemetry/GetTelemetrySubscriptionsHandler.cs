@@ -12,5 +12,5 @@ internal sealed class GetTelemetrySubscriptionsHandler(ClientTelemetry telemetry
     public AccessNeeds Needs { get; } = AccessNeeds.Nothing(because: "Every client may push its own metrics, as in Kafka.");
 
     public ValueTask<GetTelemetrySubscriptionsResponse> HandleAsync(GetTelemetrySubscriptionsRequest request, RequestContext context) =>
-        ValueTask.FromResult(telemetry.Subscribe(request, context));
+        telemetry.SubscribeAsync(request, context);
 }
