@@ -22,6 +22,7 @@ internal sealed class PartitionLog : IPartitionLog
     private readonly LogStore _store;
     private readonly LogSearch _search;
     private readonly JournaledLog _journaled;
+    private readonly LogHandle _handle;
     private readonly Lock _appending = new();
     private string? _fenceReason;
 
@@ -38,6 +39,7 @@ internal sealed class PartitionLog : IPartitionLog
         SideFiles = new SideFiles(State, Files, Snapshots);
         _search = new LogSearch(State, Metrics, store.Time);
         _journaled = new JournaledLog(OnRoundFlushed);
+        _handle = new LogHandle(this);
     }
 
     public TopicIdPartition Id { get; }
@@ -343,6 +345,7 @@ internal sealed class PartitionLog : IPartitionLog
             State.IsDeleted = true;
         }
 
+        _handle.Cut();
         if (Interlocked.CompareExchange(ref _fenceReason, reason, null) is null)
         {
             Listener?.OnFenced(reason);
@@ -456,7 +459,7 @@ internal sealed class PartitionLog : IPartitionLog
             batches[i].Chunk.Retain();
         }
 
-        return new LogRead(LogFault.None, new TailRecords(this, batches, count, bytes, next), ReadsFiles: false, next);
+        return new LogRead(LogFault.None, new TailRecords(_handle, batches, count, bytes, next), ReadsFiles: false, next);
     }
 
     /// <returns>Null when no batch of the segment reaches beyond the offset.</returns>

@@ -1,5 +1,6 @@
 using System.Buffers;
 using FlyMQ.Records;
+using FlyMQ.Storage.Logs;
 using FlyMQ.Storage.Segments;
 
 namespace FlyMQ.Storage;
@@ -8,7 +9,7 @@ namespace FlyMQ.Storage;
 /// Batches that a reader found in a log's tail, copied straight from its memory. The reader holds their chunks until it disposes the source or releases its memory; after that the rest is
 /// read from the log again, piece by piece, wherever it lies by then.
 /// </summary>
-internal sealed class TailRecords(PartitionLog log, TailBatch[] batches, int count, int length, Offset end) : IRecordsSource
+internal sealed class TailRecords(LogHandle handle, TailBatch[] batches, int count, int length, Offset end) : IRecordsSource
 {
     /// <summary>The most batches of one read. Each costs memory, and time under the log's lock, however small it is. A tail may have a million.</summary>
     public const int MostBatches = 2048;
@@ -74,7 +75,7 @@ internal sealed class TailRecords(PartitionLog log, TailBatch[] batches, int cou
         ref readonly var batch = ref _batches![_index];
         var copied = Math.Min(count, batch.Length - _copiedOfBatch);
         destination.Write(batch.Chunk.Span(batch.Position + _copiedOfBatch, copied));
-        log.Metrics.Gave(copied);
+        handle.Metrics.Gave(copied);
         _copiedOfBatch += copied;
         if (_copiedOfBatch == batch.Length)
         {
@@ -104,6 +105,7 @@ internal sealed class TailRecords(PartitionLog log, TailBatch[] batches, int cou
 
     private void ReadAgain()
     {
+        var log = handle.Log ?? throw Gone(LogFault.Fenced);
         var maxBytes = Math.Min(length - _copied + _copiedOfBatch, ReadAgainBytes);
         var read = log.ReadPart(_next, end, maxBytes, atLeastOneBatch: true, out _);
         if (read.Fault == LogFault.OffsetOutOfRange && log.Locate(_next, mayReadFiles: true) is { } first && first.Holds(_next))
@@ -122,10 +124,11 @@ internal sealed class TailRecords(PartitionLog log, TailBatch[] batches, int cou
                 (_file, _filePosition, _next, _copiedOfBatch) = (file, _copiedOfBatch, read.NextOffset, 0);
                 break;
             default:
-                throw new RecordsGoneException(
-                    $"The records of {log.Topic}-{log.Id.Partition} from offset {_next} on were deleted ({read.Fault}) while their reader was slow to take them.");
+                throw Gone(read.Fault);
         }
     }
+
+    private RecordsGoneException Gone(LogFault fault) => new($"The records of {handle.Name} from offset {_next} on were deleted ({fault}) while their reader was slow to take them.");
 
     private void GiveBackChunks()
     {

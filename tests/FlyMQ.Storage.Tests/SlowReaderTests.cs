@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 using FlyMQ.Records;
 using FlyMQ.Files;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -94,6 +95,46 @@ public sealed class SlowReaderTests : IDisposable
 
         Assert.Contains("orders-0", gone.Message, StringComparison.Ordinal);
         await store.DisposeAsync();
+    }
+
+    /// <summary>A log knows thousands of producers, and its listener is the partition. No bound counts that memory once the topic is deleted.</summary>
+    [Theory, InlineData(0), InlineData(1), InlineData(2)]
+    public async Task A_slow_reader_keeps_no_deleted_log_in_memory(int settledBatches)
+    {
+        await using var store = Open();
+        var (records, log) = ReadAndDelete(store, settledBatches);
+        using var reader = records;
+        GC.Collect();
+
+        Assert.False(log.IsAlive);
+        if (settledBatches < 2)
+        {
+            Assert.Contains("orders-0", Assert.Throws<RecordsGoneException>(() => records.CopyTo(new ArrayBufferWriter<byte>(), 0, records.Length)).Message, StringComparison.Ordinal);
+        }
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        static (IRecordsSource Records, WeakReference Log) ReadAndDelete(LogStore store, int settledBatches)
+        {
+            var log = store.CreateAsync(Orders, "orders", LogConfig.Default).AsTask().GetAwaiter().GetResult();
+            for (var i = 0; i < 2; i++)
+            {
+                log.Append(TestBatches.Batch(2), Epoch);
+                store.FlushOnce();
+                if (i < settledBatches)
+                {
+                    store.SettleOnce();
+                }
+            }
+
+            var records = log.Read(Offset.Zero, log.EndOffset, int.MaxValue, atLeastOneBatch: true).Records!;
+            records.ReleaseMemory();
+            store.DeleteAsync(Orders).AsTask().GetAwaiter().GetResult();
+            // The store's own queues let go of a log in their next round.
+            store.FlushOnce();
+            store.SettleOnce();
+            store.CheckpointOnce();
+            return (records, new WeakReference(log));
+        }
     }
 
     [Theory, InlineData(false), InlineData(true)]
