@@ -41,6 +41,8 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
     // Null when the connection is encrypted: then everything goes through the pipe.
     private readonly SocketWriter? _socket = pipe as SocketWriter;
     private int _unflushed;
+    // The memory of the names in _unsent. A client chooses their length.
+    private int _unsentNameBytes;
     // The time that the present response has waited for its client.
     private TimeSpan _waited;
     private long _waitingSince;
@@ -49,6 +51,8 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
     public bool HasUnflushed => _unflushed > 0;
 
     private int PieceNow => services.ConnectionMemory.IsShort ? ShortPieceBytes : PieceBytes;
+
+    private bool IsFlushDue => _unflushed + _unsentNameBytes >= PieceNow;
 
     // The fields of a response of up to this size are written without asking for memory. A few bytes of a request can bring a quarter of a MiB, and its client may not read them.
     private int UnchargedNow => services.ConnectionMemory.IsFull ? ShortPieceBytes : PieceBytes;
@@ -93,7 +97,7 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
 
         _unflushed += size + Frame.SizePrefix;
         Measure(request.Context, isAnswered: true, answeredAt, _time.GetTimestamp());
-        return _unflushed < PieceNow ? ValueTask.CompletedTask : FlushAsync();
+        return IsFlushDue ? FlushAsync() : ValueTask.CompletedTask;
     }
 
     /// <summary>Sends the written responses. Completes when there is room for more, or the client is gone.</summary>
@@ -146,6 +150,11 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
         _progress.End();
         // The waits between the pieces count as sending, not as encoding.
         Measure(request.Context, isAnswered: true, answeredAt, _time.GetTimestamp() - (long)(_waited.TotalSeconds * _time.TimestampFrequency));
+        // The connection flushes only when there are bytes left. Without any, the request would stay in memory until a later one is answered.
+        if (!HasUnflushed || IsFlushDue)
+        {
+            await FlushAsync().ConfigureAwait(false);
+        }
     }
 
     /// <summary>Writes the parts of a response as the client reads them. Records go straight from their file to the socket while it has room.</summary>
@@ -334,6 +343,7 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
         if (isAnswered && _unsent.Count < MostUnsent)
         {
             _unsent.Add(context);
+            _unsentNameBytes += sizeof(char) * ((context.ClientId?.Length ?? 0) + (context.Topic?.Length ?? 0));
         }
     }
 
@@ -356,5 +366,6 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
         }
 
         _unsent.Clear();
+        _unsentNameBytes = 0;
     }
 }

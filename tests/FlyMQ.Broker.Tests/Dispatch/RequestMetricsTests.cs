@@ -67,6 +67,22 @@ public sealed class RequestMetricsTests : TestBroker
         await Until.TrueAsync(() => Task.FromResult(Broker.ClientSoftware.Count == 1), "the client is gone");
     }
 
+    /// <summary>Up to version 11 a response ends with its records, so nothing is left to flush after them. Its request used to stay in memory, and the client's silence counted as sending.</summary>
+    [Theory, InlineData(11), InlineData(12)]
+    public async Task A_fetch_from_a_segment_counts_as_sent_without_a_further_request(short version)
+    {
+        await using var client = await ConnectAsync();
+        await client.CreateAsync("settled");
+        var value = new string('v', 300_000);
+        await client.AppendAsync("settled", Batches.Of(value));
+        await Until.TrueAsync(() => Task.FromResult(Tail.UnsettledBytes == 0), "the batch is in its segment");
+
+        var fetched = await client.FetchAsync(Fetch("settled", 0), version);
+
+        Assert.Equal([value], fetched.Values());
+        await Until.TrueAsync(() => Task.FromResult(Count(Of(ApiKey.Fetch), RequestStage.Send) == 1), "the answer noted as sent");
+    }
+
     private ApiMetrics Of(ApiKey key) => Broker.Requests.Single(m => m.Api.Key == key);
 
     private static long Count(ApiMetrics api, RequestStage stage) => api.Stage(stage)?.CopyTo(new long[LatencyBuckets.Default.Count]) ?? 0;

@@ -64,6 +64,33 @@ public sealed class ResponseWriterTests : IDisposable
         await writing;
     }
 
+    /// <summary>The writer keeps each request until its response is flushed. A thousand with the longest client id took 64 MiB.</summary>
+    [Theory]
+    [InlineData(short.MaxValue, 0, 1, 5)]
+    [InlineData(0, short.MaxValue, 1, 5)]
+    [InlineData(10, 10, 1000, 100_000)]
+    public async Task The_names_in_requests_count_toward_the_next_flush(int clientIdChars, int topicChars, int leastWritten, int mostWritten)
+    {
+        var client = new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 1));
+        var metrics = new ApiMetrics(ApiTable.DescribeGroups);
+        var written = 0;
+        ReadResult sent;
+        do
+        {
+            var context = new RequestContext(client, 5, new string('c', clientIdChars), CancellationToken.None) { Topic = new string('t', topicChars), Metrics = metrics };
+            await _writer.WriteAsync(Request(ApiTable.DescribeGroups, 5, ++written) with { Context = context }, Groups("g", 1), 0);
+        }
+        while (!_pipe.Reader.TryRead(out sent));
+
+        Assert.InRange(written, leastWritten, mostWritten);
+        _pipe.Reader.AdvanceTo(sent.Buffer.Start);
+        for (var i = 1; i <= written; i++)
+        {
+            Frame.ReadResponse<DescribeGroupsResponse>(new ReadOnlySequence<byte>(await ReceiveAsync()), 5, out var answered);
+            Assert.Equal(i, answered);
+        }
+    }
+
     [Fact]
     public async Task Records_are_copied_as_the_client_reads_and_hold_no_memory_of_a_slow_one()
     {
