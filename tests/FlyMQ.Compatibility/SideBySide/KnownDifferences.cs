@@ -189,6 +189,7 @@ internal static class KnownDifferences
         "A client-metrics subscription may have empty elements in its lists, and a pattern may contain `=`. Its list `match` can be appended to. Kafka refuses all three, and drops repeated elements.",
         "All subscriptions together have at most 64 patterns. Within one request, the patterns of its refused changes count too.",
         "ListOffsets ignores a negative leader epoch. Kafka ignores only −1.",
+        "A waiting fetch is answered early when DeleteRecords passes its offset, or when its limits keep it from reaching `min_bytes`. Kafka waits in these cases. It seems to answer early when a segment rolls.",
         "In a fetch session, a partition that has given records moves to the end of the order after the first fetch too. Kafka seems to move it only after later ones.",
         "OffsetCommit with a retention time of −2 keeps the offset for the default time, and with the greatest one for ever. Kafka drops both offsets at once.",
         "A JoinGroup that is repeated without a change renews the member's session. In Kafka it does not.",
