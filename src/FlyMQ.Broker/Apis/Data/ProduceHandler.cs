@@ -34,7 +34,7 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
         if (request.Acks != 0)
         {
             // Usually this method returns before the flush, so that the connection can start its next produce.
-            // Requests with very many partitions run one at a time, because their answers take much memory. Such a request has `context.Turn` set, and this method returns only after the flush.
+            // Requests with very many partitions take turns, because their answers need much memory. For such a request (`context.Turn` is set), this method waits for the flush before it returns.
             return new StartedRequest(context.Turn is null ? round.AnswerAsync() : ValueTask.FromResult(await round.AnswerAsync().ConfigureAwait(false)))
             {
                 ExtraBytes = round.ReasonBytes, CloseReason = round.CloseReason,
