@@ -15,8 +15,14 @@ public sealed record RequestContext(ClientInfo Client, short Version, string? Cl
     /// <summary>About the memory of an element's objects: in the request, in the question to the shard and in the answer.</summary>
     internal const long ElementBytes = 200;
 
+    /// <summary>A request that waits keeps this much of its client id. Each connection may have one that waits for minutes, and the longest id takes four times the memory of a connection.</summary>
+    internal const int KeptClientIdChars = 1024;
+
     private RequestLatency _latency;
     private RequestTimes _times;
+
+    /// <summary>The client id of the request. A very long one is whole only until the handler first waits.</summary>
+    public string? ClientId { get; private set; } = ClientId;
 
     /// <summary>The latency histograms that this request is recorded in. A handler adds its topics' histograms before it answers.</summary>
     public ref RequestLatency Latency => ref _latency;
@@ -83,6 +89,15 @@ public sealed record RequestContext(ClientInfo Client, short Version, string? Cl
     /// <summary>Gives up the request's turn before a wait that may be long, if its objects can be counted.</summary>
     /// <returns>False if other requests would have to wait with it.</returns>
     internal bool TryEndTurn() => Turn?.TryEnd(MemoryBytes) ?? true;
+
+    /// <summary>Called when the handler has returned, or waits for the first time.</summary>
+    internal void ShortenClientId()
+    {
+        if (ClientId is { Length: > KeptClientIdChars } whole)
+        {
+            ClientId = whole[..(char.IsHighSurrogate(whole[KeptClientIdChars - 1]) ? KeptClientIdChars - 1 : KeptClientIdChars)];
+        }
+    }
 
     /// <summary>Called when the request is answered. Makes its spans.</summary>
     internal void EndTrace()

@@ -39,7 +39,7 @@ internal sealed class RequestDispatcher(ApiRegistry apis, Door door, TimeProvide
                 reader.SkipTags();
             }
 
-            // The client's id is kept until the request is answered.
+            // The client's id is kept until the request is answered, or the beginning of a very long one.
             return (sizeof(char) * clientId) + route.AnswerBytes(ref reader, version, most);
         }
         catch (MalformedMessageException)
@@ -93,6 +93,7 @@ internal sealed class RequestDispatcher(ApiRegistry apis, Door door, TimeProvide
         };
         (context.Times.ArrivedAt, context.Times.StartedAt) = (arrivedAt, startedAt);
         var started = route.StartAsync(ref reader, context);
+        context.ShortenClientId();
         return new Dispatched(api, header.ApiVersion, header.CorrelationId, context, started) { NeedsFrame = reader.HasSlices || turn is { IsTurnedAway: true } };
     }
 

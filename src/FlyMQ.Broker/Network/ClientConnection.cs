@@ -68,7 +68,7 @@ internal sealed class ClientConnection
         _lastActive = _time.GetTimestamp();
         var patience = TimeSpan.FromMilliseconds(limits.RequestStallMs);
         _output = new ResponseWriter(SocketWriter.OutputOf(connection, services.Blocks), client, services, patience, _ending.Token);
-        _answers = new AnswerQueue(_output, limits.MaxInFlightRequests, _time, EndAsync, _ending.Token);
+        _answers = new AnswerQueue(_output, services.ConnectionMemory, limits.MaxInFlightRequests, _time, EndAsync, _ending.Token);
         _large = new LargeRequestReader(this, connection.Transport.Input, _answers, _memory, new TransferProgress(_time, patience), _ending.Token, _receiving.Token);
     }
 

@@ -1,8 +1,8 @@
 namespace FlyMQ.Broker.Network;
 
 /// <summary>
-/// Counts what the connections of all clients take together: their objects, the blocks that they receive into and send from, and the partitions that fetches watch while they wait. Safe to use
-/// from any thread.
+/// Counts what the connections of all clients take together: their objects, the blocks that they receive into and send from, the answers of started produces, and the partitions that
+/// fetches watch while they wait. Safe to use from any thread.
 /// </summary>
 /// <remarks>
 /// Nobody waits for this memory. While it is short, connections receive and send in small pieces. So each of them takes little more, however many there are and however fast their clients are.

@@ -23,6 +23,7 @@ public sealed class ResponseWriterTests : IDisposable
     private const int MostHeld = PipeBytes + BlockPool.BlockBytes;
 
     private readonly RequestMemory _memory = new(limit: 1 << 30);
+    private readonly ConnectionMemory _connectionMemory;
     private readonly BlockPool _blocks;
     private readonly Pipe _pipe;
     private readonly FakeTimeProvider _time = new();
@@ -30,11 +31,11 @@ public sealed class ResponseWriterTests : IDisposable
 
     public ResponseWriterTests()
     {
-        var memory = new ConnectionMemory(limit: 1 << 30, _memory);
-        _blocks = new BlockPool(memory);
+        _connectionMemory = new ConnectionMemory(limit: 1 << 30, _memory);
+        _blocks = new BlockPool(_connectionMemory);
         _pipe = new Pipe(new PipeOptions(_blocks, pauseWriterThreshold: PipeBytes, resumeWriterThreshold: PipeBytes / 2, useSynchronizationContext: false));
         var client = new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 1));
-        var services = new ConnectionServices(null!, memory, _blocks, new SlowRequests(_time), new NetworkEvents(NullLogger.Instance), _time);
+        var services = new ConnectionServices(null!, _connectionMemory, _blocks, new SlowRequests(_time), new NetworkEvents(NullLogger.Instance), _time);
         _writer = new ResponseWriter(_pipe.Writer, client, services, TimeSpan.FromSeconds(15), CancellationToken.None);
     }
 
@@ -89,6 +90,25 @@ public sealed class ResponseWriterTests : IDisposable
             Frame.ReadResponse<DescribeGroupsResponse>(new ReadOnlySequence<byte>(await ReceiveAsync()), 5, out var answered);
             Assert.Equal(i, answered);
         }
+    }
+
+    [Fact]
+    public async Task Answers_that_wait_count_as_memory_of_connections_and_few_may_wait_when_half_of_it_is_used()
+    {
+        const int answerBytes = 5000, half = 1 << 29;
+        var answers = new AnswerQueue(_writer, _connectionMemory, mostRequests: 10, _time, (e, _) => throw e, CancellationToken.None);
+        var answering = answers.RunAsync();
+        var answer = new TaskCompletionSource<IResponseMessage?>();
+        await answers.AddAsync(new AnswerQueue.Pending(Request(ApiTable.Produce, 9, 1), new(answer.Task), answerBytes));
+        Assert.Equal((answerBytes, true), (_connectionMemory.Used, answers.HasRoomFor(100_000)));
+
+        _connectionMemory.Add(half);
+        Assert.Equal((true, false), (answers.HasRoomFor(3000), answers.HasRoomFor(4000)));
+
+        answer.SetResult(null);
+        answers.Complete();
+        await answering;
+        Assert.Equal((half, true), (_connectionMemory.Used, answers.HasRoomFor(100_000)));
     }
 
     [Fact]
