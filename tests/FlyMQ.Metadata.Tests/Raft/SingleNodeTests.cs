@@ -109,12 +109,14 @@ public sealed class SingleNodeTests
         var unfinished = log.Unfinished.ToList();
         Assert.InRange(unfinished.Count, 1, 7);
         unfinished.ForEach(path => File.WriteAllBytes(path, [1, 2, 3]));
-        var whole = Directory.GetFiles(snapshots).Except(unfinished).ToList();
-        Assert.NotEmpty(whole);
+        var whole = Directory.GetFiles(snapshots).Except(unfinished).ToHashSet();
         await using (var quorum = await Start(folder))
         {
             Assert.Equal(50, quorum.Image.Topics.Count);
-            Assert.Equal(whole.Order(), Directory.GetFiles(snapshots).Order());
+            // The library deletes all but the newest whole snapshot, at a time of its own.
+            var left = Directory.GetFiles(snapshots).ToHashSet();
+            Assert.Subset(whole, left);
+            Assert.Contains(whole.MaxBy(path => int.Parse(Path.GetFileName(path).Split('-')[0], CultureInfo.InvariantCulture))!, left);
         }
     }
 
