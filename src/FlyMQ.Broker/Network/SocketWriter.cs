@@ -19,6 +19,7 @@ internal sealed class SocketWriter(Socket socket, MemoryPool<byte> blocks) : Pip
     private readonly List<IMemoryOwner<byte>> _blocks = [];
     // The bytes that are written in each block. The last entry is about the block that is being filled.
     private readonly List<ArraySegment<byte>> _written = [];
+    private readonly SocketSender _sender = new(socket);
     private bool _isOver;
 
     /// <summary>The way to a connection's client. Everybody who writes to the client has to take it: the transport's pipe sends on its own time.</summary>
@@ -73,7 +74,7 @@ internal sealed class SocketWriter(Socket socket, MemoryPool<byte> blocks) : Pip
         }
     }
 
-    /// <summary>Completes when the socket has taken everything, or the client is gone.</summary>
+    /// <summary>Completes when the socket has taken everything, or the client is gone. A cancellation ends this direction of the connection.</summary>
     public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
     {
         if (_isOver || _written.Count == 0)
@@ -82,25 +83,15 @@ internal sealed class SocketWriter(Socket socket, MemoryPool<byte> blocks) : Pip
             return ValueTask.FromResult(new FlushResult(isCanceled: false, _isOver));
         }
 
-        try
+        var sending = _sender.TrySendAsync(_written);
+        if (!sending.IsCompleted)
         {
-            var sending = _written.Count == 1 ? socket.SendAsync(_written[0], SocketFlags.None, cancellationToken) : new ValueTask<int>(socket.SendAsync(_written, SocketFlags.None));
-            if (!sending.IsCompletedSuccessfully)
-            {
-                return AwaitAsync(sending);
-            }
-
-            // This throws too, if the send fails at the moment when it is asked whether it has succeeded.
-            _ = sending.Result;
-        }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException)
-        {
-            Complete();
-            return ValueTask.FromResult(new FlushResult(isCanceled: false, isCompleted: true));
+            return AwaitAsync(sending, cancellationToken);
         }
 
+        _isOver = !sending.Result;
         Clear();
-        return ValueTask.FromResult(default(FlushResult));
+        return ValueTask.FromResult(new FlushResult(isCanceled: false, _isOver));
     }
 
     public override void CancelPendingFlush() => throw new NotSupportedException("A flush ends with its client.");
@@ -110,25 +101,19 @@ internal sealed class SocketWriter(Socket socket, MemoryPool<byte> blocks) : Pip
     {
         _isOver = true;
         Clear();
+        _sender.Dispose();
     }
 
-    private async ValueTask<FlushResult> AwaitAsync(ValueTask<int> sending)
+    private async ValueTask<FlushResult> AwaitAsync(ValueTask<bool> sending, CancellationToken cancellation)
     {
-        try
+        using (cancellation.UnsafeRegister(static sender => ((SocketSender)sender!).BreakOff(), _sender))
         {
-            await sending.ConfigureAwait(false);
-        }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException)
-        {
-            // The receive loop learns of it, too, and ends the connection.
-            _isOver = true;
-        }
-        finally
-        {
-            // Also when the flush was cancelled.
-            Clear();
+            // If the client is gone, the receive loop learns of it too, and ends the connection.
+            _isOver = !await sending.ConfigureAwait(false);
         }
 
+        Clear();
+        cancellation.ThrowIfCancellationRequested();
         return new FlushResult(isCanceled: false, _isOver);
     }
 
