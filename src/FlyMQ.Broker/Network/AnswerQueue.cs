@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Protocol.Messages;
@@ -25,9 +26,13 @@ internal sealed class AnswerQueue(ResponseWriter output, ConnectionMemory memory
     /// <summary>The same limit while connections use more than half of their memory. Thousands of clients that do not read would otherwise take several times that memory.</summary>
     private const int MostBytesWithoutPlenty = BlockPool.SmallBytes;
 
+    /// <summary>The memory of a connection includes room for this many requests in the queue. Ordinary producers have five in flight.</summary>
+    private const int OrdinaryRoom = 8;
+
     private readonly Channel<Pending> _pending = Channel.CreateBounded<Pending>(new BoundedChannelOptions(mostRequests) { SingleReader = true, SingleWriter = true });
     private TaskCompletionSource? _allAnswered;
     private int _count;
+    private int _room = OrdinaryRoom;
     private long _bytes;
     private long _lastSentAt = long.MinValue;
 
@@ -66,12 +71,24 @@ internal sealed class AnswerQueue(ResponseWriter output, ConnectionMemory memory
 
         await FlushIfOwnerAsync().ConfigureAwait(false);
         AddBytes(started.AnswerBytes);
-        Interlocked.Increment(ref _count);
+        if (Interlocked.Increment(ref _count) > _room)
+        {
+            // The channel doubles its room, and never gives it back.
+            memory.Add(BytesOfRoom(_room));
+            _room *= 2;
+        }
+
         await _pending.Writer.WriteAsync(started, CancellationToken.None).ConfigureAwait(false);
     }
 
     /// <summary>No further request comes. The answer loop ends after those that it has.</summary>
-    public void Complete() => _pending.Writer.TryComplete();
+    public void Complete()
+    {
+        if (_pending.Writer.TryComplete())
+        {
+            memory.Add(-BytesOfRoom(_room - OrdinaryRoom));
+        }
+    }
 
     /// <summary>Called by the receive loop. Sends what it has written, if it owns the output.</summary>
     public ValueTask FlushIfOwnerAsync() => output.HasUnflushed && Count == 0 ? output.FlushAsync() : ValueTask.CompletedTask;
@@ -153,6 +170,8 @@ internal sealed class AnswerQueue(ResponseWriter output, ConnectionMemory memory
             Interlocked.Exchange(ref _allAnswered, null)?.SetResult();
         }
     }
+
+    private static long BytesOfRoom(int requests) => (long)requests * Unsafe.SizeOf<Pending>();
 
     private void AddBytes(long bytes)
     {

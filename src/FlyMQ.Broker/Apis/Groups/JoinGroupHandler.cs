@@ -32,7 +32,7 @@ internal sealed class JoinGroupHandler(GroupCoordinator groups) : IApiHandler<Jo
             return Refused(ErrorCode.InvalidGroupId);
         }
 
-        var join = new JoinRequest(
+        JoinRequest? join = new(
             request.GroupId,
             request.MemberId,
             request.GroupInstanceId,
@@ -44,10 +44,18 @@ internal sealed class JoinGroupHandler(GroupCoordinator groups) : IApiHandler<Jo
             [.. request.Protocols.Select(p => (p.Name, p.Metadata))],
             RequiresKnownMemberId: context.Version >= KnownMemberIdSince,
             KnowsSkipAssignment: context.Version >= SkipAssignmentSince);
-        // The request may wait for minutes. Free its reason text (KIP-800), which FlyMQ does not use.
-        request.Reason = null;
         var joined = groups.AskAsync<JoinGroupResponse>(
-            request.GroupId, (shard, effects, now, reply) => shard.Join(join, reply, effects, now), Refused, context, request.GroupInstanceId ?? request.MemberId);
+            request.GroupId,
+            (shard, effects, now, reply) =>
+            {
+                shard.Join(join!, reply, effects, now);
+                join = null;
+            },
+            Refused,
+            context,
+            request.GroupInstanceId ?? request.MemberId);
+        // The answer may take minutes, and the shard counts only what it keeps. So the handler lets go of the rest, here and after the shard's decision.
+        (request.Protocols, request.Reason) = ([], null);
         return await context.WaitAsync(RequestStage.Purgatory, joined).ConfigureAwait(false);
     }
 }
