@@ -28,6 +28,9 @@ internal abstract class Sample
     /// <summary>Sends the request once for each of its lists, with the list's elements repeated.</summary>
     /// <returns>Which list it was, and the bytes of request and answer.</returns>
     public abstract IAsyncEnumerable<(string List, int Asked, int Answered)> RepeatAsync(Client client, SampleBroker broker, short version, int times);
+
+    /// <summary>Frames with the longest client id: the request as it is, with each of its strings as long as can be, and with all of them so.</summary>
+    public abstract IEnumerable<(string Longest, byte[] Frame)> WithLongestStrings(SampleBroker broker, short version);
 }
 
 internal static class Samples
@@ -376,6 +379,9 @@ internal static class Samples
                 yield return (name, frame.Length, (await client.ReceiveFrameAsync()).Length);
             }
         }
+
+        public override IEnumerable<(string Longest, byte[] Frame)> WithLongestStrings(SampleBroker broker, short version)
+            => LongestStrings.Variants<TRequest, TResponse>(() => request(broker, version), version);
 
         private static List<(string Name, IList List)> ListsOf(object message) =>
         [

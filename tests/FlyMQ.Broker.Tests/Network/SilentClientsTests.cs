@@ -1,0 +1,112 @@
+using FlyMQ.Broker.Tests.Dispatch;
+using FlyMQ.Broker.Tests.Running;
+using FlyMQ.Protocol;
+using FlyMQ.Protocol.Messages;
+using FlyMQ.Protocol.Messages.Cluster;
+using FlyMQ.Protocol.Messages.Data;
+using FlyMQ.Protocol.Messages.Groups;
+using static FlyMQ.Broker.Tests.Running.Words;
+
+namespace FlyMQ.Broker.Tests.Network;
+
+/// <summary>A client may fall silent at any point, for minutes. What its connection keeps then is counted, or else a crowd of them ends the broker.</summary>
+/// <remarks>Runs alone, because it measures the heap.</remarks>
+[CollectionDefinition(nameof(SilentClientsTests), DisableParallelization = true)]
+[Collection(nameof(SilentClientsTests))]
+public sealed class SilentClientsTests(SampleBroker broker) : IClassFixture<SampleBroker>
+{
+    private const int Minutes = 300_000;
+
+    public static TheoryData<ApiKey> Apis => new(Samples.All.Keys);
+
+    // Short answers fit into the socket, and the connection is idle then. Those that repeat a long string do not.
+    [Theory, MemberData(nameof(Apis))]
+    public async Task Clients_that_send_the_longest_strings_and_read_nothing_keep_little(ApiKey api)
+    {
+        foreach (var (longest, frame) in Samples.All[api].WithLongestStrings(broker, ApiTable.All.Single(a => a.Key == api).StableVersions.Max))
+        {
+            await FallSilentAsync($"{api} with the longest {longest}", [.. frame, .. frame, .. frame]);
+        }
+    }
+
+    [Fact]
+    public async Task Clients_that_fetch_a_large_answer_keep_little()
+    {
+        await using var client = await broker.ConnectAsync();
+        await client.CreateAsync("large");
+        await client.AppendAsync("large", Batches.Of(new string('v', 250_000)));
+        var frame = client.Encode(Fetch("large", 0), 12).Frame;
+
+        await FallSilentAsync("Unread records", frame);
+        await FallSilentAsync("Read records", frame, readAnswers: 1);
+    }
+
+    [Fact]
+    public async Task Clients_that_have_had_many_requests_in_flight_keep_little()
+    {
+        const int each = 1000;
+        await using var client = await broker.ConnectAsync();
+        var (produce, versions) = (client.Encode(Produce(SampleBroker.Topic, Batches.Of("a")), 9).Frame, client.Encode(new ApiVersionsRequest(), 0).Frame);
+        byte[] frames = [.. Enumerable.Repeat(produce, each).Concat(Enumerable.Repeat(versions, each)).SelectMany(f => f)];
+
+        await FallSilentAsync("Many requests", frames, readAnswers: 2 * each);
+    }
+
+    [Fact]
+    public async Task Fetches_that_wait_keep_little()
+    {
+        await using var client = await broker.ConnectAsync();
+        await client.CreateAsync("empty");
+        foreach (var (longest, frame) in LongestStrings.Variants<FetchRequest, FetchResponse>(Waiting, version: 12))
+        {
+            await FallSilentAsync($"A fetch with the longest {longest}", frame);
+        }
+
+        static FetchRequest Waiting()
+        {
+            var fetch = Fetch("empty", 0);
+            (fetch.MinBytes, fetch.MaxWaitMs) = (1, Minutes);
+            fetch.ForgottenTopicsData = [new() { Topic = "forgotten", Partitions = [0] }];
+            return fetch;
+        }
+    }
+
+    [Theory]
+    [InlineData(ApiKey.JoinGroup)]
+    [InlineData(ApiKey.SyncGroup)]
+    public async Task Members_that_wait_for_their_group_keep_little(ApiKey api)
+    {
+        var members = await Task.WhenAll((await Task.WhenAll(Enumerable.Range(0, SilentCrowd.Size + 1).Select(_ => JoinAsync("")))).Select(given => JoinAsync(given.MemberId)));
+        Assert.All(members, member => Assert.Equal((ErrorCode.None, 1), (member.ErrorCode, member.GenerationId)));
+        // All wait for the leader.
+        byte[][] frames =
+        [
+            .. members.Where(m => m.MemberId != m.Leader).Select(m => api == ApiKey.JoinGroup
+                ? LongestStrings.FrameOf(Join(m.MemberId, metadata: [1]), 9)
+                : LongestStrings.FrameOf(new SyncGroupRequest { GroupId = $"{api}", MemberId = m.MemberId, GenerationId = 1, ProtocolType = "consumer", ProtocolName = "range" }, 5)),
+        ];
+
+        await SilentCrowd.KeepsWhatIsCountedAsync(
+            broker,
+            $"{api}",
+            async crowd =>
+            {
+                await crowd.SendAsync(number => frames[number]);
+                await Until.TrueAsync(() => Task.FromResult(broker.Load.RequestsInFlight == SilentCrowd.Size), "members that wait");
+            });
+
+        async Task<JoinGroupResponse> JoinAsync(string member)
+        {
+            await using var client = await broker.ConnectAsync();
+            return await client.AskAsync(Join(member, metadata: []));
+        }
+
+        JoinGroupRequest Join(string member, byte[] metadata) => new()
+        {
+            GroupId = $"{api}", MemberId = member, SessionTimeoutMs = Minutes, RebalanceTimeoutMs = Minutes, ProtocolType = "consumer", Protocols = [new() { Name = "range", Metadata = metadata }],
+        };
+    }
+
+    private Task FallSilentAsync(string what, byte[] sent, int readAnswers = 0) => SilentCrowd.KeepsWhatIsCountedAsync(
+        broker, what, crowd => Task.WhenAll(crowd.SendAsync(_ => sent), crowd.ReadAsync(readAnswers)), receiveBytes: readAnswers > 0 ? 16 << 10 : 1);
+}
