@@ -5,13 +5,13 @@ namespace FlyMQ.Metadata.Configs;
 
 /// <summary>
 /// The broker configurations FlyMQ has under Kafka's names. Those that are not read-only can be changed while brokers run, for one broker
-/// or for all, and live in the metadata log. The defaults of topics are among them; their ranges are the topic keys' own.
+/// or for all, and live in the metadata log. The defaults of topics are among them; most have the range of their topic key.
 /// </summary>
 public static class BrokerConfigs
 {
     public static readonly ConfigTable Table = new("broker", [.. TopicDefaults(), .. GroupDefaults(), .. Own(), .. ForeignBrokerConfigs.Keys]);
 
-    /// <summary>Every broker key that gives topics a default: type, range and effect are those of the topic key.</summary>
+    /// <summary>Every broker key that gives topics a default: type and effect are those of the topic key.</summary>
     private static IEnumerable<ConfigKey> TopicDefaults() =>
         from key in TopicConfigs.Table.Keys
         from synonym in key.BrokerSynonyms
@@ -19,7 +19,7 @@ public static class BrokerConfigs
             synonym.Name,
             synonym.Factor == 1 ? key.Type : Int,
             Default(key, synonym),
-            synonym.Factor == 1 ? key.Rule : Any,
+            synonym.Rule ?? (synonym.Factor == 1 ? key.Rule : Any),
             $"The {key.Name} of topics that do not set it{Unit(synonym)}.")
         // The coarser units are for the configuration file alone, as in Kafka.
         { NoEffectYet = key.NoEffectYet, ReadOnly = synonym.Factor != 1 };

@@ -1,3 +1,4 @@
+using System.Globalization;
 using static FlyMQ.Metadata.Configs.ConfigRule;
 using static FlyMQ.Metadata.Configs.ConfigType;
 
@@ -96,7 +97,7 @@ public static class TopicConfigs
             { BrokerSynonyms = [new("log.retention.bytes")] },
         new ConfigKey("retention.ms", Long, "604800000", AtLeast(-1),
             "A segment is deleted when its newest record is older than this many milliseconds; -1 keeps records for ever.")
-            { BrokerSynonyms = [new("log.retention.ms"), new("log.retention.minutes", 60_000), new("log.retention.hours", HourMs)] },
+            { BrokerSynonyms = [new("log.retention.ms") { Rule = RetentionOfAllTopics }, new("log.retention.minutes", 60_000), new("log.retention.hours", HourMs)] },
         new ConfigKey("segment.bytes", Int, "1073741824", AtLeast(1048576),
             "The size at which a segment is closed and a new one begun, in bytes. Retention works by whole segments.")
             { BrokerSynonyms = [new("log.segment.bytes")] },
@@ -112,6 +113,10 @@ public static class TopicConfigs
         new ConfigKey("unclean.leader.election.enable", ConfigType.Boolean, "false", Any,
             "Whether a replica that is not in sync may become leader when no other is left, which loses records.")
             { NoEffectYet = true, BrokerSynonyms = [new("unclean.leader.election.enable")] });
+
+    // Kafka refuses 0 here too. An operator who takes it for "no limit" would delete the records of all topics.
+    private static ConfigRule RetentionOfAllTopics => Form(
+        "-1 or [1,...]", value => long.Parse(value, CultureInfo.InvariantCulture) is -1 or >= 1, "Value must be unlimited (-1) or, greater than or equal to 1");
 
     private static ConfigRule Throttled => Form(
         "[partitionId]:[brokerId],[partitionId]:[brokerId],... or *",

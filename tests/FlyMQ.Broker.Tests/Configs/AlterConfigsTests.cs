@@ -20,6 +20,21 @@ public sealed class AlterConfigsTests(TestBroker broker) : IClassFixture<TestBro
         Assert.Equal("flush.ms=6", Overrides("stepwise"));
     }
 
+    // It would delete the records of all topics, and an operator may take it for "no limit".
+    [Theory]
+    [InlineData("")]
+    [InlineData("7")]
+    public async Task A_retention_of_zero_is_refused_for_a_broker_and_accepted_for_a_topic(string node)
+    {
+        await using var client = await broker.ConnectAsync();
+        var before = broker.Metadata.Image.Configs;
+        Assert.Equal(ErrorCode.InvalidRequest, await AlterAsync(client, Broker, node, ("log.retention.ms", Set, "0")));
+        Assert.Same(before, broker.Metadata.Image.Configs);
+
+        await client.CreateAsync($"fleeting{node}", 1, ("retention.ms", "0"));
+        Assert.Equal("retention.ms=0", Overrides($"fleeting{node}"));
+    }
+
     [Fact]
     public async Task Lists_are_appended_to_and_subtracted_from_beginning_with_their_default()
     {

@@ -25,7 +25,7 @@ internal static class KnownDifferences
             "Not there yet. The classic protocol, which is every client's default, works."),
         new(
             ["group, protocols: a member asks for an id with a protocol whose name has 256 characters:*"], "*",
-            "The names of a member's protocols have at most 255 characters.",
+            "The names of a member's protocols, and their type, have at most 255 characters.",
             "The broker compares the names that all members offer, whenever one comes. Kafka takes any length."),
         new(
             ["describeConsumerGroups of empty, unknown and nameless groups: []"], "GroupIdNotFoundException",

@@ -100,6 +100,7 @@ final class ConfigQuestions {
         altered(all, OpType.SET, "log.cleaner.threads", "2");
         altered(all, OpType.SET, "num.io.threads", "0");
         altered(all, OpType.SET, "num.io.threads", "many");
+        altered(all, OpType.SET, "log.retention.ms", "0");
         altered(all, OpType.SET, "log.retention.ms", "12345678");
         altered(broker, OpType.SET, "log.retention.hours", "3");
         altered(broker, OpType.SET, "follower.replication.throttled.rate", "1000000");
