@@ -138,6 +138,11 @@ internal sealed class AnswerQueue(ResponseWriter output, ConnectionMemory memory
 
                     await output.WriteAsync(pending.Request, response, time.GetTimestamp()).ConfigureAwait(false);
                 }
+                catch (OperationCanceledException) when (ending.IsCancellationRequested)
+                {
+                    // Only the wait has ended, and the records are in their logs. So the client's later requests can still be carried out.
+                    HasGap = true;
+                }
                 catch (Exception e)
                 {
                     HasGap = true;
