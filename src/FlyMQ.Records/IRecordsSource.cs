@@ -26,7 +26,7 @@ public interface IRecordsSource : IDisposable
     bool IsInFile => false;
 
     /// <summary>Sends the bytes from <paramref name="position"/> on to a socket, without a copy. They count as copied then.</summary>
-    /// <returns>The number of bytes sent: fewer when the socket has no room for more, or the file ends. None if the bytes are not <see cref="IsInFile"/>.</returns>
+    /// <returns>The number of bytes sent: fewer when the socket has no room for more, the file ends, or the next bytes have to be copied. None if the bytes are not <see cref="IsInFile"/>.</returns>
     int SendTo(SafeHandle socket, int position, int count) => 0;
 
     /// <summary>

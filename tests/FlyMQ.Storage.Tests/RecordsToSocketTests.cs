@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using FlyMQ.Files;
 using FlyMQ.Records;
+using FlyMQ.Storage.Segments;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Storage.Tests;
@@ -18,8 +19,7 @@ public sealed class RecordsToSocketTests : IDisposable
     [Fact]
     public async Task Files_are_sent_as_far_as_the_socket_has_room_and_the_tail_is_copied()
     {
-        var options = new LogStoreOptions { DataDir = _folder, Threads = false, MinFreeBytes = 0, JournalFileBytes = 8 << 20, ChunkBytes = 64 << 10 };
-        await using var store = LogStore.Open(OsFiles.Instance, options, _ => LogConfig.Default, TimeProvider.System, NullLogger.Instance);
+        await using var store = Open();
         var log = await store.CreateAsync(Orders, "orders", LogConfig.Default with { SegmentBytes = 2_000_000 });
         for (var i = 0; i < 600; i++)
         {
@@ -71,6 +71,88 @@ public sealed class RecordsToSocketTests : IDisposable
             Assert.InRange(copied, 1, expected.Length / 2);
         }
     }
+
+    // The answer waits in its socket while the broker is killed, and the next start cuts the segment back to the checkpoint that is on disk.
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public async Task Records_in_a_socket_keep_their_bytes_when_the_next_start_cuts_their_file(bool isCheckpointUnderWay, bool isItOnDisk)
+    {
+        await using var store = Open();
+        var log = await store.CreateAsync(Orders, "orders", LogConfig.Default);
+        Settle(store, log, valueBytes: 5000);
+        store.CheckpointOnce();
+        var file = Assert.Single(Directory.GetFiles(_folder, "0*.log", SearchOption.AllDirectories));
+        var cut = new FileInfo(file).Length;
+        Settle(store, log, valueBytes: 10_000);
+        if (isCheckpointUnderWay)
+        {
+            Assert.True(store.BeginCheckpointOnce());
+            cut = isItOnDisk ? new FileInfo(file).Length : cut;
+        }
+
+        Settle(store, log, valueBytes: 15_000);
+        var expected = File.ReadAllBytes(file);
+        var (server, client) = Connected();
+        using (server)
+        using (client)
+        using (var records = log.Read(Offset.Zero, log.EndOffset, int.MaxValue, atLeastOneBatch: true).Records!)
+        {
+            var sent = records.SendTo(server.SafeHandle, 0, records.Length);
+            var rest = new ArrayBufferWriter<byte>();
+            records.CopyTo(rest, sent, records.Length - sent);
+            (server.Blocking, client.Blocking) = (true, true);
+            var sending = server.SendAsync(rest.WrittenMemory);
+            using (var cutFile = new FileStream(file, FileMode.Open, FileAccess.Write, FileShare.ReadWrite))
+            {
+                cutFile.SetLength(cut);
+            }
+
+            var received = new byte[expected.Length];
+            await new NetworkStream(client).ReadExactlyAsync(received);
+            await sending;
+            Assert.Equal(expected, received);
+            Assert.NotEqual(0, sent);
+        }
+    }
+
+    [Fact]
+    public async Task Only_the_group_of_pages_behind_the_checkpoint_has_to_be_copied()
+    {
+        await using var store = Open();
+        var log = await store.CreateAsync(Orders, "orders", LogConfig.Default);
+        Settle(store, log, valueBytes: 5000);
+        store.CheckpointOnce();
+        var cut = (int)log.SizeInBytes;
+        while (log.SizeInBytes < CrashCut.LargestFolioBytes + 100)
+        {
+            Settle(store, log, valueBytes: 500_000);
+        }
+
+        var (server, client) = Connected();
+        using (server)
+        using (client)
+        using (var records = log.Read(Offset.Zero, log.EndOffset, int.MaxValue, atLeastOneBatch: true).Records!)
+        {
+            int[] positions = [cut - 10, cut, (int)CrashCut.LargestFolioBytes - 1, (int)CrashCut.LargestFolioBytes];
+            Assert.Equal([10, 0, 0, 100], positions.Select(position => records.SendTo(server.SafeHandle, position, 100)));
+
+            store.CheckpointOnce();
+            Assert.Equal([100, 100, 100, 100], positions.Select(position => records.SendTo(server.SafeHandle, position, 100)));
+        }
+    }
+
+    private static void Settle(LogStore store, IPartitionLog log, int valueBytes)
+    {
+        log.Append(TestBatches.Batch(1, valueBytes: valueBytes, fill: (byte)'A'), new LeaderEpoch(3));
+        store.FlushOnce();
+        store.SettleOnce();
+    }
+
+    private LogStore Open() => LogStore.Open(
+        OsFiles.Instance, new LogStoreOptions { DataDir = _folder, Threads = false, MinFreeBytes = 0, JournalFileBytes = 8 << 20, ChunkBytes = 64 << 10 }, _ => LogConfig.Default, TimeProvider.System,
+        NullLogger.Instance);
 
     private static int Receive(Socket client, Span<byte> buffer)
     {

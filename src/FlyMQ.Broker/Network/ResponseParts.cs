@@ -90,7 +90,7 @@ internal sealed class ResponseParts(MemoryPool<byte> pool) : IRecordsOutput, IDi
     public bool MayReadFile => _releasedMemory || IsFileNext;
 
     /// <summary>Sends the next records from their file to a socket that has taken all before them.</summary>
-    /// <returns>The number of bytes sent, and whether the socket is full: then the next bytes have to be copied, to wait for room.</returns>
+    /// <returns>The number of bytes sent, and whether the next bytes have to be copied. Mostly that means that the socket is full, and the copy waits for room.</returns>
     public (int Sent, bool IsFull) SendNext(SafeHandle socket)
     {
         var part = _parts[_part];

@@ -173,8 +173,9 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
         var start = flush.Checkpoint.StartOffset;
         log.RaiseStart(start);
         snapshots.DeleteSuperseded(state.Segments, flush.NewestSnapshot);
-        foreach (var (segment, indexes) in flush.Segments)
+        foreach (var (segment, size, indexes) in flush.Segments)
         {
+            segment.Checkpointed(size);
             if (indexes is not null)
             {
                 segment.EndSaveOfIndexes(isLast: segment == state.Segments[^1]);

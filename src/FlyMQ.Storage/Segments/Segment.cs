@@ -14,6 +14,7 @@ internal sealed class Segment
     private readonly SegmentIndexes _indexes;
     private readonly LogFile _log;
     private long _size;
+    private CrashCut _crashCut;
     private int _references = 1;
     private bool _deleted;
     private bool _isNew;
@@ -35,6 +36,7 @@ internal sealed class Segment
         _files = files;
         BaseOffset = baseOffset;
         _size = size;
+        _crashCut = new CrashCut(size);
         _isNew = isNew;
         _indexes = new SegmentIndexes(this, files, entries, isNew);
         _log = new LogFile(files.LogFiles, OpenLog);
@@ -196,8 +198,12 @@ internal sealed class Segment
         }
 
         IsDirty = false;
-        return new SegmentFlush(this, entries);
+        _crashCut.BeginCheckpoint(_size);
+        return new SegmentFlush(this, _size, entries);
     }
+
+    /// <summary>Settler. The checkpoint is on disk that began when the segment had this size.</summary>
+    public void Checkpointed(long size) => _crashCut.EndCheckpoint(size);
 
     /// <summary>Settler. The checkpoint did not come about: the next one has to flush the segment again.</summary>
     public void KeepUnflushed()
@@ -256,6 +262,7 @@ internal sealed class Segment
     public void ForgetBehind(long position, Offset offset)
     {
         Volatile.Write(ref _size, position);
+        _crashCut.Truncate(position);
         _indexes.TruncateTo(position, offset);
         FirstTimestampMs = -1;
         IsDirty = true;
@@ -468,11 +475,16 @@ internal sealed class Segment
         return use.File.Read(destination, position);
     }
 
-    /// <inheritdoc cref="IFile.SendTo"/>
+    /// <summary>Like <see cref="IFile.SendTo"/>, but stops before bytes that the caller has to copy (<see cref="CrashCut"/>).</summary>
     public int SendTo(SafeHandle socket, long position, int count)
     {
+        if (_crashCut.SafeBytes(position, count) is not (> 0 and var safe))
+        {
+            return 0;
+        }
+
         using var use = _log.Use();
-        return use.File.SendTo(socket, position, count);
+        return use.File.SendTo(socket, position, safe);
     }
 
     public void CloseFiles() => _log.Close();

@@ -18,7 +18,7 @@ internal sealed record LogFlush(PartitionLog Log, LogCheckpoint Checkpoint, IRea
 
     public void FlushLogFiles()
     {
-        foreach (var (segment, _) in Segments)
+        foreach (var (segment, _, _) in Segments)
         {
             segment.FlushLog();
         }
@@ -27,7 +27,7 @@ internal sealed record LogFlush(PartitionLog Log, LogCheckpoint Checkpoint, IRea
     /// <inheritdoc cref="Segment.ConfirmSync"/>
     public void ConfirmSync(string synced)
     {
-        foreach (var (segment, _) in Segments)
+        foreach (var (segment, _, _) in Segments)
         {
             segment.ConfirmSync(synced);
         }
@@ -35,7 +35,7 @@ internal sealed record LogFlush(PartitionLog Log, LogCheckpoint Checkpoint, IRea
 
     public void WriteIndexes(bool flush)
     {
-        foreach (var (segment, indexes) in Segments)
+        foreach (var (segment, _, indexes) in Segments)
         {
             if (indexes is { } entries)
             {
@@ -48,7 +48,7 @@ internal sealed record LogFlush(PartitionLog Log, LogCheckpoint Checkpoint, IRea
     /// <returns>The log's line in the checkpoint.</returns>
     public LogCheckpoint Done()
     {
-        foreach (var (segment, indexes) in Segments)
+        foreach (var (segment, _, indexes) in Segments)
         {
             if (indexes is { } entries)
             {
