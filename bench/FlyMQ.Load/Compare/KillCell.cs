@@ -5,6 +5,11 @@ namespace FlyMQ.Load.Compare;
 /// <summary>A broker is killed under load and started again. Measures until it has acknowledged a record in every partition.</summary>
 internal sealed class KillCell(string name, string title, bool quick, Settings load) : Cell(name, title, quick)
 {
+    private const double GoldenRatio = 0.618034;
+
+    // How often each broker was killed.
+    private readonly Dictionary<string, int> _kills = [];
+
     public override Figures Measure(Contestant contestant)
     {
         // The load needs the second core. So the broker has one, and it has one too when it starts again.
@@ -14,7 +19,7 @@ internal sealed class KillCell(string name, string title, bool quick, Settings l
         WarmMemory.Prepare(contestant.Plan);
         var produce = new Produce(settings with { Seconds = int.MaxValue });
         var running = Task.Run(produce.Run);
-        var ended = Task.WaitAny([running], TimeSpan.FromSeconds(settings.Seconds)) == 0;
+        var ended = Task.WaitAny([running], TimeSpan.FromSeconds(settings.Seconds * NextLength(contestant.Name))) == 0;
         broker.Kill();
         try
         {
@@ -34,4 +39,9 @@ internal sealed class KillCell(string name, string title, bool quick, Settings l
 
         return new Figures { P50Ms = readyMs, ResidentMiB = broker.ResidentMiB };
     }
+
+    /// <summary>
+    /// A factor for the load's length, from 1 to 2. A start takes longer the older the last checkpoint is, so each round kills at another point of that cycle. Multiples of the golden ratio spread evenly.
+    /// </summary>
+    private double NextLength(string broker) => 1 + ((_kills[broker] = _kills.GetValueOrDefault(broker) + 1) * GoldenRatio % 1);
 }
