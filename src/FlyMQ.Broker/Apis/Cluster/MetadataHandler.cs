@@ -11,13 +11,13 @@ using MetadataResponseTopic = FlyMQ.Protocol.Messages.Cluster.MetadataResponse.M
 namespace FlyMQ.Broker.Apis.Cluster;
 
 /// <summary>
-/// Handles Metadata: lists the brokers, each with its address on the client's listener, and describes topics. The client names a topic by name or by id (KIP-516).
+/// Handles Metadata: lists the brokers and describes topics. The brokers' addresses belong to the listener that the client has connected to. The client names a topic by name or by id (KIP-516).
 /// A missing topic is created if that is allowed. The answer then waits until its partitions have leaders.
 /// </summary>
 internal sealed class MetadataHandler(IMetadataQuorum metadata, NamedLeaders leaders, ITopicCreation creation, Func<bool> autoCreate)
     : IApiHandler<MetadataRequest, MetadataResponse>
 {
-    /// <summary>A request may spend this long creating topics. Its client asks again for the rest.</summary>
+    /// <summary>A request may spend this long creating topics. The client asks again for the topics that are still missing.</summary>
     private static readonly TimeSpan MaxCreationTime = TimeSpan.FromSeconds(5);
 
     public AccessNeeds Needs { get; } = AccessNeeds.Of(
@@ -61,7 +61,7 @@ internal sealed class MetadataHandler(IMetadataQuorum metadata, NamedLeaders lea
     private async ValueTask CreateAsync(List<string> names, Dictionary<string, ErrorCode> refused, RequestContext context)
     {
         var before = metadata.Image;
-        // If a request names too many new topics, none of them is created. The limit is the same number that limits the partitions of a CreateTopics request.
+        // If a request names too many new topics, none of them is created.
         var tooMany = names.Count(name => before.TopicOrNull(name) is null) > CreateTopicsHandler.MostPartitions;
         var began = context.Clock.GetTimestamp();
         foreach (var name in names)

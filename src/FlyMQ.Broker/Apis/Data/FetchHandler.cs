@@ -26,7 +26,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
     public ValueTask<FetchResponse> HandleAsync(FetchRequest request, RequestContext context)
     {
         var fetch = sessions.Enter(request, context.Version >= TopicIdsSince);
-        // A fetch may wait for days. Free the request's lists, which are no longer needed.
+        // A client can make a fetch wait for days. Free the request's lists, which are no longer needed.
         (request.Topics, request.ForgottenTopicsData, request.RackId, request.ClusterId) = ([], [], "", null);
         return fetch.Error != ErrorCode.None ? ValueTask.FromResult(new FetchResponse { ErrorCode = fetch.Error })
             : fetch.IsUnlisted ? FetchLargeSessionAsync(request, fetch, context)
@@ -41,10 +41,10 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
         {
             // Move to the thread pool, because this thread may be the one that polls the sockets.
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            // Not awaited here. The call goes through the partitions before it returns, and other fetches need to wait only for that part.
             fetching = FetchAsync(request, fetch.Listed(), context);
         }
 
-        // The await is outside the using block, so the next session need not wait until this one has records.
         return await fetching.ConfigureAwait(false);
     }
 

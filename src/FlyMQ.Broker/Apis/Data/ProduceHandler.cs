@@ -34,11 +34,14 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
         if (request.Acks != 0)
         {
             // Usually this method returns before the flush, so that the connection can start its next produce.
-            // Requests with very many partitions take turns, because their answers need much memory. For such a request (`context.Turn` is set), this method waits for the flush before it returns.
-            return new StartedRequest(context.Turn is null ? round.AnswerAsync() : ValueTask.FromResult(await round.AnswerAsync().ConfigureAwait(false)))
+            var answer = round.AnswerAsync();
+            if (context.Turn is not null)
             {
-                ExtraBytes = round.ReasonBytes, CloseReason = round.CloseReason,
-            };
+                // This request has very many partitions, so its answer is large. The broker counts that memory only until this method returns, so wait for the flush here.
+                answer = ValueTask.FromResult(await answer.ConfigureAwait(false));
+            }
+
+            return new StartedRequest(answer) { ExtraBytes = round.ReasonBytes, CloseReason = round.CloseReason };
         }
 
         if (round.FirstError() is not { } error)

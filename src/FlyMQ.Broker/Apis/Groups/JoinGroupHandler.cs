@@ -9,7 +9,7 @@ using FlyMQ.Protocol.Messages.Groups;
 namespace FlyMQ.Broker.Apis.Groups;
 
 /// <summary>
-/// Handles JoinGroup, and answers when the rebalance is over. Since version 4 a new member first gets an id, and has to join again with it (KIP-394).
+/// Handles JoinGroup, and answers when all members of the group have joined. Since version 4 a new member first gets an id, and has to join again with it (KIP-394).
 /// A static member can restart without causing a rebalance (KIP-345).
 /// </summary>
 internal sealed class JoinGroupHandler(GroupCoordinator groups) : IApiHandler<JoinGroupRequest, JoinGroupResponse>
@@ -44,18 +44,19 @@ internal sealed class JoinGroupHandler(GroupCoordinator groups) : IApiHandler<Jo
             [.. request.Protocols.Select(p => (p.Name, p.Metadata))],
             RequiresKnownMemberId: context.Version >= KnownMemberIdSince,
             KnowsSkipAssignment: context.Version >= SkipAssignmentSince);
+        // The answer may take minutes. Free the large fields of the request, so that they do not stay in memory for so long.
+        (request.Protocols, request.Reason) = ([], null);
         var joined = groups.AskAsync<JoinGroupResponse>(
             request.GroupId,
             (shard, effects, now, reply) =>
             {
                 shard.Join(join!, reply, effects, now);
+                // The shard has taken what it needs, so free this object too.
                 join = null;
             },
             Refused,
             context,
-            request.GroupInstanceId ?? request.MemberId);
-        // The answer may take minutes, and the shard counts only what it keeps. So the handler lets go of the rest, here and after the shard's decision.
-        (request.Protocols, request.Reason) = ([], null);
+            member: request.GroupInstanceId ?? request.MemberId);
         return await context.WaitAsync(RequestStage.Purgatory, joined).ConfigureAwait(false);
     }
 }

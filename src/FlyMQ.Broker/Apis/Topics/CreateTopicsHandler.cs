@@ -49,7 +49,7 @@ internal sealed class CreateTopicsHandler(
         var duplicates = request.Topics.GroupBy(t => t.Name, StringComparer.Ordinal).Where(g => g.Count() > 1).Select(g => g.Key).ToHashSet(StringComparer.Ordinal);
         var results = new Dictionary<string, CreatableTopicResult>(StringComparer.Ordinal);
         var wanted = new List<NewTopic>();
-        // All topics without settings share this list of defaults. A request may create 10,000 topics, and each list takes kilobytes.
+        // All topics without settings share this list of defaults. The list takes kilobytes, and a request may create 10,000 topics.
         List<CreateTopicsResponse.CreatableTopicConfigs>? defaultConfigs = null;
         List<CreateTopicsResponse.CreatableTopicConfigs> ConfigsOf(NewTopic topic) => topic.Configs.IsEmpty ? defaultConfigs ??= Describe(image, topic) : Describe(image, topic);
         var mayCreateAll = context.MayList(AclOperation.Create, Resource.Cluster);
