@@ -121,7 +121,14 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
     }
 
     /// <summary>Gives back the memory of a response that broke off. Called when the connection has ended.</summary>
-    public void End() => _socket?.Complete();
+    public void End()
+    {
+        // An encrypted pipe that is completed without an error flushes its last bytes, and the socket is gone by then.
+        if (_socket is not null || pipe.UnflushedBytes > 0)
+        {
+            pipe.Complete(_socket is null ? new IOException("The response broke off.") : null);
+        }
+    }
 
     private async ValueTask WriteInPiecesAsync(Dispatched request, IResponseMessage response, int size, long answeredAt)
     {

@@ -34,9 +34,7 @@ public sealed class ResponseWriterTests : IDisposable
         _connectionMemory = new ConnectionMemory(limit: 1 << 30, _memory);
         _blocks = new BlockPool(_connectionMemory);
         _pipe = new Pipe(new PipeOptions(_blocks, pauseWriterThreshold: PipeBytes, resumeWriterThreshold: PipeBytes / 2, useSynchronizationContext: false));
-        var client = new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 1));
-        var services = new ConnectionServices(null!, _connectionMemory, _blocks, new SlowRequests(_time), new NetworkEvents(NullLogger.Instance), _time);
-        _writer = new ResponseWriter(_pipe.Writer, client, services, TimeSpan.FromSeconds(15), CancellationToken.None);
+        _writer = WriterTo(_pipe.Writer);
     }
 
     public void Dispose() => _blocks.Dispose();
@@ -109,6 +107,22 @@ public sealed class ResponseWriterTests : IDisposable
         answers.Complete();
         await answering;
         Assert.Equal((half, true), (_connectionMemory.Used, answers.HasRoomFor(100_000)));
+    }
+
+    // TLS flushes its pipe when the connection has ended. That failed with a stack trace in the log.
+    [Fact]
+    public async Task A_response_that_broke_off_leaves_nothing_to_flush()
+    {
+        using var encrypted = new MemoryStream();
+        var pipe = PipeWriter.Create(encrypted, new StreamPipeWriterOptions(leaveOpen: true));
+        var writer = WriterTo(pipe);
+        var response = new FetchResponse { Responses = [new() { Partitions = [new() { Records = new WatchedRecords(5_000_000) { AreGone = true } }] }] };
+        await Assert.ThrowsAsync<RecordsGoneException>(() => writer.WriteAsync(Request(ApiTable.Fetch, 12, 7), response, answeredAt: 0).AsTask());
+
+        writer.End();
+        await pipe.CompleteAsync();
+
+        Assert.Empty(encrypted.ToArray());
     }
 
     [Fact]
@@ -188,6 +202,13 @@ public sealed class ResponseWriterTests : IDisposable
         Assert.Equal(("orders", ErrorCode.UnknownServerError), (group.GroupId, group.ErrorCode));
     }
 
+    private ResponseWriter WriterTo(PipeWriter pipe)
+    {
+        var client = new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 1));
+        var services = new ConnectionServices(null!, _connectionMemory, _blocks, new SlowRequests(_time), new NetworkEvents(NullLogger.Instance), _time);
+        return new ResponseWriter(pipe, client, services, TimeSpan.FromSeconds(15), CancellationToken.None);
+    }
+
     private static Dispatched Request(ApiDescription api, short version, int correlationId) => new(api, version, correlationId, Context: null, default);
 
     private static DescribeGroupsResponse Groups(string name, int count) => new() { Groups = [.. Enumerable.Range(0, count).Select(_ => new DescribeGroupsResponse.DescribedGroup { GroupId = name })] };
@@ -232,6 +253,8 @@ public sealed class ResponseWriterTests : IDisposable
 
         public byte[] Bytes { get; }
 
+        public bool AreGone { get; init; }
+
         public int Copied { get; private set; }
 
         public Task Released => _released.Task;
@@ -242,6 +265,11 @@ public sealed class ResponseWriterTests : IDisposable
 
         public void CopyTo(IBufferWriter<byte> destination, int position, int count)
         {
+            if (AreGone)
+            {
+                throw new RecordsGoneException("The topic was deleted.");
+            }
+
             Assert.Equal(Copied, position);
             destination.Write(Bytes.AsSpan(position, count));
             Copied += count;
