@@ -86,11 +86,11 @@ internal sealed class FetchSessions(int places, TimeProvider time, Random ids)
             var before = session.Places;
             session.Update(request);
             grew = session.Places > before;
-            context = new FetchContext(ErrorCode.None, session, IsIncremental: true, []) { IsUnlisted = true };
-            context = session.Places > SmallSession ? context : context.Listed();
+            context = new FetchContext(ErrorCode.None, session, IsIncremental: true, []) { IsLargeSession = true };
+            context = session.Places > SmallSession ? context : context.WithAllPartitions();
         }
 
-        if (context is { IsUnlisted: false, Partitions.Count: 0 })
+        if (context is { IsLargeSession: false, Partitions.Count: 0 })
         {
             // As in Kafka, a session ends with its last partition.
             End(session.Id);
@@ -218,16 +218,16 @@ internal readonly record struct FetchContext(
     ErrorCode Error, FetchSession? Session, bool IsIncremental, IReadOnlyList<(FetchKey Key, FetchRequest.FetchPartition Request)> Partitions)
 {
     /// <summary>The session is large, and <see cref="Partitions"/> is empty until the fetch has its turn.</summary>
-    public bool IsUnlisted { get; init; }
+    public bool IsLargeSession { get; init; }
 
     public static FetchContext Failed(ErrorCode error) => new(error, null, IsIncremental: false, []);
 
     /// <summary>The same with the partitions that the session has now.</summary>
-    public FetchContext Listed()
+    public FetchContext WithAllPartitions()
     {
         lock (Session!.Lock)
         {
-            return this with { IsUnlisted = false, Partitions = [.. Session.Partitions.Select(p => (p.Key, p.Request))] };
+            return this with { IsLargeSession = false, Partitions = [.. Session.Partitions.Select(p => (p.Key, p.Request))] };
         }
     }
 }

@@ -67,7 +67,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     public string? CloseReason { get; private set; }
 
     /// <summary>Cancelled when nobody needs the records any more. A producer with acks=0 sends its last ones and goes, and they are written all the same, unless its connection is given up.</summary>
-    public static CancellationToken Abandoned(ProduceRequest request, RequestContext context) => request.Acks == 0 ? context.Client.GivenUp : context.Aborted;
+    public static CancellationToken CancellationOf(ProduceRequest request, RequestContext context) => request.Acks == 0 ? context.Client.GivenUp : context.Aborted;
 
     /// <summary>Appends all batches. Those that wait for the disk are not waited for here.</summary>
     public async ValueTask AppendAllAsync()
@@ -166,7 +166,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         PartitionProduceResponse? answer;
         for (var attempt = 1; (answer = await TryAppendWithCodecAsync(partition, batch, attempt).ConfigureAwait(false)) is null; attempt++)
         {
-            await services.Logs.WaitForRoomAsync(Abandoned(request, context)).ConfigureAwait(false);
+            await services.Logs.WaitForRoomAsync(CancellationOf(request, context)).ConfigureAwait(false);
         }
 
         // A request that keeps a turn waits for no place: those behind it would wait too, with all their bytes. Its client sends the refused batches again.
@@ -189,7 +189,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     private ValueTask<PartitionProduceResponse?> TryAppendWithCodecAsync(Partition partition, ReadOnlySequence<byte> batch, int attempt) => services.Codecs.RunAsync(
         batch.Length, (Round: this, partition, batch, attempt), static work => work.Round.NetworkToWaitIn(),
         static work => work.Round.MayAppend(work.attempt) ? work.Round.AppendWithoutPlace(work.partition, work.batch) : null,
-        Abandoned(request, context));
+        CancellationOf(request, context));
 
     // A request that can wait for no place gets a slow codec's default level instead of a refusal.
     private PartitionProduceResponse AppendWithoutPlace(Partition partition, in ReadOnlySequence<byte> batch) =>
@@ -229,14 +229,14 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     {
         for (var attempt = 1; ; attempt++)
         {
-            var place = await services.Heavy.WaitToDecompressAsync(context.Client, Abandoned(request, context)).ConfigureAwait(false);
+            var place = await services.Heavy.WaitToDecompressAsync(context.Client, CancellationOf(request, context)).ConfigureAwait(false);
             if (MayAppend(attempt))
             {
                 return place;
             }
 
             place.Dispose();
-            await services.Logs.WaitForRoomAsync(Abandoned(request, context)).ConfigureAwait(false);
+            await services.Logs.WaitForRoomAsync(CancellationOf(request, context)).ConfigureAwait(false);
         }
     }
 

@@ -26,10 +26,10 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
     public ValueTask<FetchResponse> HandleAsync(FetchRequest request, RequestContext context)
     {
         var fetch = sessions.Enter(request, context.Version >= TopicIdsSince);
-        // A client can make a fetch wait for days. Free the request's lists, which are no longer needed.
+        // A client can make a fetch wait for days. Free the request's large fields, which are no longer needed.
         (request.Topics, request.ForgottenTopicsData, request.RackId, request.ClusterId) = ([], [], "", null);
         return fetch.Error != ErrorCode.None ? ValueTask.FromResult(new FetchResponse { ErrorCode = fetch.Error })
-            : fetch.IsUnlisted ? FetchLargeSessionAsync(request, fetch, context)
+            : fetch.IsLargeSession ? FetchLargeSessionAsync(request, fetch, context)
             : FetchAsync(request, fetch, context);
     }
 
@@ -41,8 +41,8 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
         {
             // Move to the thread pool, because this thread may be the one that polls the sockets.
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-            // Not awaited here. The call goes through the partitions before it returns, and other fetches need to wait only for that part.
-            fetching = FetchAsync(request, fetch.Listed(), context);
+            // Start the fetch here, but await it below. Other large sessions need not wait while this one waits for records.
+            fetching = FetchAsync(request, fetch.WithAllPartitions(), context);
         }
 
         return await fetching.ConfigureAwait(false);
@@ -60,9 +60,16 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
                 return sessions.AnswerWithoutRecords(fetch);
             }
 
-            var couldNotWait = round.ShouldWait && !await round.TryWaitAsync().ConfigureAwait(false);
+            var couldNotWait = false;
+            if (round.ShouldWait)
+            {
+                // The long poll.
+                couldNotWait = !await round.TryWaitAsync().ConfigureAwait(false);
+            }
+
             if (!round.IsReplica && !context.Quotas.MayFetch(context, round.Bytes))
             {
+                // The client is over its quota.
                 round.ReleaseRecords();
                 return sessions.AnswerWithoutRecords(fetch);
             }

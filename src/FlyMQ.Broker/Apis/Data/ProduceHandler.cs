@@ -21,7 +21,7 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
     public async ValueTask<StartedRequest> StartAsync(ProduceRequest request, RequestContext context)
     {
         // Back-pressure: wait while the logs have too many records in memory. Meanwhile this connection starts no further request.
-        var room = services.Logs.WaitForRoomAsync(ProduceRound.Abandoned(request, context));
+        var room = services.Logs.WaitForRoomAsync(ProduceRound.CancellationOf(request, context));
         if (!room.IsCompletedSuccessfully)
         {
             var began = services.Time.GetTimestamp();
@@ -35,9 +35,10 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
         {
             // Usually this method returns before the flush, so that the connection can start its next produce.
             var answer = round.AnswerAsync();
-            if (context.Turn is not null)
+            var hasManyPartitions = context.Turn is not null;
+            if (hasManyPartitions)
             {
-                // This request has very many partitions, so its answer is large. The broker counts that memory only until this method returns, so wait for the flush here.
+                // The answer is large. Wait for the flush, so that a connection cannot pile up such answers.
                 answer = ValueTask.FromResult(await answer.ConfigureAwait(false));
             }
 
