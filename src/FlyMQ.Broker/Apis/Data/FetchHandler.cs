@@ -10,7 +10,7 @@ using FlyMQ.Protocol.Messages.Data;
 namespace FlyMQ.Broker.Apis.Data;
 
 /// <summary>
-/// Handles Fetch: returns records of the requested partitions. The handler waits until there are <c>min_bytes</c> of them, but at most <c>max_wait_ms</c>.
+/// Handles Fetch: returns records of the requested partitions. The handler waits until there are <c>min_bytes</c> of them, but no longer than <c>max_wait_ms</c>.
 /// The first batch is sent even if it exceeds the size limits (KIP-74). Supports sessions (KIP-227), leader epochs (KIP-320, KIP-595) and topic ids (KIP-516).
 /// </summary>
 internal sealed class FetchHandler(FetchServices services, FetchSessions sessions, RequestTracing? tracing)
