@@ -41,7 +41,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
         {
             // Move to the thread pool, because this thread may be the one that polls the sockets.
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-            // Start the fetch here, but await it below. Other large sessions need not wait while this one waits for records.
+            // Start the fetch here, but await it below. It must give up its turn before it waits for records.
             fetching = FetchAsync(request, fetch.WithAllPartitions(), context);
         }
 

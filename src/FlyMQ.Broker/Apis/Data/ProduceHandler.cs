@@ -35,10 +35,9 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
         {
             // Usually this method returns before the flush, so that the connection can start its next produce.
             var answer = round.AnswerAsync();
-            var hasManyPartitions = context.Turn is not null;
-            if (hasManyPartitions)
+            if (context.Turn is not null)
             {
-                // The answer is large. Wait for the flush, so that a connection cannot pile up such answers.
+                // A produce needs a turn only if its answer is large. Wait for the flush, so that a connection cannot pile up such answers.
                 answer = ValueTask.FromResult(await answer.ConfigureAwait(false));
             }
 
