@@ -12,7 +12,7 @@ internal sealed class SocketSender(Socket socket) : SocketAsyncEventArgs(unsafeS
     private ManualResetValueTaskSourceCore<bool> _sent;
 
     /// <summary>Completes when the socket has taken all bytes.</summary>
-    /// <returns>False if the client is gone.</returns>
+    /// <returns>False if the send has failed. Nothing more can be sent then.</returns>
     public ValueTask<bool> TrySendAsync(List<ArraySegment<byte>> blocks)
     {
         if (blocks.Count == 1)
@@ -68,6 +68,13 @@ internal sealed class SocketSender(Socket socket) : SocketAsyncEventArgs(unsafeS
             BufferList = null;
         }
 
-        return SocketError == SocketError.Success;
+        if (SocketError == SocketError.Success)
+        {
+            return true;
+        }
+
+        // Mostly the client is gone. But the system may also lack memory, and then the client must learn that no further answer comes.
+        BreakOff();
+        return false;
     }
 }
