@@ -123,10 +123,14 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
     /// <summary>Gives back the memory of a response that broke off. Called when the connection has ended.</summary>
     public void End()
     {
-        // An encrypted pipe that is completed without an error flushes its last bytes, and the socket is gone by then.
-        if (_socket is not null || pipe.UnflushedBytes > 0)
+        if (_socket is not null)
         {
-            pipe.Complete(_socket is null ? new IOException("The response broke off.") : null);
+            _socket.Complete();
+        }
+        else if (pipe.UnflushedBytes > 0)
+        {
+            // Without an error the encrypted pipe would flush these bytes, and the socket is gone by then.
+            pipe.Complete(new IOException("The response broke off."));
         }
     }
 

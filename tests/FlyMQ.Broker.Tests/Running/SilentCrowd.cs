@@ -14,7 +14,7 @@ internal sealed class SilentCrowd
     /// <summary>The size of the heap is not exact.</summary>
     private const int SlackBytes = 8 << 10;
 
-    private const int Tcp = 6, TcpMaxSegment = 2, Attempts = 3;
+    private const int Tcp = 6, TcpMaxSegment = 2, Attempts = 3, MostLooks = 30;
 
     private readonly List<Socket> _sockets = [];
     private readonly List<Task> _sending = [];
@@ -64,7 +64,7 @@ internal sealed class SilentCrowd
             {
                 await socket.SendAsync(bytesOf(number));
             }
-            catch (SocketException e) when (e.SocketErrorCode is SocketError.ConnectionReset or SocketError.Shutdown or SocketError.OperationAborted)
+            catch (SocketException e) when (e.SocketErrorCode is SocketError.ConnectionReset or SocketError.ConnectionAborted or SocketError.Shutdown or SocketError.OperationAborted)
             {
                 // A closed connection keeps nothing.
             }
@@ -95,9 +95,14 @@ internal sealed class SilentCrowd
     // A broker that works allocates. If it only seems to rest, the test may miss something.
     private static async Task RestAsync(TimeSpan quiet)
     {
-        for (long before = 0, now; (now = GC.GetTotalAllocatedBytes(precise: true)) - before > LongestStrings.Text.Length * (1 + (10 * quiet.TotalSeconds)); before = now)
+        for (var looks = 0; looks < MostLooks; looks++)
         {
+            var before = GC.GetTotalAllocatedBytes(precise: true);
             await Task.Delay(quiet);
+            if (GC.GetTotalAllocatedBytes(precise: true) - before < LongestStrings.Text.Length * (1 + (10 * quiet.TotalSeconds)))
+            {
+                return;
+            }
         }
     }
 
