@@ -172,11 +172,12 @@ public sealed class AddressTurnsTests
         var (time, metadata) = (new FakeTimeProvider(DateTimeOffset.UtcNow), new InMemoryMetadataQuorum(1));
         await using var scene = new ShardScene(time);
         await using var coordinator = await GroupCoordinatorTests.LeadAsync(scene, metadata, time);
-        var join = new JoinGroupRequest
+        // A new request each time, because the handler clears its fields.
+        static JoinGroupRequest Join(string member) => new()
         {
-            GroupId = "g", MemberId = "", SessionTimeoutMs = 10_000, RebalanceTimeoutMs = 60_000, ProtocolType = "consumer", Protocols = [new() { Name = "range", Metadata = [] }],
+            GroupId = "g", MemberId = member, SessionTimeoutMs = 10_000, RebalanceTimeoutMs = 60_000, ProtocolType = "consumer", Protocols = [new() { Name = "range", Metadata = [] }],
         };
-        var joined = await new JoinGroupHandler(coordinator).HandleAsync(join, From(Honest));
+        var joined = await new JoinGroupHandler(coordinator).HandleAsync(Join(""), From(Honest));
         var (member, generation) = (joined.MemberId, joined.GenerationId);
         Assert.Equal(ErrorCode.None, await AskAsync(ApiKey.SyncGroup));
         Task<ErrorCode> waiting = null!;
@@ -201,8 +202,7 @@ public sealed class AddressTurnsTests
                 case ApiKey.SyncGroup:
                     return (await new SyncGroupHandler(coordinator).HandleAsync(new() { GroupId = "g", MemberId = member, GenerationId = generation }, From(Honest))).ErrorCode;
                 case ApiKey.JoinGroup:
-                    join.MemberId = member;
-                    return (await new JoinGroupHandler(coordinator).HandleAsync(join, From(Honest))).ErrorCode;
+                    return (await new JoinGroupHandler(coordinator).HandleAsync(Join(member), From(Honest))).ErrorCode;
                 default:
                     var commit = new OffsetCommitRequest
                     {
