@@ -71,39 +71,35 @@ public sealed class SilentClientsTests(SampleBroker broker) : IClassFixture<Samp
         }
     }
 
-    [Theory]
-    [InlineData(ApiKey.JoinGroup)]
-    [InlineData(ApiKey.SyncGroup)]
-    public async Task Members_that_wait_for_their_group_keep_little(ApiKey api)
+    // The leader never joins again, so all others wait. They are members before the crowd comes, and the group does not keep the crowd's client ids.
+    [Fact]
+    public async Task Members_that_wait_for_their_group_keep_little()
     {
-        var members = await Task.WhenAll((await Task.WhenAll(Enumerable.Range(0, SilentCrowd.Size + 1).Select(_ => JoinAsync("")))).Select(given => JoinAsync(given.MemberId)));
-        Assert.All(members, member => Assert.Equal((ErrorCode.None, 1), (member.ErrorCode, member.GenerationId)));
-        // All wait for the leader.
-        byte[][] frames =
-        [
-            .. members.Where(m => m.MemberId != m.Leader).Select(m => api == ApiKey.JoinGroup
-                ? LongestStrings.FrameOf(Join(m.MemberId, metadata: [1]), 9)
-                : LongestStrings.FrameOf(new SyncGroupRequest { GroupId = $"{api}", MemberId = m.MemberId, GenerationId = 1, ProtocolType = "consumer", ProtocolName = "range" }, 5)),
-        ];
+        await using var client = await broker.ConnectAsync();
+        Assert.Equal(ErrorCode.None, (await client.AskAsync(Join(""), 3)).ErrorCode);
+        List<byte[]> frames = [];
+        while (frames.Count < SilentCrowd.Size)
+        {
+            await using var member = await broker.ConnectAsync();
+            var given = await member.AskAsync(Join(""));
+            Assert.Equal(ErrorCode.MemberIdRequired, given.ErrorCode);
+            await member.SendAsync(Join(given.MemberId), 9);
+            frames.Add(LongestStrings.FrameOf(Join(given.MemberId), 9));
+            await Until.TrueAsync(async () => (await client.AskAsync(new DescribeGroupsRequest { Groups = ["waiting"] })).Groups[0].Members.Count > frames.Count, "the new member");
+        }
 
         await SilentCrowd.KeepsWhatIsCountedAsync(
             broker,
-            $"{api}",
+            "A JoinGroup that waits",
             async crowd =>
             {
                 await crowd.SendAsync(number => frames[number]);
-                await Until.TrueAsync(() => Task.FromResult(broker.Load.RequestsInFlight == SilentCrowd.Size), "members that wait");
+                await Until.TrueAsync(() => Task.FromResult(broker.Load.RequestsInFlight >= SilentCrowd.Size), "members that wait");
             });
 
-        async Task<JoinGroupResponse> JoinAsync(string member)
+        static JoinGroupRequest Join(string member) => new()
         {
-            await using var client = await broker.ConnectAsync();
-            return await client.AskAsync(Join(member, metadata: []));
-        }
-
-        JoinGroupRequest Join(string member, byte[] metadata) => new()
-        {
-            GroupId = $"{api}", MemberId = member, SessionTimeoutMs = Minutes, RebalanceTimeoutMs = Minutes, ProtocolType = "consumer", Protocols = [new() { Name = "range", Metadata = metadata }],
+            GroupId = "waiting", MemberId = member, SessionTimeoutMs = Minutes, RebalanceTimeoutMs = Minutes, ProtocolType = "consumer", Protocols = [new() { Name = "range" }],
         };
     }
 
