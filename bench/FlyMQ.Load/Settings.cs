@@ -7,4 +7,7 @@ internal sealed record Settings(
     double WarmupSeconds)
 {
     public CompressionType Compression { get; init; }
+
+    /// <summary>What the topic keeps over all of its partitions. Null for everything.</summary>
+    public long? RetentionBytes { get; init; }
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Protocol.Messages.Topics;
@@ -16,6 +17,12 @@ internal sealed class Topic(Settings settings)
     {
         using var connection = new Connection(settings.Bootstrap);
         var topic = new CreateTopicsRequest.CreatableTopic { Name = settings.Topic, NumPartitions = settings.Partitions, ReplicationFactor = 1 };
+        if (settings.RetentionBytes / settings.Partitions is { } kept)
+        {
+            // Retention deletes whole segments, so a partition has between four and five of them.
+            topic.Configs = [Config("retention.bytes", kept), Config("segment.bytes", Math.Clamp(kept / 4, 1 << 20, 1 << 30))];
+        }
+
         var created = connection.Ask(new CreateTopicsRequest { timeoutMs = LimitSeconds * 1000, Topics = [topic] }, CreateVersion).Topics[0];
         if (created.ErrorCode is not (ErrorCode.None or ErrorCode.TopicAlreadyExists))
         {
@@ -61,6 +68,8 @@ internal sealed class Topic(Settings settings)
             throw new IOException($"{settings.Topic}: {deleted.ErrorCode} {deleted.ErrorMessage}");
         }
     }
+
+    private static CreateTopicsRequest.CreatableTopicConfig Config(string name, long value) => new() { Name = name, Value = value.ToString(CultureInfo.InvariantCulture) };
 
     private void Await(Connection connection, Predicate<long?> enough)
     {

@@ -8,10 +8,10 @@ internal sealed record BrokerKind(string Name, Func<string, int, IReadOnlyList<s
     /// <summary>The number of consecutive ports that a broker takes.</summary>
     public const int Ports = 4;
 
-    public static BrokerKind FlyMQ(string name, string binary) => new(name, (folder, port) =>
+    public static BrokerKind FlyMQ(string name, string binary, params string[] options) => new(name, (folder, port) =>
     [
         binary, "--data_dir", folder, "--listeners", Address("clients=", port), "--metadata.listen", Address("", port + 1), "--health.listen", Address("", port + 2),
-        "--observability.metrics.listen", Address("", port + 3), "--admin.listen", Address("", 0),
+        "--observability.metrics.listen", Address("", port + 3), "--admin.listen", Address("", 0), .. options,
     ]);
 
     /// <summary>Apache Kafka at its defaults, except for what <paramref name="configuration"/> changes and for one thing: it deletes the files of a deleted topic at once,

@@ -21,9 +21,10 @@ internal static class CompareCommand
         var quick = new Option<bool>("--quick") { Description = "The cells that tell most, 2 rounds of 4 s, without kafka-flush; 10 minutes at most" };
         var check = new Option<bool>("--check") { Description = "Shows that every cell works with FlyMQ: 1 round of 0.5 s, and each topic is read back" };
         var cold = new Option<bool>("--cold") { Description = "Touches no memory before a run. On a virtual machine the disk then pauses less, and Kafka's page cache is slower" };
+        var retention = new Option<long?>("--retention-mb") { Description = "Each topic keeps only so many MB, so that long runs of the produce cells fit a small disk" };
         var json = new Option<string>("--json") { Description = "The file that gets a line for each run (a new one in artifacts/bench)" };
         var list = new Option<bool>("--list") { Description = "Names the cells and measures nothing" };
-        var command = new Command("compare", "Measures brokers side by side and prints a table in Markdown") { binaries, peer, brokers, pattern, rounds, seconds, quick, check, cold, json, list };
+        var command = new Command("compare", "Measures brokers side by side and prints a table in Markdown") { binaries, peer, brokers, pattern, rounds, seconds, quick, check, cold, retention, json, list };
         command.SetAction(parsed =>
         {
             if (parsed.GetValue(list))
@@ -33,9 +34,12 @@ internal static class CompareCommand
             }
 
             var (isQuick, isCheck) = (parsed.GetValue(quick), parsed.GetValue(check));
-            List<BrokerKind> builds = [.. parsed.GetValue(binaries)!.Select(Build)];
+            var retentionBytes = parsed.GetValue(retention) * 1_000_000;
+            string[] ownRetention = retentionBytes is null ? [] : ["--storage.retention_check_interval_ms", "1000"];
+            string[] kafkaRetention = retentionBytes is null ? [] : ["log.retention.check.interval.ms=1000", "log.initial.task.delay.ms=1000"];
+            List<BrokerKind> builds = [.. parsed.GetValue(binaries)!.Select(text => Build(text, ownRetention))];
             var kafka = parsed.GetValue(peer)!;
-            List<BrokerKind> kafkas = [BrokerKind.Apache("kafka", kafka), BrokerKind.Apache("kafka-flush", kafka, "log.flush.interval.messages=1")];
+            List<BrokerKind> kafkas = [BrokerKind.Apache("kafka", kafka, kafkaRetention), BrokerKind.Apache("kafka-flush", kafka, [.. kafkaRetention, "log.flush.interval.messages=1"])];
             List<BrokerKind> known = [.. builds, .. kafkas];
             var chosen = parsed.GetValue(brokers)?.Split(',') ?? [.. known.Take(builds.Count + (isCheck ? 0 : isQuick ? 1 : 2)).Select(b => b.Name)];
             if (chosen.FirstOrDefault(name => known.Count(b => b.Name == name) != 1) is { } wrong)
@@ -63,16 +67,16 @@ internal static class CompareCommand
             var plan = new Plan(
                 compared, against, cells,
                 parsed.GetValue(rounds) ?? (isCheck ? 1 : isQuick ? 2 : 5), parsed.GetValue(seconds) ?? (isCheck ? 0.5 : isQuick ? 4 : 10),
-                isQuick ? QuickLimit : null, isCheck, leftOut, file, parsed.GetValue(cold));
+                isQuick ? QuickLimit : null, isCheck, leftOut, file, parsed.GetValue(cold), retentionBytes);
             return new Comparison(plan).Run() ? 0 : 1;
         });
         return command;
     }
 
-    private static BrokerKind Build(string text)
+    private static BrokerKind Build(string text, string[] options)
     {
         var equals = text.IndexOf('=', StringComparison.Ordinal);
-        return BrokerKind.FlyMQ(equals < 0 ? "flymq" : text[..equals], Path.GetFullPath(text[(equals + 1)..]));
+        return BrokerKind.FlyMQ(equals < 0 ? "flymq" : text[..equals], Path.GetFullPath(text[(equals + 1)..]), options);
     }
 
     private static int Fail(string message)

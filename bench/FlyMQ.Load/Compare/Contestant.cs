@@ -8,6 +8,9 @@ internal sealed class Contestant(BrokerKind kind, Plan plan, string work, Cancel
     /// <summary>The processor that a broker has to itself while it is under load. The load has the other one.</summary>
     public const string LoadedCore = "0";
 
+    // A longer warm-up compiles nothing more, and it would exhaust a disk that is fast only in bursts.
+    private const double MostWarmUpSeconds = 10;
+
     private BrokerProcess? _running;
     private int _topics;
 
@@ -29,6 +32,7 @@ internal sealed class Contestant(BrokerKind kind, Plan plan, string work, Cancel
     public Settings On(BrokerProcess broker, Settings load) => load with
     {
         Bootstrap = broker.Bootstrap, Topic = string.Create(CultureInfo.InvariantCulture, $"load-{++_topics}"), Seconds = plan.Seconds, WarmupSeconds = plan.Seconds / 5,
+        RetentionBytes = plan.RetentionBytes,
     };
 
     /// <summary>Ends the process. The next cell begins with a new one.</summary>
@@ -41,10 +45,16 @@ internal sealed class Contestant(BrokerKind kind, Plan plan, string work, Cancel
     private BrokerProcess StartWarm()
     {
         _running = Another(LoadedCore);
-        var settings = On(_running, Cells.Sustained with { Partitions = 10 });
+        var seconds = Math.Min(plan.Seconds, MostWarmUpSeconds);
+        var settings = On(_running, Cells.Sustained with { Partitions = 10 }) with { Seconds = seconds, WarmupSeconds = seconds / 5 };
         _running.StartUntilReady(settings, create: true);
-        new Produce(settings with { Seconds = plan.Seconds * 2 }).Run();
-        new Consume(settings).Run();
+        new Produce(settings with { Seconds = seconds * 2 }).Run();
+        if (plan.RetentionBytes is null)
+        {
+            // The consumer begins at offset 0, which retention may have deleted.
+            new Consume(settings).Run();
+        }
+
         new Topic(settings).Delete();
         return _running;
     }

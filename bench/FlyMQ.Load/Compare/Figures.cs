@@ -10,6 +10,7 @@ internal sealed record Figures
         new("p50 ms", "F2", f => f.P50Ms),
         new("p99 ms", "F2", f => f.P99Ms),
         new("slowest ms", "F0", f => f.SlowestMs),
+        new("disk stall ms", "F0", f => f.DiskStallMs, HasRatio: false),
         new("CPU-s/GB", "F2", f => f.CpuSecondsPerGigabyte),
         new("MiB", "F0", f => f.ResidentMiB),
     ];
@@ -21,6 +22,9 @@ internal sealed record Figures
     public double? P99Ms { get; init; }
 
     public double? SlowestMs { get; init; }
+
+    /// <summary>The longest time in which the disk had requests and completed none.</summary>
+    public double? DiskStallMs { get; init; }
 
     /// <summary>CPU time of the broker's process, what it does after the load included, for each 10⁹ bytes of records.</summary>
     public double? CpuSecondsPerGigabyte { get; init; }

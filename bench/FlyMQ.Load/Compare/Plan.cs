@@ -8,6 +8,7 @@ namespace FlyMQ.Load.Compare;
 /// <param name="LeftOut">What a quick comparison does not measure; the text below the table says so.</param>
 /// <param name="Json">The file that gets a line for each run.</param>
 /// <param name="IsCold">True if no memory is touched before a run (<see cref="WarmMemory"/>).</param>
+/// <param name="RetentionBytes">What each topic keeps, so that a long run fits a small disk. Null for everything.</param>
 internal sealed record Plan(
     IReadOnlyList<BrokerKind> Brokers, IReadOnlyList<string> Against, IReadOnlyList<Cell> Cells, int Rounds, double Seconds, TimeSpan? Limit, bool ReadBack, IReadOnlyList<string> LeftOut,
-    string Json, bool IsCold);
+    string Json, bool IsCold, long? RetentionBytes);

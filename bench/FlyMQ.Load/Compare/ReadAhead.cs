@@ -16,7 +16,7 @@ internal sealed class ReadAhead : IDisposable
     {
         try
         {
-            _file = FileFor(folder);
+            _file = Path.Combine(BlockDevice.Of(folder), "queue", "read_ahead_kb");
             _before = File.ReadAllText(_file).Trim();
             if (int.Parse(_before, CultureInfo.InvariantCulture) > LowKiB)
             {
@@ -38,16 +38,5 @@ internal sealed class ReadAhead : IDisposable
         {
             File.WriteAllText(_file, _before);
         }
-    }
-
-    /// <summary>The kernel's file for the disk below the deepest mount point that has the folder.</summary>
-    private static string FileFor(string folder)
-    {
-        var mount = File.ReadLines("/proc/self/mountinfo").Select(line => line.Split(' '))
-            .Where(fields => (folder + '/').StartsWith(fields[4].TrimEnd('/') + '/', StringComparison.Ordinal)).MaxBy(fields => fields[4].Length)!;
-        var device = new DirectoryInfo($"/sys/dev/block/{mount[2]}").ResolveLinkTarget(returnFinalTarget: true) ?? throw new IOException($"{mount[4]} is on no disk.");
-        // A partition has the queue of its disk.
-        var queue = Path.Combine(device.FullName, "queue");
-        return Path.Combine(Directory.Exists(queue) ? queue : Path.Combine(Path.GetDirectoryName(device.FullName)!, "queue"), "read_ahead_kb");
     }
 }

@@ -44,6 +44,7 @@ internal static class Table
     /// <summary>The median of the rounds' ratios: the two runs of a round are neighbours, so what changes slowly on the machine is in both.</summary>
     private static string Ratios(List<Run> own, List<Run> against) => string.Join(", ",
         from figure in Figures.All
+        where figure.HasRatio
         let ratios = (from one in own
                       join other in against on one.Round equals other.Round
                       let ratio = figure.Of(one.Figures) / figure.Of(other.Figures)
