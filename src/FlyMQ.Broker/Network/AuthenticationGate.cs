@@ -23,7 +23,7 @@ internal sealed class AuthenticationGate(Authenticator authenticator, RequestDis
     /// <summary>Tokens are smaller than this. Larger requests are allowed as in Kafka, a few at a time, so that strangers do not fill the memory. While it is short, a small block has to do.</summary>
     private const int SmallRequestBytes = BlockPool.BlockBytes;
 
-    private readonly SemaphoreSlim _largeRequests = new(16);
+    private readonly FairPlaces _largeRequests = new(16);
 
     /// <summary>The requests that a client may send without having authenticated.</summary>
     public RequestDispatcher Dispatcher => dispatcher;
@@ -151,7 +151,7 @@ internal sealed class AuthenticationGate(Authenticator authenticator, RequestDis
 
                     if (size > (services.ConnectionMemory.IsShort ? BlockPool.SmallBytes : SmallRequestBytes) && !isLarge)
                     {
-                        await _largeRequests.WaitAsync(ending).ConfigureAwait(false);
+                        await _largeRequests.WaitAsync(client.Network, ending).ConfigureAwait(false);
                         isLarge = true;
                     }
                 }
