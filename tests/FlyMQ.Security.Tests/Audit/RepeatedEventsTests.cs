@@ -48,6 +48,21 @@ public class RepeatedEventsTests
         Assert.InRange(denials, 990_000, 1_000_000);
     }
 
+    [Fact]
+    public void A_flood_from_one_address_does_not_hide_who_was_denied_at_another()
+    {
+        // Twice, because the counts of addresses have to end with their windows.
+        foreach (var now in new[] { Start, Start.AddMinutes(1) })
+        {
+            var users = Enumerable.Range(0, 5000).Select(i => _repeated.Add(Denied($"user{i}", "10.0.0.1"), now)?.Origin.User).OfType<string>().ToList();
+            Assert.Equal([.. Enumerable.Range(0, 1000).Select(i => $"user{i}"), RepeatedEvents.Others], users);
+
+            users = [.. Enumerable.Range(0, 50).Select(i => _repeated.Add(Denied($"clerk{i}", "10.0.0.2"), now)?.Origin.User).OfType<string>()];
+            Assert.Equal([.. Enumerable.Range(0, 10).Select(i => $"clerk{i}"), RepeatedEvents.Others], users);
+            Assert.Equal(["10.0.0.1", "10.0.0.2"], _repeated.End(now.AddMinutes(1), all: false).Select(line => line.Event.Origin.ClientIp).ToList());
+        }
+    }
+
     private static AuditEvent Denied(string user, string address, string? clientId = null) =>
         new(AuditType.AuthFailure, new AuditOrigin(user, address, clientId), "User:" + user, "Authenticate", AuditResult.Failure);
 }

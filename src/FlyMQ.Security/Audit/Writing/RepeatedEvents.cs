@@ -11,12 +11,19 @@ internal sealed class RepeatedEvents
     /// <summary>The different events of a window that have lines of their own. Others of the same type and address are counted together, with <see cref="Others"/> as user and resource.</summary>
     public const int MostKept = 1000;
 
-    /// <summary>Beyond twice <see cref="MostKept"/>, even the addresses are counted together.</summary>
-    private const int MostAddresses = 2 * MostKept;
+    /// <summary>The events that an address keeps by name even beyond <see cref="MostKept"/>. So a flood from one address does not hide what happens at others.</summary>
+    private const int KeptPerAddress = 10;
+
+    /// <summary>Beyond this no event is kept by name.</summary>
+    private const int MostNamed = MostKept * 3 / 2;
+
+    /// <summary>Beyond this even the addresses are counted together.</summary>
+    private const int MostAddresses = MostNamed + MostKept;
 
     public const string Others = "<other>";
 
     private readonly Dictionary<Key, Counted> _counted = [];
+    private readonly Dictionary<string, int> _countOfAddress = new(StringComparer.Ordinal);
     private readonly Queue<(Key Key, DateTimeOffset Until)> _windows = [];
 
     /// <summary>The time when the oldest window ends; null when there is none.</summary>
@@ -26,7 +33,7 @@ internal sealed class RepeatedEvents
     public AuditEvent? Add(AuditEvent happened, DateTimeOffset now)
     {
         var key = Key.Of(happened);
-        if (!_counted.ContainsKey(key) && _counted.Count >= MostKept)
+        if (!_counted.ContainsKey(key) && !HasRoomFor(key))
         {
             var address = _counted.Count < MostAddresses ? happened.Origin.ClientIp : Others;
             happened = new AuditEvent(happened.Type, new AuditOrigin(Others, address), Others, happened.Action, happened.Result);
@@ -40,6 +47,7 @@ internal sealed class RepeatedEvents
         }
 
         _counted.Add(key, new Counted(happened));
+        CountAddress(key, 1);
         _windows.Enqueue((key, now + Window));
         return happened;
     }
@@ -53,10 +61,22 @@ internal sealed class RepeatedEvents
         {
             _windows.Dequeue();
             _counted.Remove(window.Key, out var counted);
+            CountAddress(window.Key, -1);
             if (counted!.Repeats is { } repeats)
             {
                 yield return new TrailEntry(counted.Event, now, repeats);
             }
+        }
+    }
+
+    private bool HasRoomFor(Key key) => _counted.Count < MostKept || (_counted.Count < MostNamed && _countOfAddress.GetValueOrDefault(key.ClientIp ?? "") < KeptPerAddress);
+
+    private void CountAddress(Key key, int change)
+    {
+        _countOfAddress.Remove(key.ClientIp ?? "", out var count);
+        if (count + change > 0)
+        {
+            _countOfAddress.Add(key.ClientIp ?? "", count + change);
         }
     }
 
