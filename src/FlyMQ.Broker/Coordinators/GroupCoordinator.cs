@@ -167,12 +167,11 @@ internal sealed class GroupCoordinator : IAsyncDisposable
         => AskAsync(groupId, (shard, _, context) => read(shard, context), failed, new Terms(request, MayAppend: false, isForAnswer ? 0 : request.MemoryBytes, isForAnswer) { Member = member });
 
     private ValueTask<T> AskAsync<T>(string groupId, Action<GroupShard, Effects, ShardContext, Action<T>> decide, Func<ErrorCode, T> failed, Terms terms) =>
-        PartitionOf(groupId) is { } index && _shards.TryGetValue(index, out var shard) ? PostAsync(shard, groupId, decide, failed, terms) : ValueTask.FromResult(failed(ErrorCode.NotCoordinator));
+        PartitionOf(groupId) is { } index && _shards.TryGetValue(index, out var shard) ? PostAsync(shard, groupId, new Question<T>(decide, failed), terms) : ValueTask.FromResult(failed(ErrorCode.NotCoordinator));
 
-    private static async ValueTask<T> PostAsync<T>(
-        ShardRunner<GroupShard> shard, string? groupId, Action<GroupShard, Effects, ShardContext, Action<T>> decide, Func<ErrorCode, T> failed, Terms terms)
+    private static async ValueTask<T> PostAsync<T>(ShardRunner<GroupShard> shard, string? groupId, Question<T> question, Terms terms)
     {
-        var (question, abandoned) = (new Question<T>(decide, failed), terms.Request.Aborted);
+        var abandoned = terms.Request.Aborted;
         // The queue keeps both names, whatever else the question lets go of.
         var bytes = terms.Bytes + WorkBytes + (sizeof(char) * ((groupId?.Length ?? 0) + terms.Member.Length));
         var work = new ShardWork<GroupShard>(groupId, question.Decide, question.Fail, terms.MayAppend, bytes, terms.EndsWithClient ? abandoned : CancellationToken.None, terms.IsForAnswer)
@@ -276,9 +275,7 @@ internal sealed class GroupCoordinator : IAsyncDisposable
         var groups = new List<ListGroupsResponse.ListedGroup>();
         foreach (var shard in _shards.Values)
         {
-            var (error, listed) = await PostAsync<(ErrorCode, List<ListGroupsResponse.ListedGroup>)>(
-                shard,
-                groupId: null,
+            var question = new Question<(ErrorCode, List<ListGroupsResponse.ListedGroup>)>(
                 static (ofShard, effects, _, reply) =>
                 {
                     List<ListGroupsResponse.ListedGroup> listed =
@@ -290,8 +287,8 @@ internal sealed class GroupCoordinator : IAsyncDisposable
                     ];
                     effects.Answer(() => reply((ErrorCode.None, listed)), error => reply((error, [])));
                 },
-                static error => (error, []),
-                new Terms(request, MayAppend: false, Bytes: 0, IsForAnswer: true)).ConfigureAwait(false);
+                static error => (error, []));
+            var (error, listed) = await PostAsync(shard, groupId: null, question, new Terms(request, MayAppend: false, Bytes: 0, IsForAnswer: true)).ConfigureAwait(false);
             if (error != ErrorCode.None)
             {
                 return (error, groups);
@@ -384,7 +381,8 @@ internal sealed class GroupCoordinator : IAsyncDisposable
 
         public Task<T> Answer => _answer.Task;
 
-        public void Decide(GroupShard shard, Effects effects, ShardContext context) => _decide?.Invoke(shard, effects, context, ReplyTo(_answer));
+        // A question is decided once. Its closure may hold megabytes, and the answer may take minutes.
+        public void Decide(GroupShard shard, Effects effects, ShardContext context) => Interlocked.Exchange(ref _decide, null)?.Invoke(shard, effects, context, ReplyTo(_answer));
 
         public void Fail(ErrorCode error)
         {

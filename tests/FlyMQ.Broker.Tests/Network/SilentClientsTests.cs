@@ -71,12 +71,17 @@ public sealed class SilentClientsTests(SampleBroker broker) : IClassFixture<Samp
         }
     }
 
-    // The leader never joins again, so all others wait. They are members before the crowd comes, and the group does not keep the crowd's client ids.
-    [Fact]
-    public async Task Members_that_wait_for_their_group_keep_little()
+    // All wait for the leader. They are members before the crowd comes, so the group does not keep the crowd's client ids.
+    [Theory]
+    [InlineData(ApiKey.JoinGroup)]
+    [InlineData(ApiKey.SyncGroup)]
+    public async Task Members_that_wait_for_their_group_keep_little(ApiKey api)
     {
+        var group = $"{api}";
         await using var client = await broker.ConnectAsync();
-        Assert.Equal(ErrorCode.None, (await client.AskAsync(Join(""), 3)).ErrorCode);
+        // The leader comes alone. As in Kafka, a group without an initial delay does not wait for others who have only been given an id.
+        var leader = await client.AskAsync(Join(""), 3);
+        Assert.Equal(ErrorCode.None, leader.ErrorCode);
         List<byte[]> frames = [];
         while (frames.Count < SilentCrowd.Size)
         {
@@ -84,22 +89,33 @@ public sealed class SilentClientsTests(SampleBroker broker) : IClassFixture<Samp
             var given = await member.AskAsync(Join(""));
             Assert.Equal(ErrorCode.MemberIdRequired, given.ErrorCode);
             await member.SendAsync(Join(given.MemberId), 9);
-            frames.Add(LongestStrings.FrameOf(Join(given.MemberId), 9));
-            await Until.TrueAsync(async () => (await client.AskAsync(new DescribeGroupsRequest { Groups = ["waiting"] })).Groups[0].Members.Count > frames.Count, "the new member");
+            frames.Add(api == ApiKey.JoinGroup ? LongestStrings.FrameOf(Join(given.MemberId), 9) : LongestStrings.FrameOf(Sync(given.MemberId), 5));
+            await Until.TrueAsync(async () => (await client.AskAsync(new DescribeGroupsRequest { Groups = [group] })).Groups[0].Members.Count > frames.Count, "the new member");
+        }
+
+        if (api == ApiKey.SyncGroup)
+        {
+            Assert.Equal(SilentCrowd.Size + 1, (await client.AskAsync(Join(leader.MemberId))).Members.Count);
         }
 
         await SilentCrowd.KeepsWhatIsCountedAsync(
             broker,
-            "A JoinGroup that waits",
+            $"A {api} that waits",
             async crowd =>
             {
                 await crowd.SendAsync(number => frames[number]);
                 await Until.TrueAsync(() => Task.FromResult(broker.Load.RequestsInFlight >= SilentCrowd.Size), "members that wait");
             });
 
-        static JoinGroupRequest Join(string member) => new()
+        JoinGroupRequest Join(string member) => new()
         {
-            GroupId = "waiting", MemberId = member, SessionTimeoutMs = Minutes, RebalanceTimeoutMs = Minutes, ProtocolType = "consumer", Protocols = [new() { Name = "range" }],
+            GroupId = group, MemberId = member, SessionTimeoutMs = Minutes, RebalanceTimeoutMs = Minutes, ProtocolType = "consumer", Protocols = [new() { Name = "range" }],
+        };
+
+        SyncGroupRequest Sync(string member) => new()
+        {
+            GroupId = group, MemberId = member, GenerationId = leader.GenerationId + 1, ProtocolType = "consumer", ProtocolName = "range",
+            Assignments = [new() { MemberId = member, Assignment = new byte[25_000] }],
         };
     }
 

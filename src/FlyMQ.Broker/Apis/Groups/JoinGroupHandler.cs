@@ -32,7 +32,12 @@ internal sealed class JoinGroupHandler(GroupCoordinator groups) : IApiHandler<Jo
             return Refused(ErrorCode.InvalidGroupId);
         }
 
-        JoinRequest? join = new(
+        return await context.WaitAsync(RequestStage.Purgatory, JoinAsync(TakeJoin(request, context), Refused, context)).ConfigureAwait(false);
+    }
+
+    private static JoinRequest TakeJoin(JoinGroupRequest request, RequestContext context)
+    {
+        var join = new JoinRequest(
             request.GroupId,
             request.MemberId,
             request.GroupInstanceId,
@@ -44,19 +49,11 @@ internal sealed class JoinGroupHandler(GroupCoordinator groups) : IApiHandler<Jo
             [.. request.Protocols.Select(p => (p.Name, p.Metadata))],
             RequiresKnownMemberId: context.Version >= KnownMemberIdSince,
             KnowsSkipAssignment: context.Version >= SkipAssignmentSince);
-        // The answer may take minutes. Free the large fields of the request, so that they do not stay in memory for so long.
+        // The request stays in memory until it is answered, which may take minutes. So clear its large fields.
         (request.Protocols, request.Reason) = ([], null);
-        var joined = groups.AskAsync<JoinGroupResponse>(
-            request.GroupId,
-            (shard, effects, now, reply) =>
-            {
-                shard.Join(join!, reply, effects, now);
-                // The shard has taken what it needs, so free this object too.
-                join = null;
-            },
-            Refused,
-            context,
-            member: request.GroupInstanceId ?? request.MemberId);
-        return await context.WaitAsync(RequestStage.Purgatory, joined).ConfigureAwait(false);
+        return join;
     }
+
+    private ValueTask<JoinGroupResponse> JoinAsync(JoinRequest join, Func<ErrorCode, JoinGroupResponse> refused, RequestContext context) =>
+        groups.AskAsync(join.GroupId, (shard, effects, now, reply) => shard.Join(join, reply, effects, now), refused, context, member: join.InstanceId ?? join.MemberId);
 }

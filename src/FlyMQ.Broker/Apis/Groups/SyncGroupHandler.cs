@@ -16,8 +16,6 @@ internal sealed class SyncGroupHandler(GroupCoordinator groups) : IApiHandler<Sy
 
     public async ValueTask<SyncGroupResponse> HandleAsync(SyncGroupRequest request, RequestContext context)
     {
-        static SyncGroupResponse Refused(ErrorCode error) => new() { ErrorCode = error };
-
         if (!context.May(AclOperation.Read, Resource.Group(request.GroupId)))
         {
             return Refused(ErrorCode.GroupAuthorizationFailed);
@@ -33,24 +31,27 @@ internal sealed class SyncGroupHandler(GroupCoordinator groups) : IApiHandler<Sy
             return Refused(ErrorCode.InconsistentGroupProtocol);
         }
 
+        return await context.WaitAsync(RequestStage.Purgatory, SyncAsync(request, context)).ConfigureAwait(false);
+    }
+
+    private static SyncGroupResponse Refused(ErrorCode error) => new() { ErrorCode = error };
+
+    private ValueTask<SyncGroupResponse> SyncAsync(SyncGroupRequest request, RequestContext context)
+    {
         var assignments = new Dictionary<string, byte[]>(StringComparer.Ordinal);
         foreach (var assignment in request.Assignments)
         {
             assignments[assignment.MemberId] = assignment.Assignment;
         }
 
+        // The request stays in memory until it is answered, which may take minutes. So clear its large field.
         request.Assignments = [];
-        var synced = groups.AskAsync<SyncGroupResponse>(
+        return groups.AskAsync(
             request.GroupId,
-            (shard, effects, now, reply) =>
-            {
-                shard.Sync(request.GroupId, request.GenerationId, request.MemberId, request.GroupInstanceId, request.ProtocolType, request.ProtocolName, assignments, reply, effects, now);
-                // Free the assignments, because the shard has taken what it needs. Otherwise they would stay in memory until the request is answered, which may take minutes.
-                assignments = [];
-            },
+            (shard, effects, now, reply) => shard.Sync(
+                request.GroupId, request.GenerationId, request.MemberId, request.GroupInstanceId, request.ProtocolType, request.ProtocolName, assignments, reply, effects, now),
             Refused,
             context,
             request.MemberId);
-        return await context.WaitAsync(RequestStage.Purgatory, synced).ConfigureAwait(false);
     }
 }
