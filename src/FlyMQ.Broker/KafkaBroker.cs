@@ -130,6 +130,9 @@ public sealed class KafkaBroker : IAsyncDisposable
     /// <summary>Clients that are connected.</summary>
     public int ActiveConnections => _listeners.ActiveConnections;
 
+    /// <summary>True if one address has so many connections that a client from a new address would be admitted to a full broker.</summary>
+    public bool CanAdmitNewAddress => _listeners.CanAdmitNewAddress;
+
     /// <summary>True while no listener has memory for one more connection. No lock.</summary>
     public bool ConnectionsLackMemory => !_memory.HasRoomForConnection(isEncrypted: _parts.Listeners.All(l => l.Protocol.IsEncrypted));
 

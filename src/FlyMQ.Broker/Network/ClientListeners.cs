@@ -37,6 +37,7 @@ internal sealed class ClientListeners : IAsyncDisposable
     private readonly BlockPool _blocks;
     private readonly ConcurrentDictionary<long, (ClientConnection Connection, Task Running)> _connections = new();
     private readonly ConcurrentDictionary<IPAddress, int> _perAddress = new();
+    private readonly ConnectionShares _shares = new();
     private readonly TaskCompletionSource _open = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TlsTermination _termination;
     private readonly TlsOptions _tls;
@@ -72,6 +73,9 @@ internal sealed class ClientListeners : IAsyncDisposable
 
     /// <summary>Connections that are open, those included that are about to be refused.</summary>
     public int ActiveConnections => Volatile.Read(ref _count);
+
+    /// <inheritdoc cref="ConnectionShares.CanAdmitNewAddress"/>
+    public bool CanAdmitNewAddress => _shares.CanAdmitNewAddress;
 
     /// <summary>Connections that were served since the start.</summary>
     public long TotalConnections => Volatile.Read(ref _lastConnectionId);
@@ -230,22 +234,9 @@ internal sealed class ClientListeners : IAsyncDisposable
         try
         {
             // Before the broker is open, too: clients that give up and connect again would use up the file handles while it starts.
-            if (all > limits.MostConnections || ofAddress > limits.MaxConnectionsPerIp)
+            using var admission = TryAdmit(context, limits, all, ofAddress);
+            if (admission is null)
             {
-                Interlocked.Increment(ref all > limits.MostConnections ? ref _refusedByLimit : ref _refusedByAddress);
-                _events.Refused(
-                    remote,
-                    all > limits.MaxConnections ? $"{limits.MaxConnections} connections are open (network.max_connections)."
-                    : all > limits.HandlesForConnections ? $"{limits.HandlesForConnections} connections are open, for which the process' limit of open files has room (LimitNOFILE of systemd, ulimit -n)."
-                    : $"{limits.MaxConnectionsPerIp} connections of this address are open (network.max_connections_per_ip).");
-                context.Abort();
-                return;
-            }
-
-            if (_memory.IsFull)
-            {
-                Interlocked.Increment(ref _refusedByMemory);
-                _events.Refused(remote, $"the {all} connections take {_memory.Used} bytes; they may take {_memory.Limit} (network.connection_memory_bytes).");
                 context.Abort();
                 return;
             }
@@ -270,6 +261,41 @@ internal sealed class ClientListeners : IAsyncDisposable
                 _perAddress.TryRemove(KeyValuePair.Create(remote.Address, 0));
             }
         }
+    }
+
+    /// <param name="all">The open connections, including this one.</param>
+    /// <param name="ofAddress">Those of its address.</param>
+    /// <returns>Null if the connection is refused.</returns>
+    private ConnectionShares.Admission? TryAdmit(ConnectionContext context, NetworkLimits limits, int all, int ofAddress)
+    {
+        var remote = RemoteOf(context);
+        if (ofAddress > limits.MaxConnectionsPerIp)
+        {
+            Interlocked.Increment(ref _refusedByAddress);
+            _events.Refused(remote, $"{limits.MaxConnectionsPerIp} connections of this address are open (network.max_connections_per_ip).");
+            return null;
+        }
+
+        var areTooMany = all > limits.MostConnections;
+        if (!areTooMany && !_memory.IsFull)
+        {
+            return _shares.Admit(context);
+        }
+
+        // One client is turned away in either case: the new one, or the one that it displaces.
+        Interlocked.Increment(ref areTooMany ? ref _refusedByLimit : ref _refusedByMemory);
+        var reason = !areTooMany ? $"the {all} connections take {_memory.Used} bytes; they may take {_memory.Limit} (network.connection_memory_bytes)."
+            : all > limits.MaxConnections ? $"{limits.MaxConnections} connections are open (network.max_connections)."
+            : $"{limits.HandlesForConnections} connections are open, for which the process' limit of open files has room (LimitNOFILE of systemd, ulimit -n).";
+        if (_shares.TryDisplace(context) is not var (admission, displaced))
+        {
+            _events.Refused(remote, reason);
+            return null;
+        }
+
+        _events.Displaced(RemoteOf(displaced), remote, reason);
+        displaced.Abort(new ConnectionAbortedException("A client of another address needs the room."));
+        return admission;
     }
 
     internal static IPEndPoint RemoteOf(ConnectionContext context) => context.RemoteEndPoint as IPEndPoint ?? new IPEndPoint(IPAddress.None, 0);

@@ -107,6 +107,7 @@ internal sealed class BrokerHost : IRunningBroker
             ConnectionLimit = limits.MostConnections,
             IsConnectionLimitOfFiles = limits.IsBoundByHandles,
             ConnectionsLackMemory = _broker.ConnectionsLackMemory,
+            CanAdmitNewAddress = _broker.CanAdmitNewAddress,
             Anonymous = _anonymous,
         };
     }

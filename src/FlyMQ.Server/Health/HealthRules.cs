@@ -28,7 +28,7 @@ internal static class HealthRules
 
         var helpedByRestart = facts.Phase == HealthPhase.Failed || ageMs > limits.StaleAfterMs ? process : HelpedByRestart(journal, facts) ?? settler ?? metadata;
         var unready = process ?? recovery ?? HelpedByRestart(journal, facts) ?? settler ?? metadata ?? SilentDiskProblem(facts, limits) ?? cluster
-            ?? OfAllGroups(groups, facts) ?? connections ?? canary;
+            ?? OfAllGroups(groups, facts) ?? (connections is { Severe: true } ? connections : null) ?? canary;
         return new HealthVerdict(
             helpedByRestart,
             unready,
@@ -151,7 +151,13 @@ internal static class HealthRules
     private static Problem? OfAllGroups(Problem? groups, HealthFacts facts) =>
         facts.Serving is { StorageFull: false } serving && serving.FailedGroupShards >= serving.GroupShards ? groups : null;
 
-    private static Problem? ConnectionsProblem(HealthFacts facts) => facts.Serving switch
+    private static Problem? ConnectionsProblem(HealthFacts facts) => ConnectionLimitProblem(facts) switch
+    {
+        { } full when facts.Serving!.CanAdmitNewAddress => full with { Message = $"{full.Message} One address has many of them, and other addresses can still connect.", Severe = false },
+        var problem => problem,
+    };
+
+    private static Problem? ConnectionLimitProblem(HealthFacts facts) => facts.Serving switch
     {
         { } serving when serving.Connections >= serving.ConnectionLimit => new Problem(
             "connections_at_limit",

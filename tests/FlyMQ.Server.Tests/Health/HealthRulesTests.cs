@@ -54,6 +54,7 @@ public sealed class HealthRulesTests
         new("memory is over its limit", Well with { UsedMb = 2049 }, null, null, "unhealthy"),
         new("no limit of memory is known", Well with { LimitMb = 0 }, null, null, "healthy"),
         new("all connections are taken", Well with { Serving = Serving with { Connections = 100 } }, null, "connections_at_limit", "unhealthy"),
+        new("one address has taken all connections", Well with { Serving = Serving with { Connections = 100, CanAdmitNewAddress = true } }, null, null, "degraded"),
         new("one connection is left", Well with { Serving = Serving with { Connections = 99 } }, null, null, "healthy"),
         new("connections have taken their memory", Well with { Serving = Serving with { ConnectionsLackMemory = true } }, null, "connections_at_limit", "unhealthy"),
 
