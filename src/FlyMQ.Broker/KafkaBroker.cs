@@ -145,7 +145,7 @@ public sealed class KafkaBroker : IAsyncDisposable
     /// <summary>Connections and the memory of requests, beside their limits.</summary>
     public NetworkLoad NetworkLoad => new()
     {
-        ConnectionsLimit = Limits().MostConnections,
+        ConnectionsLimit = Limits().EffectiveMaxConnections,
         RefusedByLimit = _listeners.Refused.MaxConnections,
         RefusedByAddress = _listeners.Refused.MaxConnectionsPerIp,
         RefusedByMemory = _listeners.Refused.ConnectionMemory,

@@ -51,8 +51,8 @@ public sealed record ImageLimits(int Partitions, long ConfigBytes, int ValueByte
     {
         return Refusal(before.Patterns, after.Patterns, Subscriptions.Patterns, "patterns") ?? Refusal(before.Prefixes, after.Prefixes, Subscriptions.Prefixes, "prefixes of metrics");
 
-        static (ErrorCode, string)? Refusal(int before, int after, int most, string what) => after > before && after > most
-            ? (ErrorCode.PolicyViolation, $"All client-metrics subscriptions together would have {after} {what}; accepted: at most {most}.")
+        static (ErrorCode, string)? Refusal(int before, int after, int max, string what) => after > before && after > max
+            ? (ErrorCode.PolicyViolation, $"All client-metrics subscriptions together would have {after} {what}; accepted: at most {max}.")
             : null;
     }
 

@@ -12,7 +12,7 @@ public sealed class RecentCommands
     public const int Limit = 4096;
 
     /// <summary>The items that all results together may have; the newest command is remembered whatever it has. An item with long texts counts as several.</summary>
-    public const int MostItems = 50_000;
+    public const int MaxItems = 50_000;
 
     private const int CharsOfItem = 400;
 
@@ -50,7 +50,7 @@ public sealed class RecentCommands
         var results = _results.Add(id, result);
         var order = _order.Enqueue(id);
         var items = _items + ItemsOf(result);
-        while (results.Count > Limit || (items > MostItems && results.Count > 1))
+        while (results.Count > Limit || (items > MaxItems && results.Count > 1))
         {
             order = order.Dequeue(out var oldest);
             items -= ItemsOf(results[oldest]);

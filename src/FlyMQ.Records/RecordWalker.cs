@@ -10,7 +10,7 @@ namespace FlyMQ.Records;
 /// </summary>
 public ref struct RecordWalker : IDisposable
 {
-    private const int MostBytesOfInt = 5;
+    private const int MaxVarintBytes = 5;
 
     /// <summary>Stepping over a record, or over a header, can take as long as decompressing so many bytes. A few KiB may become millions of them.</summary>
     private const int WorkOfRecord = 64, WorkOfHeader = 32;
@@ -235,7 +235,7 @@ public ref struct RecordWalker : IDisposable
         var begin = Consumed;
         var isRead = TryReadLong(out var wide);
         value = (int)wide;
-        return isRead && value == wide && Consumed - begin <= MostBytesOfInt;
+        return isRead && value == wide && Consumed - begin <= MaxVarintBytes;
     }
 
     private bool TryReadLong(out long value)

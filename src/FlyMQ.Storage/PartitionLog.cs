@@ -434,7 +434,7 @@ internal sealed class PartitionLog : IPartitionLog
         var first = State.Tail.IndexOf(from);
         int count = 0, bytes = 0;
         var next = from;
-        while (first + count < State.Tail.Count && count < TailRecords.MostBatches)
+        while (first + count < State.Tail.Count && count < TailRecords.MaxBatches)
         {
             ref readonly var batch = ref State.Tail[first + count];
             if (batch.NextOffset > upTo || ((long)bytes + batch.Length > maxBytes && !(atLeastOneBatch && count == 0)))

@@ -12,7 +12,7 @@ namespace FlyMQ.Storage;
 internal sealed class TailRecords(LogHandle handle, TailBatch[] batches, int count, int length, Offset end) : IRecordsSource
 {
     /// <summary>The most batches of one read. Each costs memory, and time under the log's lock, however small it is. A tail may have a million.</summary>
-    public const int MostBatches = 2048;
+    public const int MaxBatches = 2048;
 
     /// <summary>The bytes that are found again at one time. A slow client takes about as much before it waits again.</summary>
     private const int ReadAgainBytes = 256 << 10;

@@ -5,7 +5,7 @@ namespace FlyMQ.Storage;
 /// <summary>The memory that tails may take (<c>storage.tail_memory_bytes</c>), and the producers that wait until the settler has given some of it back. Safe to call from any thread.</summary>
 internal sealed class TailRoom
 {
-    private const long LeastWriteBackBytes = 4 << 20;
+    private const long MinWriteBackBytes = 4 << 20;
 
     /// <summary>Each write costs the same system calls, so the settler lets a log gather about this much if there is memory for it.</summary>
     private const long GatheredBytesOfLog = 128 << 10;
@@ -39,7 +39,7 @@ internal sealed class TailRoom
     /// The most bytes that the settler may have on their way to the disk. Producers wait behind them, so it is little at first, and more the nearer the tails are to their limit, where producers would wait for
     /// the settler itself.
     /// </summary>
-    public long WriteBackBytes => LeastWriteBackBytes + Math.Max(0, SurplusBytes / 16);
+    public long WriteBackBytes => MinWriteBackBytes + Math.Max(0, SurplusBytes / 16);
 
     // The bytes beyond those that the settler lets gather.
     private long SurplusBytes => _chunks.BytesOut - Volatile.Read(ref _gatheredBytes);

@@ -277,7 +277,7 @@ public class BoundsTests
         var clients = Enumerable.Range(0, 200).Select(i => scene.Client("client", $"{i}")).ToList();
         foreach (var client in clients)
         {
-            client.Protocols = [.. Enumerable.Range(0, ClassicGroup.MostProtocols).Select(i => ($"{i}", Array.Empty<byte>()))];
+            client.Protocols = [.. Enumerable.Range(0, ClassicGroup.MaxProtocols).Select(i => ($"{i}", Array.Empty<byte>()))];
             client.Join();
         }
 

@@ -254,7 +254,7 @@ public class FiguresTests
     {
         var shard = new GroupShard(new GroupOptions(), Guid.NewGuid);
         var record = Record("g", "consumer", Assignment(("orders", [7, 7]), ("payments", [1]), ("orders", [7, 8])));
-        var clientId = new string('c', AssignedPartition.MostOfClientId);
+        var clientId = new string('c', AssignedPartition.MaxClientIdLength);
         record.Value!.Members = [Member("a", clientId + "1"), Member("b", clientId + "2")];
         shard.Apply(record, Now, effects: null);
         AssignedPartition[] ofEach = [new("orders", 7, clientId, "/h"), new("orders", 8, clientId, "/h"), new("payments", 1, clientId, "/h")];
@@ -306,7 +306,7 @@ public class FiguresTests
     [Fact]
     public void Members_of_a_group_with_more_than_ten_thousand_partitions_are_not_told_apart_and_its_figures_are_whole()
     {
-        const int topics = ClassicGroup.MostAttributed / Scene.Partitions;
+        const int topics = ClassicGroup.MaxAttributed / Scene.Partitions;
         var shard = new GroupShard(new GroupOptions(), Guid.NewGuid);
         (string, int[])[] assigned = [.. Enumerable.Range(0, topics + 1).Select(i => ($"{i}", Enumerable.Range(0, Scene.Partitions).ToArray()))];
         shard.Apply(Record("most", "consumer", Assignment(assigned[..topics])), Now, effects: null);

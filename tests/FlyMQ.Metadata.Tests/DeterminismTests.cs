@@ -107,7 +107,7 @@ public sealed class DeterminismTests
             image = MetadataStateMachine.Apply(image, new DeleteTopics(some.Id(), large)).Image;
         }
 
-        Assert.InRange(image.Recent.InOrder.Sum(c => c.Result.Items.Length), large.Length, RecentCommands.MostItems);
+        Assert.InRange(image.Recent.InOrder.Sum(c => c.Result.Items.Length), large.Length, RecentCommands.MaxItems);
     }
 
     [Fact]

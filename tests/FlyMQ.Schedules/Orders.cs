@@ -12,7 +12,7 @@ namespace FlyMQ.Schedules;
 /// </summary>
 internal static class Orders
 {
-    private const int MostSteps = 5_000, StepsOfNap = 50;
+    private const int MaxSteps = 5_000, StepsOfNap = 50;
 
     /// <param name="count">Orders of an ordinary run.</param>
     /// <param name="scenario">Starts its threads and fails when something came out that must not.</param>
@@ -44,9 +44,9 @@ internal static class Orders
 
     /// <summary>Runs orders until one fails: the scenario has a fault in it.</summary>
     /// <returns>The failure.</returns>
-    public static string Find(int most, Func<Task> scenario, ITestOutputHelper output)
+    public static string Find(int max, Func<Task> scenario, ITestOutputHelper output)
     {
-        for (var order = 0; order < most; order++)
+        for (var order = 0; order < max; order++)
         {
             if (Try(order, scenario, out _) is { } failure)
             {
@@ -55,7 +55,7 @@ internal static class Orders
             }
         }
 
-        throw new Xunit.Sdk.XunitException($"The fault was not found in {most} orders.");
+        throw new Xunit.Sdk.XunitException($"The fault was not found in {max} orders.");
     }
 
     private static string? Try(int seed, Func<Task> scenario, out int steps)
@@ -67,7 +67,7 @@ internal static class Orders
             // Few switches between threads, and long pauses (Pauses): a switch costs more than all the work between two of them.
             .WithProbabilisticStrategy()
             .WithTimeoutDelay(StepsOfNap)
-            .WithMaxSchedulingSteps(MostSteps, MostSteps)
+            .WithMaxSchedulingSteps(MaxSteps, MaxSteps)
             // A machine under load must not look like a deadlock. One where every thread waits for another is found without a clock.
             .WithPotentialDeadlocksReportedAsBugs(false)
             .WithDeadlockTimeout(120_000)

@@ -9,7 +9,7 @@ namespace FlyMQ.Simulation;
 internal static class Seeds
 {
     // A single seed tells all of its story.
-    private const int MostFailures = 10, LinesOfStory = 60;
+    private const int MaxFailures = 10, LinesOfStory = 60;
 
     /// <param name="count">Seeds of an ordinary run.</param>
     /// <param name="run">One seed. It writes its story as it goes, which is printed when it fails.</param>
@@ -28,7 +28,7 @@ internal static class Seeds
             catch (Exception e)
             {
                 failures[seed] = $"FLYMQ_SEED={seed}: {e}\n{string.Join('\n', story.TakeLast(Number("FLYMQ_SEED") is null ? LinesOfStory : int.MaxValue))}";
-                if (failures.Count >= MostFailures)
+                if (failures.Count >= MaxFailures)
                 {
                     state.Stop();
                 }

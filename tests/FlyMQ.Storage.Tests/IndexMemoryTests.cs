@@ -14,7 +14,7 @@ public sealed class NothingBesideIndexMemory;
 [Collection(nameof(IndexMemoryTests))]
 public sealed class IndexMemoryTests : IDisposable
 {
-    private const int Logs = 40, BatchesOfEach = 10_000, MostBytes = 4 << 20;
+    private const int Logs = 40, BatchesOfEach = 10_000, MaxBytes = 4 << 20;
     private const long StartMs = 1_800_000_000_000;
 
     private static readonly LeaderEpoch Epoch = new(1);
@@ -38,7 +38,7 @@ public sealed class IndexMemoryTests : IDisposable
             store.SettleOnce();
         }
 
-        Assert.InRange(GC.GetTotalMemory(forceFullCollection: true) - before, long.MinValue, MostBytes);
+        Assert.InRange(GC.GetTotalMemory(forceFullCollection: true) - before, long.MinValue, MaxBytes);
         CheckRecords(store, BatchesOfEach);
         store.CheckpointOnce();
         CheckRecords(store, BatchesOfEach);
@@ -53,7 +53,7 @@ public sealed class IndexMemoryTests : IDisposable
         await using var store = Open();
         store.CheckpointOnce();
         Assert.Empty(_files.Read);
-        Assert.InRange(GC.GetTotalMemory(forceFullCollection: true) - before, long.MinValue, MostBytes);
+        Assert.InRange(GC.GetTotalMemory(forceFullCollection: true) - before, long.MinValue, MaxBytes);
         CheckRecords(store, BatchesOfEach);
     }
 
@@ -84,7 +84,7 @@ public sealed class IndexMemoryTests : IDisposable
         await using var store = Open(indexMemoryBytes: 0, config: config);
         var before = GC.GetTotalMemory(forceFullCollection: true);
         CheckRecords(store, BatchesOfEach);
-        Assert.InRange(GC.GetTotalMemory(forceFullCollection: true) - before, long.MinValue, MostBytes);
+        Assert.InRange(GC.GetTotalMemory(forceFullCollection: true) - before, long.MinValue, MaxBytes);
     }
 
     private static TopicIdPartition Id(int number) => new(new Guid("00000000-0000-4000-8000-00000000abcd"), number);

@@ -44,7 +44,7 @@ public sealed class OpenFilesTests : IDisposable
             Read(store, 3);
         }
 
-        Assert.Equal(Limit, _files.MostOpenLogs);
+        Assert.Equal(Limit, _files.MaxOpenLogs);
         Assert.Equal((0, 0), (_files.OpenLogs, _files.OpenIndexes));
     }
 
@@ -109,7 +109,7 @@ public sealed class OpenFilesTests : IDisposable
         Assert.Null(store.Failure);
         Read(store, rounds);
         // A reader may have one open beyond the limit, and closes it.
-        Assert.InRange(_files.MostOpenLogs, 2, 2 + 4);
+        Assert.InRange(_files.MaxOpenLogs, 2, 2 + 4);
         Assert.InRange(_files.OpenLogs, 0, 2);
         Assert.Empty(_files.ClosedUnflushed);
     }
@@ -214,7 +214,7 @@ public sealed class OpenFilesTests : IDisposable
     private sealed class WatchedFiles : IFiles
     {
         private readonly ConcurrentDictionary<WatchedFile, string> _open = new();
-        private int _mostOpenLogs;
+        private int _maxOpenLogs;
         private int _closed;
 
         public int MaxOpen { get; set; } = int.MaxValue;
@@ -225,7 +225,7 @@ public sealed class OpenFilesTests : IDisposable
 
         public int OpenIndexes => _open.Values.Count(p => p.EndsWith("index", StringComparison.Ordinal));
 
-        public int MostOpenLogs => _mostOpenLogs;
+        public int MaxOpenLogs => _maxOpenLogs;
 
         public int Closed => _closed;
 
@@ -292,9 +292,9 @@ public sealed class OpenFilesTests : IDisposable
 
         private void InterlockedMax(int open)
         {
-            for (var most = _mostOpenLogs; open > most; most = _mostOpenLogs)
+            for (var max = _maxOpenLogs; open > max; max = _maxOpenLogs)
             {
-                Interlocked.CompareExchange(ref _mostOpenLogs, open, most);
+                Interlocked.CompareExchange(ref _maxOpenLogs, open, max);
             }
         }
 

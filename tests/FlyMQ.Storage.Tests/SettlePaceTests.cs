@@ -38,7 +38,7 @@ public sealed class SettlePaceTests
             _pace.Spend(Piece);
         }
 
-        Assert.InRange(settled, SettlePace.MostCredit, SettlePace.MostCredit + (2 * Piece));
+        Assert.InRange(settled, SettlePace.MaxCredit, SettlePace.MaxCredit + (2 * Piece));
     }
 
     [Theory]
@@ -52,7 +52,7 @@ public sealed class SettlePaceTests
             _pace.Spend(4096);
         }
 
-        Assert.InRange(_pace.Sleeps, 1, 8 * SettlePace.MostSleeps);
+        Assert.InRange(_pace.Sleeps, 1, 8 * SettlePace.MaxSleeps);
     }
 
     [Theory]

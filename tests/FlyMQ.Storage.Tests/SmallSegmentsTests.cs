@@ -7,7 +7,7 @@ namespace FlyMQ.Storage.Tests;
 /// <summary>Records that are weeks apart begin a segment each, and a segment is a few files.</summary>
 public sealed class SmallSegmentsTests : IDisposable
 {
-    private const int MostSegments = 50;
+    private const int MaxSegments = 50;
     private const long WeekMs = 7L * 24 * 3600 * 1000;
 
     private readonly string _folder = Directory.CreateTempSubdirectory("flymq-segments-").FullName;
@@ -46,7 +46,7 @@ public sealed class SmallSegmentsTests : IDisposable
             Append(store, greedy, week);
         }
 
-        Assert.Equal(MostSegments, greedy.SegmentCount);
+        Assert.Equal(MaxSegments, greedy.SegmentCount);
         for (var week = 0; week < 20; week++)
         {
             Append(store, modest, week);
@@ -75,9 +75,9 @@ public sealed class SmallSegmentsTests : IDisposable
         log = again.Find(log.Id)!;
         log.Config = Config;
         Append(again, log, 60);
-        Assert.Equal(MostSegments, log.SegmentCount);
+        Assert.Equal(MaxSegments, log.SegmentCount);
         Append(again, log, 61, valueBytes: Config.SegmentBytes - 200);
-        Assert.Equal(MostSegments + 1, log.SegmentCount);
+        Assert.Equal(MaxSegments + 1, log.SegmentCount);
     }
 
     private static LogConfig Config => LogConfig.Default with { SegmentMs = 1000, SegmentBytes = 20_000 };
@@ -95,5 +95,5 @@ public sealed class SmallSegmentsTests : IDisposable
     private int LogFiles() => Directory.GetFiles(_folder, "*.log", SearchOption.AllDirectories).Length;
 
     private LogStore Open() => LogStore.Open(
-        OsFiles.Instance, new LogStoreOptions { DataDir = _folder, Threads = false, MinFreeBytes = 0, SmallSegments = MostSegments }, _ => Config, TimeProvider.System, NullLogger.Instance);
+        OsFiles.Instance, new LogStoreOptions { DataDir = _folder, Threads = false, MinFreeBytes = 0, SmallSegments = MaxSegments }, _ => Config, TimeProvider.System, NullLogger.Instance);
 }

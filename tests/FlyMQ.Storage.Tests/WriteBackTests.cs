@@ -50,7 +50,7 @@ public sealed class WriteBackTests : IDisposable
         store.LogFiles.WriteBack.LimitBytes = () => Limit;
         await AppendAsync(store, batches: 500);
         store.SettleOnce();
-        Assert.InRange(files.MostUnderWay, 1, Limit + (1 << 20));
+        Assert.InRange(files.MaxUnderWay, 1, Limit + (1 << 20));
         Assert.InRange(files.UnderWay, 1, Limit);
         Assert.Null(store.Failure);
     }
@@ -64,7 +64,7 @@ public sealed class WriteBackTests : IDisposable
         store.LogFiles.WriteBack.LimitBytes = () => WriteBackWindow.CalmBytes;
         var log = await AppendAsync(store, batches: 500);
         store.SettleOnce();
-        Assert.InRange(files.MostUnderWay, 1, 2 * WriteBackWindow.CalmBytes);
+        Assert.InRange(files.MaxUnderWay, 1, 2 * WriteBackWindow.CalmBytes);
         Assert.InRange(log.SizeInBytes - files.Started.Sum(r => r.Length), 0, 64 << 10);
     }
 
@@ -247,7 +247,7 @@ public sealed class WriteBackTests : IDisposable
     {
         public long UnderWay { get; private set; }
 
-        public long MostUnderWay { get; private set; }
+        public long MaxUnderWay { get; private set; }
 
         public int Confirmed { get; private set; }
 
@@ -316,7 +316,7 @@ public sealed class WriteBackTests : IDisposable
 
                 files.Started.Add((position, length));
                 files.UnderWay += length;
-                files.MostUnderWay = Math.Max(files.MostUnderWay, files.UnderWay);
+                files.MaxUnderWay = Math.Max(files.MaxUnderWay, files.UnderWay);
                 base.StartWriteBack(position, length);
             }
 

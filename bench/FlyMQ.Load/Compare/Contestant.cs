@@ -9,7 +9,7 @@ internal sealed class Contestant(BrokerKind kind, Plan plan, string work, Cancel
     public const string LoadedCore = "0";
 
     // A longer warm-up compiles nothing more, and it would exhaust a disk that is fast only in bursts.
-    private const double MostWarmUpSeconds = 10;
+    private const double MaxWarmUpSeconds = 10;
 
     private BrokerProcess? _running;
     private int _topics;
@@ -45,7 +45,7 @@ internal sealed class Contestant(BrokerKind kind, Plan plan, string work, Cancel
     private BrokerProcess StartWarm()
     {
         _running = Another(LoadedCore);
-        var seconds = Math.Min(plan.Seconds, MostWarmUpSeconds);
+        var seconds = Math.Min(plan.Seconds, MaxWarmUpSeconds);
         var settings = On(_running, Cells.Sustained with { Partitions = 10 }) with { Seconds = seconds, WarmupSeconds = seconds / 5 };
         _running.StartUntilReady(settings, create: true);
         new Produce(settings with { Seconds = seconds * 2 }).Run();

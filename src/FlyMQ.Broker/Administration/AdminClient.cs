@@ -19,7 +19,7 @@ public sealed class AdminClient
     private const long NoNumber = 0;
 
     /// <summary>The users whose logins are remembered. A proxy with more of them logs all out and begins again.</summary>
-    private const int MostUsers = 100;
+    private const int MaxUsers = 100;
 
     private readonly Door _door;
     private readonly Authenticator _authenticator;
@@ -71,7 +71,7 @@ public sealed class AdminClient
         _client.Principal = Principal.User(user);
         if (!_logins.ContainsKey(user))
         {
-            if (_logins.Count == MostUsers)
+            if (_logins.Count == MaxUsers)
             {
                 LogOut();
             }

@@ -17,7 +17,7 @@ internal sealed class Door(Authorizer? authorizer, IAuditTrail audit)
     public static readonly Door Open = new(authorizer: null, NoAuditTrail.Instance);
 
     /// <summary>The refusals of one request that the audit trail has by name.</summary>
-    private const int MostNamedRefusals = 100;
+    private const int MaxNamedRefusals = 100;
 
     private readonly bool _isOpen = authorizer is null && audit is NoAuditTrail;
 
@@ -66,7 +66,7 @@ internal sealed class Door(Authorizer? authorizer, IAuditTrail audit)
         }
 
         // One request can name a million resources. The trail folds those beyond the bound into one line.
-        var refused = ++context.Refusals > MostNamedRefusals ? resource with { Name = RecordedAccesses.Others } : resource;
+        var refused = ++context.Refusals > MaxNamedRefusals ? resource with { Name = RecordedAccesses.Others } : resource;
         audit.Record(new AuditEvent(AuditType.AccessDenied, context.Origin, refused.ToString(), operation.ToString(), AuditResult.Denied));
     }
 }

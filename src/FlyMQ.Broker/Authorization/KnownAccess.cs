@@ -16,7 +16,7 @@ namespace FlyMQ.Broker.Authorization;
 internal sealed class KnownAccess(ConnectionMemory? memory)
 {
     /// <summary>The resources that are remembered. Decisions about others are made each time.</summary>
-    private const int Most = 1000;
+    private const int Max = 1000;
 
     /// <summary>Longer names are not remembered. No topic has one.</summary>
     private const int LongestName = 249;
@@ -51,7 +51,7 @@ internal sealed class KnownAccess(ConnectionMemory? memory)
         }
 
         // A client may ask for thousands of resources that do not exist.
-        if (isKept && _decisions.Count < Most && resource.Name.Length <= LongestName && memory is not { HasPlenty: false })
+        if (isKept && _decisions.Count < Max && resource.Name.Length <= LongestName && memory is not { HasPlenty: false })
         {
             CountDecisions(BytesOfDecision + (sizeof(char) * resource.Name.Length));
             return ref CollectionsMarshal.GetValueRefOrAddDefault(_decisions, resource, out _);

@@ -6,8 +6,8 @@ namespace FlyMQ.Broker.Coordinators;
 /// Offsets from which members of groups began to fetch. A group that has not committed would begin there, and only its clients know whether that is the first record or the end
 /// (<c>auto.offset.reset</c>). An offset stays when the members leave, until the group or the topic is gone. Safe to call from any thread.
 /// </summary>
-/// <param name="most">How many offsets are remembered: some 50 MB. A group, and each of its topics, takes the memory of <see cref="OffsetsOfTable"/> further ones.</param>
-internal sealed class FetchStarts(int most = 500_000)
+/// <param name="max">How many offsets are remembered: some 50 MB. A group, and each of its topics, takes the memory of <see cref="OffsetsOfTable"/> further ones.</param>
+internal sealed class FetchStarts(int max = 500_000)
 {
     public const int OffsetsOfTable = 4;
 
@@ -32,7 +32,7 @@ internal sealed class FetchStarts(int most = 500_000)
             if (offsets?.ContainsKey(id.Partition) != true)
             {
                 var tables = _starts.Groups + _starts.Pairs + (_starts.Of(group) is null ? 1 : 0) + (offsets is null ? 1 : 0);
-                if (_offsets + 1 + (tables * OffsetsOfTable) > most)
+                if (_offsets + 1 + (tables * OffsetsOfTable) > max)
                 {
                     return;
                 }

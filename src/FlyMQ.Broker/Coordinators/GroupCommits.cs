@@ -6,8 +6,8 @@ namespace FlyMQ.Broker.Coordinators;
 /// How often each group has committed offsets of each topic since this process started: one for each request and topic. Topics are told by id, so that one
 /// that is created again starts at zero; a group's numbers leave with it. Safe to call from any thread.
 /// </summary>
-/// <param name="most">How many pairs of a group and a topic are told apart. A group's commits of further topics are counted together, under the empty id.</param>
-internal sealed class GroupCommits(int most = 200_000)
+/// <param name="max">How many pairs of a group and a topic are told apart. A group's commits of further topics are counted together, under the empty id.</param>
+internal sealed class GroupCommits(int max = 200_000)
 {
     private readonly Lock _gate = new();
     private readonly GroupTopicTable<StrongBox<long>> _commits = new();
@@ -16,7 +16,7 @@ internal sealed class GroupCommits(int most = 200_000)
     {
         lock (_gate)
         {
-            (_commits.Find(group, topicId) ?? _commits.GetOrAdd(group, _commits.Pairs < most ? topicId : Guid.Empty)).Value++;
+            (_commits.Find(group, topicId) ?? _commits.GetOrAdd(group, _commits.Pairs < max ? topicId : Guid.Empty)).Value++;
         }
     }
 

@@ -6,8 +6,8 @@ namespace FlyMQ.Broker.Coordinators;
 /// How many records were deleted since this process started before a group had read them. Only partitions that have lost some take room. A group's numbers leave with it, and a
 /// topic's with the topic. Safe to call from any thread.
 /// </summary>
-/// <param name="most">How many partitions of groups are told apart. Losses in others are counted together, by group, under the default id.</param>
-internal sealed class GroupLosses(int most = 200_000)
+/// <param name="max">How many partitions of groups are told apart. Losses in others are counted together, by group, under the default id.</param>
+internal sealed class GroupLosses(int max = 200_000)
 {
     private readonly Lock _gate = new();
     private readonly GroupTopicTable<Dictionary<int, long>> _lost = new();
@@ -17,7 +17,7 @@ internal sealed class GroupLosses(int most = 200_000)
     {
         lock (_gate)
         {
-            if (_count >= most && _lost.Find(group, partition.TopicId)?.ContainsKey(partition.Partition) != true)
+            if (_count >= max && _lost.Find(group, partition.TopicId)?.ContainsKey(partition.Partition) != true)
             {
                 partition = default;
             }

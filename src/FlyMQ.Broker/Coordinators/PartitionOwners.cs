@@ -12,13 +12,13 @@ namespace FlyMQ.Broker.Coordinators;
 internal sealed class PartitionOwners : IConsumptionAttribution
 {
     /// <summary>The most owners of a partition that are told apart. Each change copies them.</summary>
-    private const int MostOwners = 1000;
+    private const int MaxOwners = 1000;
 
     /// <summary>The most groups with one client id that are told apart by their connections. The work of a fetch grows with the square of it.</summary>
-    private const int MostNamesakes = 8;
+    private const int MaxNamesakes = 8;
 
     /// <summary>The most owners that a fetch looks through for one partition. If more have its client id and host, it is counted for none of them.</summary>
-    private const int MostCompared = 32;
+    private const int MaxCompared = 32;
 
     private readonly Lock _changing = new();
     private readonly ConcurrentDictionary<(string Topic, int Partition), Owners> _owners = new();
@@ -35,7 +35,7 @@ internal sealed class PartitionOwners : IConsumptionAttribution
         }
 
         var candidates = owners.CandidatesFor(clientId, clientHost);
-        if (owners.Others > 0 || candidates.Length > MostCompared)
+        if (owners.Others > 0 || candidates.Length > MaxCompared)
         {
             return FetchOwner.Nobody(UnattributedReason.SeveralGroups);
         }
@@ -73,7 +73,7 @@ internal sealed class PartitionOwners : IConsumptionAttribution
         }
 
         var candidates = owners.CandidatesFor(clientId, clientHost);
-        if (candidates.Length > MostCompared && candidates[^1].HasFetched)
+        if (candidates.Length > MaxCompared && candidates[^1].HasFetched)
         {
             // The last candidate is the newest. If it has fetched, an earlier call has marked all the others.
             return;
@@ -84,7 +84,7 @@ internal sealed class PartitionOwners : IConsumptionAttribution
             Conclude(candidates, clientId, clientHost, client);
         }
 
-        var own = candidates.Length > MostCompared ? null : OwnerFor(candidates, clientId, clientHost, client);
+        var own = candidates.Length > MaxCompared ? null : OwnerFor(candidates, clientId, clientHost, client);
         own?.IsReadBy(client);
         foreach (var owner in candidates)
         {
@@ -111,7 +111,7 @@ internal sealed class PartitionOwners : IConsumptionAttribution
             {
                 var owners = _owners.GetValueOrDefault(partition.Key) ?? new Owners([], 0);
                 Owner[] added = [.. partition.Select(one => new Owner(group, label, one.ClientId, one.ClientHost))];
-                var room = Math.Min(added.Length, MostOwners - owners.Known.Length);
+                var room = Math.Min(added.Length, MaxOwners - owners.Known.Length);
                 _owners[partition.Key] = new Owners(room == 0 ? owners.Known : Merged(owners.Known, added[..room]), owners.Others + added.Length - room);
                 (partitions ??= []).AddRange(Enumerable.Repeat(partition.Key, added.Length));
             }
@@ -146,7 +146,7 @@ internal sealed class PartitionOwners : IConsumptionAttribution
             if (owner.Is(clientId, clientHost))
             {
                 (possible, last.Possible) = (possible + 1, owner);
-                if (possible > MostNamesakes)
+                if (possible > MaxNamesakes)
                 {
                     return;
                 }
@@ -247,7 +247,7 @@ internal sealed class PartitionOwners : IConsumptionAttribution
         /// <summary>The owners with a client's id and host, and maybe some others. A fetch has hundreds of partitions, and runs on the thread of the sockets.</summary>
         public ReadOnlySpan<Owner> CandidatesFor(string? clientId, string clientHost)
         {
-            if (Known.Length <= MostNamesakes)
+            if (Known.Length <= MaxNamesakes)
             {
                 return Known;
             }
@@ -300,6 +300,6 @@ internal sealed class PartitionOwners : IConsumptionAttribution
         /// <summary>A hash of a client's id and host. Its seed is random, so clients cannot choose it.</summary>
         public static int KeyOf(string? id, string host) => HashCode.Combine(string.GetHashCode(Compared(id)), host);
 
-        private static ReadOnlySpan<char> Compared(ReadOnlySpan<char> id) => id[..Math.Min(id.Length, AssignedPartition.MostOfClientId)];
+        private static ReadOnlySpan<char> Compared(ReadOnlySpan<char> id) => id[..Math.Min(id.Length, AssignedPartition.MaxClientIdLength)];
     }
 }

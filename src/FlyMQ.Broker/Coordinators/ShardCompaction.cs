@@ -16,7 +16,7 @@ namespace FlyMQ.Broker.Coordinators;
 internal sealed class ShardCompaction(ShardLog log, CoordinatorEvents events)
 {
     /// <summary>How many times larger than its shard's records a log may be, and how large at least. It is loaded in less than a second then.</summary>
-    private const int Excess = 4, LeastBytes = 32 << 20;
+    private const int Excess = 4, MinBytes = 32 << 20;
 
     /// <summary>The bytes that are appended at once: half a millisecond's work, about.</summary>
     private const int PieceBytes = 64 << 10;
@@ -28,7 +28,7 @@ internal sealed class ShardCompaction(ShardLog log, CoordinatorEvents events)
     private readonly Queue<CoordinatorRecord> _records = new();
     private Task<ErrorCode> _deletion = Task.FromResult(ErrorCode.None);
     private State _state;
-    private long _nextAtBytes = LeastBytes;
+    private long _nextAtBytes = MinBytes;
 
     private enum State
     {
@@ -93,7 +93,7 @@ internal sealed class ShardCompaction(ShardLog log, CoordinatorEvents events)
         }
 
         Reset();
-        _nextAtBytes = LeastBytes;
+        _nextAtBytes = MinBytes;
     }
 
     private void Begin(ICoordinatorShard shard)
@@ -196,7 +196,7 @@ internal sealed class ShardCompaction(ShardLog log, CoordinatorEvents events)
 
         Reset();
         // Whatever the reason was: not again before the log has grown.
-        _nextAtBytes = log.Bytes + LeastBytes;
+        _nextAtBytes = log.Bytes + MinBytes;
         return Progress.None;
     }
 

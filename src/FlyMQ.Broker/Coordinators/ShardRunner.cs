@@ -21,7 +21,7 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
     private const int QueueLength = 10_000;
 
     /// <summary>The requests that may wait for their turns before the owner leaves others in the queue. <see cref="Asked"/> keeps those of one address below it.</summary>
-    private const int MostWaiting = 100_000;
+    private const int MaxWaiting = 100_000;
 
     /// <summary>How often the owner looks for deadlines while a group that is due has requests before it.</summary>
     private const int DuePauseMs = 10;
@@ -239,7 +239,7 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
     /// <summary>Has all requests of the queue wait for their groups' turns.</summary>
     private void TakeIn()
     {
-        while (_turns.Count < MostWaiting && _queue.Reader.TryRead(out var work))
+        while (_turns.Count < MaxWaiting && _queue.Reader.TryRead(out var work))
         {
             _turns.Add(work, IsAwaited(work));
             if (_turns.Count >= _dropsAt)

@@ -19,7 +19,7 @@ internal abstract class ApiRoute(ApiDescription api, TimeProvider time)
     public virtual bool IsPipelined => false;
 
     /// <inheritdoc cref="IPipelinedApiHandler{TRequest,TResponse}.AnswerBytes"/>
-    public virtual long AnswerBytes(ref WireReader body, short version, long most) => 0;
+    public virtual long AnswerBytes(ref WireReader body, short version, long max) => 0;
 
     /// <summary>Decodes the body and starts the handler.</summary>
     /// <exception cref="MalformedMessageException">At once: the bytes are not this request.</exception>
@@ -75,7 +75,7 @@ internal sealed class PipelinedRoute<TRequest, TResponse>(IPipelinedApiHandler<T
 {
     public override bool IsPipelined => true;
 
-    public override long AnswerBytes(ref WireReader body, short version, long most) => handler.AnswerBytes(ref body, version, most);
+    public override long AnswerBytes(ref WireReader body, short version, long max) => handler.AnswerBytes(ref body, version, max);
 
     public override ValueTask<StartedRequest> StartAsync(ref WireReader reader, RequestContext context)
         => handler.StartAsync(Decode<TRequest, TResponse>(ref reader, context), context);

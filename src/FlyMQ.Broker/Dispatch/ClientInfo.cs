@@ -13,7 +13,7 @@ namespace FlyMQ.Broker.Dispatch;
 public sealed class ClientInfo(long connectionId, string listener, IPEndPoint remote)
 {
     /// <summary>The most characters of a name. Kafka does not say how long it may be, and this is kept for each connection and for requests that were slow.</summary>
-    internal const int MostOfName = 128;
+    internal const int MaxNameLength = 128;
 
     public long ConnectionId { get; } = connectionId;
 
@@ -31,7 +31,7 @@ public sealed class ClientInfo(long connectionId, string listener, IPEndPoint re
     /// <summary>As Kafka writes hosts of group members: a slash before the address.</summary>
     public string Host { get; } = "/" + (remote.Address.IsIPv4MappedToIPv6 ? remote.Address.MapToIPv4() : remote.Address);
 
-    /// <summary>At most <see cref="MostOfName"/> characters of it.</summary>
+    /// <summary>At most <see cref="MaxNameLength"/> characters of it.</summary>
     public string SoftwareName { get; set => field = Kept(value); } = "unknown";
 
     /// <inheritdoc cref="SoftwareName"/>
@@ -69,5 +69,5 @@ public sealed class ClientInfo(long connectionId, string listener, IPEndPoint re
     /// <summary>The client as the audit trail names it.</summary>
     public AuditOrigin Origin(string? clientId) => new(Principal.Name, Host[1..], clientId, Listener);
 
-    private static string Kept(string told) => told.Length > MostOfName ? told[..MostOfName] : told;
+    private static string Kept(string told) => told.Length > MaxNameLength ? told[..MaxNameLength] : told;
 }

@@ -21,8 +21,8 @@ public interface IPipelinedApiHandler<TRequest, TResponse>
     /// <summary>Estimates the memory of a request's answer. A connection may hold only so much in all answers that its client has not read.</summary>
     /// <param name="body">The fields of the request. They may break off anywhere, because the rest has not arrived yet.</param>
     /// <param name="version">The version of the request.</param>
-    /// <param name="most">The estimate may end above it.</param>
-    long AnswerBytes(ref WireReader body, short version, long most);
+    /// <param name="max">The estimate may end above it.</param>
+    long AnswerBytes(ref WireReader body, short version, long max);
 }
 
 /// <summary>A request that has started, and its answer.</summary>

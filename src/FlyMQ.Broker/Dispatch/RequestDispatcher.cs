@@ -18,8 +18,8 @@ internal sealed class RequestDispatcher(ApiRegistry apis, Door door, TimeProvide
 
     /// <summary>Estimates the memory of the answer to a request that may be started while others before it wait for their answers. Null for other requests.</summary>
     /// <param name="frame">Without its size. It may break off after the API's key, because the rest has not arrived yet.</param>
-    /// <param name="most">The estimate may end above it.</param>
-    public long? AnswerBytes(in ReadOnlySequence<byte> frame, long most)
+    /// <param name="max">The estimate may end above it.</param>
+    public long? AnswerBytes(in ReadOnlySequence<byte> frame, long max)
     {
         if (apis.Find(KeyOf(frame)) is not { IsPipelined: true } route)
         {
@@ -40,7 +40,7 @@ internal sealed class RequestDispatcher(ApiRegistry apis, Door door, TimeProvide
             }
 
             // The client's id is kept until the request is answered, or the beginning of a very long one.
-            return (sizeof(char) * clientId) + route.AnswerBytes(ref reader, version, most);
+            return (sizeof(char) * clientId) + route.AnswerBytes(ref reader, version, max);
         }
         catch (MalformedMessageException)
         {

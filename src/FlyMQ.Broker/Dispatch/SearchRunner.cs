@@ -10,7 +10,7 @@ namespace FlyMQ.Broker.Dispatch;
 /// </remarks>
 internal sealed class SearchRunner(HeavyWork heavy, RequestContext context) : IDisposable
 {
-    private static readonly TimeSpan MostInTurn = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxTimeInTurn = TimeSpan.FromSeconds(5);
 
     private readonly long _began = context.Clock.GetTimestamp();
     private KeptPlace? _place;
@@ -23,7 +23,7 @@ internal sealed class SearchRunner(HeavyWork heavy, RequestContext context) : ID
             // HeavyWork notices a disconnect only while it waits.
             context.Aborted.ThrowIfCancellationRequested();
             var taken = context.TryEndTurn() ? await heavy.WaitToSearchAsync(context.Client, context.Aborted).ConfigureAwait(false)
-                : _place is null || context.Clock.GetElapsedTime(_began) <= MostInTurn ? heavy.TryToSearch()
+                : _place is null || context.Clock.GetElapsedTime(_began) <= MaxTimeInTurn ? heavy.TryToSearch()
                 : null;
             if (taken is not { } place)
             {

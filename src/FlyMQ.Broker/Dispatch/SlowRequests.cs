@@ -13,7 +13,7 @@ public sealed class SlowRequests(TimeProvider time)
     public const int PerWindow = 20, Windows = 15;
 
     /// <summary>Client ids are as long as clients like; this much of one is kept.</summary>
-    private const int MostOfClientId = 256;
+    private const int MaxClientIdLength = 256;
 
     public static readonly TimeSpan Window = TimeSpan.FromMinutes(1);
 
@@ -110,7 +110,7 @@ public sealed class SlowRequests(TimeProvider time)
         Bytes = request.Bytes,
         Took = took,
         Times = request.Times,
-        ClientId = request.ClientId is { Length: > MostOfClientId } id ? id[..MostOfClientId] : request.ClientId,
+        ClientId = request.ClientId is { Length: > MaxClientIdLength } id ? id[..MaxClientIdLength] : request.ClientId,
         ClientAddress = request.Client.Remote.ToString(),
         ClientSoftware = $"{request.Client.SoftwareName} {request.Client.SoftwareVersion}",
         Connection = request.Client.ConnectionId,

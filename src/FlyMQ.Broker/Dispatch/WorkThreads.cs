@@ -7,8 +7,8 @@ namespace FlyMQ.Broker.Dispatch;
 /// Threads begin when they are needed, and end when they are idle. Each connection has at most one place in the queue. Safe to call from any thread.
 /// </summary>
 /// <param name="name">The name of the threads.</param>
-/// <param name="mostThreads">The most requests that are worked on at a time.</param>
-internal sealed class WorkThreads(string name, int mostThreads)
+/// <param name="maxThreads">The most requests that are worked on at a time.</param>
+internal sealed class WorkThreads(string name, int maxThreads)
 {
     private static readonly TimeSpan LongestIdle = TimeSpan.FromSeconds(20);
 
@@ -27,7 +27,7 @@ internal sealed class WorkThreads(string name, int mostThreads)
     /// <summary>The threads of requests that have a place among the <see cref="HeavyWork"/>. There are more threads than places, so such a request does not wait again.</summary>
     public static WorkThreads Heavy { get; } = new("flymq-heavy", Math.Max(16, Environment.ProcessorCount));
 
-    public int MostThreads => mostThreads;
+    public int MaxThreads => maxThreads;
 
     /// <summary>True on one of these threads.</summary>
     public bool IsCurrent => _ofThread == this;
@@ -41,7 +41,7 @@ internal sealed class WorkThreads(string name, int mostThreads)
         lock (_gate)
         {
             _waiting.Enqueue(continuation);
-            if (_waiting.Count <= _idle || _threads == mostThreads)
+            if (_waiting.Count <= _idle || _threads == maxThreads)
             {
                 Monitor.Pulse(_gate);
                 return;

@@ -18,16 +18,16 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
     private const short BatchesSince = 4, TopicIdsSince = 13;
 
     /// <summary>The maximum number of unknown partitions in a fetch that waits. With more, the fetch is answered at once, because their names would stay in memory.</summary>
-    private const int MostMissing = 1000;
+    private const int MaxMissing = 1000;
 
     /// <summary>An answer with so many batches of the tails is full, however few bytes they have.</summary>
-    private const int MostHeldBatches = 16_384;
+    private const int MaxHeldBatches = 16_384;
 
     /// <summary>A fetch looks this often whether its client may still wait.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
 
     private readonly Slot[] _slots = new Slot[fetch.Partitions.Count];
-    private readonly int _maxBytes = Math.Clamp(request.MaxBytes, 0, Math.Min(services.Limits.MaxBytes, IsOfReplica(request) ? int.MaxValue : context.Quotas.MostFetchBytes(context)));
+    private readonly int _maxBytes = Math.Clamp(request.MaxBytes, 0, Math.Min(services.Limits.MaxBytes, IsOfReplica(request) ? int.MaxValue : context.Quotas.MaxFetchBytes(context)));
     private readonly int _places = fetch.Partitions.Sum(static p => p.Key.Places) + FetchKey.PlacesOf(context.ClientId ?? "");
     private readonly long _began = services.Time.GetTimestamp();
     private FetchTrace? _trace = tracing?.Fetch(context, fetch.Partitions.Count);
@@ -68,7 +68,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
         }
 
         // Without the cap, a fetch that is larger than the limit could never read, even when alone.
-        using var queued = services.Reading.TryEnter(context.Client.Network, Math.Min(_places, services.Reading.MostOfOne));
+        using var queued = services.Reading.TryEnter(context.Client.Network, Math.Min(_places, services.Reading.MaxPerFetch));
         if (queued is null)
         {
             return false;
@@ -314,7 +314,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
             // As in Kafka, a fetch waits for its other partitions. Otherwise a consumer of a deleted topic would ask again at once until it has new metadata.
             // A partition that disappears during the wait ends it.
             _missing += key.Places;
-            _mustAnswerNow |= slot.Seen is not null || _missing > MostMissing;
+            _mustAnswerNow |= slot.Seen is not null || _missing > MaxMissing;
             return;
         }
 
@@ -322,7 +322,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
         var readingSince = tracing?.Time.GetTimestamp() ?? 0;
         // Taken before the read: records that arrive in between may count twice, which wakes the fetch early. Taken after it, they could be missed.
         slot.Seen = partition.View;
-        var maxBytes = _heldBatches >= MostHeldBatches ? 0 : Math.Max(0, Math.Min(asked.PartitionMaxBytes, _maxBytes - _bytes));
+        var maxBytes = _heldBatches >= MaxHeldBatches ? 0 : Math.Max(0, Math.Min(asked.PartitionMaxBytes, _maxBytes - _bytes));
         var read = partition.Read(new PartitionReadRequest(
             new Offset(asked.FetchOffset),
             maxBytes,
@@ -341,7 +341,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
         Fill(answer, read);
         Count(ref slot, read, new Offset(asked.FetchOffset), maxBytes);
         _heldBatches += read.Records?.HeldBatches ?? 0;
-        _mustAnswerNow |= read.Error != ErrorCode.None || read.Diverging is not null || _heldBatches >= MostHeldBatches;
+        _mustAnswerNow |= read.Error != ErrorCode.None || read.Diverging is not null || _heldBatches >= MaxHeldBatches;
     }
 
     /// <summary>A partition that has more than the answer may hold counts as full, as in Kafka: waiting would not make it give more.</summary>

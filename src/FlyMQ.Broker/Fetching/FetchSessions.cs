@@ -15,7 +15,7 @@ internal sealed class FetchSessions(int places, TimeProvider time, Random ids)
     /// The most partitions that all sessions remember together, some hundred bytes each. Sessions outlive their connections, and a client may name partitions that do not
     /// exist. A partition with an impossibly long name takes several places.
     /// </summary>
-    internal const int MostPartitions = 200_000;
+    internal const int MaxPartitions = 200_000;
 
     /// <summary>About as many partitions as a fetch without a turn can name. A fetch of a few bytes reads all that its session has.</summary>
     internal const int SmallSession = 1024;
@@ -55,7 +55,7 @@ internal sealed class FetchSessions(int places, TimeProvider time, Random ids)
             return FetchContext.Failed(ErrorCode.FetchSessionIdNotFound);
         }
 
-        if (request.Topics.Sum(static t => t.Partitions.Count) + request.ForgottenTopicsData.Sum(static t => t.Partitions.Count) > MostPartitions)
+        if (request.Topics.Sum(static t => t.Partitions.Count) + request.ForgottenTopicsData.Sum(static t => t.Partitions.Count) > MaxPartitions)
         {
             // The update would hold the session's lock for long, and another connection may wait for it on the thread of the sockets.
             End(session.Id);
@@ -112,7 +112,7 @@ internal sealed class FetchSessions(int places, TimeProvider time, Random ids)
         var all = Named(request);
         var wanted = all.Sum(p => (long)p.Key.Places);
         // Every fetch needs the lock, so the session is filled before it is taken.
-        var session = request.SessionEpoch == InitialEpoch && wanted <= MostPartitions ? new FetchSession(usesTopicIds) { LastUsed = time.GetTimestamp() } : null;
+        var session = request.SessionEpoch == InitialEpoch && wanted <= MaxPartitions ? new FetchSession(usesTopicIds) { LastUsed = time.GetTimestamp() } : null;
         session?.Update(request);
         End(request.SessionId);
         if (session is not null && !TryAdd(session))
@@ -166,7 +166,7 @@ internal sealed class FetchSessions(int places, TimeProvider time, Random ids)
     {
         lock (_lock)
         {
-            return PlacesTaken > MostPartitions;
+            return PlacesTaken > MaxPartitions;
         }
     }
 
@@ -179,7 +179,7 @@ internal sealed class FetchSessions(int places, TimeProvider time, Random ids)
             FetchSession? oldest;
             lock (_lock)
             {
-                if (_sessions.Count < places && PlacesTaken + session.Places <= MostPartitions)
+                if (_sessions.Count < places && PlacesTaken + session.Places <= MaxPartitions)
                 {
                     session.Id = NewId();
                     _sessions.Add(session.Id, session);

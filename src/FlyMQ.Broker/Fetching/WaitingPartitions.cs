@@ -12,28 +12,28 @@ namespace FlyMQ.Broker.Fetching;
 /// The clients of an address may hold as many places as are free. So one address takes half of them, two take a third each, and there are always some for the next one. Places are never
 /// promised for longer than a few seconds: when more addresses come, those that hold more than is free have to ask again.
 /// </remarks>
-/// <param name="most">The most partitions of each of the two kinds.</param>
+/// <param name="max">The most partitions of each of the two kinds.</param>
 /// <param name="memory">Is told what the partitions take.</param>
-internal sealed class WaitingPartitions(int most, ConnectionMemory memory)
+internal sealed class WaitingPartitions(int max, ConnectionMemory memory)
 {
     /// <summary>About the memory of a partition in a waiting fetch.</summary>
     private const int BytesOfPartition = 400;
 
-    private const int AlwaysAllowed = 50, AllowedWhenFull = 5, Ordinary = 1000, MostPartitions = 500_000;
+    private const int AlwaysAllowed = 50, AllowedWhenFull = 5, Ordinary = 1000, MaxPartitions = 500_000;
 
-    private readonly Places _ordinary = new(most), _wide = new(most);
+    private readonly Places _ordinary = new(max), _wide = new(max);
 
     /// <summary>Each kind may take an eighth of the connections' memory.</summary>
     public WaitingPartitions(ConnectionMemory memory)
-        : this((int)Math.Min(MostPartitions, memory.Limit / 8 / BytesOfPartition), memory)
+        : this((int)Math.Min(MaxPartitions, memory.Limit / 8 / BytesOfPartition), memory)
     {
     }
 
     /// <summary>The most places that one fetch can get.</summary>
-    public int MostOfOne => most / 2;
+    public int MaxPerFetch => max / 2;
 
     /// <summary>Another count, for another kind of wait.</summary>
-    public WaitingPartitions WithSameLimits() => new(most, memory);
+    public WaitingPartitions WithSameLimits() => new(max, memory);
 
     /// <summary>Asks for the places of a fetch that is about to wait. Dispose the result when it no longer waits.</summary>
     /// <returns>Null when there is no room.</returns>
@@ -62,11 +62,11 @@ internal sealed class WaitingPartitions(int most, ConnectionMemory memory)
         }
     }
 
-    internal sealed class Places(int most)
+    internal sealed class Places(int max)
     {
         private readonly Lock _lock = new();
         private readonly Dictionary<IPAddress, int> _taken = [];
-        private int _free = most;
+        private int _free = max;
 
         public bool TryTake(IPAddress client, int count)
         {

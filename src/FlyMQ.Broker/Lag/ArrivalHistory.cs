@@ -8,7 +8,7 @@ namespace FlyMQ.Broker.Lag;
 /// </summary>
 internal sealed class ArrivalHistory
 {
-    public const int MostSpans = 32;
+    public const int MaxSpans = 32;
 
     /// <summary>A span's own length counts by this fraction. Otherwise many small changes in one direction would add up in one span.</summary>
     private const double WeightOfLength = 1.0 / 16;
@@ -30,7 +30,7 @@ internal sealed class ArrivalHistory
     public void Add(ArrivalSpan span)
     {
         SetBackTo(span.FirstMs);
-        if (_spans.Count == MostSpans)
+        if (_spans.Count == MaxSpans)
         {
             JoinTwo(span.LastMs);
         }
@@ -94,7 +94,7 @@ internal sealed class ArrivalHistory
     private void JoinTwo(long nowMs)
     {
         var spans = CollectionsMarshal.AsSpan(_spans);
-        var (best, least, start) = (0, double.MaxValue, Start);
+        var (best, min, start) = (0, double.MaxValue, Start);
         for (var i = 0; i + 1 < spans.Length; start = spans[i++].End)
         {
             var (older, newer) = (spans[i], spans[i + 1]);
@@ -102,9 +102,9 @@ internal sealed class ArrivalHistory
             // The times change most where the two meet.
             var changeMs = Math.Max(Math.Abs(Between(start, joined, older.End - 1) - older.LastMs), Math.Abs(Between(start, joined, older.End) - newer.FirstMs));
             var cost = (changeMs + (WeightOfLength * (joined.LastMs - joined.FirstMs))) / (nowMs - newer.FirstMs + 1);
-            if (cost < least)
+            if (cost < min)
             {
-                (best, least) = (i, cost);
+                (best, min) = (i, cost);
             }
         }
 

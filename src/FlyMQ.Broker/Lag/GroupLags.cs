@@ -23,13 +23,13 @@ internal sealed class GroupLags : IAsyncDisposable
     public static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(50);
 
     /// <summary>The most positions that are remembered: some 70 MB. Clients decide in how many partitions groups lag.</summary>
-    public const int MostPositions = 200_000;
+    public const int MaxPositions = 200_000;
 
     private readonly PartitionSet _partitions;
     private readonly FetchStarts _starts;
     private readonly Arrivals _arrivals;
     private readonly GroupCounters? _others;
-    private readonly int _most;
+    private readonly int _max;
     private readonly TimeProvider _time;
     private readonly Func<IPartitionLog, Offset, BatchPlace?> _readFiles;
     private readonly LagEvents _events;
@@ -47,16 +47,16 @@ internal sealed class GroupLags : IAsyncDisposable
     /// <param name="events">Log lines.</param>
     /// <param name="readFiles">Looks into files; by default those of the log.</param>
     /// <param name="others">The shared counters of the groups that are counted together.</param>
-    /// <param name="most">The most positions that are remembered.</param>
+    /// <param name="max">The most positions that are remembered.</param>
     public GroupLags(
         PartitionSet partitions, FetchStarts starts, Arrivals arrivals, TimeProvider time, LagEvents events, Func<IPartitionLog, Offset, BatchPlace?>? readFiles = null,
-        GroupCounters? others = null, int most = MostPositions)
+        GroupCounters? others = null, int max = MaxPositions)
     {
         _partitions = partitions;
         _starts = starts;
         _arrivals = arrivals;
         _others = others;
-        _most = most;
+        _max = max;
         _time = time;
         _events = events;
         _readFiles = readFiles ?? (static (log, offset) => log.Locate(offset, mayReadFiles: true));
@@ -168,7 +168,7 @@ internal sealed class GroupLags : IAsyncDisposable
         ofGroup ??= [];
         if (!ofGroup.TryGetValue(partition.Id, out var position))
         {
-            if (_known >= _most)
+            if (_known >= _max)
             {
                 return null;
             }

@@ -12,16 +12,16 @@ namespace FlyMQ.Broker.Lag;
 /// Finds the places from which groups would go on, for one look at all of them. These are the committed offsets. A partition without one counts if the group has committed another one of the
 /// topic, or if it is assigned to a member. There the group would begin where its members began to fetch, or at the log's start if the broker has not seen that.
 /// </summary>
-/// <param name="most">
+/// <param name="max">
 /// How many partitions without an offset are looked at. A client that commits one offset in each of a thousand groups must not make a scrape look at ten million partitions.
 /// </param>
-internal sealed class GroupPlaces(PartitionSet partitions, FetchStarts starts, ClusterImage image, int most = GroupPlaces.MostUncommitted)
+internal sealed class GroupPlaces(PartitionSet partitions, FetchStarts starts, ClusterImage image, int max = GroupPlaces.MaxUncommitted)
 {
-    public const int MostUncommitted = 100_000;
+    public const int MaxUncommitted = 100_000;
 
     private readonly List<GroupPlace> _places = [];
     private readonly Dictionary<Guid, int> _committed = [];
-    private int _left = most;
+    private int _left = max;
 
     /// <summary>The number of partitions without an offset that were not looked at.</summary>
     public int LeftOut { get; private set; }

@@ -11,25 +11,25 @@ namespace FlyMQ.Broker.Network;
 /// </summary>
 /// <param name="output">Writes the answers.</param>
 /// <param name="memory">Counts the answers that wait.</param>
-/// <param name="mostRequests">The receive loop waits while there are so many.</param>
+/// <param name="maxRequests">The receive loop waits while there are so many.</param>
 /// <param name="time">The broker's clock.</param>
 /// <param name="fail">Is told of an error and of what was being done. It ends the connection.</param>
 /// <param name="ending">Cancelled when no answer is sent any more.</param>
-internal sealed class AnswerQueue(ResponseWriter output, ConnectionMemory memory, int mostRequests, TimeProvider time, Func<Exception, string, ValueTask> fail, CancellationToken ending)
+internal sealed class AnswerQueue(ResponseWriter output, ConnectionMemory memory, int maxRequests, TimeProvider time, Func<Exception, string, ValueTask> fail, CancellationToken ending)
 {
     /// <summary>
     /// The memory that the answers of started requests may take together. A request whose answer would take more waits until all before it are sent. A client that does not read can have as
     /// many answers waiting as requests in flight.
     /// </summary>
-    public const int MostBytes = 256 << 10;
+    public const int MaxBytes = 256 << 10;
 
     /// <summary>The same limit while connections use more than half of their memory. Thousands of clients that do not read would otherwise take several times that memory.</summary>
-    private const int MostBytesWithoutPlenty = BlockPool.SmallBytes;
+    private const int MaxBytesWithoutPlenty = BlockPool.SmallBytes;
 
     /// <summary>The memory of a connection includes room for this many requests in the queue. Ordinary producers have five in flight.</summary>
     private const int OrdinaryRoom = 8;
 
-    private readonly Channel<Pending> _pending = Channel.CreateBounded<Pending>(new BoundedChannelOptions(mostRequests) { SingleReader = true, SingleWriter = true });
+    private readonly Channel<Pending> _pending = Channel.CreateBounded<Pending>(new BoundedChannelOptions(maxRequests) { SingleReader = true, SingleWriter = true });
     private TaskCompletionSource? _allAnswered;
     private int _count;
     private int _room = OrdinaryRoom;
@@ -51,7 +51,7 @@ internal sealed class AnswerQueue(ResponseWriter output, ConnectionMemory memory
 
     /// <summary>Whether a request may start now, although answers before it may not be sent yet.</summary>
     /// <param name="answerBytes">The memory of its own answer. Null if it is not pipelined.</param>
-    public bool HasRoomFor(long? answerBytes) => Count == 0 || (answerBytes is { } bytes && Volatile.Read(ref _bytes) + bytes <= (memory.HasPlenty ? MostBytes : MostBytesWithoutPlenty));
+    public bool HasRoomFor(long? answerBytes) => Count == 0 || (answerBytes is { } bytes && Volatile.Read(ref _bytes) + bytes <= (memory.HasPlenty ? MaxBytes : MaxBytesWithoutPlenty));
 
     /// <summary>Writes the answer if it is there and is the next one. Otherwise passes the request to the answer loop.</summary>
     public async ValueTask AddAsync(Pending started)

@@ -182,10 +182,10 @@ internal sealed class AuthenticationGate(Authenticator authenticator, RequestDis
         Span<byte> bytes = stackalloc byte[Frame.SizePrefix];
         buffer.Slice(0, Frame.SizePrefix).CopyTo(bytes);
         var size = BinaryPrimitives.ReadInt32BigEndian(bytes);
-        var least = isToken ? 0 : RequestHeader.FixedSize;
-        return size >= least && size <= authenticator.Options.MaxReceiveBytes
+        var min = isToken ? 0 : RequestHeader.FixedSize;
+        return size >= min && size <= authenticator.Options.MaxReceiveBytes
             ? size
-            : throw new CloseConnectionException($"A request of {size} bytes before authentication; accepted: {least} to {authenticator.Options.MaxReceiveBytes} (security.sasl_max_receive_bytes). Is the client configured for this kind of listener?");
+            : throw new CloseConnectionException($"A request of {size} bytes before authentication; accepted: {min} to {authenticator.Options.MaxReceiveBytes} (security.sasl_max_receive_bytes). Is the client configured for this kind of listener?");
     }
 
     private async ValueTask AnswerAsync(ReadOnlySequence<byte> frame, ClientInfo client, ResponseWriter output, TimeProvider time, CancellationToken ending)

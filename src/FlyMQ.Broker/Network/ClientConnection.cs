@@ -370,7 +370,7 @@ internal sealed class ClientConnection
             return null;
         }
 
-        var chargedBytes = Math.Max(AnswerQueue.MostBytes, frame.Length);
+        var chargedBytes = Math.Max(AnswerQueue.MaxBytes, frame.Length);
         var answerBytes = _dispatcher.AnswerBytes(frame, chargedBytes);
         if (!_answers.HasRoomFor(answerBytes))
         {

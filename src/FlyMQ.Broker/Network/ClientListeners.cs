@@ -67,7 +67,7 @@ internal sealed class ClientListeners : IAsyncDisposable
         _termination = new TlsTermination(_events);
         _memory = memory;
         _blocks = new BlockPool(memory);
-        _services = new ConnectionServices(dispatcher, _memory, _blocks, slow, _events, time) { Gate = gate, ArePlacesShort = () => ActiveConnections > limits().MostConnections / 2 };
+        _services = new ConnectionServices(dispatcher, _memory, _blocks, slow, _events, time) { Gate = gate, ArePlacesShort = () => ActiveConnections > limits().EffectiveMaxConnections / 2 };
         _ownSlow = new SlowRequests(time);
     }
 
@@ -276,7 +276,7 @@ internal sealed class ClientListeners : IAsyncDisposable
             return null;
         }
 
-        var areTooMany = all > limits.MostConnections;
+        var areTooMany = all > limits.EffectiveMaxConnections;
         if (!areTooMany && !_memory.IsFull)
         {
             return _shares.Admit(context);

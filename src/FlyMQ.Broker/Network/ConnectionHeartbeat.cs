@@ -8,7 +8,7 @@ namespace FlyMQ.Broker.Network;
 internal sealed class ConnectionHeartbeat(ClientConnection connection, ConnectionContext context, ResponseWriter output, NetworkLimits limits, ConnectionServices services)
 {
     /// <summary>While connections are short of memory, a client has to take so many bytes of its answers in each period, or all there are. A connection holds eight times as many.</summary>
-    private const int LeastTaken = ResponseWriter.PieceBytes / 8;
+    private const int MinTakenBytes = ResponseWriter.PieceBytes / 8;
 
     /// <summary>The time between two beats.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
@@ -84,7 +84,7 @@ internal sealed class ConnectionHeartbeat(ClientConnection connection, Connectio
     /// <param name="taken">The bytes that it has taken since the connection began. Null while the connection does not wait for it, or there is memory enough.</param>
     private TimeSpan Unread(long? taken)
     {
-        if (taken is null || _taken is null || taken - _taken >= LeastTaken)
+        if (taken is null || _taken is null || taken - _taken >= MinTakenBytes)
         {
             (_taken, _takenAt) = (taken, services.Time.GetTimestamp());
         }

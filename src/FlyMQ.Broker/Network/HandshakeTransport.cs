@@ -16,12 +16,12 @@ namespace FlyMQ.Broker.Network;
 internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first, FairPlaces later, FairPlaces large, IPAddress network, Action<string> refused) : ForwardingTransport(transport)
 {
     /// <summary>Java's limit for a message of the handshake. The work grows with the number of certificates, and OpenSSL would take three times as many.</summary>
-    private const int MostBytes = 32 << 10;
+    private const int MaxBytes = 32 << 10;
 
     /// <summary>Room for a hello and a chain of four large certificates.</summary>
     internal const int OrdinaryBytes = 8 << 10;
 
-    private static readonly WorkThreads LargeHandshakes = new("flymq-handshake", mostThreads: 1);
+    private static readonly WorkThreads LargeHandshakes = new("flymq-handshake", maxThreads: 1);
 
     [ThreadStatic]
     private static HandshakeTransport? _inPlace;
@@ -43,9 +43,9 @@ internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first
             return Below.ReadAsync(cancellationToken);
         }
 
-        if (_taken > MostBytes)
+        if (_taken > MaxBytes)
         {
-            var reason = $"the client has sent more than {MostBytes} bytes in its TLS handshake.";
+            var reason = $"the client has sent more than {MaxBytes} bytes in its TLS handshake.";
             refused(reason);
             return ValueTask.FromException<ReadResult>(new IOException(reason));
         }

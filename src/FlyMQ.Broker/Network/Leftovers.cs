@@ -9,7 +9,7 @@ namespace FlyMQ.Broker.Network;
 /// <param name="collect">Collects the whole heap.</param>
 internal sealed class Leftovers(Func<long> heapBytes, Func<long> allocatedBytes, Action collect)
 {
-    private const long LeastBytes = 32L << 20;
+    private const long MinBytes = 32L << 20;
 
     /// <summary>
     /// A heap up to this size is collected and compacted at once, which stops all threads for some 10 ms and gives free pages back to the system. A collection in the background takes long on a
@@ -32,7 +32,7 @@ internal sealed class Leftovers(Func<long> heapBytes, Func<long> allocatedBytes,
     {
         var before = Volatile.Read(ref _allocatedBefore);
         var allocated = allocatedBytes();
-        if (allocated - before >= LeastBytes && allocated - before >= heapBytes() / 4 && Interlocked.CompareExchange(ref _allocatedBefore, allocated, before) == before)
+        if (allocated - before >= MinBytes && allocated - before >= heapBytes() / 4 && Interlocked.CompareExchange(ref _allocatedBefore, allocated, before) == before)
         {
             collect();
         }

@@ -13,7 +13,7 @@ public sealed record NetworkLimits
     public int HandlesForConnections { get; init; } = int.MaxValue;
 
     /// <summary>The most connections there may be, for whichever reason.</summary>
-    public int MostConnections => Math.Min(MaxConnections, HandlesForConnections);
+    public int EffectiveMaxConnections => Math.Min(MaxConnections, HandlesForConnections);
 
     /// <summary>True if the limit of open files allows fewer connections than <see cref="MaxConnections"/>.</summary>
     public bool IsBoundByHandles => HandlesForConnections < MaxConnections;

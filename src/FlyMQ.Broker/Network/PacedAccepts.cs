@@ -13,9 +13,9 @@ namespace FlyMQ.Broker.Network;
 internal sealed class PacedAccepts
 {
     /// <summary>The most connections that are accepted and have not begun. Each address holds one more.</summary>
-    internal const int MostQueued = 16;
+    internal const int MaxQueued = 16;
 
-    private readonly SemaphoreSlim _places = new(MostQueued);
+    private readonly SemaphoreSlim _places = new(MaxQueued);
 
     /// <summary>Makes a transport the server's only one, and paces it. Each connection has to call <see cref="Begin"/> before anything else.</summary>
     /// <param name="services">The server's.</param>

@@ -12,7 +12,7 @@ namespace FlyMQ.Broker.Network;
 internal sealed class ResponseParts(MemoryPool<byte> pool) : IRecordsOutput, IDisposable
 {
     /// <summary>The most bytes that are sent from a file with one call, which may wait for the disk.</summary>
-    private const int MostSent = 1 << 20;
+    private const int MaxSentBytes = 1 << 20;
 
     private readonly List<IMemoryOwner<byte>> _blocks = [];
     private readonly List<Part> _parts = [];
@@ -56,13 +56,13 @@ internal sealed class ResponseParts(MemoryPool<byte> pool) : IRecordsOutput, IDi
         }
     }
 
-    /// <summary>Copies the next bytes, at most <paramref name="most"/>.</summary>
+    /// <summary>Copies the next bytes, at most <paramref name="max"/>.</summary>
     /// <param name="copiesFiles">False to stop at records that <see cref="SendNext"/> can send.</param>
     /// <exception cref="IOException">Records could not be read: the client has half a response.</exception>
-    public int CopyNext(IBufferWriter<byte> destination, int most, bool copiesFiles)
+    public int CopyNext(IBufferWriter<byte> destination, int max, bool copiesFiles)
     {
         EndFields();
-        var left = most;
+        var left = max;
         while (left > 0 && _part < _parts.Count && (copiesFiles || !IsFileNext))
         {
             var part = _parts[_part];
@@ -80,7 +80,7 @@ internal sealed class ResponseParts(MemoryPool<byte> pool) : IRecordsOutput, IDi
             GoOn(part, count);
         }
 
-        return most - left;
+        return max - left;
     }
 
     /// <summary>Whether the next bytes are records that can be sent straight from their file.</summary>
@@ -94,7 +94,7 @@ internal sealed class ResponseParts(MemoryPool<byte> pool) : IRecordsOutput, IDi
     public (int Sent, bool IsFull) SendNext(SafeHandle socket)
     {
         var part = _parts[_part];
-        var wanted = Math.Min(MostSent, part.Length - _copied);
+        var wanted = Math.Min(MaxSentBytes, part.Length - _copied);
         var sent = part.Records!.SendTo(socket, _copied, wanted);
         GoOn(part, sent);
         return (sent, sent < wanted);

@@ -32,7 +32,7 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
     private const int BytesOfRecordSource = 400;
 
     /// <summary>Send times are recorded for at most this many responses per flush. More are rare.</summary>
-    private const int MostUnsent = 1024;
+    private const int MaxUnsent = 1024;
 
     // Requests whose responses are written and not flushed.
     private readonly List<RequestContext> _unsent = [];
@@ -351,7 +351,7 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
             metrics.Record(times, isAnswered);
         }
 
-        if (isAnswered && _unsent.Count < MostUnsent)
+        if (isAnswered && _unsent.Count < MaxUnsent)
         {
             _unsent.Add(context);
             _unsentNameBytes += sizeof(char) * ((context.ClientId?.Length ?? 0) + (context.Topic?.Length ?? 0));

@@ -12,7 +12,7 @@ namespace FlyMQ.Broker.Network;
 internal sealed class TlsCertificates : IDisposable
 {
     /// <summary>The most characters of a name in the log. A stranger chooses the names of a certificate.</summary>
-    private const int MostNameCharacters = 256;
+    private const int MaxNameCharacters = 256;
 
     private readonly TlsOptions _options;
     private readonly NetworkEvents _events;
@@ -78,7 +78,7 @@ internal sealed class TlsCertificates : IDisposable
             return true;
         }
 
-        static string Cut(string name) => name[..Math.Min(name.Length, MostNameCharacters)];
+        static string Cut(string name) => name[..Math.Min(name.Length, MaxNameCharacters)];
         _events.ClientCertificateRefused(remote, Cut(shown.Subject), Cut(shown.Issuer), reason);
         return false;
     }

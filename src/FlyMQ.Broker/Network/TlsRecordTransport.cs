@@ -16,7 +16,7 @@ namespace FlyMQ.Broker.Network;
 internal sealed class TlsRecordTransport(IDuplexPipe transport, Action<string> refused) : ForwardingTransport(transport)
 {
     /// <summary>TLS 1.3 hides the type of a record, so those that bring no data are counted. A client may send so many, and one more after each <see cref="BytesForNewKeys"/>.</summary>
-    internal const int MostEmptyRecords = 16;
+    internal const int MaxEmptyRecords = 16;
 
     /// <summary>Clients change their keys after gigabytes, if ever. Receiving so many bytes takes longer than computing new keys.</summary>
     internal const int BytesForNewKeys = 256 << 10;
@@ -48,7 +48,7 @@ internal sealed class TlsRecordTransport(IDuplexPipe transport, Action<string> r
     {
         var result = await Below.ReadAsync(cancellationToken).ConfigureAwait(false);
         _lastRead = result.Buffer.Slice(0, Math.Min(result.Buffer.Length, LeftOfRecord(result.Buffer)));
-        if (_isEstablished && _leftOfBody == 0 && !_lastRead.IsEmpty && (_header[0] is not (Data or Alert) || _emptyRecords > MostEmptyRecords + (_bytes / BytesForNewKeys)))
+        if (_isEstablished && _leftOfBody == 0 && !_lastRead.IsEmpty && (_header[0] is not (Data or Alert) || _emptyRecords > MaxEmptyRecords + (_bytes / BytesForNewKeys)))
         {
             Below.AdvanceTo(result.Buffer.Start);
             throw Refuse("the client sends records of TLS that are no data after its handshake.");

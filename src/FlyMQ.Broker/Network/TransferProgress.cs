@@ -6,10 +6,10 @@ namespace FlyMQ.Broker.Network;
 /// </summary>
 internal sealed class TransferProgress(TimeProvider time, TimeSpan patience)
 {
-    private const int LeastWanted = BlockPool.BlockBytes;
+    private const int MinWantedBytes = BlockPool.BlockBytes;
 
     /// <summary>While others wait for memory, a client has to move this part of what it holds in each period. So it is done after this many periods.</summary>
-    private const int MostPeriods = 8;
+    private const int MaxPeriods = 8;
 
     private long _moved;
     private long _held;
@@ -74,7 +74,7 @@ internal sealed class TransferProgress(TimeProvider time, TimeSpan patience)
         }
 
         var moved = Volatile.Read(ref _moved);
-        if (moved - Volatile.Read(ref _counted) >= (othersWait ? Math.Max(LeastWanted, Volatile.Read(ref _held) / MostPeriods) : 1))
+        if (moved - Volatile.Read(ref _counted) >= (othersWait ? Math.Max(MinWantedBytes, Volatile.Read(ref _held) / MaxPeriods) : 1))
         {
             Volatile.Write(ref _counted, moved);
             Volatile.Write(ref _countedAt, time.GetTimestamp());

@@ -10,7 +10,7 @@ namespace FlyMQ.Broker.Network;
 internal sealed class YieldingTransport(IDuplexPipe transport, TimeProvider time) : ForwardingTransport(transport)
 {
     /// <summary>A read that waits this long has released the thread, so a new turn begins.</summary>
-    internal static readonly TimeSpan LeastPause = TimeSpan.FromMicroseconds(200);
+    internal static readonly TimeSpan MinPause = TimeSpan.FromMicroseconds(200);
 
     private long _turnBegan = time.GetTimestamp();
 
@@ -20,7 +20,7 @@ internal sealed class YieldingTransport(IDuplexPipe transport, TimeProvider time
         var askedAt = time.GetTimestamp();
         var result = await Below.ReadAsync(cancellationToken).ConfigureAwait(false);
         var now = time.GetTimestamp();
-        if (time.GetElapsedTime(askedAt, now) >= LeastPause)
+        if (time.GetElapsedTime(askedAt, now) >= MinPause)
         {
             _turnBegan = now;
         }

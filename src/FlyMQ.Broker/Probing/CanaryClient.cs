@@ -13,7 +13,7 @@ namespace FlyMQ.Broker.Probing;
 internal sealed class CanaryClient(Stream stream, CancellationToken cancellation)
 {
     private const string ClientId = "flymq-canary";
-    private const int MostAnswerBytes = 64 << 10, FetchBytes = 1;
+    private const int MaxAnswerBytes = 64 << 10, FetchBytes = 1;
 
     /// <summary>Produces one record with acks=all, fetches it and compares the bytes.</summary>
     public async Task WriteAndReadAsync(TopicIdPartition partition, long nowMs, int timeoutMs)
@@ -62,7 +62,7 @@ internal sealed class CanaryClient(Stream stream, CancellationToken cancellation
         {
             await stream.WriteAsync(frame.WrittenMemory, cancellation).ConfigureAwait(false);
             var size = BinaryPrimitives.ReadInt32BigEndian(await ReadAsync(Frame.SizePrefix).ConfigureAwait(false));
-            var answer = size is > 0 and <= MostAnswerBytes ? await ReadAsync(size).ConfigureAwait(false) : throw new IOException($"The answer to {TRequest.Api.Name} announces {size} bytes.");
+            var answer = size is > 0 and <= MaxAnswerBytes ? await ReadAsync(size).ConfigureAwait(false) : throw new IOException($"The answer to {TRequest.Api.Name} announces {size} bytes.");
             return Frame.ReadResponse<TResponse>(new ReadOnlySequence<byte>(answer), version, out _);
         }
         catch (Exception e) when (e is OperationCanceledException or EndOfStreamException)

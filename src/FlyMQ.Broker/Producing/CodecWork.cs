@@ -12,7 +12,7 @@ namespace FlyMQ.Broker.Producing;
 internal sealed class CodecWork(TimeProvider time)
 {
     /// <summary>A larger batch never stays. One of this size takes 20 ms at most.</summary>
-    private const int MostStayingBytes = 32 << 10;
+    private const int MaxStayingBytes = 32 << 10;
 
     /// <summary>After a batch that has stayed, none stays for so many times as long. So batches take a tenth of one core from the sockets' threads.</summary>
     private const int RestFactor = 10;
@@ -34,7 +34,7 @@ internal sealed class CodecWork(TimeProvider time)
     public async ValueTask<T> RunAsync<T, TState>(long batchBytes, TState state, Func<TState, IPAddress?> networkOf, Func<TState, T> append, CancellationToken abandoned)
     {
         var began = time.GetTimestamp();
-        if (batchBytes <= MostStayingBytes && began >= Volatile.Read(ref _restsUntil))
+        if (batchBytes <= MaxStayingBytes && began >= Volatile.Read(ref _restsUntil))
         {
             var result = append(state);
             if (time.GetElapsedTime(began) - Cheap is { Ticks: > 0 } costly)

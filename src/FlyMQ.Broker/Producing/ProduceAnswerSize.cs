@@ -14,8 +14,8 @@ internal static class ProduceAnswerSize
 
     /// <param name="body">The fields of the request. They may break off anywhere, because the rest has not arrived yet.</param>
     /// <param name="version">The version of the request.</param>
-    /// <param name="most">The estimate ends above it.</param>
-    public static long Estimate(ref WireReader body, short version, long most)
+    /// <param name="max">The estimate ends above it.</param>
+    public static long Estimate(ref WireReader body, short version, long max)
     {
         var isCompact = ProduceRequest.Api.IsFlexible(version);
         var bytes = 0L;
@@ -27,7 +27,7 @@ internal static class ProduceAnswerSize
             }
 
             body.Skip(sizeof(short) + sizeof(int));
-            for (var topics = body.ReadNullableCount(isCompact, minElementSize: 0); topics > 0 && bytes <= most; topics--)
+            for (var topics = body.ReadNullableCount(isCompact, minElementSize: 0); topics > 0 && bytes <= max; topics--)
             {
                 bytes += EntryBytes;
                 if (version >= TopicIdsSince)
@@ -39,7 +39,7 @@ internal static class ProduceAnswerSize
                     bytes += sizeof(char) * SkipString(ref body, isCompact);
                 }
 
-                for (var partitions = body.ReadNullableCount(isCompact, minElementSize: 0); partitions > 0 && bytes <= most; partitions--)
+                for (var partitions = body.ReadNullableCount(isCompact, minElementSize: 0); partitions > 0 && bytes <= max; partitions--)
                 {
                     bytes += EntryBytes;
                     body.Skip(sizeof(int));

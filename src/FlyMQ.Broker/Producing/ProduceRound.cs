@@ -48,7 +48,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     private static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(2);
 
     /// <summary>How long a request that cannot give up its turn may work with codecs. Its client sends the other batches again.</summary>
-    private static readonly TimeSpan MostInTurn = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxTimeInTurn = TimeSpan.FromSeconds(1);
 
     private readonly long _began = services.Time.GetTimestamp();
     private readonly ProduceResponse _response = new() { Responses = new List<ProduceResponse.TopicProduceResponse>(request.TopicData.Count) };
@@ -150,7 +150,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
 
     private async ValueTask<PartitionProduceResponse> AppendWithCodecAsync(Partition partition, ReadOnlySequence<byte> batch)
     {
-        if (KeepsTurn() && services.Time.GetElapsedTime(_began) > MostInTurn)
+        if (KeepsTurn() && services.Time.GetElapsedTime(_began) > MaxTimeInTurn)
         {
             var putOff = partition.PutOff(batch, context.Client.Network);
             NoteOrder(partition, putOff);

@@ -91,7 +91,7 @@ internal sealed class ClientQuotas
     }
 
     /// <summary>The most bytes that a client can fetch at once without having to pause. It would ask for more in vain.</summary>
-    public int MostFetchBytes(RequestContext context) =>
+    public int MaxFetchBytes(RequestContext context) =>
         Quotas is { } quotas && AllowanceOf(quotas, QuotaKind.Fetch, context) is { Meter: not null, Limit: var limit }
             ? (int)Math.Min(int.MaxValue, limit * (_windows.Count - 1) * _windows.SizeSeconds)
             : int.MaxValue;

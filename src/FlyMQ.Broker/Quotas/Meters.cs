@@ -10,13 +10,13 @@ namespace FlyMQ.Broker.Quotas;
 internal sealed class Meters(QuotaWindows windows)
 {
     /// <summary>The most clients that are counted apart, 500 bytes each.</summary>
-    internal const int Most = 10_000;
+    internal const int Max = 10_000;
 
     /// <summary>The most of them that belong to one owner.</summary>
-    internal const int MostOfOwner = Most / 10;
+    internal const int MaxPerOwner = Max / 10;
 
     /// <summary>The most meters, with those that an owner's further clients share. Beyond this, further owners share one.</summary>
-    private const int MostWithShared = 10 * Most;
+    private const int MaxWithShared = 10 * Max;
 
     /// <summary>The longest client id that is counted apart.</summary>
     private const int LongestClientId = 250;
@@ -59,11 +59,11 @@ internal sealed class Meters(QuotaWindows windows)
             }
 
             var shared = new MeterKey(owner, null);
-            return _meters.GetOrAdd(_meters.ContainsKey(shared) || _meters.Count < MostWithShared ? shared : OfAll, static (_, windows) => new Meter(windows, owner: null), windows);
+            return _meters.GetOrAdd(_meters.ContainsKey(shared) || _meters.Count < MaxWithShared ? shared : OfAll, static (_, windows) => new Meter(windows, owner: null), windows);
         }
     }
 
-    private bool HasRoom(string owner) => _allApart < Most && _apart.GetValueOrDefault(owner) < MostOfOwner;
+    private bool HasRoom(string owner) => _allApart < Max && _apart.GetValueOrDefault(owner) < MaxPerOwner;
 
     /// <summary>Forgets clients that have not been there for a while, if there are many. Looks once in the time of a window.</summary>
     private void ForgetIdle(string owner, long nowMs)

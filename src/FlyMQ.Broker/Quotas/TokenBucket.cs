@@ -9,8 +9,8 @@ internal sealed class TokenBucket(QuotaWindows windows)
     /// <summary>Refills the bucket. Returns how long it takes until nothing is missing any more.</summary>
     public int DebtMs(double perSecond, long nowMs)
     {
-        var most = perSecond * windows.PeriodMs / 1000;
-        _tokens = _refilledMs is { } before ? Math.Min(most, _tokens + (perSecond * (nowMs - before) / 1000)) : most;
+        var max = perSecond * windows.PeriodMs / 1000;
+        _tokens = _refilledMs is { } before ? Math.Min(max, _tokens + (perSecond * (nowMs - before) / 1000)) : max;
         _refilledMs = nowMs;
         return _tokens >= 0 ? 0 : (int)Math.Clamp(Math.Floor((-_tokens / perSecond * 1000) + 0.5), 1, int.MaxValue);
     }

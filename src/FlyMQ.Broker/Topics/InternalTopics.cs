@@ -9,13 +9,13 @@ namespace FlyMQ.Broker.Topics;
 internal static class InternalTopics
 {
     /// <summary>Kafka's default for <c>max.message.bytes</c>. A group's state may be that large.</summary>
-    public const int LeastMaxMessageBytes = 1_048_588;
+    public const int LowestMaxMessageBytes = 1_048_588;
 
     /// <summary>
     /// A request of a hundred bytes may have the whole state of its group written again. Groups that read thousands of topics need some MiB, and operators give them ten. Larger values are meant for
     /// the messages of other topics.
     /// </summary>
-    public const int MostMaxMessageBytes = 16 << 20;
+    public const int HighestMaxMessageBytes = 16 << 20;
 
     private const string CleanupPolicy = "cleanup.policy", MaxMessageBytes = "max.message.bytes";
     private const long HourMs = 3_600_000;
@@ -48,23 +48,23 @@ internal static class InternalTopics
         return policy != "compact" ? Text(CleanupPolicy, policy, "compact", "committed offsets are kept by group, whatever their age")
             : Number(MaxMessageBytes) switch
             {
-                < LeastMaxMessageBytes and var bytes => Text(MaxMessageBytes, $"{bytes}", MessageRange, "the state of a large group would not fit"),
-                > MostMaxMessageBytes and var bytes when before.GetValueOrDefault(MaxMessageBytes) != configs[MaxMessageBytes] =>
+                < LowestMaxMessageBytes and var bytes => Text(MaxMessageBytes, $"{bytes}", MessageRange, "the state of a large group would not fit"),
+                > HighestMaxMessageBytes and var bytes when before.GetValueOrDefault(MaxMessageBytes) != configs[MaxMessageBytes] =>
                     Text(MaxMessageBytes, $"{bytes}", MessageRange, "a small request may have the whole state of its group written"),
                 _ => null,
             }
             ?? Below("message.timestamp.before.max.ms", HourMs, "commits would be refused for their time")
             ?? Below("message.timestamp.after.max.ms", HourMs, "commits would be refused for their time")
-            ?? (Number("min.insync.replicas") is { } least && least > replicationFactor
-                ? Text("min.insync.replicas", $"{least}", $"at most {replicationFactor}, its replicas", "every commit would be refused")
+            ?? (Number("min.insync.replicas") is { } min && min > replicationFactor
+                ? Text("min.insync.replicas", $"{min}", $"at most {replicationFactor}, its replicas", "every commit would be refused")
                 : null);
 
         long? Number(string key) => configs.TryGetValue(key, out var value) ? long.Parse(value, CultureInfo.InvariantCulture) : null;
 
-        string? Below(string key, long least, string reason) => Number(key) is { } value && value < least ? Text(key, $"{value}", $"{least} or more", reason) : null;
+        string? Below(string key, long min, string reason) => Number(key) is { } value && value < min ? Text(key, $"{value}", $"{min} or more", reason) : null;
     }
 
-    private static string MessageRange => $"{LeastMaxMessageBytes} to {MostMaxMessageBytes}";
+    private static string MessageRange => $"{LowestMaxMessageBytes} to {HighestMaxMessageBytes}";
 
     private static string Text(string key, string value, string accepted, string reason) =>
         $"{key} is {value}; accepted for {TopicNames.ConsumerOffsets}: {accepted}, because {reason}.";

@@ -9,7 +9,7 @@ namespace FlyMQ.Broker.Topics;
 /// <summary>A topic's configuration in the words of the layers below.</summary>
 public static class TopicConfigMapping
 {
-    private const int LeastIndexInterval = 4096, MostIndexInterval = 64 << 10;
+    private const int MinIndexInterval = 4096, MaxIndexInterval = 64 << 10;
 
     /// <summary>The configuration of a log that a start finds. Retention deletes nothing of a log that the metadata does not know, because it may be the only copy of a topic that keeps its records for ever.</summary>
     public static LogConfig OfFoundLog(ConfigResolver configs, ClusterImage image, TopicIdPartition id) => image.TopicOrNull(id.TopicId) is { } topic
@@ -23,7 +23,7 @@ public static class TopicConfigMapping
         SegmentJitterMs = config.SegmentJitterMs,
         SegmentIndexBytes = config.SegmentIndexBytes,
         // With an entry for each batch the index would take as much memory as the records, and with none a fetch would read the whole segment.
-        IndexIntervalBytes = Math.Clamp(config.IndexIntervalBytes, LeastIndexInterval, MostIndexInterval),
+        IndexIntervalBytes = Math.Clamp(config.IndexIntervalBytes, MinIndexInterval, MaxIndexInterval),
         RetentionMs = config.RetentionMs,
         RetentionBytes = config.RetentionBytes,
         // Committed offsets have no age.
@@ -39,7 +39,7 @@ public static class TopicConfigMapping
     public static PartitionRules RulesOf(TopicConfig config, bool isInternal) => isInternal
         ? RulesOf(config) with
         {
-            MaxMessageBytes = Math.Clamp(config.MaxMessageBytes, InternalTopics.LeastMaxMessageBytes, InternalTopics.MostMaxMessageBytes),
+            MaxMessageBytes = Math.Clamp(config.MaxMessageBytes, InternalTopics.LowestMaxMessageBytes, InternalTopics.HighestMaxMessageBytes),
             TimestampBeforeMaxMs = long.MaxValue, TimestampAfterMaxMs = long.MaxValue,
         }
         : RulesOf(config);

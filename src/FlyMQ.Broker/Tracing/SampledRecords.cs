@@ -9,8 +9,8 @@ namespace FlyMQ.Broker.Tracing;
 /// The newest sampled records of all partitions, by offset. A fetch finds the traces of its records here, because they go from their file to the socket unread.
 /// Safe to call from any thread. A fetch of a partition without such records takes no lock.
 /// </summary>
-/// <param name="most">The bound on all of them. Past it, the partition of the oldest forgets its first one.</param>
-internal sealed class SampledRecords(int most)
+/// <param name="max">The bound on all of them. Past it, the partition of the oldest forgets its first one.</param>
+internal sealed class SampledRecords(int max)
 {
     // Held by whoever adds or forgets. Each list has its own lock, which is taken second.
     private readonly Lock _adding = new();
@@ -30,7 +30,7 @@ internal sealed class SampledRecords(int most)
                 Add(partition, new SampledRecord(baseOffset + delta.Value, new ActivityContext(context.TraceId, context.SpanId, context.TraceFlags, isRemote: true)));
             }
 
-            while (_byAge.Count > most)
+            while (_byAge.Count > max)
             {
                 ForgetFirstOf(_byAge.Dequeue());
             }
@@ -52,7 +52,7 @@ internal sealed class SampledRecords(int most)
     }
 
     /// <summary>Links to the spans of the first of them, each span once; null when there is none.</summary>
-    public List<ActivityLink>? LinksTo(TopicIdPartition partition, Offset from, Offset upTo, int mostLinks)
+    public List<ActivityLink>? LinksTo(TopicIdPartition partition, Offset from, Offset upTo, int maxLinks)
     {
         if (!_byPartition.TryGetValue(partition, out var list))
         {
@@ -62,7 +62,7 @@ internal sealed class SampledRecords(int most)
         lock (list)
         {
             var first = IndexOf(list, from);
-            var count = Math.Min(IndexOf(list, upTo) - first, mostLinks);
+            var count = Math.Min(IndexOf(list, upTo) - first, maxLinks);
             return count <= 0 ? null : [.. list.GetRange(first, count).Select(r => r.Context).Distinct().Select(c => new ActivityLink(c))];
         }
     }

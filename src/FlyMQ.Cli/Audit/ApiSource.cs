@@ -45,7 +45,7 @@ internal sealed class ApiSource(ApiClient api) : IAuditSource
 
             if (!cancellation.IsCancellationRequested)
             {
-                page = await PageAsync(filter, AuditReader.MostPerPage, shown, oldestFirst: true, cancellation);
+                page = await PageAsync(filter, AuditReader.MaxPerPage, shown, oldestFirst: true, cancellation);
             }
         }
     }

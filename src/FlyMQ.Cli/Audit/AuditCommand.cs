@@ -21,9 +21,9 @@ internal static class AuditCommand
         var limit = new Option<int>("--limit", "-n") { Description = "The most events to show.", HelpName = "number", DefaultValueFactory = _ => ShownByDefault };
         limit.Validators.Add(r =>
         {
-            if (r.GetValueOrDefault<int>() is < 1 or > AuditReader.MostPerPage)
+            if (r.GetValueOrDefault<int>() is < 1 or > AuditReader.MaxPerPage)
             {
-                r.AddError($"--limit accepts 1 to {AuditReader.MostPerPage}. For more events use: flymq-cli audit export");
+                r.AddError($"--limit accepts 1 to {AuditReader.MaxPerPage}. For more events use: flymq-cli audit export");
             }
         });
         var cursor = new Option<long?>("--cursor") { Description = "Goes on where the last page ended.", HelpName = "number" };

@@ -15,9 +15,9 @@ internal static class TailCommand
         var lines = new Option<int>("--lines", "-n") { Description = "Earlier events to begin with.", HelpName = "number", DefaultValueFactory = _ => ShownByDefault };
         lines.Validators.Add(r =>
         {
-            if (r.GetValueOrDefault<int>() is < 1 or > AuditReader.MostPerPage)
+            if (r.GetValueOrDefault<int>() is < 1 or > AuditReader.MaxPerPage)
             {
-                r.AddError($"--lines accepts 1 to {AuditReader.MostPerPage}.");
+                r.AddError($"--lines accepts 1 to {AuditReader.MaxPerPage}.");
             }
         });
         var format = Formats.OptionOfStream();

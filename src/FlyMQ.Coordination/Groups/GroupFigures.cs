@@ -37,10 +37,10 @@ public sealed record GroupFigures
 public readonly record struct CommittedFigure(string Topic, Guid TopicId, int Partition, long Offset);
 
 /// <summary>A partition that a member of a group reads.</summary>
-/// <param name="ClientId">Its first <see cref="MostOfClientId"/> characters.</param>
+/// <param name="ClientId">Its first <see cref="MaxClientIdLength"/> characters.</param>
 /// <param name="ClientHost">With a slash before the address.</param>
 public readonly record struct AssignedPartition(string Topic, int Partition, string ClientId, string ClientHost)
 {
     /// <summary>Members are told apart by so much of their client ids. An id may have 32,767 characters, and it is hashed for each partition.</summary>
-    public const int MostOfClientId = 255;
+    public const int MaxClientIdLength = 255;
 }

@@ -39,13 +39,13 @@ public sealed record GroupRecord(string Group, GroupMetadataValue? Value) : Coor
     private const short ValueVersion = 3;
 
     /// <summary>The numbers of a group or of a member, and the lengths of their texts.</summary>
-    private const int LeastBytes = 50;
+    private const int MinBytes = 50;
 
-    public override long Bytes => LeastBytes + Group.Length + (Value is null ? 0 : BytesOf(Value));
+    public override long Bytes => MinBytes + Group.Length + (Value is null ? 0 : BytesOf(Value));
 
     public override (byte[] Key, byte[]? Value) Encode() => (
         VersionPrefixed.Encode(new GroupMetadataKey { Group = Group }, KeyVersion), Value is null ? null : VersionPrefixed.Encode(Value, ValueVersion));
 
     private static long BytesOf(GroupMetadataValue value) => value.ProtocolType.Length + (value.Protocol?.Length ?? 0) + (value.Leader?.Length ?? 0) + value.Members.Sum(static m =>
-        LeastBytes + m.MemberId.Length + m.ClientId.Length + m.ClientHost.Length + (m.GroupInstanceId?.Length ?? 0) + m.Subscription.Length + (long)m.Assignment.Length);
+        MinBytes + m.MemberId.Length + m.ClientId.Length + m.ClientHost.Length + (m.GroupInstanceId?.Length ?? 0) + m.Subscription.Length + (long)m.Assignment.Length);
 }

@@ -8,7 +8,7 @@ namespace FlyMQ.Coordination.Groups;
 internal sealed class Unused<T>
 {
     /// <summary>Room for some five hundred ids of ordinary length. A broker has 50 shards, and a client may fill all of them.</summary>
-    public const int MostBytes = 512 << 10;
+    public const int MaxBytes = 512 << 10;
 
     // A member's id may be the only one of its group, which then lives as long.
     private const int OverheadBytes = 1000;
@@ -16,7 +16,7 @@ internal sealed class Unused<T>
     private readonly Queue<(T Item, int Bytes)> _items = new();
     private long _bytes;
 
-    public bool HasSurplus => _bytes > MostBytes;
+    public bool HasSurplus => _bytes > MaxBytes;
 
     /// <param name="item">May be used later, and added again.</param>
     /// <param name="textLength">The characters that are kept because of it.</param>

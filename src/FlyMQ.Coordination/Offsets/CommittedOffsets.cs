@@ -11,7 +11,7 @@ namespace FlyMQ.Coordination.Offsets;
 internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
 {
     /// <summary>The numbers of a committed offset, in its key and its value.</summary>
-    private const int LeastRecordBytes = 40;
+    private const int MinRecordBytes = 40;
 
     /// <summary>The memory of an offset without its text, and that of a group that has some.</summary>
     private const int OffsetBytes = 200, GroupBytes = 500;
@@ -69,7 +69,7 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
                 continue;
             }
 
-            bytes += LeastRecordBytes + group.Length + offset.Topic.Length + offset.Metadata.Length;
+            bytes += MinRecordBytes + group.Length + offset.Topic.Length + offset.Metadata.Length;
             if (bytes > context.MaxRecordBytes)
             {
                 effects.Records.Clear();

@@ -12,14 +12,14 @@ public sealed record OffsetRecord(string Group, string Topic, int Partition, Off
     private const short ValueVersion = 4;
 
     /// <summary>The numbers of an offset in its key and its value, and what a batch adds to each record.</summary>
-    private const int LeastBytes = 70;
+    private const int MinBytes = 70;
 
     /// <summary>The host that the group's memory is charged to. The log does not keep it, so it is empty in a record that was loaded.</summary>
     internal string Payer { get; init; } = "";
 
     public override long Bytes => SizeOf(Group, Topic, Value);
 
-    internal static long SizeOf(string group, string topic, OffsetCommitValue? value) => LeastBytes + group.Length + topic.Length + (value?.Metadata.Length ?? 0);
+    internal static long SizeOf(string group, string topic, OffsetCommitValue? value) => MinBytes + group.Length + topic.Length + (value?.Metadata.Length ?? 0);
 
     public override (byte[] Key, byte[]? Value) Encode() => (
         VersionPrefixed.Encode(new OffsetCommitKey { Group = Group, Topic = Topic, Partition = Partition }, KeyVersion),

@@ -6,15 +6,15 @@ using FlyMQ.Protocol;
 namespace FlyMQ.Metadata.Commands;
 
 /// <summary>Adds access rules, all or none. Rules that exist already stay as they are.</summary>
-/// <param name="MostBytes">The bound on all rules together under which the command was proposed, so that every release judges it alike.</param>
-public sealed record CreateAcls(Guid Id, ImmutableArray<AclRule> Rules, long MostBytes = AclLimits.Bytes) : MetadataCommand(Id)
+/// <param name="MaxBytes">The bound on all rules together under which the command was proposed, so that every release judges it alike.</param>
+public sealed record CreateAcls(Guid Id, ImmutableArray<AclRule> Rules, long MaxBytes = AclLimits.Bytes) : MetadataCommand(Id)
 {
     internal override CommandType Type => CommandType.CreateAcls;
 
     internal override void Write(MetadataWriter writer)
     {
         writer.List(Rules, Structures.Acl);
-        writer.Int(MostBytes);
+        writer.Int(MaxBytes);
     }
 
     internal static CreateAcls Read(Guid id, ref MetadataReader reader) => new(id, reader.List(Structures.ReadAcl), reader.Int());
@@ -26,8 +26,8 @@ public sealed record CreateAcls(Guid Id, ImmutableArray<AclRule> Rules, long Mos
             edit.Put(rule);
         }
 
-        return edit.Image.AclBytes <= MostBytes
+        return edit.Image.AclBytes <= MaxBytes
             ? CommandResult.Ok
-            : new CommandResult(ErrorCode.PolicyViolation, $"All access rules together would take more than {MostBytes} bytes. Delete some that are not needed.");
+            : new CommandResult(ErrorCode.PolicyViolation, $"All access rules together would take more than {MaxBytes} bytes. Delete some that are not needed.");
     }
 }

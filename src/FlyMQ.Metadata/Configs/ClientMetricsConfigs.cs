@@ -27,7 +27,7 @@ public static class ClientMetricsConfigs
         new ConfigKey(
             Match, List, "",
             Form(
-                $"[selector]=[pattern],... with a selector of {string.Join(", ", Selectors)} and a regular expression of at most {TextPattern.MostLength} characters, "
+                $"[selector]=[pattern],... with a selector of {string.Join(", ", Selectors)} and a regular expression of at most {TextPattern.MaxLength} characters, "
                     + "without large counts, back references, lookbehinds, named groups or possessive quantifiers",
                 v => PatternsOf(v) is not null),
             "The clients that the subscription is for: every pattern has to match the whole value. Without patterns: all clients."),

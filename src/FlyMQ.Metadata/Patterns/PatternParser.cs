@@ -80,9 +80,9 @@ internal sealed class PatternParser(string pattern)
 
     private Repetition ReadCounts(PatternPart part)
     {
-        var least = ReadCount() ?? throw Refusal();
-        var most = Skip(",") ? ReadCount() : least;
-        return Skip("}") && !(most < least) ? new Repetition(part, least, most) : throw Refusal();
+        var min = ReadCount() ?? throw Refusal();
+        var max = Skip(",") ? ReadCount() : min;
+        return Skip("}") && !(max < min) ? new Repetition(part, min, max) : throw Refusal();
     }
 
     private int? ReadCount()

@@ -10,9 +10,9 @@ internal abstract record PatternPart
     internal sealed record Choice(List<PatternPart> Parts) : PatternPart;
 
     /// <param name="Part">The part that is repeated.</param>
-    /// <param name="Least">The lowest count.</param>
-    /// <param name="Most">The highest count; null if there is none.</param>
-    internal sealed record Repetition(PatternPart Part, int Least, int? Most) : PatternPart;
+    /// <param name="Min">The lowest count.</param>
+    /// <param name="Max">The highest count; null if there is none.</param>
+    internal sealed record Repetition(PatternPart Part, int Min, int? Max) : PatternPart;
 
     internal sealed record Lookahead(PatternPart Part, bool IsNegated) : PatternPart;
 

@@ -3,7 +3,7 @@ using static FlyMQ.Metadata.Patterns.PatternPart;
 namespace FlyMQ.Metadata.Patterns;
 
 /// <summary>
-/// A regular expression that a client has written. It is matched against whole texts, and never backtracks: each character costs at most <see cref="MostSteps"/> steps, whatever pattern and text
+/// A regular expression that a client has written. It is matched against whole texts, and never backtracks: each character costs at most <see cref="MaxSteps"/> steps, whatever pattern and text
 /// are (docs/decisions/0025). Safe to call from any thread.
 /// </summary>
 /// <remarks>
@@ -12,10 +12,10 @@ namespace FlyMQ.Metadata.Patterns;
 public sealed class TextPattern
 {
     /// <summary>The longest pattern, in characters.</summary>
-    public const int MostLength = 1000;
+    public const int MaxLength = 1000;
 
     /// <summary>The most parts and ranges of characters, with all counts written out.</summary>
-    private const int MostSteps = 2000;
+    private const int MaxSteps = 2000;
 
     /// <summary>The state in which the pattern, or a lookahead, has matched.</summary>
     private const int Matched = 0;
@@ -34,7 +34,7 @@ public sealed class TextPattern
     {
         try
         {
-            return pattern.Length <= MostLength ? new TextPattern(new PatternParser(pattern).Read()) : null;
+            return pattern.Length <= MaxLength ? new TextPattern(new PatternParser(pattern).Read()) : null;
         }
         catch (FormatException)
         {
@@ -59,7 +59,7 @@ public sealed class TextPattern
     /// <returns>The first of them.</returns>
     private int Add(PatternPart part, int next)
     {
-        if ((_steps += part is Character { Set.Ranges.Length: var ranges } ? ranges : 1) > MostSteps)
+        if ((_steps += part is Character { Set.Ranges.Length: var ranges } ? ranges : 1) > MaxSteps)
         {
             throw new FormatException("The pattern is too large.");
         }
@@ -83,19 +83,19 @@ public sealed class TextPattern
     private int Add(Repetition repetition, int next)
     {
         var first = next;
-        if (repetition.Most is null)
+        if (repetition.Max is null)
         {
             first = Add(default(State));
             var repeated = Add(repetition.Part, first);
             _states[first] = new State(null, repeated, next);
         }
 
-        for (var count = repetition.Least; count < repetition.Most; count++)
+        for (var count = repetition.Min; count < repetition.Max; count++)
         {
             first = Add(new State(null, Add(repetition.Part, first), next));
         }
 
-        for (var count = 0; count < repetition.Least; count++)
+        for (var count = 0; count < repetition.Min; count++)
         {
             first = Add(repetition.Part, first);
         }

@@ -39,20 +39,20 @@ public ref struct WireReader
     private long laterBytes;
     private SequencePosition nextBlock;
     private readonly long length;
-    private readonly long mostElements;
+    private readonly long maxElements;
     // The length of the last string if that was a long one, otherwise 0.
     private int longName;
     private long repeatedChars;
 
     /// <param name="frame">Must outlive the message: <c>records</c> fields are slices of it.</param>
     /// <param name="strings">Gives the same string for the same short text (topic names), so that hot requests allocate none.</param>
-    /// <param name="mostElements">The bound for the elements of all arrays together. Without it only each array has one, and <see cref="MaxRepeatedChars"/> does not hold: what the broker has written itself is always read.</param>
-    public WireReader(scoped in ReadOnlySequence<byte> frame, StringCache? strings = null, long mostElements = long.MaxValue)
+    /// <param name="maxElements">The bound for the elements of all arrays together. Without it only each array has one, and <see cref="MaxRepeatedChars"/> does not hold: what the broker has written itself is always read.</param>
+    public WireReader(scoped in ReadOnlySequence<byte> frame, StringCache? strings = null, long maxElements = long.MaxValue)
     {
         this.frame = frame;
         this.strings = strings;
         length = frame.Length;
-        this.mostElements = mostElements;
+        this.maxElements = maxElements;
         block = frame.FirstSpan;
         laterBytes = length - block.Length;
         nextBlock = frame.Start;
@@ -245,14 +245,14 @@ public ref struct WireReader
         }
 
         repeatedChars += (long)longName * Math.Max(0, count - 1);
-        if (repeatedChars > MaxRepeatedChars && mostElements != long.MaxValue)
+        if (repeatedChars > MaxRepeatedChars && maxElements != long.MaxValue)
         {
             throw new MalformedMessageException(field, $"a count of {count} for a name of {longName} bytes; accepted: names of up to {LongestShortName} bytes, or few elements");
         }
 
         // An array is an object of its own, also an empty one.
         Elements += count + 1;
-        return Elements <= mostElements ? count : throw new MalformedMessageException(field, "too many elements in all arrays of the message together");
+        return Elements <= maxElements ? count : throw new MalformedMessageException(field, "too many elements in all arrays of the message together");
     }
 
     /// <summary>Structs that may be null are preceded by one byte: negative for null.</summary>

@@ -10,7 +10,7 @@ namespace FlyMQ.Records.Compression;
 internal sealed class SnappyPieces(long maxBytes) : PieceReader(maxBytes)
 {
     // Three bytes copy 64 at most. A block that claims to become more lies, and gets no memory.
-    private const int MostPerByte = 22;
+    private const int MaxPerByte = 22;
 
     /// <summary>The bytes that an element takes in the block, by its tag; 0 for a long literal.</summary>
     private static readonly byte[] ElementSizes = [.. Enumerable.Range(0, 256).Select(ElementSize)];
@@ -19,7 +19,7 @@ internal sealed class SnappyPieces(long maxBytes) : PieceReader(maxBytes)
     /// The most that one block may become, however large a batch the topic takes. A block may refer to any byte before it, so that all of it is in memory. Clients bound a batch before they
     /// compress it, and no request has more than 100 MB by default.
     /// </summary>
-    private const int MostOfBlock = 128 << 20;
+    private const int MaxBlockBytes = 128 << 20;
 
     private byte[] _piece = [];
     private int _position;
@@ -58,14 +58,14 @@ internal sealed class SnappyPieces(long maxBytes) : PieceReader(maxBytes)
     private ReadOnlySpan<byte> Decompress(ReadOnlySpan<byte> block)
     {
         var length = block.IsEmpty ? -1 : Snappy.GetUncompressedLength(block);
-        if (length < 0 || length > (long)block.Length * MostPerByte)
+        if (length < 0 || length > (long)block.Length * MaxPerByte)
         {
             throw new InvalidDataException("not a snappy block");
         }
 
-        if (length > MostOfBlock)
+        if (length > MaxBlockBytes)
         {
-            throw new BufferLimitException(MostOfBlock);
+            throw new BufferLimitException(MaxBlockBytes);
         }
 
         EnsureRoomFor(length);

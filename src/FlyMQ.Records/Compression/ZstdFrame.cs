@@ -18,7 +18,7 @@ internal readonly record struct ZstdFrame(int Length, ulong? ContentSize, long T
     private const int TinyBlock = 256;
 
     private const uint Magic = 0xFD2F_B528, SkippableMagic = 0x184D_2A50;
-    private const int RepeatedByteBlock = 1, CompressedBlock = 2, BlockHeaderSize = 3, LeastCompressedBlock = 2;
+    private const int RepeatedByteBlock = 1, CompressedBlock = 2, BlockHeaderSize = 3, MinCompressedBlock = 2;
 
     /// <summary>Reads the frame that the bytes begin with.</summary>
     /// <exception cref="InvalidDataException">There is no whole one.</exception>
@@ -45,7 +45,7 @@ internal readonly record struct ZstdFrame(int Length, ulong? ContentSize, long T
             var header = Take(ref rest, BlockHeaderSize);
             (isLast, var type, var size) = ((header & 1) != 0, (int)(header >> 1) & 3, header >> 3);
             tinyBlocks += type == CompressedBlock && size < TinyBlock ? 1 : 0;
-            Skip(ref rest, type switch { RepeatedByteBlock => 1, CompressedBlock when size < LeastCompressedBlock => throw Corrupt(), _ => size });
+            Skip(ref rest, type switch { RepeatedByteBlock => 1, CompressedBlock when size < MinCompressedBlock => throw Corrupt(), _ => size });
         }
 
         Skip(ref rest, hasChecksum ? sizeof(uint) : 0u);

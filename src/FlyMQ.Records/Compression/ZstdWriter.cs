@@ -13,7 +13,7 @@ internal sealed class ZstdWriter : PieceWriter
     private const int LastSmallLevel = 16;
 
     /// <summary>The window of the levels above it has 4 MiB, and each of their two tables as many entries.</summary>
-    private const int MostLog = 22;
+    private const int MaxWindowLog = 22;
 
     private readonly PooledBuffer _destination;
     private readonly Compressor _compressor;
@@ -25,9 +25,9 @@ internal sealed class ZstdWriter : PieceWriter
         if (level > LastSmallLevel)
         {
             // By themselves these levels take up to 700 MB.
-            _compressor.SetParameter(ZSTD_cParameter.ZSTD_c_windowLog, MostLog);
-            _compressor.SetParameter(ZSTD_cParameter.ZSTD_c_hashLog, MostLog);
-            _compressor.SetParameter(ZSTD_cParameter.ZSTD_c_chainLog, MostLog);
+            _compressor.SetParameter(ZSTD_cParameter.ZSTD_c_windowLog, MaxWindowLog);
+            _compressor.SetParameter(ZSTD_cParameter.ZSTD_c_hashLog, MaxWindowLog);
+            _compressor.SetParameter(ZSTD_cParameter.ZSTD_c_chainLog, MaxWindowLog);
         }
 
         // Otherwise the library reserves megabytes for the smallest batch.

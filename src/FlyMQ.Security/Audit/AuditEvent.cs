@@ -8,7 +8,7 @@ namespace FlyMQ.Security.Audit;
 /// <param name="Result">How it ended.</param>
 public sealed record AuditEvent(AuditType Type, AuditOrigin Origin, string Resource, string Action, AuditResult Result = AuditResult.Success)
 {
-    private const int MostRefusedChanges = 16;
+    private const int MaxRefusedChanges = 16;
 
     /// <summary>The SASL mechanism, or <c>SSL</c> for a client certificate.</summary>
     public string? Mechanism { get; init; }
@@ -28,9 +28,9 @@ public sealed record AuditEvent(AuditType Type, AuditOrigin Origin, string Resou
     internal (int Number, int Of)? Part { get; init; }
 
     /// <summary>The same event with its first changes and the number of the others, for a request that was refused. It changed nothing, and its event waits without room of its own.</summary>
-    internal AuditEvent WithFewChanges() => Changes.Count <= MostRefusedChanges
+    internal AuditEvent WithFewChanges() => Changes.Count <= MaxRefusedChanges
         ? this
-        : this with { Changes = [.. Changes.Take(MostRefusedChanges), new AuditChange($"and {Changes.Count - MostRefusedChanges} more", null, null)] };
+        : this with { Changes = [.. Changes.Take(MaxRefusedChanges), new AuditChange($"and {Changes.Count - MaxRefusedChanges} more", null, null)] };
 
     /// <summary>The same event with the texts that the trail will have. Thousands may wait, and clients choose their texts.</summary>
     internal AuditEvent WithShortTexts() => new(

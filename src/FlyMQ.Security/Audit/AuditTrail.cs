@@ -12,10 +12,10 @@ namespace FlyMQ.Security.Audit;
 public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
 {
     /// <summary>Events that may wait to be written. Further ones are lost, and the trail says how many. Events of administrative changes have their own room.</summary>
-    public const int MostQueued = 10_000;
+    public const int MaxQueued = 10_000;
 
     /// <summary>The lines that the writer takes from the queue at a time.</summary>
-    private const int MostOfBatch = 2048;
+    private const int MaxEventsPerBatch = 2048;
 
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RetentionInterval = TimeSpan.FromHours(1);
@@ -48,7 +48,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
     private ChainHead _head;
     private long _lost;
 
-    /// <summary>The events that <see cref="MostQueued"/> bounds, in the queue and in the writer's batch.</summary>
+    /// <summary>The events that <see cref="MaxQueued"/> bounds, in the queue and in the writer's batch.</summary>
     private int _ordinary;
 
     /// <summary>The number of archives that the second thread was told of. The first write tells it of those that an earlier process left.</summary>
@@ -250,7 +250,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
 
     private void Enqueue(AuditEvent happened, DateTimeOffset now)
     {
-        if (_stopping || _ordinary >= MostQueued)
+        if (_stopping || _ordinary >= MaxQueued)
         {
             Lose(1);
             return;
@@ -329,7 +329,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
             while (true)
             {
                 // Repeated events stay where they are counted until the queue has room for their lines.
-                foreach (var entry in _repeated.End(_time.GetUtcNow(), all: _stopping).Take(MostQueued - _ordinary))
+                foreach (var entry in _repeated.End(_time.GetUtcNow(), all: _stopping).Take(MaxQueued - _ordinary))
                 {
                     Add(entry);
                 }
@@ -358,7 +358,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
 
     private void Fill(List<Line> batch)
     {
-        while (batch.Count < MostOfBatch && _queue.TryPeek(out var next))
+        while (batch.Count < MaxEventsPerBatch && _queue.TryPeek(out var next))
         {
             var entry = new TrailEntry(next.Events[next.Taken++], next.Time, next.Repeats);
             batch.Add(new Line(entry, Ends: next.Taken == next.Events.Count ? _queue.Dequeue() : null));

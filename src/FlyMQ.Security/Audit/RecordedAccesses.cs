@@ -10,15 +10,15 @@ namespace FlyMQ.Security.Audit;
 public sealed class RecordedAccesses
 {
     /// <summary>Accesses that are remembered. A client that reads or writes more resources than this has the others recorded together, as <see cref="Others"/>.</summary>
-    public const int MostRemembered = 1000;
+    public const int MaxRemembered = 1000;
 
     /// <summary>The longest name that is remembered. No topic has a longer one, and a client may ask for any.</summary>
-    private const int MostCharacters = 249;
+    private const int MaxCharacters = 249;
 
     /// <summary>About the memory of a hash in the set.</summary>
     private const int BytesOfHash = 50;
 
-    /// <summary>The name that stands for all resources beyond <see cref="MostRemembered"/>, and for those with very long names.</summary>
+    /// <summary>The name that stands for all resources beyond <see cref="MaxRemembered"/>, and for those with very long names.</summary>
     public const string Others = "<other>";
 
     // The first half of SHA-256: nobody finds a name that passes for another one.
@@ -43,7 +43,7 @@ public sealed class RecordedAccesses
             _principal = principal;
         }
 
-        if (resource.Length <= MostCharacters)
+        if (resource.Length <= MaxCharacters)
         {
             var access = HashOf(resourceType, resource, operation);
             if (_recorded.Contains(access))
@@ -51,7 +51,7 @@ public sealed class RecordedAccesses
                 return null;
             }
 
-            if (mayRemember && _recorded.Count < MostRemembered)
+            if (mayRemember && _recorded.Count < MaxRemembered)
             {
                 _recorded.Add(access);
                 return resource;
@@ -63,7 +63,7 @@ public sealed class RecordedAccesses
 
     private static Guid HashOf(sbyte resourceType, string resource, sbyte operation)
     {
-        Span<char> access = stackalloc char[2 + MostCharacters];
+        Span<char> access = stackalloc char[2 + MaxCharacters];
         (access[0], access[1]) = ((char)resourceType, (char)operation);
         resource.CopyTo(access[2..]);
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];

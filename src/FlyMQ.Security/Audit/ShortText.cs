@@ -8,13 +8,13 @@ namespace FlyMQ.Security.Audit;
 internal static class ShortText
 {
     /// <summary>The most characters of a text in the trail. One of them can take six bytes there.</summary>
-    public const int MostCharacters = 512;
+    public const int MaxCharacters = 512;
 
     private const int HashDigits = 2 * SHA256.HashSizeInBytes;
 
     [return: NotNullIfNotNull(nameof(text))]
-    public static string? Of(string? text) => text is { Length: > MostCharacters }
-        ? string.Concat(text.AsSpan(0, EndOfPiece(text, 0, MostCharacters - 1 - HashDigits)), "…", Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text))))
+    public static string? Of(string? text) => text is { Length: > MaxCharacters }
+        ? string.Concat(text.AsSpan(0, EndOfPiece(text, 0, MaxCharacters - 1 - HashDigits)), "…", Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text))))
         : text;
 
     /// <summary>The end of a piece of at most <paramref name="characters"/>. It is never between the two halves of a surrogate pair.</summary>

@@ -10,7 +10,7 @@ internal sealed class BearerExchange(BearerTokens tokens, IPAddress address) : I
     private const char Separator = '\u0001';
 
     /// <summary>Tokens are made for HTTP headers, which have a few KiB. A stranger's larger one would only cost time and memory.</summary>
-    private const int MostBytes = 64 << 10;
+    private const int MaxBytes = 64 << 10;
 
     private bool _isRefused;
 
@@ -25,9 +25,9 @@ internal sealed class BearerExchange(BearerTokens tokens, IPAddress address) : I
             return SaslStep.Fail("Authentication failed: the token is not accepted.");
         }
 
-        if (token.Length > MostBytes)
+        if (token.Length > MaxBytes)
         {
-            return SaslStep.Fail($"Authentication failed: the OAUTHBEARER message has {token.Length} bytes; accepted: at most {MostBytes}.");
+            return SaslStep.Fail($"Authentication failed: the OAUTHBEARER message has {token.Length} bytes; accepted: at most {MaxBytes}.");
         }
 
         // n,[a=name],^Aauth=Bearer token^A[name=value^A]^A

@@ -5,7 +5,7 @@ namespace FlyMQ.Security.Certificates;
 /// <summary>Finds the certificates that Java refuses by default, although their chain verifies.</summary>
 public static class WeakCertificates
 {
-    private const int LeastRsaBits = 1024;
+    private const int MinRsaBits = 1024;
     private const string Md2WithRsa = "1.2.840.113549.1.1.2", Md5WithRsa = "1.2.840.113549.1.1.4";
 
     /// <param name="chain">The client's certificate, then its issuers.</param>
@@ -26,9 +26,9 @@ public static class WeakCertificates
             }
 
             using var key = certificate.GetRSAPublicKey();
-            if (key is { KeySize: < LeastRsaBits })
+            if (key is { KeySize: < MinRsaBits })
             {
-                return $"its chain has an RSA key of {key.KeySize} bits, and {LeastRsaBits} are the least";
+                return $"its chain has an RSA key of {key.KeySize} bits, and {MinRsaBits} are the least";
             }
         }
 

@@ -55,7 +55,7 @@ public sealed class Authenticator
         };
 
     /// <summary>Checks a password that came without SASL. The caller tells the result with <see cref="Succeeded"/> or <see cref="Failed"/>.</summary>
-    public ValueTask<PasswordAnswer> CheckAsync(IPAddress address, string user, ReadOnlyMemory<byte> password, CancellationToken cancellation) => user.Length is 0 or > UserNames.MostCharacters
+    public ValueTask<PasswordAnswer> CheckAsync(IPAddress address, string user, ReadOnlyMemory<byte> password, CancellationToken cancellation) => user.Length is 0 or > UserNames.MaxCharacters
         ? ValueTask.FromResult(new PasswordAnswer(IsRight: false, TimeSpan.Zero))
         : _passwords.CheckAsync(address, user, password, cancellation);
 

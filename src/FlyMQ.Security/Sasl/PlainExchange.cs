@@ -27,7 +27,7 @@ internal sealed class PlainExchange(PasswordCheck passwords, FailedLogins failed
             return SaslStep.Fail(user.Length == 0 ? "Authentication failed: username not specified" : "Authentication failed: password not specified");
         }
 
-        if (user.Length > UserNames.MostCharacters)
+        if (user.Length > UserNames.MaxCharacters)
         {
             return SaslStep.Fail(UserNames.TooLong);
         }

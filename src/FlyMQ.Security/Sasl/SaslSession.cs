@@ -71,9 +71,9 @@ public sealed class SaslSession(Authenticator authenticator, long connectionId, 
     public async ValueTask<(SaslStep Step, long LifetimeMs)> NextAsync(ReadOnlyMemory<byte> token, string? clientId, CancellationToken cancellation)
     {
         var exchange = _exchange!;
-        var most = authenticator.Options.MaxReceiveBytes;
+        var max = authenticator.Options.MaxReceiveBytes;
         // The limit on frames holds only before the first login, so a later token needs this check.
-        var refusal = token.Length > most ? $"A token of {token.Length} bytes; accepted: at most {most} (security.sasl_max_receive_bytes)." : _refusal;
+        var refusal = token.Length > max ? $"A token of {token.Length} bytes; accepted: at most {max} (security.sasl_max_receive_bytes)." : _refusal;
         SaslStep step;
         try
         {

@@ -16,7 +16,7 @@ namespace FlyMQ.Security.Sasl;
 internal sealed class ScramExchange(ScramMechanism mechanism, UserCredentials users, FailedLogins failed, IPAddress address, string serverNonce) : ISaslExchange
 {
     /// <summary>The most bytes of a message. A name of 256 characters takes half of them at most, and a nonce some dozens. Kafka has no limit, but here anybody could fill the memory before logging in.</summary>
-    private const int MostBytes = 4096;
+    private const int MaxBytes = 4096;
 
     private string? _firstBare, _answer;
     private ScramCredential? _credential;
@@ -26,9 +26,9 @@ internal sealed class ScramExchange(ScramMechanism mechanism, UserCredentials us
 
     public ValueTask<SaslStep> NextAsync(ReadOnlyMemory<byte> token, CancellationToken cancellation)
     {
-        if (token.Length > MostBytes)
+        if (token.Length > MaxBytes)
         {
-            return ValueTask.FromResult(SaslStep.Fail($"Authentication failed: a SCRAM message has at most {MostBytes} bytes"));
+            return ValueTask.FromResult(SaslStep.Fail($"Authentication failed: a SCRAM message has at most {MaxBytes} bytes"));
         }
 
         var message = Encoding.UTF8.GetString(token.Span);
@@ -44,7 +44,7 @@ internal sealed class ScramExchange(ScramMechanism mechanism, UserCredentials us
             return SaslStep.Fail("Invalid SCRAM client first message format.");
         }
 
-        if (user.Length > UserNames.MostCharacters)
+        if (user.Length > UserNames.MaxCharacters)
         {
             return SaslStep.Fail(UserNames.TooLong);
         }

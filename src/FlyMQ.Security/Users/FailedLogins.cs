@@ -11,10 +11,10 @@ namespace FlyMQ.Security.Users;
 /// </summary>
 public sealed class FailedLogins(TimeProvider time)
 {
-    private const int MostTallies = 50_000;
+    private const int MaxTallies = 50_000;
 
     /// <summary>Wrong passwords that are remembered of each user and address.</summary>
-    private const int MostMarks = 8;
+    private const int MaxMarks = 8;
 
     private static readonly Allowance OfPair = new(20, 1), OfMany = new(100, 5);
 
@@ -104,8 +104,8 @@ public sealed class FailedLogins(TimeProvider time)
     private void Count((IPAddress?, string?) key, Allowance allowance, long now, long? mark)
     {
         var before = _tallies.GetValueOrDefault(key);
-        ImmutableArray<long> marks = mark is { } newest ? [newest, .. (before?.Marks ?? []).Take(MostMarks - 1)] : before?.Marks ?? [];
-        Keep(key, new Tally(Math.Min(allowance.Most, Spent(before, allowance, now) + 1), now, before?.HasLoggedIn ?? false, marks));
+        ImmutableArray<long> marks = mark is { } newest ? [newest, .. (before?.Marks ?? []).Take(MaxMarks - 1)] : before?.Marks ?? [];
+        Keep(key, new Tally(Math.Min(allowance.Max, Spent(before, allowance, now) + 1), now, before?.HasLoggedIn ?? false, marks));
     }
 
     private double Spent(Tally? tally, Allowance allowance, long now) =>
@@ -113,7 +113,7 @@ public sealed class FailedLogins(TimeProvider time)
 
     private void Keep((IPAddress?, string?) key, Tally tally)
     {
-        if (_tallies.Count >= MostTallies && !_tallies.ContainsKey(key))
+        if (_tallies.Count >= MaxTallies && !_tallies.ContainsKey(key))
         {
             ForgetOlderHalf();
         }
@@ -153,11 +153,11 @@ public sealed class FailedLogins(TimeProvider time)
     /// <param name="Marks">The hashes of the last wrong passwords, the newest first.</param>
     private sealed record Tally(double Spent, long Last, bool HasLoggedIn, ImmutableArray<long> Marks);
 
-    /// <param name="Most">The failures that are allowed without a wait.</param>
+    /// <param name="Max">The failures that are allowed without a wait.</param>
     /// <param name="PerSecond">The failures that expire each second.</param>
-    private sealed record Allowance(int Most, double PerSecond)
+    private sealed record Allowance(int Max, double PerSecond)
     {
         /// <summary>Seconds until the next attempt is allowed.</summary>
-        public double WaitAfter(double spent) => Math.Max(0, (spent + 1 - Most) / PerSecond);
+        public double WaitAfter(double spent) => Math.Max(0, (spent + 1 - Max) / PerSecond);
     }
 }

@@ -18,7 +18,7 @@ namespace FlyMQ.Security.Users;
 /// <param name="places">The most checks that run at once.</param>
 public sealed class PasswordCheck(UserCredentials users, FailedLogins failed, byte[] key, int places)
 {
-    private const int MostVerified = 10_000;
+    private const int MaxVerified = 10_000;
 
     private static readonly PasswordAnswer Right = new(true, TimeSpan.Zero), Wrong = new(false, TimeSpan.Zero);
 
@@ -107,7 +107,7 @@ public sealed class PasswordCheck(UserCredentials users, FailedLogins failed, by
                 return Wrong;
             }
 
-            if (_verified.Count >= MostVerified)
+            if (_verified.Count >= MaxVerified)
             {
                 _verified.Clear();
             }

@@ -11,7 +11,7 @@ public static class ScramHash
     public const int FewestIterations = 4096;
 
     /// <summary>Kafka's most iterations.</summary>
-    public const int MostIterations = 16384;
+    public const int MaxIterations = 16384;
 
     /// <summary>The random bytes that a salt is made of.</summary>
     public const int SaltSeedBytes = 17;

@@ -4,7 +4,7 @@ namespace FlyMQ.Security.Users;
 internal static class UserNames
 {
     /// <summary>The most characters of a name that a client can log in with.</summary>
-    public const int MostCharacters = 256;
+    public const int MaxCharacters = 256;
 
     public const string TooLong = "Authentication failed: a user's name has at most 256 characters";
 }

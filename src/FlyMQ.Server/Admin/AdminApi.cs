@@ -81,7 +81,7 @@ internal sealed class AdminApi(Func<IPEndPoint, AdminClient> newClient, IReadOnl
 
         if (_rates.Count(credentials.User) is { } wait)
         {
-            return new HttpProblem(StatusCodes.Status429TooManyRequests, $"A user may send {RequestRates.MostPerMinute} requests in a minute. An export has all events at once.") { RetryAfter = wait };
+            return new HttpProblem(StatusCodes.Status429TooManyRequests, $"A user may send {RequestRates.MaxPerMinute} requests in a minute. An export has all events at once.") { RetryAfter = wait };
         }
 
         if (endpoints.FirstOrDefault(e => e.Path == request.Path) is not { } endpoint)

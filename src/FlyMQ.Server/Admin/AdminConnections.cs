@@ -11,7 +11,7 @@ namespace FlyMQ.Server.Admin;
 internal sealed class AdminConnections(AdminCounts counts)
 {
     /// <summary>The most connections.</summary>
-    public const int Most = 64;
+    public const int Max = 64;
 
     private readonly Lock _gate = new();
 
@@ -25,7 +25,7 @@ internal sealed class AdminConnections(AdminCounts counts)
         AdminConnection? surplus = null;
         lock (_gate)
         {
-            if (_open.Count >= Most)
+            if (_open.Count >= Max)
             {
                 surplus = LeastUseful();
                 _open.Remove(surplus);

@@ -23,7 +23,7 @@ internal sealed class AdminListener : IAsyncDisposable
     private readonly IReadOnlyList<Socket> _listeners = [];
     private Task _accepting = Task.CompletedTask;
     private readonly CancellationTokenSource _stopping = new();
-    private readonly Channel<Socket> _accepted = Channel.CreateBounded<Socket>(AdminConnections.Most);
+    private readonly Channel<Socket> _accepted = Channel.CreateBounded<Socket>(AdminConnections.Max);
     private readonly SemaphoreSlim _starting = new(1);
     private volatile AdminServer? _server;
 

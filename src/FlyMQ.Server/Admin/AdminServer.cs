@@ -11,7 +11,7 @@ namespace FlyMQ.Server.Admin;
 /// <summary>The HTTP server of the admin API, with the limits of its clients.</summary>
 internal sealed class AdminServer : IAsyncDisposable
 {
-    private const int MostHeaderBytes = 16 * 1024, MostLineBytes = 8 * 1024, MostHeaders = 50;
+    private const int MaxHeaderBytes = 16 * 1024, MaxLineBytes = 8 * 1024, MaxHeaders = 50;
 
     private static readonly TimeSpan HeaderTime = TimeSpan.FromSeconds(10), IdleTime = TimeSpan.FromMinutes(1), StopLimit = TimeSpan.FromSeconds(1);
 
@@ -37,9 +37,9 @@ internal sealed class AdminServer : IAsyncDisposable
             // Answers are written by threads that may wait for their client.
             kestrel.AllowSynchronousIO = true;
             kestrel.Limits.MaxRequestBodySize = 0;
-            kestrel.Limits.MaxRequestHeadersTotalSize = MostHeaderBytes;
-            kestrel.Limits.MaxRequestLineSize = MostLineBytes;
-            kestrel.Limits.MaxRequestHeaderCount = MostHeaders;
+            kestrel.Limits.MaxRequestHeadersTotalSize = MaxHeaderBytes;
+            kestrel.Limits.MaxRequestLineSize = MaxLineBytes;
+            kestrel.Limits.MaxRequestHeaderCount = MaxHeaders;
             kestrel.Limits.RequestHeadersTimeout = HeaderTime;
             kestrel.Limits.KeepAliveTimeout = IdleTime;
             kestrel.Listen(address, listen =>

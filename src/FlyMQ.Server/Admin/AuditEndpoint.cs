@@ -102,9 +102,9 @@ internal sealed class AuditEventsEndpoint(IFiles files, string? folder, TrailRea
     protected override Task<HttpProblem?> AnswerAsync(HttpContext context, AdminConnection connection, AuditQuery query, IReadOnlyDictionary<string, string> values)
     {
         var limit = UsualLimit;
-        if (values.TryGetValue("limit", out var limitText) && (!int.TryParse(limitText, NumberStyles.None, CultureInfo.InvariantCulture, out limit) || limit is < 1 or > AuditReader.MostPerPage))
+        if (values.TryGetValue("limit", out var limitText) && (!int.TryParse(limitText, NumberStyles.None, CultureInfo.InvariantCulture, out limit) || limit is < 1 or > AuditReader.MaxPerPage))
         {
-            return Refuse("limit", limitText, $"1 to {AuditReader.MostPerPage}. /api/v1/audit/export has all events at once.");
+            return Refuse("limit", limitText, $"1 to {AuditReader.MaxPerPage}. /api/v1/audit/export has all events at once.");
         }
 
         long? cursor = null;

@@ -5,7 +5,7 @@ namespace FlyMQ.Server.Admin;
 /// <summary>Limits the requests of each user who has logged in, so that a script in a loop does not keep the broker busy. It remembers only the users of the present minute. Safe to call from any thread.</summary>
 internal sealed class RequestRates(TimeProvider time)
 {
-    public const int MostPerMinute = 3000;
+    public const int MaxPerMinute = 3000;
 
     private static readonly TimeSpan Window = TimeSpan.FromMinutes(1);
 
@@ -26,7 +26,7 @@ internal sealed class RequestRates(TimeProvider time)
                 _windowBegan = time.GetTimestamp();
             }
 
-            return ++CollectionsMarshal.GetValueRefOrAddDefault(_requests, user, out _) > MostPerMinute ? left : null;
+            return ++CollectionsMarshal.GetValueRefOrAddDefault(_requests, user, out _) > MaxPerMinute ? left : null;
         }
     }
 }

@@ -104,7 +104,7 @@ internal sealed class BrokerHost : IRunningBroker
             LeaderId = _metadata.LeaderId,
             Fenced = _metadata.Image.BrokerOrNull(_nodeId)?.Fenced ?? true,
             Connections = _broker.ActiveConnections,
-            ConnectionLimit = limits.MostConnections,
+            ConnectionLimit = limits.EffectiveMaxConnections,
             IsConnectionLimitOfFiles = limits.IsBoundByHandles,
             ConnectionsLackMemory = _broker.ConnectionsLackMemory,
             CanAdmitNewAddress = _broker.CanAdmitNewAddress,

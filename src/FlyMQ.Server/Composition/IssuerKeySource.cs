@@ -5,7 +5,7 @@ namespace FlyMQ.Server.Composition;
 /// <summary>Reads the keys of the issuer of OAuth tokens, from a file or from an address.</summary>
 internal static class IssuerKeySource
 {
-    private const int MostBytes = 1 << 20;
+    private const int MaxBytes = 1 << 20;
 
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(10);
 
@@ -18,7 +18,7 @@ internal static class IssuerKeySource
 
         var handler = new SocketsHttpHandler { PooledConnectionLifetime = TimeSpan.FromMinutes(5), SslOptions = { CertificateChainPolicy = OfflineChains.Policy(authorities: null) } };
         // It lives as long as the process.
-        var client = new HttpClient(handler) { Timeout = Limit, MaxResponseContentBufferSize = MostBytes };
+        var client = new HttpClient(handler) { Timeout = Limit, MaxResponseContentBufferSize = MaxBytes };
         return cancellation => client.GetStringAsync(new Uri(location), cancellation);
     }
 

@@ -7,9 +7,9 @@ namespace FlyMQ.Server.Health;
 /// <summary>One request on one connection, with blocking calls on a thread of its own, within a bounded time and memory.</summary>
 internal sealed class HealthConnection(Socket socket, HealthSources sources, int timeoutMs, TimeProvider time)
 {
-    public const int MostBytes = 8192;
+    public const int MaxBytes = 8192;
 
-    private const int MostIgnoredBytes = 128 * 1024;
+    private const int MaxIgnoredBytes = 128 * 1024;
 
     /// <summary>An empty socket takes so much at once, and the answers to probes are shorter.</summary>
     private const int PieceBytes = 4096;
@@ -42,7 +42,7 @@ internal sealed class HealthConnection(Socket socket, HealthSources sources, int
     {
         try
         {
-            Span<byte> bytes = stackalloc byte[MostBytes];
+            Span<byte> bytes = stackalloc byte[MaxBytes];
             return OperatingSystem.IsLinux() && socket.GetRawSocketOption((int)SocketOptionLevel.Tcp, TcpInfo, bytes[..(SilentMsAt + sizeof(int))]) > SilentMsAt
                 && BitConverter.ToUInt32(bytes[SilentMsAt..]) >= SilentInBacklogMs && (socket.Available == 0 || HttpHead.EndOf(bytes[..socket.Receive(bytes, SocketFlags.Peek)]) <= 0);
         }
@@ -89,7 +89,7 @@ internal sealed class HealthConnection(Socket socket, HealthSources sources, int
 
     private (HttpAnswer? Answer, bool WithBody, bool HasMore) Receive()
     {
-        var buffer = new byte[MostBytes];
+        var buffer = new byte[MaxBytes];
         var length = 0;
         while (true)
         {
@@ -148,7 +148,7 @@ internal sealed class HealthConnection(Socket socket, HealthSources sources, int
     {
         socket.Shutdown(SocketShutdown.Send);
         Span<byte> ignored = stackalloc byte[1024];
-        for (var read = 0; hasMore && read < MostIgnoredBytes; )
+        for (var read = 0; hasMore && read < MaxIgnoredBytes; )
         {
             if (Read(ignored) is not (> 0 and var more))
             {

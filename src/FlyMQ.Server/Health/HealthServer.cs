@@ -12,7 +12,7 @@ namespace FlyMQ.Server.Health;
 internal sealed class HealthServer : IDisposable
 {
     /// <summary>With one more, the oldest connection that waits for its client is closed, because clients that ask nothing, or stay after their answer, must not keep a prober out.</summary>
-    public const int MostConnections = 16;
+    public const int EffectiveMaxConnections = 16;
 
     private const int StackBytes = 256 * 1024, RestAfterErrorMs = 100, RoomIntervalMs = 1, IdleMs = 200;
 
@@ -52,7 +52,7 @@ internal sealed class HealthServer : IDisposable
         {
             lock (_connections)
             {
-                return _connections.Count >= MostConnections;
+                return _connections.Count >= EffectiveMaxConnections;
             }
         }
     }
@@ -167,13 +167,13 @@ internal sealed class HealthServer : IDisposable
     // Under the lock.
     private bool TryMakeRoom()
     {
-        if (_connections.Count < MostConnections)
+        if (_connections.Count < EffectiveMaxConnections)
         {
             return true;
         }
 
         // The thread of a connection that is given up ends a little later, so there may be more of them for a moment.
-        if (_connections.Count >= 2 * MostConnections || _connections.FirstOrDefault(c => c.WaitsForClient) is not { } oldest)
+        if (_connections.Count >= 2 * EffectiveMaxConnections || _connections.FirstOrDefault(c => c.WaitsForClient) is not { } oldest)
         {
             return false;
         }

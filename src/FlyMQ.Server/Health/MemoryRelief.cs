@@ -14,13 +14,13 @@ internal sealed class MemoryRelief(HealthLimits limits, HealthEvents events)
     private const int LittlePart = 20;
 
     /// <summary>Memory that stays after so many tries in a row is needed. One try is not enough, because clients that wait may let go of it a little later.</summary>
-    private const int MostVainTries = 3;
+    private const int MaxVainTries = 3;
 
     // The least resident memory since the broker last turned out to need more.
     private long _neededMb = long.MaxValue;
     private int _vainTries;
     private long _highSinceMs = -1;
-    private long _lastAtMs = -limits.MostReliefIntervalMs;
+    private long _lastAtMs = -limits.MaxReliefIntervalMs;
     private volatile int _intervalMs = limits.ReliefIntervalMs;
     private Thread? _atWork;
 
@@ -76,9 +76,9 @@ internal sealed class MemoryRelief(HealthLimits limits, HealthEvents events)
     internal void Gave(long usedMb, long leftMb, long limitMb)
     {
         var isLittle = usedMb - leftMb < Math.Min(usedMb, limitMb) / LittlePart;
-        _intervalMs = isLittle ? Math.Min(2 * _intervalMs, limits.MostReliefIntervalMs) : limits.ReliefIntervalMs;
+        _intervalMs = isLittle ? Math.Min(2 * _intervalMs, limits.MaxReliefIntervalMs) : limits.ReliefIntervalMs;
         _vainTries = isLittle ? _vainTries + 1 : 0;
-        if (_vainTries == MostVainTries)
+        if (_vainTries == MaxVainTries)
         {
             (_neededMb, _vainTries) = (leftMb, 0);
         }

@@ -4,7 +4,7 @@ namespace FlyMQ.Server.Health;
 internal sealed class StallWatch
 {
     // While a process is stopped or its machine sleeps nothing moves, and nothing is stuck: what passed between two looks counts only so far.
-    private const long MostPerLookMs = 2000;
+    private const long MaxPerLookMs = 2000;
 
     private long _position = -1;
     private long _lookedAtMs;
@@ -16,7 +16,7 @@ internal sealed class StallWatch
     /// <returns>Milliseconds since the last look that saw it move or rest.</returns>
     public long Look(long position, bool hasWork, long nowMs)
     {
-        _stalledMs = hasWork && position == _position ? _stalledMs + Math.Min(nowMs - _lookedAtMs, MostPerLookMs) : 0;
+        _stalledMs = hasWork && position == _position ? _stalledMs + Math.Min(nowMs - _lookedAtMs, MaxPerLookMs) : 0;
         (_position, _lookedAtMs) = (position, nowMs);
         return _stalledMs;
     }

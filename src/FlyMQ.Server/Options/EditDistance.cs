@@ -21,13 +21,13 @@ internal static class EditDistance
             for (var j = 1; j <= b.Length; j++)
             {
                 var change = a[i - 1] == b[j - 1] ? 0 : 1;
-                var least = Math.Min(Math.Min(distance[i - 1, j] + 1, distance[i, j - 1] + 1), distance[i - 1, j - 1] + change);
+                var min = Math.Min(Math.Min(distance[i - 1, j] + 1, distance[i, j - 1] + 1), distance[i - 1, j - 1] + change);
                 if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1])
                 {
-                    least = Math.Min(least, distance[i - 2, j - 2] + 1);
+                    min = Math.Min(min, distance[i - 2, j - 2] + 1);
                 }
 
-                distance[i, j] = least;
+                distance[i, j] = min;
             }
         }
 

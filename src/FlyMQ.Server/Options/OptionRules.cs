@@ -153,19 +153,19 @@ internal static class OptionRules
 
     private static void CheckNumbers(OptionValues values, Refusal refuse)
     {
-        void Least<T>(OptionKey<T> key, T least, string because)
+        void Min<T>(OptionKey<T> key, T min, string because)
             where T : IComparable<T>
         {
-            if (values.Get(key).CompareTo(least) < 0)
+            if (values.Get(key).CompareTo(min) < 0)
             {
-                refuse(key, values.Text(key), $"accepted: {least} or more ({because})");
+                refuse(key, values.Text(key), $"accepted: {min} or more ({because})");
             }
         }
 
-        Least(MetadataKeys.ElectionTimeoutMaxMs, values.Get(MetadataKeys.ElectionTimeoutMinMs) + 1, $"more than {MetadataKeys.ElectionTimeoutMinMs.Name}");
-        Least(MetadataKeys.ElectionTimeoutMinMs, values.Get(MetadataKeys.RequestTimeoutMs), MetadataKeys.RequestTimeoutMs.Name);
-        Least(NetworkKeys.RequestMemoryBytes, values.Get(NetworkKeys.SocketRequestMaxBytes), NetworkKeys.SocketRequestMaxBytes.Name);
-        Least(StorageKeys.JournalBytes, 2L * values.Get(StorageKeys.JournalFileBytes), $"two files of {StorageKeys.JournalFileBytes.Name}");
-        Least(GroupKeys.MaxSessionTimeoutMs, values.Get(GroupKeys.MinSessionTimeoutMs), GroupKeys.MinSessionTimeoutMs.Name);
+        Min(MetadataKeys.ElectionTimeoutMaxMs, values.Get(MetadataKeys.ElectionTimeoutMinMs) + 1, $"more than {MetadataKeys.ElectionTimeoutMinMs.Name}");
+        Min(MetadataKeys.ElectionTimeoutMinMs, values.Get(MetadataKeys.RequestTimeoutMs), MetadataKeys.RequestTimeoutMs.Name);
+        Min(NetworkKeys.RequestMemoryBytes, values.Get(NetworkKeys.SocketRequestMaxBytes), NetworkKeys.SocketRequestMaxBytes.Name);
+        Min(StorageKeys.JournalBytes, 2L * values.Get(StorageKeys.JournalFileBytes), $"two files of {StorageKeys.JournalFileBytes.Name}");
+        Min(GroupKeys.MaxSessionTimeoutMs, values.Get(GroupKeys.MinSessionTimeoutMs), GroupKeys.MinSessionTimeoutMs.Name);
     }
 }

@@ -257,13 +257,13 @@ internal static class OptionTypes
 
     private sealed class BucketsType : OptionType<LatencyBuckets>
     {
-        private const int Most = 100;
-        private const decimal Least = 0.000_001m, Greatest = 3600m;
+        private const int Max = 100;
+        private const decimal Min = 0.000_001m, Greatest = 3600m;
 
         public override OptionForm Form => OptionForm.Numbers;
 
         public override string Accepted => string.Create(
-            CultureInfo.InvariantCulture, $"1 to {Most} numbers, each greater than the one before, {Least} to {Greatest}; as text separated by commas");
+            CultureInfo.InvariantCulture, $"1 to {Max} numbers, each greater than the one before, {Min} to {Greatest}; as text separated by commas");
 
         public override bool TryRead(string text, out LatencyBuckets value)
         {
@@ -271,13 +271,13 @@ internal static class OptionTypes
             var ends = new List<TimeSpan>();
             foreach (var item in text.Split(',', StringSplitOptions.TrimEntries))
             {
-                if (!decimal.TryParse(item, NumberStyles.Float, CultureInfo.InvariantCulture, out var seconds) || seconds is < Least or > Greatest)
+                if (!decimal.TryParse(item, NumberStyles.Float, CultureInfo.InvariantCulture, out var seconds) || seconds is < Min or > Greatest)
                 {
                     return false;
                 }
 
                 var end = new TimeSpan((long)(seconds * TimeSpan.TicksPerSecond));
-                if (ends.Count == Most || (ends.Count > 0 && end <= ends[^1]))
+                if (ends.Count == Max || (ends.Count > 0 && end <= ends[^1]))
                 {
                     return false;
                 }

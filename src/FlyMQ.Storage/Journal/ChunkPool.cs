@@ -83,9 +83,9 @@ internal sealed class ChunkPool(int chunkBytes, int kept)
 
     public static int AlignUp(int bytes) => checked(bytes + (PageSize - 1)) & ~(PageSize - 1);
 
-    private void Free(int most)
+    private void Free(int max)
     {
-        for (; most > 0; most--)
+        for (; max > 0; max--)
         {
             Chunk? chunk;
             lock (_lock)

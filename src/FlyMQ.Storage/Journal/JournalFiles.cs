@@ -151,12 +151,12 @@ internal sealed class JournalFiles(IFiles files, string folder, LogStoreOptions 
         var surplus = new List<JournalFile>();
         lock (journalLock)
         {
-            var most = Math.Max(2, options.JournalBytes / options.JournalFileBytes);
+            var max = Math.Max(2, options.JournalBytes / options.JournalFileBytes);
             while (_used.Count > 0 && !_used[0].IsFlushing && _used[0].Generation < generation)
             {
                 var file = _used[0];
                 _used.RemoveAt(0);
-                if (_used.Count + _free.Count < most)
+                if (_used.Count + _free.Count < max)
                 {
                     _free.Push(file);
                 }

@@ -11,7 +11,7 @@ namespace FlyMQ.Storage.Logs;
 /// <param name="onOwnThread">Starts a thread; null when whoever has something to remove does so itself.</param>
 internal sealed class FileRemovals(IFiles files, StorageEvents events, Func<Action, Task>? onOwnThread)
 {
-    private const int MostWaiting = 100_000;
+    private const int MaxWaiting = 100_000;
 
     private readonly Lock _lock = new();
     private readonly Queue<Action> _waiting = new();
@@ -93,7 +93,7 @@ internal sealed class FileRemovals(IFiles files, StorageEvents events, Func<Acti
 
         lock (_lock)
         {
-            if (_waiting.Count >= MostWaiting)
+            if (_waiting.Count >= MaxWaiting)
             {
                 return false;
             }

@@ -11,7 +11,7 @@ namespace FlyMQ.Storage.Logs;
 internal sealed class JoinedRecords : IRecordsSource
 {
     /// <summary>The most parts of one read. Segments may be small, and each takes a look into its index.</summary>
-    private const int MostParts = 16;
+    private const int MaxParts = 16;
 
     private readonly List<IRecordsSource> _parts = new(2);
     private int _copied;
@@ -34,7 +34,7 @@ internal sealed class JoinedRecords : IRecordsSource
         var joined = new JoinedRecords();
         joined.Add(first.Records!);
         var next = first.NextOffset;
-        for (var endsPart = true; endsPart && joined._parts.Count < MostParts && joined.Length < maxBytes && next < upTo;)
+        for (var endsPart = true; endsPart && joined._parts.Count < MaxParts && joined.Length < maxBytes && next < upTo;)
         {
             // A fault is for the next read to report: this one has records.
             var read = log.ReadPart(next, upTo, maxBytes - joined.Length, atLeastOneBatch: false, out endsPart);

@@ -55,13 +55,13 @@ internal sealed class NextSegment
     /// <summary>How long the segment lasts until the next one begins.</summary>
     public SegmentRoll RollOf(LogConfig config)
     {
-        var rollsAtMs = _firstTimestampMs < 0 ? double.PositiveInfinity : _firstTimestampMs + (double)MostMs(config);
+        var rollsAtMs = _firstTimestampMs < 0 ? double.PositiveInfinity : _firstTimestampMs + (double)MaxAgeMs(config);
         return new SegmentRoll(Math.Max(0, config.SegmentBytes - _bytes), rollsAtMs);
     }
 
-    private static long MostMs(LogConfig config) => Math.Max(0, config.SegmentMs - config.SegmentJitterMs);
+    private static long MaxAgeMs(LogConfig config) => Math.Max(0, config.SegmentMs - config.SegmentJitterMs);
 
     private bool IsIndexFull(LogConfig config) => ((_bytes / Math.Max(1, config.IndexIntervalBytes)) + 2) * OffsetEntry.Size > config.SegmentIndexBytes;
 
-    private bool IsBeyondSegmentTime(LogConfig config, long timestampMs) => _firstTimestampMs >= 0 && timestampMs - _firstTimestampMs > MostMs(config);
+    private bool IsBeyondSegmentTime(LogConfig config, long timestampMs) => _firstTimestampMs >= 0 && timestampMs - _firstTimestampMs > MaxAgeMs(config);
 }

@@ -60,7 +60,7 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
                 used = Math.Max(used, count);
                 var bytes = SettlePiece(batches.AsSpan(0, count), bypassesCache);
                 // A pace for larger pieces cost throughput and gained no latency.
-                if (bytes < LogFile.LeastDirectBytes)
+                if (bytes < LogFile.MinDirectBytes)
                 {
                     pace?.Spend(bytes);
                 }

@@ -8,14 +8,14 @@ namespace FlyMQ.Storage.Recovery;
 /// <param name="cancellation">Gives the start up.</param>
 internal sealed class ManyAtOnce(Func<Action, Task> onOwnThread, int handles, CancellationToken cancellation)
 {
-    private const int MostThreads = 16, ItemsOfThread = 8, HandlesOfThread = 4;
+    private const int MaxThreads = 16, ItemsOfThread = 8, HandlesOfThread = 4;
 
     /// <summary>Returns when no thread works any more. After an exception no further item is begun, and that of the earliest item is thrown.</summary>
     public void ForEach<T>(IReadOnlyList<T> items, Action<T> work)
     {
         var next = -1;
         var failures = new ExceptionDispatchInfo?[items.Count];
-        var threads = Math.Clamp(Math.Min(items.Count / ItemsOfThread, handles / HandlesOfThread), 1, MostThreads);
+        var threads = Math.Clamp(Math.Min(items.Count / ItemsOfThread, handles / HandlesOfThread), 1, MaxThreads);
         var others = Enumerable.Range(0, threads - 1).Select(_ => onOwnThread(Work)).ToArray();
         Work();
         Task.WaitAll(others, CancellationToken.None);

@@ -12,7 +12,7 @@ namespace FlyMQ.Storage.Recovery;
 internal sealed class StartsFile(IFiles files, string dataDir)
 {
     public const string FileName = "log-starts";
-    public const int MostEntries = (HalfBytes - HeaderBytes) / EntryBytes;
+    public const int MaxEntries = (HalfBytes - HeaderBytes) / EntryBytes;
     private const int HalfBytes = 32 << 10, HeaderBytes = 8, EntryBytes = 44;
 
     private readonly string _path = Path.Combine(dataDir, FileName);
@@ -62,7 +62,7 @@ internal sealed class StartsFile(IFiles files, string dataDir)
     }
 
     /// <summary>Durable when it returns.</summary>
-    /// <param name="starts">All entries that the checkpoint on disk does not cover; <see cref="MostEntries"/> at most.</param>
+    /// <param name="starts">All entries that the checkpoint on disk does not cover; <see cref="MaxEntries"/> at most.</param>
     /// <exception cref="IOException"/>
     public void Write(IReadOnlyDictionary<TopicIdPartition, RaisedStart> starts)
     {

@@ -5,10 +5,10 @@ namespace FlyMQ.Storage.Segments;
 /// <summary>Builds the entries that the index files lack, from the headers of the log.</summary>
 internal static class IndexBuilder
 {
-    private const int LeastIntervalBytes = 4096;
+    private const int MinIntervalBytes = 4096;
 
     /// <summary>A large segment gets entries with more bytes between them, so that they need little memory until they are in the files.</summary>
-    private const int MostEntries = 8192;
+    private const int MaxEntries = 8192;
 
     /// <summary>Adds entries for all batches behind the last entry. A damaged batch ends them: readers still find the batches before it.</summary>
     /// <param name="segment">The segment.</param>
@@ -20,7 +20,7 @@ internal static class IndexBuilder
         var size = segment.Size;
         var known = ends.Offsets.Last ?? default;
         var (position, sinceEntry) = ((long)known.Position, 0L);
-        var interval = Math.Max(LeastIntervalBytes, (size - position) / MostEntries);
+        var interval = Math.Max(MinIntervalBytes, (size - position) / MaxEntries);
         var greatest = ends.Times.Last ?? new TimeEntry(-1, 0);
         if (known.Position > 0 && known.Position >= size)
         {

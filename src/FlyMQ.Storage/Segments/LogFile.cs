@@ -15,7 +15,7 @@ internal sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
     private const int WriteBackBytes = 64 << 10;
 
     /// <summary>The settler waits for each write past the page cache, so smaller ones would take longer than they save.</summary>
-    public const int LeastDirectBytes = 256 << 10;
+    public const int MinDirectBytes = 256 << 10;
 
     private readonly Lock _gate = new();
     // Held by whoever starts writes to the disk until an error of theirs is noted in _lost. Taken after the gate.
@@ -67,7 +67,7 @@ internal sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
         try
         {
             _droppedFrom = bypassesCache ? Math.Min(_droppedFrom, position) : long.MaxValue;
-            if (bypassesCache && end - position >= LeastDirectBytes && use.File.TryWriteDirect(pieces, position))
+            if (bypassesCache && end - position >= MinDirectBytes && use.File.TryWriteDirect(pieces, position))
             {
                 // The checkpoint flushes the few pages that went through the cache.
                 _writeBackEnd = _droppedFrom = long.MaxValue;
@@ -92,7 +92,7 @@ internal sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
         _writeBackEnd = Math.Min(_writeBackEnd, position & -ChunkPool.PageSize);
         while (end - _writeBackEnd >= WriteBackBytes)
         {
-            var (start, length) = (_writeBackEnd, Math.Min(end - _writeBackEnd, open.WriteBack.MostOfRange));
+            var (start, length) = (_writeBackEnd, Math.Min(end - _writeBackEnd, open.WriteBack.MaxRangeBytes));
             StartWriteBack(file, start, length);
             _writeBackEnd += length;
             open.WriteBack.Add(this, start, length);

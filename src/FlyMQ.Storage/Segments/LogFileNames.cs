@@ -13,13 +13,13 @@ internal static class LogFileNames
     public const string DeletedSuffix = "-delete", StraySuffix = "-stray";
 
     // A file system takes 255 characters. The partition, the topic's id and the suffix need at most 51 of them.
-    private const int MostOfTopic = 200;
+    private const int MaxTopicLength = 200;
 
     /// <summary>
     /// The name of a partition's folder once it has left the topics: unique by the topic's id, and with as much of the topic's name as there is room for.
     /// </summary>
     public static string LeavingFolder(string topic, TopicIdPartition id, string suffix) => string.Create(
-        CultureInfo.InvariantCulture, $"{topic.AsSpan(0, Math.Min(topic.Length, MostOfTopic))}-{id.Partition}.{id.TopicId:N}{suffix}");
+        CultureInfo.InvariantCulture, $"{topic.AsSpan(0, Math.Min(topic.Length, MaxTopicLength))}-{id.Partition}.{id.TopicId:N}{suffix}");
 
     public static string Of(Offset offset, string kind) => string.Create(CultureInfo.InvariantCulture, $"{offset.Value:D20}{kind}");
 

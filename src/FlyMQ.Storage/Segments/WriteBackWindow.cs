@@ -16,7 +16,7 @@ internal sealed class WriteBackWindow
     public Func<long>? LimitBytes { get; set; }
 
     /// <summary>The most bytes of one range, in whole pages. A longer one would pass the limit by itself.</summary>
-    public long MostOfRange => LimitBytes is { } limit ? Math.Max(limit(), CalmBytes) & -Journal.ChunkPool.PageSize : long.MaxValue;
+    public long MaxRangeBytes => LimitBytes is { } limit ? Math.Max(limit(), CalmBytes) & -Journal.ChunkPool.PageSize : long.MaxValue;
 
     /// <summary>Adds a range that the disk has begun to write, and waits until there is room for the next one.</summary>
     /// <exception cref="IOException">An earlier range could not be written.</exception>

@@ -18,7 +18,7 @@ internal sealed class Checkpoints(LogStore store, ConcurrentDictionary<TopicIdPa
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1), RetryInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>A fast disk fills a quarter of the journal in less time than this, and replays it as fast. More checkpoints would only cost it throughput.</summary>
-    private static readonly TimeSpan LeastInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(500);
 
     private (CheckpointRound Round, Task Flushed)? _underWay;
     private long _last = store.Time.GetTimestamp();
@@ -36,7 +36,7 @@ internal sealed class Checkpoints(LogStore store, ConcurrentDictionary<TopicIdPa
     public bool MayStart => _underWay is null && (_failedAt is not { } failedAt || store.Time.GetElapsedTime(failedAt) >= RetryInterval);
 
     /// <summary>True when something has changed and the last checkpoint is old. It is old sooner if a start after a crash would have much to replay.</summary>
-    public bool IsDue => checkpointer.HasWork && store.Time.GetElapsedTime(_last) > (store.Journal.IsLongToReplay ? LeastInterval : Interval);
+    public bool IsDue => checkpointer.HasWork && store.Time.GetElapsedTime(_last) > (store.Journal.IsLongToReplay ? MinInterval : Interval);
 
     /// <summary>The first of a checkpoint's three steps; <see cref="FlushOnce"/> and <see cref="EndOnce"/> follow, with anything in between.</summary>
     /// <param name="flush">Runs the second step on another thread; null when the caller takes it.</param>

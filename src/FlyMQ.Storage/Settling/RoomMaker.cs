@@ -57,7 +57,7 @@ internal sealed class RoomMaker(LogStore store, ConcurrentDictionary<TopicIdPart
 
         var starts = new Dictionary<TopicIdPartition, RaisedStart>(_written);
         var raised = new List<Candidate>();
-        foreach (var candidate in candidates.Where(c => starts.Count < StartsFile.MostEntries || starts.ContainsKey(c.Log.Id)))
+        foreach (var candidate in candidates.Where(c => starts.Count < StartsFile.MaxEntries || starts.ContainsKey(c.Log.Id)))
         {
             starts[candidate.Log.Id] = candidate.Start.With(starts.GetValueOrDefault(candidate.Log.Id));
             raised.Add(candidate);

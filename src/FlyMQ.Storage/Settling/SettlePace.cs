@@ -11,13 +11,13 @@ namespace FlyMQ.Storage.Settling;
 internal sealed class SettlePace(Func<long> journalBytes, Func<double> pressure, Func<bool> mayWait, Action sleep)
 {
     /// <summary>After so many sleeps the settler goes on without credit. Producers may have stopped, or the journal may be waiting for room that only a checkpoint makes.</summary>
-    public const int MostSleeps = 25;
+    public const int MaxSleeps = 25;
 
     /// <summary>The credit with which the settler goes on. Thousands of small pieces must not sleep one by one.</summary>
-    public const long LeastCredit = 1 << 20;
+    public const long MinCredit = 1 << 20;
 
     /// <summary>The limit on saved credit, and so on a burst of writes.</summary>
-    public const long MostCredit = 4 << 20;
+    public const long MaxCredit = 4 << 20;
 
     // Bytes of credit for a byte of the journal. It is more than 1, so that the settler catches up.
     private const double CalmRatio = 1.25, PressedRatio = 3.25;
@@ -38,19 +38,19 @@ internal sealed class SettlePace(Func<long> journalBytes, Func<double> pressure,
             return;
         }
 
-        for (var sleeps = 0; sleeps < MostSleeps && Earn() < LeastCredit && pressure() < 1 && mayWait(); sleeps++)
+        for (var sleeps = 0; sleeps < MaxSleeps && Earn() < MinCredit && pressure() < 1 && mayWait(); sleeps++)
         {
             Volatile.Write(ref _sleeps, _sleeps + 1);
             sleep();
         }
 
-        _credit = Math.Max(_credit, LeastCredit);
+        _credit = Math.Max(_credit, MinCredit);
     }
 
     private long Earn()
     {
         var written = journalBytes();
-        _credit = Math.Min(MostCredit, _credit + (long)((written - _seenBytes) * double.Lerp(CalmRatio, PressedRatio, pressure())));
+        _credit = Math.Min(MaxCredit, _credit + (long)((written - _seenBytes) * double.Lerp(CalmRatio, PressedRatio, pressure())));
         _seenBytes = written;
         return _credit;
     }

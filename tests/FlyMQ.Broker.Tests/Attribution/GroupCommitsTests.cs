@@ -9,7 +9,7 @@ public sealed class GroupCommitsTests
     [Fact]
     public void Commits_beyond_the_bound_are_counted_together_until_there_is_room_again()
     {
-        var commits = new GroupCommits(most: 2);
+        var commits = new GroupCommits(max: 2);
         var (orders, payments, returns) = (Guid.NewGuid(), Guid.NewGuid(), Guid.NewGuid());
         foreach (var topic in new[] { orders, payments, returns, Guid.NewGuid(), orders })
         {

@@ -112,7 +112,7 @@ public sealed class PartitionOwnersTests
     [Fact]
     public void Client_with_a_long_id_matches_the_member_that_has_its_beginning()
     {
-        var beginning = new string('c', AssignedPartition.MostOfClientId);
+        var beginning = new string('c', AssignedPartition.MaxClientIdLength);
         _owners.Set("g", "g", [Of("orders", 0, beginning, "/h")]);
         Assert.Equal("g", _owners.Of("orders", 0, beginning + "1", "/h", _client).Group);
         Assert.Equal(FetchOwner.Nobody(UnattributedReason.OtherClient), _owners.Of("orders", 0, beginning[1..], "/h", _client));

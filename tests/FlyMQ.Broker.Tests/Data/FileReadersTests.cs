@@ -26,7 +26,7 @@ public sealed class FileReadersTests
     [Fact]
     public async Task Reads_that_hang_take_a_bounded_number_of_threads_and_the_others_follow()
     {
-        var readers = new WorkThreads("reader", mostThreads: 3);
+        var readers = new WorkThreads("reader", maxThreads: 3);
         using var disk = new ManualResetEventSlim();
         var reading = new ConcurrentQueue<Thread>();
         var reads = Enumerable.Range(0, 100).Select(ReadAsync).ToList();
@@ -49,7 +49,7 @@ public sealed class FileReadersTests
     [Fact]
     public async Task No_read_is_forgotten_while_threads_go_idle_and_wake()
     {
-        var readers = new WorkThreads("reader", mostThreads: 2);
+        var readers = new WorkThreads("reader", maxThreads: 2);
         await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => Task.Run(async () =>
         {
             for (var i = 0; i < 2000; i++)
@@ -124,7 +124,7 @@ public sealed class FileReadersTests
         var fetching = await Task.Run(() => new[] { HandlerOf(all).HandleAsync(request, context).AsTask() });
 
         // Other work of the address takes all its threads, so the fetch queues for one when it wakes.
-        var others = Enumerable.Range(0, WorkThreads.FileReaders.MostThreads).Select(_ => BlockAsync()).ToList();
+        var others = Enumerable.Range(0, WorkThreads.FileReaders.MaxThreads).Select(_ => BlockAsync()).ToList();
         try
         {
             scene.Log.Reading = () => Interlocked.Increment(ref reads);
@@ -169,7 +169,7 @@ public sealed class FileReadersTests
         var handler = HandlerOf(all);
 
         // Not from the loopback address, whose share other tests need meanwhile.
-        var hostile = await Task.Run(() => Enumerable.Range(0, 2 * WorkThreads.FileReaders.MostThreads).Select(_ => FetchAsync(slow, "10.0.0.1")).ToList());
+        var hostile = await Task.Run(() => Enumerable.Range(0, 2 * WorkThreads.FileReaders.MaxThreads).Select(_ => FetchAsync(slow, "10.0.0.1")).ToList());
         try
         {
             Assert.Equal(Batches.Of("a").Length, await Task.Run(() => FetchAsync(quick, "10.0.0.2")).WaitAsync(3 * Patience));

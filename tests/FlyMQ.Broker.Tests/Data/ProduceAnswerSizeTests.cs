@@ -53,7 +53,7 @@ public sealed class ProduceAnswerSizeTests
     [Fact]
     public void An_estimate_ends_early_in_a_request_of_tagged_fields()
     {
-        const int partitions = 1000, tags = 10_000, most = 256 << 10;
+        const int partitions = 1000, tags = 10_000, max = 256 << 10;
         var body = new ArrayBufferWriter<byte>();
         var writer = new WireWriter(body);
         writer.WriteUnsignedVarint(0);
@@ -76,8 +76,8 @@ public sealed class ProduceAnswerSizeTests
 
         writer.Flush();
         var reader = new WireReader(body.WrittenMemory);
-        Assert.InRange(ProduceAnswerSize.Estimate(ref reader, 9, most), most, 2 * most);
-        Assert.InRange(body.WrittenCount - reader.Remaining, 1, 2 * most);
+        Assert.InRange(ProduceAnswerSize.Estimate(ref reader, 9, max), max, 2 * max);
+        Assert.InRange(body.WrittenCount - reader.Remaining, 1, 2 * max);
     }
 
     private static byte[] Encoded(ProduceRequest request, short version)

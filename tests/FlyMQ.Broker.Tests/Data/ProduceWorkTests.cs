@@ -26,7 +26,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
     [InlineData(CompressionType.None, 22)]
     public async Task Batches_with_excess_bytes_leave_half_of_the_cores_free_however_many_clients_send_them(CompressionType codec, int? levelOfTopic)
     {
-        var (opening, most, threads) = (0, 0, new List<string?>());
+        var (opening, max, threads) = (0, 0, new List<string?>());
         var all = new PartitionSet();
         var topicId = Guid.NewGuid();
         var rules = levelOfTopic is null ? new PartitionRules() : new PartitionRules { Compression = CompressionType.Zstd, CompressionLevel = levelOfTopic };
@@ -40,7 +40,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         var answers = await Task.WhenAll(Enumerable.Range(0, Clients).Select(SendAsync));
 
         Assert.All(answers, answer => Assert.Equal((ErrorCode.None, 0), (answer.ErrorCode, answer.BaseOffset)));
-        Assert.InRange(most, 1, Math.Max(1, Environment.ProcessorCount / 2));
+        Assert.InRange(max, 1, Math.Max(1, Environment.ProcessorCount / 2));
         Assert.Equal(Enumerable.Repeat("flymq-heavy", Clients), threads);
 
         async Task<ProduceResponse.PartitionProduceResponse> SendAsync(int partition)
@@ -55,7 +55,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
             var now = Interlocked.Increment(ref opening);
             lock (threads)
             {
-                most = Math.Max(most, now);
+                max = Math.Max(max, now);
                 threads.Add(Thread.CurrentThread.Name);
             }
 

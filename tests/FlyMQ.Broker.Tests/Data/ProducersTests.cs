@@ -99,14 +99,14 @@ public sealed class ProducersTests(TestBroker broker) : IClassFixture<TestBroker
     {
         await using var client = await broker.ConnectAsync();
         await client.CreateAsync("crowded", 3);
-        var batches = Enumerable.Range(0, DescribeProducersHandler.MostProducers + 1)
+        var batches = Enumerable.Range(0, DescribeProducersHandler.MaxProducers + 1)
             .Select(id => new ProduceRequest.PartitionProduceData { Index = id == 0 ? 1 : 0, Records = new(Batches.OfProducer(id, 0, 0)) });
         await client.AskAsync(new ProduceRequest { Acks = 1, TimeoutMs = 30_000, TopicData = [new() { Name = "crowded", PartitionData = [.. batches] }] }, 9);
 
         var response = await client.AskAsync(new DescribeProducersRequest { Topics = [new() { Name = "crowded", PartitionIndexes = [0, 1, 2] }] });
 
         Assert.Equal(
-            [(ErrorCode.None, DescribeProducersHandler.MostProducers), (ErrorCode.RequestTimedOut, 0), (ErrorCode.None, 0)],
+            [(ErrorCode.None, DescribeProducersHandler.MaxProducers), (ErrorCode.RequestTimedOut, 0), (ErrorCode.None, 0)],
             response.Topics[0].Partitions.Select(p => (p.ErrorCode, p.ActiveProducers.Count)));
         Assert.Equal(0, Assert.Single((await DescribeAsync(client, "crowded", 1)).ActiveProducers).ProducerId);
     }

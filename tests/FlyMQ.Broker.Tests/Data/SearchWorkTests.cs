@@ -18,7 +18,7 @@ public sealed class SearchWorkTests
     [Fact]
     public async Task Searches_by_time_leave_half_of_the_cores_free_however_many_clients_search()
     {
-        int searching = 0, most = 0;
+        int searching = 0, max = 0;
         var scene = new Scene();
         scene.Appended(Scene.Batch());
         scene.Log.Flush();
@@ -27,7 +27,7 @@ public sealed class SearchWorkTests
             var now = Interlocked.Increment(ref searching);
             lock (scene)
             {
-                most = Math.Max(most, now);
+                max = Math.Max(max, now);
             }
 
             Assert.True(WorkThreads.Heavy.IsCurrent, "The thread pool sends the answers to all producers.");
@@ -44,7 +44,7 @@ public sealed class SearchWorkTests
             handler.HandleAsync(request, new RequestContext(new ClientInfo(id, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), 7, "client", CancellationToken.None)).AsTask()));
 
         Assert.All(answers, answer => Assert.Equal(0, answer.Topics[0].Partitions[0].Offset));
-        Assert.InRange(most, 1, Math.Max(1, Environment.ProcessorCount / 2));
+        Assert.InRange(max, 1, Math.Max(1, Environment.ProcessorCount / 2));
     }
 
     [Theory]

@@ -33,7 +33,7 @@ public sealed class ThreadSharesTests
     [InlineData(true)]
     public async Task No_connection_is_left_waiting_when_lines_come_and_go(bool hasOwnThreads)
     {
-        var busy = new ThreadShares(places: 2, hasOwnThreads ? new WorkThreads("shared", mostThreads: 3) : null);
+        var busy = new ThreadShares(places: 2, hasOwnThreads ? new WorkThreads("shared", maxThreads: 3) : null);
         var turns = await Task.WhenAll(Enumerable.Range(0, 8).Select(connection => Task.Run(async () =>
         {
             var turn = 0;

@@ -350,7 +350,7 @@ public class ShardRunnerTests
     [Theory]
     [InlineData(false, 4 << 20)]
     [InlineData(true, 1 << 20)]
-    public async Task Requests_that_append_wait_while_much_of_the_log_is_in_no_segment_and_heartbeats_go_on(bool tailsAreFull, int mostBytes)
+    public async Task Requests_that_append_wait_while_much_of_the_log_is_in_no_segment_and_heartbeats_go_on(bool tailsAreFull, int maxBytes)
     {
         await using var scene = new ShardScene { Settles = false, TailsAreFull = tailsAreFull };
         scene.Lead();
@@ -360,7 +360,7 @@ public class ShardRunnerTests
         var commits = Fill(scene);
         // Asked after all of them.
         Assert.Equal(ErrorCode.None, await scene.HeartbeatAsync(member));
-        Assert.InRange(scene.Log.SizeInBytes, mostBytes, mostBytes + (1 << 20));
+        Assert.InRange(scene.Log.SizeInBytes, maxBytes, maxBytes + (1 << 20));
         scene.Settles = true;
         Assert.All(await Task.WhenAll(commits), error => Assert.Equal(ErrorCode.None, error));
     }

@@ -18,7 +18,7 @@ public sealed class ArrivalHistoryTests
 
     [Theory]
     [InlineData("steady", 0.01), InlineData("day and night", 0.1), InlineData("an hourly job", 0.15), InlineData("a record now and then", 0.15), InlineData("a trickle with floods", 0.3)]
-    public void Ages_of_a_week_are_near_the_true_ones(string load, double mostError)
+    public void Ages_of_a_week_are_near_the_true_ones(string load, double maxError)
     {
         var (history, random, worst) = (new ArrivalHistory(), new Random(1), 0.0);
         List<(long First, long Last, long Ms)> truth = [];
@@ -38,8 +38,8 @@ public sealed class ArrivalHistoryTests
             }
         }
 
-        Assert.Equal(ArrivalHistory.MostSpans, history.Spans.Count);
-        Assert.InRange(worst, 0, mostError);
+        Assert.Equal(ArrivalHistory.MaxSpans, history.Spans.Count);
+        Assert.InRange(worst, 0, maxError);
     }
 
     [Fact]

@@ -8,7 +8,7 @@ public sealed class FetchStartsTests
     [Fact]
     public void Only_so_many_offsets_are_remembered_and_those_of_groups_and_topics_that_are_gone_make_room()
     {
-        var starts = new FetchStarts(most: 3 + (5 * FetchStarts.OffsetsOfTable));
+        var starts = new FetchStarts(max: 3 + (5 * FetchStarts.OffsetsOfTable));
         Guid orders = Guid.NewGuid(), payments = Guid.NewGuid();
         starts.Note("g", new TopicIdPartition(orders, 0), new Offset(1));
         starts.Note("g", new TopicIdPartition(payments, 0), new Offset(2));

@@ -252,7 +252,7 @@ public sealed class GroupLagsTests : IAsyncLifetime
     {
         var orders = await CreateAsync("orders", partitions: 10);
         Append(orders[9], 1);
-        var places = new GroupPlaces(_partitions, _starts, _metadata.Image, most: 5);
+        var places = new GroupPlaces(_partitions, _starts, _metadata.Image, max: 5);
         Assert.Equal(1 + 5, places.Of(Group("g", orders[0], 0)).Count);
         Assert.Equal(4, places.LeftOut);
         Assert.Single(places.Of(Group("h", orders[0], 0)));
@@ -330,7 +330,7 @@ public sealed class GroupLagsTests : IAsyncLifetime
         var orders = await CreateAsync("orders");
         Append(orders, 10);
         _time.Advance(TimeSpan.FromSeconds(60));
-        await using var lags = new GroupLags(_partitions, _starts, _arrivals, _time, new LagEvents(NullLogger.Instance), most: 2);
+        await using var lags = new GroupLags(_partitions, _starts, _arrivals, _time, new LagEvents(NullLogger.Instance), max: 2);
         async Task<LagSnapshot> TellAsync(params long[] committed) =>
             await lags.TakeAsync([.. committed.Select((offset, i) => Group($"g{i}", orders, offset))], _metadata.Image, default);
 

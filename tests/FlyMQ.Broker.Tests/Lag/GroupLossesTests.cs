@@ -8,7 +8,7 @@ public sealed class GroupLossesTests
     [Fact]
     public void Losses_beyond_the_bound_are_counted_together_and_no_count_falls()
     {
-        var losses = new GroupLosses(most: 2);
+        var losses = new GroupLosses(max: 2);
         var orders = Guid.NewGuid();
         for (var partition = 0; partition < 4; partition++)
         {

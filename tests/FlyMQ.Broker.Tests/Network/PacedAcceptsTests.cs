@@ -12,7 +12,7 @@ public sealed class PacedAcceptsTests
         var cancel = TestContext.Current.CancellationToken;
         var accepts = new PacedAccepts();
         await using var listener = await accepts.Over(new Flood()).BindAsync(new IPEndPoint(IPAddress.Loopback, 0), cancel);
-        for (var i = 0; i < PacedAccepts.MostQueued; i++)
+        for (var i = 0; i < PacedAccepts.MaxQueued; i++)
         {
             Assert.Equal($"{i}", (await listener.AcceptAsync(cancel))!.ConnectionId);
         }
@@ -20,7 +20,7 @@ public sealed class PacedAcceptsTests
         var next = listener.AcceptAsync(cancel).AsTask();
         Assert.False(next.IsCompleted);
         accepts.Begin();
-        Assert.Equal($"{PacedAccepts.MostQueued}", (await next)!.ConnectionId);
+        Assert.Equal($"{PacedAccepts.MaxQueued}", (await next)!.ConnectionId);
     }
 
     private sealed class Flood : IConnectionListenerFactory, IConnectionListener

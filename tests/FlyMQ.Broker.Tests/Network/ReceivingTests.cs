@@ -673,10 +673,10 @@ public sealed class ReceivingTests : IDisposable
         /// <summary>By all estimates of answers.</summary>
         public long BytesLookedThrough { get; private set; }
 
-        public long AnswerBytes(ref WireReader body, short version, long most)
+        public long AnswerBytes(ref WireReader body, short version, long max)
         {
             var before = body.Remaining;
-            var bytes = ProduceAnswerSize.Estimate(ref body, version, most);
+            var bytes = ProduceAnswerSize.Estimate(ref body, version, max);
             BytesLookedThrough += before - body.Remaining;
             return bytes;
         }

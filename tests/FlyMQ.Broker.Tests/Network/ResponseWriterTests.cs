@@ -20,7 +20,7 @@ public sealed class ResponseWriterTests : IDisposable
     private const int PipeBytes = 2 * ResponseWriter.PieceBytes;
 
     // The pipe, and the response that filled it.
-    private const int MostHeld = PipeBytes + BlockPool.BlockBytes;
+    private const int MaxHeld = PipeBytes + BlockPool.BlockBytes;
 
     private readonly RequestMemory _memory = new(limit: 1 << 30);
     private readonly ConnectionMemory _connectionMemory;
@@ -52,7 +52,7 @@ public sealed class ResponseWriterTests : IDisposable
 
         Assert.False(writing.IsCompleted, "Everything was written, and nobody read.");
         Assert.True(_pipe.Reader.TryRead(out var held));
-        Assert.InRange(held.Buffer.Length, 1, MostHeld);
+        Assert.InRange(held.Buffer.Length, 1, MaxHeld);
         _pipe.Reader.AdvanceTo(held.Buffer.Start);
         for (var i = 1; i <= written; i++)
         {
@@ -68,7 +68,7 @@ public sealed class ResponseWriterTests : IDisposable
     [InlineData(short.MaxValue, 0, 1, 5)]
     [InlineData(0, short.MaxValue, 1, 5)]
     [InlineData(10, 10, 1000, 100_000)]
-    public async Task The_names_in_requests_count_toward_the_next_flush(int clientIdChars, int topicChars, int leastWritten, int mostWritten)
+    public async Task The_names_in_requests_count_toward_the_next_flush(int clientIdChars, int topicChars, int minWritten, int maxWritten)
     {
         var client = new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 1));
         var metrics = new ApiMetrics(ApiTable.DescribeGroups);
@@ -81,7 +81,7 @@ public sealed class ResponseWriterTests : IDisposable
         }
         while (!_pipe.Reader.TryRead(out sent));
 
-        Assert.InRange(written, leastWritten, mostWritten);
+        Assert.InRange(written, minWritten, maxWritten);
         _pipe.Reader.AdvanceTo(sent.Buffer.Start);
         for (var i = 1; i <= written; i++)
         {
@@ -94,7 +94,7 @@ public sealed class ResponseWriterTests : IDisposable
     public async Task Answers_that_wait_count_as_memory_of_connections_and_few_may_wait_when_half_of_it_is_used()
     {
         const int answerBytes = 5000, half = 1 << 29;
-        var answers = new AnswerQueue(_writer, _connectionMemory, mostRequests: 10, _time, (e, _) => throw e, CancellationToken.None);
+        var answers = new AnswerQueue(_writer, _connectionMemory, maxRequests: 10, _time, (e, _) => throw e, CancellationToken.None);
         var answering = answers.RunAsync();
         var answer = new TaskCompletionSource<IResponseMessage?>();
         await answers.AddAsync(new AnswerQueue.Pending(Request(ApiTable.Produce, 9, 1), new(answer.Task), answerBytes));
@@ -135,7 +135,7 @@ public sealed class ResponseWriterTests : IDisposable
         var writing = SendAsync(Request(ApiTable.Fetch, 12, 7), response);
 
         Assert.False(writing.IsCompleted, "Everything was copied, and nobody read.");
-        Assert.InRange(first.Copied, 1, MostHeld);
+        Assert.InRange(first.Copied, 1, MaxHeld);
         // A client that reads is given what is in memory, and nothing has to be looked for again.
         Assert.False(first.Released.IsCompleted || second.Released.IsCompleted);
         _time.Advance(ResponseWriter.InMemory);

@@ -29,7 +29,7 @@ public sealed class YieldingTransportTests
             var reading = ReadAsync();
             for (var i = 0; i < Bytes; i++)
             {
-                _time.Advance(pauses ? YieldingTransport.LeastPause : TimeSpan.Zero);
+                _time.Advance(pauses ? YieldingTransport.MinPause : TimeSpan.Zero);
                 Assert.True(_received.Writer.WriteAsync(new[] { (byte)i }).AsTask().IsCompletedSuccessfully);
             }
 

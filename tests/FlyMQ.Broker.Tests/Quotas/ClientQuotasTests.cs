@@ -68,7 +68,7 @@ public sealed class ClientQuotasTests
     {
         Set(new(null, Any, null), QuotaKeys.ConsumerByteRate, 1000);
         var client = Client("ann");
-        Assert.Equal(10_000, _quotas.MostFetchBytes(Request(client, 0)));
+        Assert.Equal(10_000, _quotas.MaxFetchBytes(Request(client, 0)));
         Assert.Equal((true, 10_000), Fetch(client, 20_000));
         Assert.Equal((false, 20_000), Fetch(client, 10_000));
         _time.Advance(TimeSpan.FromSeconds(11));
@@ -107,12 +107,12 @@ public sealed class ClientQuotasTests
     {
         Set(new(Any, Any, null), QuotaKeys.ProducerByteRate, 1000);
         var inventor = Client("inventor");
-        for (var i = 0; i < 2 * Meters.Most; i++)
+        for (var i = 0; i < 2 * Meters.Max; i++)
         {
             Produce(inventor, 100, $"name-{i}");
         }
 
-        Assert.Equal(Meters.MostOfOwner + 1, _quotas.Counted);
+        Assert.Equal(Meters.MaxPerOwner + 1, _quotas.Counted);
         // The names beyond the bound share one quota, which is used up. Another user has its own.
         Assert.True(Produce(inventor, 100, "a new name") > 0);
         Assert.Equal(0, Produce(Client("ann"), 100));

@@ -14,7 +14,7 @@ internal sealed class SilentCrowd
     /// <summary>The size of the heap is not exact.</summary>
     private const int SlackBytes = 8 << 10;
 
-    private const int Tcp = 6, TcpMaxSegment = 2, Attempts = 3, MostLooks = 30;
+    private const int Tcp = 6, TcpMaxSegment = 2, Attempts = 3, MaxLooks = 30;
 
     private readonly List<Socket> _sockets = [];
     private readonly List<Task> _sending = [];
@@ -95,7 +95,7 @@ internal sealed class SilentCrowd
     // A broker that works allocates. If it only seems to rest, the test may miss something.
     private static async Task RestAsync(TimeSpan quiet)
     {
-        for (var looks = 0; looks < MostLooks; looks++)
+        for (var looks = 0; looks < MaxLooks; looks++)
         {
             var before = GC.GetTotalAllocatedBytes(precise: true);
             await Task.Delay(quiet);

@@ -11,7 +11,7 @@ namespace FlyMQ.Broker.Tests.Security;
 
 public sealed class SaslTests(SaslTests.Broker broker) : IClassFixture<SaslTests.Broker>
 {
-    private const int MostBytes = 100_000;
+    private const int MaxBytes = 100_000;
 
     [Fact]
     public async Task A_client_with_the_right_password_is_served_and_the_login_is_told()
@@ -86,8 +86,8 @@ public sealed class SaslTests(SaslTests.Broker broker) : IClassFixture<SaslTests
     }
 
     [Theory]
-    [InlineData(MostBytes, false)]
-    [InlineData(MostBytes + 1, true)]
+    [InlineData(MaxBytes, false)]
+    [InlineData(MaxBytes + 1, true)]
     public async Task Requests_before_authentication_have_a_bound_of_their_own(int size, bool isRefused)
     {
         await using var client = await Client.ConnectAsync(broker.Guarded);
@@ -179,6 +179,6 @@ public sealed class SaslTests(SaslTests.Broker broker) : IClassFixture<SaslTests
 
     public sealed class Broker : SaslBroker
     {
-        protected override SaslOptions Options => new() { MaxReceiveBytes = MostBytes };
+        protected override SaslOptions Options => new() { MaxReceiveBytes = MaxBytes };
     }
 }

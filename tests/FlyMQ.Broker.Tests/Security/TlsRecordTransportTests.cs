@@ -61,7 +61,7 @@ public sealed class TlsRecordTransportTests
         var above = _records.Establish(new Duplex(_decrypted.Reader, new Pipe().Writer)).Input;
         var failure = await Xunit.Record.ExceptionAsync(async () =>
         {
-            for (var empty = 0; empty < 2 * TlsRecordTransport.MostEmptyRecords; empty++)
+            for (var empty = 0; empty < 2 * TlsRecordTransport.MaxEmptyRecords; empty++)
             {
                 await ReadAsync(Data);
                 for (var i = 0; i < withData; i++)

@@ -82,7 +82,7 @@ public sealed class MetricsDataReaderTests
     {
         var random = new Random(1);
         // Characters whose order in UTF-16 is not that of their bytes.
-        string Name(int most) => string.Concat(Enumerable.Range(0, random.Next(most + 1)).Select(_ => random.GetItems(["a", "b", ".", "\uFF5E", "\U0001F600"], 1)[0]));
+        string Name(int max) => string.Concat(Enumerable.Range(0, random.Next(max + 1)).Select(_ => random.GetItems(["a", "b", ".", "\uFF5E", "\U0001F600"], 1)[0]));
         for (var i = 0; i < 2000; i++)
         {
             string[] prefixes = [.. Enumerable.Range(0, random.Next(8)).Select(_ => Name(3) + "a")];

@@ -17,7 +17,7 @@ public sealed class SampledRecordsTests
         sampled.Add(Two, new Offset(10), [Record(0, span: 4)]);
         Assert.Equal([1, 2, 3], Spans(sampled, One, 0, 100));
         Assert.Equal([2], Spans(sampled, One, 11, 25));
-        Assert.Equal([1, 2], Spans(sampled, One, 10, 26, mostLinks: 2));
+        Assert.Equal([1, 2], Spans(sampled, One, 10, 26, maxLinks: 2));
         Assert.Empty(Spans(sampled, One, 26, 100));
         Assert.Empty(Spans(sampled, Two, 0, 10));
     }
@@ -38,9 +38,9 @@ public sealed class SampledRecordsTests
     private static SampledRecord Record(int delta, int span) =>
         new(new Offset(delta), new ActivityContext(ActivityTraceId.CreateRandom(), ActivitySpanId.CreateFromString($"{span:x16}"), ActivityTraceFlags.Recorded));
 
-    private static int[] Spans(SampledRecords sampled, TopicIdPartition partition, long from, long upTo, int mostLinks = 100)
+    private static int[] Spans(SampledRecords sampled, TopicIdPartition partition, long from, long upTo, int maxLinks = 100)
     {
-        var links = sampled.LinksTo(partition, new Offset(from), new Offset(upTo), mostLinks);
+        var links = sampled.LinksTo(partition, new Offset(from), new Offset(upTo), maxLinks);
         Assert.Equal(links is not null, sampled.HasAny(partition, new Offset(from), new Offset(upTo)));
         return [.. (links ?? []).Select(l => (int)Convert.ToInt64(l.Context.SpanId.ToString(), 16))];
     }

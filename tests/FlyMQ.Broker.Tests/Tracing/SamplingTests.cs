@@ -13,12 +13,12 @@ public sealed class SamplingTests
     // Five standard deviations: sqrt(100,000 * 0.1 * 0.9) is 95.
     [InlineData(0.1, 10_000 - 475, 10_000 + 475)]
     [InlineData(0.9, 90_000 - 475, 90_000 + 475)]
-    public void The_share_is_the_rate_for_every_seed(double rate, int least, int most)
+    public void The_share_is_the_rate_for_every_seed(double rate, int min, int max)
     {
         for (var seed = 0UL; seed < 20; seed++)
         {
             var sampler = new SpanSampler(rate, seed);
-            Assert.InRange(Enumerable.Range(0, Questions).Count(_ => sampler.Next()), least, most);
+            Assert.InRange(Enumerable.Range(0, Questions).Count(_ => sampler.Next()), min, max);
         }
     }
 

@@ -15,7 +15,7 @@ public sealed class FullAuditDisk
     private const string Mount = """audit=${2#--data_dir=}/audit && mkdir -p "$audit" && mount -t tmpfs -o size=1m none "$audit" && exec "$@" """;
 
     /// <summary>The lines of so many topics are more than the rest of the trail's last page, which a full disk still takes.</summary>
-    private const int MostTopics = 200;
+    private const int MaxTopics = 200;
 
     [Fact]
     public async Task Changes_are_refused_and_messages_flow_on_until_there_is_room_again()
@@ -29,7 +29,7 @@ public sealed class FullAuditDisk
         CreateTopicsException? unrecorded = null;
         while (unrecorded is null)
         {
-            Assert.True(made.Count < MostTopics, "every change was acknowledged");
+            Assert.True(made.Count < MaxTopics, "every change was acknowledged");
             var name = $"t-{made.Count}";
             unrecorded = (CreateTopicsException?)await Record.ExceptionAsync(() => CreateAsync(admin, name));
             made.Add(name);
@@ -62,7 +62,7 @@ public sealed class FullAuditDisk
         var made = new List<string>();
         while ((await Scrape.OfAsync(broker.MetricsPort))["flymq_audit_failures_total"] == 0)
         {
-            Assert.True(made.Count < MostTopics, "no write has failed");
+            Assert.True(made.Count < MaxTopics, "no write has failed");
             made.Add($"t-{made.Count}");
             await CreateAsync(admin, made[^1]);
         }

@@ -8,7 +8,7 @@ namespace FlyMQ.Compatibility.GameDay;
 internal sealed partial class GameClock
 {
     /// <summary>A start or a scrape takes the same real time at every speed, so an alert waits at least this long, and a rate looks back at least half as far.</summary>
-    private const double LeastWaitSeconds = 20;
+    private const double MinWaitSeconds = 20;
 
     private readonly int _speed = int.Parse(Environment.GetEnvironmentVariable("FLYMQ_GAME_SPEED") ?? "20", CultureInfo.InvariantCulture);
     private readonly Stopwatch _clock = new();
@@ -18,7 +18,7 @@ internal sealed partial class GameClock
     public int ScrapeSeconds => _speed == 1 ? 15 : 60 / _speed;
 
     /// <summary>The minutes that an alert may be late because of the shortest wait and a busy machine.</summary>
-    public double Slack => MinutesOf(TimeSpan.FromSeconds(2 * LeastWaitSeconds));
+    public double Slack => MinutesOf(TimeSpan.FromSeconds(2 * MinWaitSeconds));
 
     public void Start() => _clock.Start();
 
@@ -37,8 +37,8 @@ internal sealed partial class GameClock
         var shortened = Duration().Replace(rules, time =>
         {
             var seconds = Number(time.Groups["count"].Value) * time.Groups["unit"].Value switch { "m" => 60, "h" => 3600, _ => 86_400 };
-            var least = time.Groups["before"].Value switch { "for: " => LeastWaitSeconds, "[" => LeastWaitSeconds / 2, _ => 0 };
-            return string.Create(CultureInfo.InvariantCulture, $"{time.Groups["before"].Value}{Math.Max(least, seconds / _speed) * 1000:F0}ms");
+            var min = time.Groups["before"].Value switch { "for: " => MinWaitSeconds, "[" => MinWaitSeconds / 2, _ => 0 };
+            return string.Create(CultureInfo.InvariantCulture, $"{time.Groups["before"].Value}{Math.Max(min, seconds / _speed) * 1000:F0}ms");
         });
         return Threshold().Replace(shortened, seconds => $"({seconds.Value} / {_speed})");
     }

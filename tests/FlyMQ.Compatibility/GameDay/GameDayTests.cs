@@ -147,13 +147,13 @@ public sealed class GameDayTests : IAsyncDisposable
             return $"the dashboard shows the alerts [{alerts}] and the verdict {told}; the verdict should be {verdict}";
         }
 
-        if ((verdict == Well ? ("Worst group", 0, 10) : stage.Situation.Shows) is not var (panel, least, most))
+        if ((verdict == Well ? ("Worst group", 0, 10) : stage.Situation.Shows) is not var (panel, min, max))
         {
             return null;
         }
 
         var values = (await PanelAsync(panel)).Select(series => series.Last).ToList();
-        return (verdict == Well || values.Count > 0) && values.All(value => value >= least && value <= most) ? null : $"{panel} shows [{string.Join(", ", values)}], not {least} to {most}";
+        return (verdict == Well || values.Count > 0) && values.All(value => value >= min && value <= max) ? null : $"{panel} shows [{string.Join(", ", values)}], not {min} to {max}";
     }
 
     private void Require(bool holds, Stage stage, string otherwise)

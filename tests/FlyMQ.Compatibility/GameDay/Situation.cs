@@ -15,7 +15,7 @@ internal sealed record Situation(string Happens, Func<Stage, Task> Play)
     public int Within { get; init; }
 
     /// <summary>A panel of the dashboard's first row that shows the harm beside the verdict, and the values that it may have. Seconds are minutes of the game here.</summary>
-    public (string Panel, double Least, double Most)? Shows { get; init; }
+    public (string Panel, double Min, double Max)? Shows { get; init; }
 
     /// <summary>The first row may be looked at more than once. A broker that crashes again and again is down, then starting, and only then well enough for the verdict of its alert.</summary>
     public bool ComesAndGoes { get; init; }

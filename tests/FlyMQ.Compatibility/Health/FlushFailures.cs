@@ -140,13 +140,13 @@ public sealed class FlushFailures
         Assert.Equal("healthy", (string?)checks["metadata"]!["status"]);
     }
 
-    private static async Task ExpectAllIsWellAfterAStartAsync(BrokerProcess broker, WordProducer before, int mostBefore = int.MaxValue)
+    private static async Task ExpectAllIsWellAfterAStartAsync(BrokerProcess broker, WordProducer before, int maxBefore = int.MaxValue)
     {
         await broker.StartAgainAsync();
         await HealthAnswer.UntilOkAsync(broker, "/ready");
         await HealthAnswer.UntilOkAsync(broker, "/health");
         Assert.Equal(new HealthAnswer(200, "OK"), await HealthAnswer.OfAsync(broker, "/live"));
-        await before.VerifyAsync(broker, mostBefore);
+        await before.VerifyAsync(broker, maxBefore);
         using var after = await WordProducer.OpenAsync(broker);
         await after.ProduceAsync(records: 5);
         await after.VerifyAsync(broker);

@@ -82,12 +82,12 @@ internal sealed class WordProducer : IDisposable
     }
 
     /// <summary>Every record that was acknowledged is at the offset it was told.</summary>
-    /// <param name="most">Only the first of them.</param>
-    public async Task VerifyAsync(BrokerProcess broker, int most = int.MaxValue)
+    /// <param name="max">Only the first of them.</param>
+    public async Task VerifyAsync(BrokerProcess broker, int max = int.MaxValue)
     {
         using var reader = await RawConnection.OpenAsync(broker.Port, Cancel);
         Assert.NotEmpty(_acknowledged);
-        foreach (var (offset, word) in _acknowledged.Take(most))
+        foreach (var (offset, word) in _acknowledged.Take(max))
         {
             await reader.SendAsync(Frames.FetchFrom(1, Topic, 0, offset), Cancel);
             var answer = await reader.ReceiveAsync(Cancel);

@@ -14,10 +14,10 @@ public sealed class HostileBroker : IAsyncLifetime
     /// What the configuration below allows: requests 48 MiB, responses 24 MiB, tails 16 MiB, members of groups 32 MiB. The rest does not depend on it: 80 MiB for the runtime and the code, 16 MiB of receive
     /// buffers, and some 200 bytes for each of the million elements that a request may have, its response included.
     /// </summary>
-    public const long MostBytes = 400L << 20;
+    public const long MaxBytes = 400L << 20;
 
     /// <summary>The memory that the broker may keep for data after the table: receive buffers, tails, and the members that are left.</summary>
-    private const long MostLeftBytes = 64L << 20;
+    private const long MaxLeftBytes = 64L << 20;
 
     private const int WidePartitions = 400, FullRecords = 40, FullRecordBytes = 100_000;
     private BrokerProcess? _process;
@@ -54,7 +54,7 @@ public sealed class HostileBroker : IAsyncLifetime
             if (_process is { } broker && !_isInUse)
             {
                 await Until.TrueAsync(
-                    "memory given back", () => ProcessFacts.DataBytes(broker.Pid) < MostLeftBytes, TimeSpan.FromSeconds(60),
+                    "memory given back", () => ProcessFacts.DataBytes(broker.Pid) < MaxLeftBytes, TimeSpan.FromSeconds(60),
                     () => $"{ProcessFacts.DataBytes(broker.Pid) >> 20} MiB, and {ProcessFacts.DataBytes(_peaceful!.Pid) >> 20} MiB where nobody attacked");
                 Assert.Equal(0, await broker.StopAsync());
             }

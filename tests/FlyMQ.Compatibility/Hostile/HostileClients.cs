@@ -16,7 +16,7 @@ namespace FlyMQ.Compatibility.Hostile;
 public sealed class HostileClients(HostileBroker brokers) : IClassFixture<HostileBroker>
 {
     // Generous, for a loaded machine must not fail the suite: faults that the table has found cost seconds. The figures are printed, to be compared by hand.
-    private const int MostRatio = 20;
+    private const int MaxRatio = 20;
     private static readonly TimeSpan AlwaysFine = TimeSpan.FromSeconds(3);
 
     public static TheoryData<string> Rows => new(HostileRows.All.Select(row => row.Does));
@@ -42,9 +42,9 @@ public sealed class HostileClients(HostileBroker brokers) : IClassFixture<Hostil
             $"{does}: p99 {apart.P99.TotalMilliseconds:F1} ms elsewhere, {beside.P99.TotalMilliseconds:F1} ms beside ({beside.P99 / apart.P99:F1} times); peak {peak >> 20} MiB; {string.Join(", ", replies.Distinct())}; {clock.Elapsed.TotalSeconds:F1} s; FLYMQ_SEED={Rubbish.Seed}");
         Assert.All(replies, reply => Assert.True(row.Expected.HasFlag(reply), $"heard: {reply}; right is: {row.Expected}"));
         Assert.True(
-            beside.P99 < AlwaysFine || beside.P99 < apart.P99 * MostRatio,
+            beside.P99 < AlwaysFine || beside.P99 < apart.P99 * MaxRatio,
             $"the healthy client's p99 is {beside.P99.TotalMilliseconds:F1} ms, and {apart.P99.TotalMilliseconds:F1} at another broker");
-        Assert.True(peak < HostileBroker.MostBytes, $"{peak >> 20} MiB of memory at the most; the bound is {HostileBroker.MostBytes >> 20}");
+        Assert.True(peak < HostileBroker.MaxBytes, $"{peak >> 20} MiB of memory at the most; the bound is {HostileBroker.MaxBytes >> 20}");
         await AnswersEverythingAsync(broker);
         healthy.Dispose();
         await HasLetGoAsync(broker);

@@ -10,7 +10,7 @@ public sealed class CodecMemory
     private const string Topic = "slow";
     private const short CreateTopics = 19;
     private const int Batches = 4;
-    private const long MostKeptBytes = 10L << 20;
+    private const long MaxKeptBytes = 10L << 20;
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -35,7 +35,7 @@ public sealed class CodecMemory
         }
 
         await Until.TrueAsync(
-            "memory given back", () => ProcessFacts.DataBytes(broker.Pid) < before + MostKeptBytes, TimeSpan.FromSeconds(90),
+            "memory given back", () => ProcessFacts.DataBytes(broker.Pid) < before + MaxKeptBytes, TimeSpan.FromSeconds(90),
             () => $"{ProcessFacts.DataBytes(broker.Pid) >> 20} MiB, and {before >> 20} MiB before");
         TestContext.Current.TestOutputHelper?.WriteLine($"{ProcessFacts.DataBytes(broker.Pid) >> 20} MiB, and {before >> 20} MiB before");
     }

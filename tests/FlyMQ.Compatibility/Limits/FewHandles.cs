@@ -13,7 +13,7 @@ public sealed class FewHandles
     private const int Handles = 1500, Topics = 1000, Partitions = 2, Meanwhile = 50;
 
     // The share for segments, and what a broker with a few connections has open besides.
-    private const int MostOpen = ((Handles - 384) / 2) + 450;
+    private const int MaxOpen = ((Handles - 384) / 2) + 450;
 
     [Fact]
     public async Task Two_thousand_partitions_live_with_fifteen_hundred_handles()
@@ -128,7 +128,7 @@ public sealed class FewHandles
     {
         var handles = broker is null ? 0 : ProcessFacts.OpenHandles(broker.Pid);
         TestContext.Current.TestOutputHelper?.WriteLine($"{step}: {clock.ElapsedMilliseconds} ms, {handles} handles");
-        Assert.InRange(handles, 0, MostOpen);
+        Assert.InRange(handles, 0, MaxOpen);
         clock.Restart();
     }
 }

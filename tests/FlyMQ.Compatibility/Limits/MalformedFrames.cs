@@ -15,7 +15,7 @@ namespace FlyMQ.Compatibility.Limits;
 public sealed class MalformedFrames
 {
     private const int Count = 20_000, Workers = 8;
-    private const long MostBytes = 450L << 20;
+    private const long MaxBytes = 450L << 20;
     private const int Probe = 0x50524F42;
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(300);
 
@@ -41,7 +41,7 @@ public sealed class MalformedFrames
         Assert.True(outcomes.Sum(o => o.Closed) > Count / 10, "hardly any frame was malformed");
         Assert.True(outcomes.Sum(o => o.Answered) > Count / 10, "hardly any connection lived");
         var peak = ProcessFacts.PeakResidentBytes(broker.Pid);
-        Assert.True(peak < MostBytes, $"{peak >> 20} MiB of memory at the most; {MostBytes >> 20} are the bound");
+        Assert.True(peak < MaxBytes, $"{peak >> 20} MiB of memory at the most; {MaxBytes >> 20} are the bound");
         TestContext.Current.TestOutputHelper?.WriteLine(
             $"answered {outcomes.Sum(o => o.Answered)}, closed {outcomes.Sum(o => o.Closed)}, silent {outcomes.Sum(o => o.Silent)}, peak {peak >> 20} MiB, records {await healthy}");
     }
@@ -159,9 +159,9 @@ public sealed class MalformedFrames
         return batch;
     }
 
-    private static byte[] Bytes(Random random, int most)
+    private static byte[] Bytes(Random random, int max)
     {
-        var bytes = new byte[random.Next(most)];
+        var bytes = new byte[random.Next(max)];
         random.NextBytes(bytes);
         return bytes;
     }

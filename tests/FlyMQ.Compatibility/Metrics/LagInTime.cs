@@ -107,9 +107,9 @@ public sealed class LagInTime
         await Until.TrueAsync(
             "the lag does not fall", async () => (page = await Scrape.OfAsync(broker.MetricsPort)).Find("flymq_consumer_group_catch_up_seconds", ofTopic) == double.PositiveInfinity, Patience);
         var age = page["flymq_consumer_group_arrival_lag_seconds", Labels("readers", "orders")];
-        var most = (NowMs() - beforeMs) / 1000.0;
-        Assert.InRange(age, 10, most);
-        Assert.InRange(page["flymq_consumer_group_offsets_expire_seconds", ("group", "readers")], 3600 - most, 3600 - 9);
+        var max = (NowMs() - beforeMs) / 1000.0;
+        Assert.InRange(age, 10, max);
+        Assert.InRange(page["flymq_consumer_group_offsets_expire_seconds", ("group", "readers")], 3600 - max, 3600 - 9);
         Assert.InRange(page["flymq_consumer_group_lag_seconds", Labels("readers", "orders")], (beforeMs / 1000) - 2, double.MaxValue);
         Assert.Equal((1, 0), (page["flymq_consumer_group_committed_offset", Labels("readers", "orders")], page["flymq_consumer_group_lag_trend", ofTopic]));
 
@@ -128,11 +128,11 @@ public sealed class LagInTime
     {
         SuiteEnvironment.OnlyFlyMQ();
         Librdkafka.EnsureLoaded();
-        const int MostBytes = 1 << 20, Groups = 3000;
+        const int MaxBytes = 1 << 20, Groups = 3000;
         const short OffsetCommit = 8, InvalidGroupId = 24;
         await using var broker = await BrokerProcess.StartAsync(new BrokerSettings
         {
-            FlyMQ = new Dictionary<string, string> { ["observability.metrics.max_bytes"] = $"{MostBytes}", ["offsets.topic_num_partitions"] = "1" },
+            FlyMQ = new Dictionary<string, string> { ["observability.metrics.max_bytes"] = $"{MaxBytes}", ["offsets.topic_num_partitions"] = "1" },
         });
         await ProduceAsync(broker, "orders", NowMs());
         Commit(broker, "readers", ("orders", 0));
@@ -148,7 +148,7 @@ public sealed class LagInTime
 
         var page = await Scrape.PageAsync(broker.MetricsPort);
         // Headings, and metrics without labels, are beyond the bound.
-        Assert.InRange(page.Length, MostBytes / 2, MostBytes + (64 << 10));
+        Assert.InRange(page.Length, MaxBytes / 2, MaxBytes + (64 << 10));
         Assert.InRange(Scrape.Parse(page)["flymq_metrics_series_left_out"], Groups, double.MaxValue);
     }
 

@@ -89,9 +89,9 @@ public sealed class EndpointTrouble
             await client.SendAsync("orders", 0, TracedClient.Parent("4bf92f3577b34da6a3ce929d0e0e4736", "00f067aa0ba902b7"));
         }
 
-        var most = 10 + (int)Math.Ceiling(clock.Elapsed.TotalSeconds * 10);
+        var max = 10 + (int)Math.Ceiling(clock.Elapsed.TotalSeconds * 10);
         var refused = (int)await Of(broker, "rate_limited");
-        Assert.InRange((2 * sent) - refused, 10, most);
+        Assert.InRange((2 * sent) - refused, 10, max);
         await receiver.UntilAsync("the others", spans => spans.Count == (2 * sent) - refused);
     }
 

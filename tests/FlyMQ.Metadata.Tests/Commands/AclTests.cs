@@ -27,7 +27,7 @@ public class AclTests
     public void Rules_beyond_the_bound_are_refused_all_together()
     {
         var image = Some.Apply(ClusterImage.Empty, new CreateAcls(_some.Id(), [Rule("a")]));
-        var (after, result) = MetadataStateMachine.Apply(image, new CreateAcls(_some.Id(), [Rule("b"), Rule("c")], MostBytes: 2 * Rule("a").Bytes));
+        var (after, result) = MetadataStateMachine.Apply(image, new CreateAcls(_some.Id(), [Rule("b"), Rule("c")], MaxBytes: 2 * Rule("a").Bytes));
         Assert.Equal(ErrorCode.PolicyViolation, result.Error);
         Assert.Same(image.Acls, after.Acls);
         Assert.Equal(image.AclBytes, after.AclBytes);

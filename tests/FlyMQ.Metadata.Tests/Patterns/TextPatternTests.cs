@@ -44,8 +44,8 @@ public sealed class TextPatternTests
     [Fact]
     public void A_long_or_deep_pattern_is_refused()
     {
-        Assert.NotNull(TextPattern.Of(new string('a', TextPattern.MostLength)));
-        Assert.Null(TextPattern.Of(new string('a', TextPattern.MostLength + 1)));
+        Assert.NotNull(TextPattern.Of(new string('a', TextPattern.MaxLength)));
+        Assert.Null(TextPattern.Of(new string('a', TextPattern.MaxLength + 1)));
         Assert.Null(TextPattern.Of(new string('(', 400) + new string(')', 400)));
     }
 

@@ -128,7 +128,7 @@ public sealed class MalformedFramesTests
         Assert.Equal([topics, topics, topics, topics], OffsetFetchRequest.Read(ref own, 8).Groups.Select(g => g.Topics!.Count));
         var e = Assert.Throws<MalformedMessageException>(() =>
         {
-            var ofClient = new WireReader(frame, mostElements: WireReader.MaxElementsOfRequest);
+            var ofClient = new WireReader(frame, maxElements: WireReader.MaxElementsOfRequest);
             OffsetFetchRequest.Read(ref ofClient, 8);
         });
         Assert.Equal("OffsetFetchRequestTopics.PartitionIndexes: too many elements in all arrays of the message together", e.Message);
@@ -146,7 +146,7 @@ public sealed class MalformedFramesTests
         Assert.Equal(topic.PartitionIndexes, OffsetFetchRequest.Read(ref own, 8).Groups[0].Topics![^1].PartitionIndexes);
         var refusal = Record.Exception(() =>
         {
-            var ofClient = new WireReader(frame, mostElements: WireReader.MaxElementsOfRequest);
+            var ofClient = new WireReader(frame, maxElements: WireReader.MaxElementsOfRequest);
             OffsetFetchRequest.Read(ref ofClient, 8);
         });
         Assert.Equal(
@@ -160,7 +160,7 @@ public sealed class MalformedFramesTests
         {
             Topics = [new() { Partitions = [new() { CommittedMetadata = new string('m', 4096) }] }, new() { Partitions = [.. Enumerable.Range(0, 2000).Select(p => new OffsetCommitRequest.OffsetCommitRequestPartition { PartitionIndex = p })] }],
         };
-        var reader = new WireReader(new ReadOnlySequence<byte>(MessageCodec.Write(request, 10)), mostElements: WireReader.MaxElementsOfRequest);
+        var reader = new WireReader(new ReadOnlySequence<byte>(MessageCodec.Write(request, 10)), maxElements: WireReader.MaxElementsOfRequest);
         Assert.Equal(1999, OffsetCommitRequest.Read(ref reader, 10).Topics[1].Partitions[^1].PartitionIndex);
     }
 

@@ -9,7 +9,7 @@ namespace FlyMQ.Schedules.Control;
 internal static class Pauses
 {
     /// <summary>The number of naps in a pause, at most.</summary>
-    private const int MostNaps = 4;
+    private const int MaxNaps = 4;
 
     /// <summary>The order that a thread belongs to. Threads of the order before may still be closing their files when the next one has begun, and must not change it.</summary>
     private static readonly AsyncLocal<Order?> _order = new();
@@ -18,9 +18,9 @@ internal static class Pauses
     public static string? MissingLock => _order.Value?.MissingLock;
 
     /// <summary>An order begins. Orders run one after the other.</summary>
-    /// <param name="mostBetween">The number of places that are passed between two pauses, at most.</param>
+    /// <param name="maxBetween">The number of places that are passed between two pauses, at most.</param>
     /// <param name="missingLock">The lock to do without.</param>
-    public static void Begin(int mostBetween, string? missingLock = null) => _order.Value = new Order(Generator.Create(), mostBetween, missingLock);
+    public static void Begin(int maxBetween, string? missingLock = null) => _order.Value = new Order(Generator.Create(), maxBetween, missingLock);
 
     /// <summary>The order is over, or only one thread is left that matters. A missing lock stays so: threads may be inside of it.</summary>
     public static void End() => _order.Value!.Chance = null;
@@ -30,7 +30,7 @@ internal static class Pauses
     {
         if (_order.Value is { Chance: { } chance } order && --order.UntilNext == 0)
         {
-            order.UntilNext = 1 + chance.NextInteger(order.MostBetween);
+            order.UntilNext = 1 + chance.NextInteger(order.MaxBetween);
             Pause();
         }
     }
@@ -45,7 +45,7 @@ internal static class Pauses
     }
 
     /// <summary>The length of a pause.</summary>
-    public static int Naps() => 1 + (_order.Value?.Chance?.NextInteger(MostNaps) ?? 0);
+    public static int Naps() => 1 + (_order.Value?.Chance?.NextInteger(MaxNaps) ?? 0);
 
     /// <summary>Coyote keeps the thread from running for some steps, unless nobody else can run.</summary>
     public static void Nap() => System.Threading.Thread.Sleep(1);
@@ -61,14 +61,14 @@ internal static class Pauses
         }
     }
 
-    private sealed class Order(Generator chance, int mostBetween, string? missingLock)
+    private sealed class Order(Generator chance, int maxBetween, string? missingLock)
     {
         public Generator? Chance { get; set; } = chance;
 
-        public int MostBetween => mostBetween;
+        public int MaxBetween => maxBetween;
 
         public string? MissingLock => missingLock;
 
-        public int UntilNext { get; set; } = 1 + chance.NextInteger(mostBetween);
+        public int UntilNext { get; set; } = 1 + chance.NextInteger(maxBetween);
     }
 }

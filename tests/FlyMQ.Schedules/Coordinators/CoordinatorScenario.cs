@@ -43,7 +43,7 @@ internal sealed class CoordinatorScenario : ITopicLookup, ITailMemory
 
     public static Func<Task> With(RunnerFault fault = RunnerFault.None) => async () =>
     {
-        Pauses.Begin(mostBetween: 40);
+        Pauses.Begin(maxBetween: 40);
         try
         {
             await new CoordinatorScenario(fault).RunAsync();

@@ -21,7 +21,7 @@ namespace FlyMQ.Schedules.Storage;
 /// </summary>
 internal sealed class PartitionScenario
 {
-    private const int Producers = 2, Batches = 3, MostCalls = 250;
+    private const int Producers = 2, Batches = 3, MaxCalls = 250;
     private static readonly TopicIdPartition Orders = new(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), 0);
 
     private readonly SyncMode _sync;
@@ -44,7 +44,7 @@ internal sealed class PartitionScenario
 
     public static Func<Task> With(SyncMode sync, Plant plant = Plant.None, string? missingLock = null) => async () =>
     {
-        Pauses.Begin(mostBetween: 150, missingLock);
+        Pauses.Begin(maxBetween: 150, missingLock);
         try
         {
             await new PartitionScenario(sync, plant).RunAsync();
@@ -60,7 +60,7 @@ internal sealed class PartitionScenario
         var store = Open(_machine, threads: true);
         var log = (PartitionLog)await store.CreateAsync(Orders, "orders", LogConfig.Default with { SegmentBytes = 150, IndexIntervalBytes = 1 });
         var partition = Lead(new PlantedLog(log, _plant), 1);
-        var calls = Pauses.Next(MostCalls);
+        var calls = Pauses.Next(MaxCalls);
         var clients = Task.WhenAll(new[]
         {
             Task.Run(() => ProduceAsync(partition, 0)), Task.Run(() => ProduceAsync(partition, 1)), Task.Run(() => ReadAsync(partition)), Task.Run(() => LookUpAsync(partition)),

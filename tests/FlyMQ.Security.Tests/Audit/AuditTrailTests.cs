@@ -97,7 +97,7 @@ public sealed class AuditTrailTests : IDisposable
                 await Task.Delay(20);
             }
 
-            for (var i = 0; i < AuditTrail.MostQueued + 7; i++)
+            for (var i = 0; i < AuditTrail.MaxQueued + 7; i++)
             {
                 trail.Record(TrailFolder.Event("t"));
             }
@@ -111,7 +111,7 @@ public sealed class AuditTrailTests : IDisposable
         }
 
         var lines = _folder.Lines();
-        Assert.Equal(AuditTrail.MostQueued, lines.Count(l => l.Contains("topic.create", StringComparison.Ordinal)));
+        Assert.Equal(AuditTrail.MaxQueued, lines.Count(l => l.Contains("topic.create", StringComparison.Ordinal)));
         Assert.Contains("\"lost_events\":\"7\"", Assert.Single(lines, l => l.Contains("audit.repair", StringComparison.Ordinal)), StringComparison.Ordinal);
         Assert.All(lines, AuditSchema.Check);
     }

@@ -12,7 +12,7 @@ public class FrequentEventsTests
     [Fact]
     public void A_client_that_connects_again_and_again_cannot_fill_the_trail()
     {
-        for (var i = 0; i < FrequentEvents.MostEach; i++)
+        for (var i = 0; i < FrequentEvents.MaxPerKey; i++)
         {
             Assert.Equal($"Topic:t{i}", Bound("alice", $"t{i}", Start, isFolded: false));
         }

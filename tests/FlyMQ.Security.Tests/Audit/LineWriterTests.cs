@@ -60,7 +60,7 @@ public sealed class LineWriterTests : IDisposable
             Error = hostile, Mechanism = hostile, Changes = [.. Enumerable.Repeat(new AuditChange(hostile, hostile, hostile), 2)],
         });
         Assert.All(lines, AuditSchema.Check);
-        Assert.All(lines, line => Assert.InRange(Encoding.UTF8.GetByteCount(line), 24 * 1024, LineWriter.MostBytes));
+        Assert.All(lines, line => Assert.InRange(Encoding.UTF8.GetByteCount(line), 24 * 1024, LineWriter.MaxBytes));
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class LineWriterTests : IDisposable
         var lines = Lines(TrailFolder.Event("orders") with { Changes = changes });
         Assert.Equal(changes, ChangesOf(lines));
         Assert.All(lines, (line, i) => Assert.Contains($"\"part\":{i + 1},\"parts\":{lines.Count}}}", line, StringComparison.Ordinal));
-        Assert.All(lines, line => Assert.InRange(Encoding.UTF8.GetByteCount(line), 1, LineWriter.MostBytes));
+        Assert.All(lines, line => Assert.InRange(Encoding.UTF8.GetByteCount(line), 1, LineWriter.MaxBytes));
     }
 
     [Fact]

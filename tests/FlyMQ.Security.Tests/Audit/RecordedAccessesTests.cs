@@ -67,7 +67,7 @@ public class RecordedAccessesTests
     [Fact]
     public void Resources_beyond_the_bound_are_recorded_together()
     {
-        for (var i = 0; i < RecordedAccesses.MostRemembered; i++)
+        for (var i = 0; i < RecordedAccesses.MaxRemembered; i++)
         {
             Assert.Equal($"t{i}", _accesses.NameToRecord(Principal.Anonymous, Topic, $"t{i}", Read));
         }

@@ -24,7 +24,7 @@ public sealed class TrailQueueTests : IAsyncDisposable
     [Fact]
     public async Task A_change_with_very_many_events_loses_none_and_pushes_no_others_out()
     {
-        List<AuditEvent> events = [.. Enumerable.Range(0, 3 * AuditTrail.MostQueued).Select(i => TrailFolder.Event($"t{i}"))];
+        List<AuditEvent> events = [.. Enumerable.Range(0, 3 * AuditTrail.MaxQueued).Select(i => TrailFolder.Event($"t{i}"))];
         using var room = Trail.TakeRoom(events)!;
         var written = room.RecordOnDiskAsync(events);
         Trail.Record(TrailFolder.Event("meanwhile"));
@@ -133,7 +133,7 @@ public sealed class TrailQueueTests : IAsyncDisposable
     public async Task A_user_who_logs_in_again_and_again_cannot_fill_the_trail()
     {
         AuditType[] types = [AuditType.AuthSuccess, AuditType.AuthLogout];
-        foreach (var user in Enumerable.Repeat("alice", FrequentEvents.MostEach + 500).Append("bob"))
+        foreach (var user in Enumerable.Repeat("alice", FrequentEvents.MaxPerKey + 500).Append("bob"))
         {
             Array.ForEach(types, type => Trail.Record(new AuditEvent(type, new AuditOrigin(user, "10.0.0.7"), "User:" + user, "Authenticate")));
         }
@@ -142,7 +142,7 @@ public sealed class TrailQueueTests : IAsyncDisposable
         Assert.All(types, type =>
         {
             var lines = _folder.Lines().Where(l => l.Contains(type.Name, StringComparison.Ordinal)).ToList();
-            Assert.Equal(FrequentEvents.MostEach + 2, lines.Count(l => l.Contains("\"user\":\"alice\",\"client_ip\":\"10.0.0.7\"", StringComparison.Ordinal)));
+            Assert.Equal(FrequentEvents.MaxPerKey + 2, lines.Count(l => l.Contains("\"user\":\"alice\",\"client_ip\":\"10.0.0.7\"", StringComparison.Ordinal)));
             Assert.Contains("\"count\":499,", lines[^1], StringComparison.Ordinal);
             Assert.Single(lines, l => l.Contains("User:bob", StringComparison.Ordinal));
         });
@@ -154,7 +154,7 @@ public sealed class TrailQueueTests : IAsyncDisposable
         await FailAsync();
         var denied = TrailFolder.Event("secret", AuditResult.Denied);
         Trail.Record(denied);
-        for (var i = 1; i < AuditTrail.MostQueued; i++)
+        for (var i = 1; i < AuditTrail.MaxQueued; i++)
         {
             Trail.Record(TrailFolder.Event("t"));
         }

@@ -184,14 +184,14 @@ public sealed class AdminApiTests : IDisposable
         using var client = Client(broker, Password);
         var answered = 0;
         var answer = await client.GetAsync(Head, TestContext.Current.CancellationToken);
-        for (; answer.IsSuccessStatusCode && answered <= 3 * RequestRates.MostPerMinute; answered++)
+        for (; answer.IsSuccessStatusCode && answered <= 3 * RequestRates.MaxPerMinute; answered++)
         {
             answer.Dispose();
             answer = await client.GetAsync(Head, TestContext.Current.CancellationToken);
         }
 
         Assert.StartsWith("429 ", await ProblemAsync(answer, "3000 requests in a minute"), StringComparison.Ordinal);
-        Assert.InRange(answered, RequestRates.MostPerMinute, 3 * RequestRates.MostPerMinute);
+        Assert.InRange(answered, RequestRates.MaxPerMinute, 3 * RequestRates.MaxPerMinute);
         Assert.InRange(answer.Headers.RetryAfter!.Delta!.Value.TotalSeconds, 1, 60);
     }
 
@@ -200,7 +200,7 @@ public sealed class AdminApiTests : IDisposable
     {
         var time = new Exporters.ManualTime();
         var rates = new RequestRates(time);
-        Assert.All(Enumerable.Range(0, RequestRates.MostPerMinute), _ => Assert.Null(rates.Count("anna")));
+        Assert.All(Enumerable.Range(0, RequestRates.MaxPerMinute), _ => Assert.Null(rates.Count("anna")));
         time.Advance(TimeSpan.FromSeconds(45));
         Assert.Equal((TimeSpan.FromSeconds(15), null), (rates.Count("anna"), rates.Count("ben")));
         time.Advance(TimeSpan.FromSeconds(15));

@@ -78,12 +78,12 @@ public sealed class MetricsListenerTests
     public async Task Scrapes_that_come_together_share_a_page_that_begins_after_they_came()
     {
         var cancel = TestContext.Current.CancellationToken;
-        var (begun, running, most) = (0, 0, 0);
+        var (begun, running, max) = (0, 0, 0);
         using var go = new SemaphoreSlim(0);
         await using var listener = Listener(async (page, cancellation) =>
         {
             Interlocked.Increment(ref begun);
-            most = Math.Max(most, Interlocked.Increment(ref running));
+            max = Math.Max(max, Interlocked.Increment(ref running));
             await go.WaitAsync(cancellation);
             page.Begin(Things);
             page.Sample(Things, begun, "pages");
@@ -99,7 +99,7 @@ public sealed class MetricsListenerTests
         // They need not all have arrived before the second page began.
         Assert.All(await Task.WhenAll(others), page => Assert.DoesNotContain("} 1\n", page, StringComparison.Ordinal));
         Assert.InRange(begun, 2, 21);
-        Assert.Equal(1, most);
+        Assert.Equal(1, max);
     }
 
     // Each client stays until the end of the test.

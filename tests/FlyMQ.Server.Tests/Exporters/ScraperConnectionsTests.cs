@@ -12,7 +12,7 @@ public sealed class ScraperConnectionsTests
     [Fact]
     public async Task Clients_that_ask_nothing_go_before_those_that_read_and_the_oldest_first()
     {
-        var connections = new ScraperConnections(most: 3, mostBytes: 1 << 20);
+        var connections = new ScraperConnections(max: 3, maxBytes: 1 << 20);
         var clients = Enumerable.Range(0, 5).Select(_ => new DefaultConnectionContext()).ToList();
         var reader = connections.Add(clients[0]);
         connections.Set(reader, isAsking: true);
@@ -38,7 +38,7 @@ public sealed class ScraperConnectionsTests
         }
 
         // Two pages beside the newest one, and not three.
-        var connections = new ScraperConnections(most: 100, mostBytes: 5 * pages[0].CompressedBytes / 2);
+        var connections = new ScraperConnections(max: 100, maxBytes: 5 * pages[0].CompressedBytes / 2);
         var readers = new List<DefaultConnectionContext>();
         foreach (var page in new[] { pages[0], pages[0], pages[1], pages[2] })
         {

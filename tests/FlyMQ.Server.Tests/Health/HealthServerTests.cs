@@ -201,7 +201,7 @@ public sealed class HealthServerTests : IDisposable
     public void A_request_that_ends_early_is_400() => Assert.Equal(400, Ask.Send(Address, "GET /live HT", end: true).Status);
 
     [Theory]
-    [InlineData(HealthConnection.MostBytes)]
+    [InlineData(HealthConnection.MaxBytes)]
     [InlineData(60_000)]
     public void A_request_that_is_too_large_is_400(int bytes) =>
         Assert.Equal(400, Ask.Send(Address, $"GET /live HTTP/1.1\r\nHost: x\r\nX: {new string('x', bytes)}\r\n\r\n").Status);
@@ -255,7 +255,7 @@ public sealed class HealthServerTests : IDisposable
         // Silent ones are not closed before this test is over.
         using var server = Start(new ListenAddress("127.0.0.1", 0), timeoutMs: 60_000);
         var address = server.Bound[0];
-        var idle = Enumerable.Range(0, HealthServer.MostConnections).Select(_ => Ask.Connect(address)).ToList();
+        var idle = Enumerable.Range(0, HealthServer.EffectiveMaxConnections).Select(_ => Ask.Connect(address)).ToList();
         for (var i = 0; i < 3; i++)
         {
             Assert.Equal(200, Ask.Get(address, "/live").Status);
@@ -277,7 +277,7 @@ public sealed class HealthServerTests : IDisposable
         var others = new List<Socket>();
         try
         {
-            for (var i = 0; i < 3 * HealthServer.MostConnections; i++)
+            for (var i = 0; i < 3 * HealthServer.EffectiveMaxConnections; i++)
             {
                 others.Add(Annoy(nuisance, address));
                 Assert.Equal((200, "OK"), Ask.Get(address, "/live") is var live ? (live.Status, live.Body) : default);

@@ -227,12 +227,12 @@ internal static partial class KubernetesSchema
         }
     };
 
-    private static Shape Whole(long least, long most = int.MaxValue) => (node, path, errors) =>
+    private static Shape Whole(long min, long max = int.MaxValue) => (node, path, errors) =>
     {
         if (node is not YamlScalarNode { Style: ScalarStyle.Plain, Value: { } value }
-            || !long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var number) || number < least || number > most)
+            || !long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var number) || number < min || number > max)
         {
-            errors.Add($"{path}: '{node}' is no whole number from {least} to {most}");
+            errors.Add($"{path}: '{node}' is no whole number from {min} to {max}");
         }
     };
 

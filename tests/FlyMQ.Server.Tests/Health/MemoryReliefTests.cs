@@ -8,7 +8,7 @@ public sealed class MemoryReliefTests
     private readonly LogLines _log = new();
     private readonly MemoryRelief _relief;
 
-    public MemoryReliefTests() => _relief = new(Limits with { ReliefAfterMs = 5000, ReliefIntervalMs = 15_000, MostReliefIntervalMs = 100_000 }, new HealthEvents(_log));
+    public MemoryReliefTests() => _relief = new(Limits with { ReliefAfterMs = 5000, ReliefIntervalMs = 15_000, MaxReliefIntervalMs = 100_000 }, new HealthEvents(_log));
 
     [Fact]
     public void Memory_that_stays_high_is_given_back_after_a_while_and_then_from_time_to_time()

@@ -46,15 +46,15 @@ public sealed class StarvedPoolTests
     {
         // Not disposed: work that the pool has not begun when the test ends still looks at it.
         var released = new ManualResetEventSlim();
-        ThreadPool.GetMaxThreads(out var mostWorkers, out var mostPorts);
-        ThreadPool.GetMinThreads(out var leastWorkers, out _);
+        ThreadPool.GetMaxThreads(out var maxWorkers, out var maxPorts);
+        ThreadPool.GetMinThreads(out var minWorkers, out _);
         var blocked = 0;
         try
         {
             // No more than there are now, so that the pool cannot help itself with new ones.
-            var most = Math.Max(leastWorkers, ThreadPool.ThreadCount) + 2;
-            Assert.True(ThreadPool.SetMaxThreads(most, mostPorts));
-            for (var i = 0; i < 4 * most; i++)
+            var max = Math.Max(minWorkers, ThreadPool.ThreadCount) + 2;
+            Assert.True(ThreadPool.SetMaxThreads(max, maxPorts));
+            for (var i = 0; i < 4 * max; i++)
             {
                 ThreadPool.UnsafeQueueUserWorkItem(
                     _ =>
@@ -65,7 +65,7 @@ public sealed class StarvedPoolTests
                     null);
             }
 
-            Assert.True(SpinWait.SpinUntil(IsStarved, Patience), $"{blocked} of {most} are blocked");
+            Assert.True(SpinWait.SpinUntil(IsStarved, Patience), $"{blocked} of {max} are blocked");
             foreach (var path in (string[])["/live", "/ready", "/health"])
             {
                 Assert.All(endpoint.Bound, bound => Assert.Equal(200, Ask.Get(bound, path).Status));
@@ -80,7 +80,7 @@ public sealed class StarvedPoolTests
         finally
         {
             released.Set();
-            ThreadPool.SetMaxThreads(mostWorkers, mostPorts);
+            ThreadPool.SetMaxThreads(maxWorkers, maxPorts);
             SpinWait.SpinUntil(() => ThreadPool.PendingWorkItemCount == 0, Patience);
         }
     }

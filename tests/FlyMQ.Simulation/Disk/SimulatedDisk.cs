@@ -30,7 +30,7 @@ internal sealed class SimulatedDisk(Random random) : IFiles
     public IReadOnlyList<string> OpenPaths => _open;
 
     /// <summary>The most log files of segments that were open at a time since the last start.</summary>
-    public int MostOpenLogs { get; private set; }
+    public int MaxOpenLogs { get; private set; }
 
     public int Flushes { get; private set; }
 
@@ -87,7 +87,7 @@ internal sealed class SimulatedDisk(Random random) : IFiles
         WhileWaiting = null;
         _opsToPowerLoss = -1;
         _open.Clear();
-        MostOpenLogs = 0;
+        MaxOpenLogs = 0;
         MaxHandles = int.MaxValue;
         WasOutOfHandles = false;
         Opened.Clear();
@@ -127,7 +127,7 @@ internal sealed class SimulatedDisk(Random random) : IFiles
 
         Opened.Add(path);
         _open.Add(path);
-        MostOpenLogs = Math.Max(MostOpenLogs, _open.Count(p => p.EndsWith(".log", StringComparison.Ordinal)));
+        MaxOpenLogs = Math.Max(MaxOpenLogs, _open.Count(p => p.EndsWith(".log", StringComparison.Ordinal)));
         return new Handle(this, path, (FileInode)inode!, mode, hint);
     }
 

@@ -85,7 +85,7 @@ internal sealed class LogRun
     private void CheckHandles()
     {
         // One more where the only one is in use.
-        Assert.InRange(_disk.MostOpenLogs, 0, _options.OpenLogFiles + 1);
+        Assert.InRange(_disk.MaxOpenLogs, 0, _options.OpenLogFiles + 1);
         Assert.DoesNotContain(_disk.OpenPaths, path => path.EndsWith("index", StringComparison.Ordinal));
     }
 

@@ -20,7 +20,7 @@ internal sealed class Chaos(BrokerUnderTest broker, SmallDisk? disk, Load load, 
     public async Task<bool> DisturbAsync(Func<Task?> fault)
     {
         var end = DateTime.UtcNow + options.Duration;
-        while (DateTime.UtcNow < end && load.Findings.Count < options.MostFindings)
+        while (DateTime.UtcNow < end && load.Findings.Count < options.MaxFindings)
         {
             var life = TimeSpan.FromMilliseconds(random.Next(500, (int)options.LongestLife.TotalMilliseconds));
             var full = disk is null || random.Next(2) == 0 ? TimeSpan.MaxValue : life * random.NextDouble();
@@ -51,7 +51,7 @@ internal sealed class Chaos(BrokerUnderTest broker, SmallDisk? disk, Load load, 
             }
         }
 
-        return load.Findings.Count < options.MostFindings;
+        return load.Findings.Count < options.MaxFindings;
     }
 
     public async Task<bool> KillAndStartAsync()

@@ -20,7 +20,7 @@ internal sealed record LoadOptions
     /// <summary>The longest life of the broker before it is killed or stopped.</summary>
     public TimeSpan LongestLife { get; init; } = TimeSpan.FromSeconds(12);
     /// <summary>The run ends early after so many wrong things.</summary>
-    public int MostFindings { get; init; } = 100;
+    public int MaxFindings { get; init; } = 100;
     /// <summary>The size of a file system in memory for the broker's data, which is filled now and then; 0 for the machine's own disk, which is not.</summary>
     public int DiskMegabytes { get; init; }
     /// <summary>The broker's program.</summary>

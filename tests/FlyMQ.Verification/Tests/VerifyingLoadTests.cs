@@ -29,7 +29,7 @@ public sealed class VerifyingLoadTests
             SyncModes = ["commit"],
             // Ends with the first finding. A busy machine may take long to come that far.
             Duration = TimeSpan.FromSeconds(180),
-            MostFindings = 1,
+            MaxFindings = 1,
             BeforeStart = (folder, life) =>
             {
                 var acknowledged = load!.Tally.Acknowledged;

@@ -12,7 +12,7 @@ namespace FlyMQ.Broker.Apis.Cluster;
 internal sealed class DescribeTopicPartitionsHandler(IMetadataQuorum metadata, NamedLeaders leaders)
     : IApiHandler<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>
 {
-    private const int MostPartitions = 2000;
+    private const int MaxPartitions = 2000;
 
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Describe, AclResourceType.Topic));
 
@@ -24,7 +24,7 @@ internal sealed class DescribeTopicPartitionsHandler(IMetadataQuorum metadata, N
             ? SortedTopics.NamesFrom(image, request.Cursor?.TopicName).Where(n => context.MayList(AclOperation.Describe, Resource.Topic(n)))
             : request.Topics.Select(t => t.Name).Distinct().Where(n => request.Cursor is null || string.CompareOrdinal(n, request.Cursor.TopicName) >= 0).Order(StringComparer.Ordinal).Where(MayDescribe);
         var response = new DescribeTopicPartitionsResponse();
-        var left = Math.Clamp(request.ResponsePartitionLimit, 1, MostPartitions);
+        var left = Math.Clamp(request.ResponsePartitionLimit, 1, MaxPartitions);
         foreach (var name in names)
         {
             var first = request.Cursor?.TopicName == name ? Math.Max(0, request.Cursor.PartitionIndex) : 0;

@@ -62,7 +62,7 @@ internal sealed class MetadataHandler(IMetadataQuorum metadata, NamedLeaders lea
     {
         var before = metadata.Image;
         // If a request names too many new topics, none of them is created.
-        var tooMany = names.Count(name => before.TopicOrNull(name) is null) > CreateTopicsHandler.MostPartitions;
+        var tooMany = names.Count(name => before.TopicOrNull(name) is null) > CreateTopicsHandler.MaxPartitions;
         var began = context.Clock.GetTimestamp();
         foreach (var name in names)
         {

@@ -20,10 +20,10 @@ internal sealed class DescribeConfigsHandler(IMetadataQuorum metadata, ConfigRes
     /// A client may ask about any group or client-metrics subscription, even one that does not exist. The answer then holds kilobytes of default values.
     /// So one answer describes at most this many groups and subscriptions that have no settings of their own.
     /// </summary>
-    internal const int MostOfDefaults = 1000;
+    internal const int MaxDefaults = 1000;
 
     /// <summary>Once an answer exceeds this many characters, the remaining resources of the request get an error. A topic needs about 2,000, or 10,000 with synonyms and documentation.</summary>
-    private const long MostText = 64 << 20;
+    private const long MaxTextLength = 64 << 20;
 
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.DescribeConfigs, AclResourceType.Topic), (AclOperation.DescribeConfigs, AclResourceType.Group), (AclOperation.DescribeConfigs, AclResourceType.Cluster));
 
@@ -43,8 +43,8 @@ internal sealed class DescribeConfigsHandler(IMetadataQuorum metadata, ConfigRes
                 continue;
             }
 
-            var refusal = text > MostText ? "The answer is full. Ask for this resource in another request."
-                : HasOnlyDefaults(image, resource) && ++ofDefaults > MostOfDefaults ? $"More than {MostOfDefaults} resources without settings of their own in one request."
+            var refusal = text > MaxTextLength ? "The answer is full. Ask for this resource in another request."
+                : HasOnlyDefaults(image, resource) && ++ofDefaults > MaxDefaults ? $"More than {MaxDefaults} resources without settings of their own in one request."
                 : null;
             var result = refusal is null ? Describe(image, request, resource, ref ofDefaultTopics) : Refused(resource, refusal);
             response.Results.Add(result);

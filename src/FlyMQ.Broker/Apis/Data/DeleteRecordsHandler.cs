@@ -23,7 +23,7 @@ internal sealed class DeleteRecordsHandler(PartitionSet partitions, IMetadataQuo
     private const int Together = 1000;
 
     /// <summary>A request starts no further deletions after this time. Its client asks again for the rest.</summary>
-    private static readonly TimeSpan MostDeleting = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxDeleting = TimeSpan.FromSeconds(5);
 
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Delete, AclResourceType.Topic));
 
@@ -61,7 +61,7 @@ internal sealed class DeleteRecordsHandler(PartitionSet partitions, IMetadataQuo
         }
 
         var began = context.Clock.GetTimestamp();
-        foreach (var together in deletions.Chunk(Together).TakeWhile(_ => context.Clock.GetElapsedTime(began) <= MostDeleting))
+        foreach (var together in deletions.Chunk(Together).TakeWhile(_ => context.Clock.GetElapsedTime(began) <= MaxDeleting))
         {
             await DeleteAndRecordAsync(together, request.TimeoutMs, context).ConfigureAwait(false);
         }

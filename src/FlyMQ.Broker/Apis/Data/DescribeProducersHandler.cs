@@ -12,7 +12,7 @@ namespace FlyMQ.Broker.Apis.Data;
 internal sealed class DescribeProducersHandler(PartitionSet partitions) : IApiHandler<DescribeProducersRequest, DescribeProducersResponse>
 {
     /// <summary>An answer is full when it lists this many producers. Further partitions with producers get REQUEST_TIMED_OUT, and the client can ask for them again.</summary>
-    public const int MostProducers = 50_000;
+    public const int MaxProducers = 50_000;
 
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Read, AclResourceType.Topic));
 
@@ -26,7 +26,7 @@ internal sealed class DescribeProducersHandler(PartitionSet partitions) : IApiHa
             List<PartitionResponse> answers = [];
             foreach (var index in topic.PartitionIndexes.Distinct(SeededComparer<int>.Instance))
             {
-                answers.Add(mayRead ? Answer(topic.Name, index, hasRoom: described < MostProducers) : new PartitionResponse { PartitionIndex = index, ErrorCode = ErrorCode.TopicAuthorizationFailed });
+                answers.Add(mayRead ? Answer(topic.Name, index, hasRoom: described < MaxProducers) : new PartitionResponse { PartitionIndex = index, ErrorCode = ErrorCode.TopicAuthorizationFailed });
                 described += answers[^1].ActiveProducers.Count;
             }
 

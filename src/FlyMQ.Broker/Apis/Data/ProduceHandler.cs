@@ -16,7 +16,7 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
 {
     public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Write, AclResourceType.Topic));
 
-    public long AnswerBytes(ref WireReader body, short version, long most) => ProduceAnswerSize.Estimate(ref body, version, most);
+    public long AnswerBytes(ref WireReader body, short version, long max) => ProduceAnswerSize.Estimate(ref body, version, max);
 
     public async ValueTask<StartedRequest> StartAsync(ProduceRequest request, RequestContext context)
     {

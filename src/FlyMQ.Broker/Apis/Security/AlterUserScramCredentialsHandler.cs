@@ -92,7 +92,7 @@ internal sealed class AlterUserScramCredentialsHandler(IMetadataQuorum metadata,
         JudgeNames(upsertion.Name, upsertion.Mechanism) ?? upsertion switch
         {
             { Iterations: < ScramHash.FewestIterations } => (ErrorCode.UnacceptableCredential, "Too few iterations"),
-            { Iterations: > ScramHash.MostIterations } => (ErrorCode.UnacceptableCredential, "Too many iterations"),
+            { Iterations: > ScramHash.MaxIterations } => (ErrorCode.UnacceptableCredential, "Too many iterations"),
             { Salt.Length: 0 or > LongestSalt } => (ErrorCode.UnacceptableCredential, $"The salt has {upsertion.Salt.Length} bytes; accepted: 1 to {LongestSalt}"),
             { SaltedPassword.Length: var length } when length != ScramHash.SizeOf((ScramMechanism)upsertion.Mechanism) =>
                 (ErrorCode.UnacceptableCredential, $"The salted password has {length} bytes; accepted: {ScramHash.SizeOf((ScramMechanism)upsertion.Mechanism)}"),

@@ -7,7 +7,7 @@ namespace FlyMQ.Broker.Apis.Security;
 internal static class QuotaRules
 {
     /// <summary>The largest whole number that a double holds exactly. Nobody needs more bytes in a second.</summary>
-    private const double MostBytes = 1L << 53;
+    private const double MaxBytes = 1L << 53;
 
     /// <summary>Reads the names that a request gives. A name that is null stands for all that have no quota of their own.</summary>
     /// <returns>An entity, or the reason why there can be none.</returns>
@@ -56,11 +56,11 @@ internal static class QuotaRules
             return $"Invalid configuration key {key}";
         }
 
-        var most = isOfAddress ? int.MaxValue : MostBytes;
+        var max = isOfAddress ? int.MaxValue : MaxBytes;
         return !double.IsFinite(value) ? $"Quota {key} must be a finite number"
             : value <= 0 ? $"Quota {key} must be greater than 0"
             : isWhole && value % 1 != 0 ? $"{key} cannot be a fractional value."
-            : value > most ? string.Create(CultureInfo.InvariantCulture, $"Proposed value for {key} is too large; accepted: at most {most:F0}.")
+            : value > max ? string.Create(CultureInfo.InvariantCulture, $"Proposed value for {key} is too large; accepted: at most {max:F0}.")
             : null;
     }
 }

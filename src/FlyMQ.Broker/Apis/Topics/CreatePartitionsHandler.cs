@@ -37,7 +37,7 @@ internal sealed class CreatePartitionsHandler(IMetadataQuorum metadata, AuditedC
             var (partitions, error, message) = twice.Contains(asked.Name)
                 ? (null, ErrorCode.InvalidRequest, "The topic is named twice in one request.")
                 : !context.May(AclOperation.Alter, Resource.Topic(asked.Name)) ? (null, ErrorCode.TopicAuthorizationFailed, null)
-                : Plan(image, asked, CreateTopicsHandler.MostPartitions - added);
+                : Plan(image, asked, CreateTopicsHandler.MaxPartitions - added);
             if (partitions is not null && !request.ValidateOnly && !context.Quotas.MayChange(context, partitions.Assignments.Length, context.Version >= QuotaErrorSince))
             {
                 (partitions, error, message) = (null, ErrorCode.ThrottlingQuotaExceeded, ClientQuotas.Exceeded);
@@ -128,7 +128,7 @@ internal sealed class CreatePartitionsHandler(IMetadataQuorum metadata, AuditedC
         var added = asked.Count - before;
         if (added > left)
         {
-            return (null, ErrorCode.PolicyViolation, $"Cannot add {added} partitions to {asked.Name}: one request may add at most {CreateTopicsHandler.MostPartitions} to all its topics together.");
+            return (null, ErrorCode.PolicyViolation, $"Cannot add {added} partitions to {asked.Name}: one request may add at most {CreateTopicsHandler.MaxPartitions} to all its topics together.");
         }
 
         var replicationFactor = topic.Partitions[0].Replicas.Length;

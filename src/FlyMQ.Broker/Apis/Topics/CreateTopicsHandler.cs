@@ -23,7 +23,7 @@ namespace FlyMQ.Broker.Apis.Topics;
 internal sealed class CreateTopicsHandler(
     IMetadataQuorum metadata, TopicProposals proposals, ConfigResolver configs, TopicDefaults defaults, Func<Guid> newId) : IApiHandler<CreateTopicsRequest, CreateTopicsResponse>
 {
-    internal const int MostPartitions = 10_000;
+    internal const int MaxPartitions = 10_000;
 
     private const short QuotaErrorSince = 6;
 
@@ -33,14 +33,14 @@ internal sealed class CreateTopicsHandler(
     {
         // Kafka's controller has the same limit. Without it, one large number in a request could use up all memory.
         var requested = request.Topics.Sum(t => Math.Max(t.NumPartitions == -1 ? defaults.NumPartitions : (long)t.NumPartitions, t.Assignments.Count));
-        if (requested > MostPartitions)
+        if (requested > MaxPartitions)
         {
             return new CreateTopicsResponse
             {
                 Topics =
                 [
                     .. request.Topics.DistinctBy(t => t.Name).Select(t => Refused(
-                        t.Name, ErrorCode.PolicyViolation, $"{requested} partitions in one request; accepted: at most {MostPartitions}.")),
+                        t.Name, ErrorCode.PolicyViolation, $"{requested} partitions in one request; accepted: at most {MaxPartitions}.")),
                 ],
             };
         }

@@ -17,19 +17,19 @@ internal sealed class Assignments
         foreach (var one in assigned)
         {
             partitions.Add((one.Topic, one.Partition));
-            if (attributed.Count <= ClassicGroup.MostAttributed)
+            if (attributed.Count <= ClassicGroup.MaxAttributed)
             {
                 attributed.Add(one);
             }
         }
 
-        Attributed = attributed.Count > ClassicGroup.MostAttributed ? [] : attributed;
+        Attributed = attributed.Count > ClassicGroup.MaxAttributed ? [] : attributed;
         Partitions = [.. partitions];
         Attributed = hasRoomFor(Bytes) ? Attributed : [];
         Partitions = hasRoomFor(Bytes) ? Partitions : [];
     }
 
-    /// <summary>Each member's partitions. Empty if there are more than <see cref="ClassicGroup.MostAttributed"/>.</summary>
+    /// <summary>Each member's partitions. Empty if there are more than <see cref="ClassicGroup.MaxAttributed"/>.</summary>
     public IReadOnlyList<AssignedPartition> Attributed { get; }
 
     /// <summary>The partitions of all members, each once.</summary>

@@ -24,7 +24,7 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
     public const string ConsumerProtocol = "consumer";
 
     /// <summary>The most protocols that a member may offer. Clients offer a handful, and those of all members are compared with one another.</summary>
-    public const int MostProtocols = 100;
+    public const int MaxProtocols = 100;
 
     /// <summary>
     /// The most characters of a protocol type, and of a protocol's name. Clients say "consumer" and "range". A group without members keeps its type as long as its offsets, and the names of all
@@ -35,7 +35,7 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
     /// <summary>
     /// The most partitions that are told apart by the members that read them. That takes almost a microsecond for each, whenever one of the clients is replaced.
     /// </summary>
-    public const int MostAttributed = 10_000;
+    public const int MaxAttributed = 10_000;
 
     private const int OverheadBytes = 500;
 
@@ -146,7 +146,7 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
     private long OldRecordBytes => State is GroupState.PreparingRebalance or GroupState.CompletingRebalance ? RecordBytes : 0;
 
     /// <summary>The least that all members add to the group's record.</summary>
-    public long LeastRecordBytes => _totals.LeastRecordBytes;
+    public long MinRecordBytes => _totals.MinRecordBytes;
 
     /// <summary>No member's session ends before this time.</summary>
     public long EarliestDeadlineMs => _totals.EarliestDeadlineMs;
@@ -237,7 +237,7 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
 
     public bool CanTake(string protocolType, IReadOnlyList<(string Name, byte[] Metadata)> protocols)
     {
-        if (protocolType.Length is 0 or > LongestName || protocols.Count is 0 or > MostProtocols || protocols.Any(p => p.Name.Length > LongestName))
+        if (protocolType.Length is 0 or > LongestName || protocols.Count is 0 or > MaxProtocols || protocols.Any(p => p.Name.Length > LongestName))
         {
             return false;
         }
@@ -292,7 +292,7 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
 
     /// <summary>
     /// The partitions that each member reads, as the group's leader assigned them. Those that do not exist are left out, and a member has each of the others once, because a client can name a
-    /// quarter of a million in a MiB. Empty if the group is none of consumers, its assignments have an unknown format, there are more than <see cref="MostAttributed"/>, or memory is short.
+    /// quarter of a million in a MiB. Empty if the group is none of consumers, its assignments have an unknown format, there are more than <see cref="MaxAttributed"/>, or memory is short.
     /// </summary>
     public IReadOnlyList<AssignedPartition> Assigned => Assignments.Attributed;
 
@@ -314,7 +314,7 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
 
         foreach (var member in Members.Values)
         {
-            var clientId = member.ClientId.Length > AssignedPartition.MostOfClientId ? member.ClientId[..AssignedPartition.MostOfClientId] : member.ClientId;
+            var clientId = member.ClientId.Length > AssignedPartition.MaxClientIdLength ? member.ClientId[..AssignedPartition.MaxClientIdLength] : member.ClientId;
             foreach (var topic in AssignmentOf(member).GroupBy(t => t.Topic, t => t.Partitions, StringComparer.Ordinal))
             {
                 var partitions = _topics?.PartitionsOf(topic.Key) ?? 0;

@@ -19,7 +19,7 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
     private const int NewMemberJoinTimeoutMs = 5 * 60 * 1000;
 
     // How long a group waits at least before it looks again for static members that have not come back. A client may send a rebalance timeout of 0, and Kafka then looks again at once.
-    private const int LeastWaitForStaticMs = 1000;
+    private const int MinWaitForStaticMs = 1000;
 
     /// <summary>
     /// The ids that no member has used yet (KIP-394), of all groups of the shard. A client that comes back with a forgotten one hears UNKNOWN_MEMBER_ID and asks for another.
@@ -309,8 +309,8 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
         var told = before is not null && request.MemberId.Length > 0 ? request with { InstanceId = before.InstanceId, ClientId = before.ClientId, ClientHost = before.ClientHost } : request;
         var member = NewMember(told, before?.Id ?? request.MemberId);
         member.Assignment = before?.Assignment ?? [];
-        var others = group.LeastRecordBytes - (before?.LeastRecordBytes ?? 0);
-        return others + member.LeastRecordBytes > context.MaxRecordBytes ? ErrorCode.GroupMaxSizeReached
+        var others = group.MinRecordBytes - (before?.MinRecordBytes ?? 0);
+        return others + member.MinRecordBytes > context.MaxRecordBytes ? ErrorCode.GroupMaxSizeReached
             : !memory.HasRoomFor(member.Bytes - (before?.Bytes ?? 0), isKnown: before is not null, group.Members.Count == 0 ? GroupMemory.PayerOf(request.ClientHost) : group.Payer) ? ErrorCode.CoordinatorNotAvailable
             : ErrorCode.None;
     }
@@ -481,7 +481,7 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
         if (group.Members.Count > 0 && group.NobodyJoins)
         {
             // Only static members are left, and none has come back yet: their sessions decide.
-            group.RebalanceDeadlineMs = context.NowMs + Math.Max(LeastWaitForStaticMs, group.Members.Values.Max(m => m.RebalanceTimeoutMs));
+            group.RebalanceDeadlineMs = context.NowMs + Math.Max(MinWaitForStaticMs, group.Members.Values.Max(m => m.RebalanceTimeoutMs));
             return;
         }
 

@@ -10,7 +10,7 @@ internal sealed class Member
 
     private MemberTotals? _totals;
     private long _protocolBytes;
-    private int _leastMetadataBytes;
+    private int _minMetadataBytes;
 
     public required string Id { get; init; }
 
@@ -32,7 +32,7 @@ internal sealed class Member
         {
             Count(-1);
             field = value;
-            (_protocolBytes, _leastMetadataBytes) = (value.Sum(p => ProtocolOverheadBytes + (sizeof(char) * (long)p.Name.Length) + p.Metadata.Length), value.Min(p => p.Metadata.Length));
+            (_protocolBytes, _minMetadataBytes) = (value.Sum(p => ProtocolOverheadBytes + (sizeof(char) * (long)p.Name.Length) + p.Metadata.Length), value.Min(p => p.Metadata.Length));
             Count(1);
         }
     } = [];
@@ -41,7 +41,7 @@ internal sealed class Member
     public long Bytes => OverheadBytes + (sizeof(char) * (long)IdBytes) + _protocolBytes + Assignment.Length;
 
     /// <summary>The least that the member adds to its group's record: one protocol, and no assignment yet.</summary>
-    public long LeastRecordBytes => IdBytes + _leastMetadataBytes;
+    public long MinRecordBytes => IdBytes + _minMetadataBytes;
 
     public byte[] Assignment
     {
@@ -142,7 +142,7 @@ internal sealed class Member
 
         _totals.Joining += AwaitingJoin is null ? 0 : sign;
         _totals.Bytes += sign * Bytes;
-        _totals.LeastRecordBytes += sign * LeastRecordBytes;
+        _totals.MinRecordBytes += sign * MinRecordBytes;
         _totals.EarliestDeadlineMs = Math.Min(_totals.EarliestDeadlineMs, SessionEndsMs);
     }
 }

@@ -10,7 +10,7 @@ internal sealed class MemberTotals
 
     public long Bytes { get; set; }
 
-    public long LeastRecordBytes { get; set; }
+    public long MinRecordBytes { get; set; }
 
     /// <summary>No member's session ends before this time. Heartbeats only move the end further away, so it may be later than this.</summary>
     public long EarliestDeadlineMs { get; set; } = long.MaxValue;

@@ -6,10 +6,10 @@ namespace FlyMQ.Security.Audit.Reading;
 public static class AuditReader
 {
     /// <summary>The most events of one page.</summary>
-    public const int MostPerPage = 1000;
+    public const int MaxPerPage = 1000;
 
     /// <summary>A page ends earlier when its lines have more bytes than this.</summary>
-    private const int MostBytesPerPage = 4 * 1024 * 1024;
+    private const int MaxBytesPerPage = 4 * 1024 * 1024;
 
     private const int LinesBetweenPauses = 1000;
 
@@ -17,14 +17,14 @@ public static class AuditReader
     /// <param name="files">The file system.</param>
     /// <param name="folder">The trail's folder.</param>
     /// <param name="query">The events that are wanted.</param>
-    /// <param name="limit">The most events to return, up to <see cref="MostPerPage"/>.</param>
+    /// <param name="limit">The most events to return, up to <see cref="MaxPerPage"/>.</param>
     /// <param name="cursor"><see cref="AuditPage.Next"/> of the page before; null for the first page.</param>
     /// <param name="oldestFirst">The order. Use the same one for all pages.</param>
     /// <param name="pause">Called every few milliseconds while lines are read. It may wait for others, or throw to give up.</param>
     /// <exception cref="IOException">The trail cannot be read.</exception>
     public static AuditPage Page(IFiles files, string folder, AuditQuery query, int limit, long? cursor = null, bool oldestFirst = false, Action? pause = null)
     {
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, MostPerPage);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, MaxPerPage);
         ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
         using var trail = TrailSnapshot.Take(files, folder);
         return oldestFirst
@@ -51,7 +51,7 @@ public static class AuditReader
         foreach (var record in scan.All())
         {
             bytes += record.Line.Length;
-            if (found.Count == limit || (found.Count > 0 && bytes > MostBytesPerPage))
+            if (found.Count == limit || (found.Count > 0 && bytes > MaxBytesPerPage))
             {
                 return new AuditPage(found, found[^1].Seq);
             }
@@ -75,7 +75,7 @@ public static class AuditReader
             {
                 last.Enqueue(record);
                 bytes += record.Line.Length;
-                while (found.Count + last.Count > limit || (found.Count + last.Count > 1 && bytes > MostBytesPerPage))
+                while (found.Count + last.Count > limit || (found.Count + last.Count > 1 && bytes > MaxBytesPerPage))
                 {
                     bytes -= last.Dequeue().Line.Length;
                     hasMore = true;

@@ -5,7 +5,7 @@ namespace FlyMQ.Security.Audit.Reading;
 /// <summary>Reads the lines that are added to <c>audit.log</c>, also when the broker archives it and begins a new one.</summary>
 public sealed class TrailFollower : IDisposable
 {
-    private const int MostBytesAtOnce = 1024 * 1024;
+    private const int MaxBytesAtOnce = 1024 * 1024;
 
     private readonly IFiles _files;
     private readonly string _path;
@@ -26,7 +26,7 @@ public sealed class TrailFollower : IDisposable
     public IEnumerable<AuditRecord> New(AuditQuery query)
     {
         var filter = new AuditFilter(query);
-        var buffer = new byte[MostBytesAtOnce];
+        var buffer = new byte[MaxBytesAtOnce];
         while (true)
         {
             // Asked before the file is read: what was written before it was archived is read to its end.

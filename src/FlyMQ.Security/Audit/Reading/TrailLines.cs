@@ -8,7 +8,7 @@ namespace FlyMQ.Security.Audit.Reading;
 internal sealed class TrailLines : IDisposable
 {
     private readonly Stream _stream;
-    private readonly byte[] _buffer = new byte[2 * LineWriter.MostBytes];
+    private readonly byte[] _buffer = new byte[2 * LineWriter.MaxBytes];
     private int _start;
     private int _end;
 

@@ -3,8 +3,8 @@ namespace FlyMQ.Security.Audit.Writing;
 /// <summary>Divides events into lines. No change is left out and none is cut, so a client cannot hide one among many or at the end of a long text.</summary>
 internal static class EventLines
 {
-    /// <summary>The bytes of a line's changes. The longest rest of a line takes less than the other half of <see cref="LineWriter.MostBytes"/>.</summary>
-    private const int MostBytesOfChanges = LineWriter.MostBytes / 2;
+    /// <summary>The bytes of a line's changes. The longest rest of a line takes less than the other half of <see cref="LineWriter.MaxBytes"/>.</summary>
+    private const int MaxChangesBytes = LineWriter.MaxBytes / 2;
 
     /// <summary>The bytes of a change without its texts.</summary>
     private const int ChangeOverhead = 64;
@@ -19,7 +19,7 @@ internal static class EventLines
             // The events of a request share their origin, so it is cut once.
             origin = happened.Origin == origin.Whole ? origin : (happened.Origin, happened.Origin.WithShortTexts());
             var head = happened with { Origin = origin.Short, Resource = ShortText.Of(happened.Resource), Error = ShortText.Of(happened.Error) };
-            var changes = happened.Resource.Length > ShortText.MostCharacters ? happened.Changes.Prepend(new AuditChange("resource", happened.Resource, happened.Resource)) : happened.Changes;
+            var changes = happened.Resource.Length > ShortText.MaxCharacters ? happened.Changes.Prepend(new AuditChange("resource", happened.Resource, happened.Resource)) : happened.Changes;
             var parts = Divide(changes.SelectMany(PiecesOf));
             lines.AddRange(parts.Select((part, i) => head with { Changes = part, Part = parts.Count > 1 ? (i + 1, parts.Count) : null }));
         }
@@ -33,8 +33,8 @@ internal static class EventLines
         var used = 0;
         foreach (var change in changes)
         {
-            var bytes = ChangeOverhead + MostBytesOf(change.Key) + MostBytesOf(change.Old) + MostBytesOf(change.New);
-            if (used + bytes > MostBytesOfChanges)
+            var bytes = ChangeOverhead + MaxBytesOf(change.Key) + MaxBytesOf(change.Old) + MaxBytesOf(change.New);
+            if (used + bytes > MaxChangesBytes)
             {
                 parts.Add([]);
                 used = 0;
@@ -66,12 +66,12 @@ internal static class EventLines
         }
 
         var start = position;
-        position = ShortText.EndOfPiece(text, start, ShortText.MostCharacters);
+        position = ShortText.EndOfPiece(text, start, ShortText.MaxCharacters);
         return text[start..position];
     }
 
     // JSON's longest escape has six bytes.
-    private static int MostBytesOf(string? text)
+    private static int MaxBytesOf(string? text)
     {
         var bytes = 0;
         foreach (var c in text.AsSpan())

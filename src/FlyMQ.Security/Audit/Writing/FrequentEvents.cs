@@ -7,10 +7,10 @@ namespace FlyMQ.Security.Audit.Writing;
 internal sealed class FrequentEvents
 {
     /// <summary>The lines that each user and address may have in a <see cref="RepeatedEvents.Window"/>. Further events are counted together.</summary>
-    public const int MostEach = 1000;
+    public const int MaxPerKey = 1000;
 
     /// <summary>The users and addresses that are counted. All others count as one.</summary>
-    private const int MostCounted = 10_000;
+    private const int MaxCounted = 10_000;
 
     private readonly Dictionary<(string? User, string? ClientIp), int> _counts = [];
     private DateTimeOffset _until;
@@ -25,9 +25,9 @@ internal sealed class FrequentEvents
         }
 
         var key = (happened.Origin.User, happened.Origin.ClientIp);
-        key = _counts.Count < MostCounted || _counts.ContainsKey(key) ? key : (RepeatedEvents.Others, RepeatedEvents.Others);
+        key = _counts.Count < MaxCounted || _counts.ContainsKey(key) ? key : (RepeatedEvents.Others, RepeatedEvents.Others);
         var count = _counts.GetValueOrDefault(key);
-        isFolded = count >= MostEach;
+        isFolded = count >= MaxPerKey;
         if (!isFolded)
         {
             _counts[key] = count + 1;

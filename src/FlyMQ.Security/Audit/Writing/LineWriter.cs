@@ -12,7 +12,7 @@ namespace FlyMQ.Security.Audit.Writing;
 internal sealed class LineWriter(int nodeId, CheckpointSigner signer) : IDisposable
 {
     /// <summary>The most bytes of a line. Readers rely on it. <see cref="EventLines"/> divides events that would take more.</summary>
-    public const int MostBytes = 64 * 1024;
+    public const int MaxBytes = 64 * 1024;
 
     // No line ends up in a web page as it is, so only what JSON itself requires is escaped.
     private readonly Utf8JsonWriter _json = new(Stream.Null, new JsonWriterOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true });

@@ -9,16 +9,16 @@ internal sealed class RepeatedEvents
     public static readonly TimeSpan Window = TimeSpan.FromMinutes(1);
 
     /// <summary>The different events of a window that have lines of their own. Others of the same type and address are counted together, with <see cref="Others"/> as user and resource.</summary>
-    public const int MostKept = 1000;
+    public const int MaxKept = 1000;
 
-    /// <summary>The events that an address keeps by name even beyond <see cref="MostKept"/>. So a flood from one address does not hide what happens at others.</summary>
+    /// <summary>The events that an address keeps by name even beyond <see cref="MaxKept"/>. So a flood from one address does not hide what happens at others.</summary>
     private const int KeptPerAddress = 10;
 
     /// <summary>Beyond this no event is kept by name.</summary>
-    private const int MostNamed = MostKept * 3 / 2;
+    private const int MaxNamed = MaxKept * 3 / 2;
 
     /// <summary>Beyond this even the addresses are counted together.</summary>
-    private const int MostAddresses = MostNamed + MostKept;
+    private const int MaxAddresses = MaxNamed + MaxKept;
 
     public const string Others = "<other>";
 
@@ -35,7 +35,7 @@ internal sealed class RepeatedEvents
         var key = Key.Of(happened);
         if (!_counted.ContainsKey(key) && !HasRoomFor(key))
         {
-            var address = _counted.Count < MostAddresses ? happened.Origin.ClientIp : Others;
+            var address = _counted.Count < MaxAddresses ? happened.Origin.ClientIp : Others;
             happened = new AuditEvent(happened.Type, new AuditOrigin(Others, address), Others, happened.Action, happened.Result);
             key = Key.Of(happened);
         }
@@ -69,7 +69,7 @@ internal sealed class RepeatedEvents
         }
     }
 
-    private bool HasRoomFor(Key key) => _counted.Count < MostKept || (_counted.Count < MostNamed && _countOfAddress.GetValueOrDefault(key.ClientIp ?? "") < KeptPerAddress);
+    private bool HasRoomFor(Key key) => _counted.Count < MaxKept || (_counted.Count < MaxNamed && _countOfAddress.GetValueOrDefault(key.ClientIp ?? "") < KeptPerAddress);
 
     private void CountAddress(Key key, int change)
     {

@@ -11,14 +11,14 @@ namespace FlyMQ.Security.Audit.Writing;
 internal sealed record TrailEnd(long Length, ChainHead? Head, string LastDay = "", bool IsSigned = false, bool IsUnreadable = false)
 {
     /// <summary>Bytes at the end of a file that one write may have written: no more than these can be torn.</summary>
-    public const int MostTornBytes = TrailWriter.MostBytesOfBatch + (3 * LineWriter.MostBytes);
+    public const int MaxTornBytes = TrailWriter.MaxBatchBytes + (3 * LineWriter.MaxBytes);
 
     private const int DayPosition = 58, DayLength = 10, PageBytes = 4096;
 
     public static TrailEnd Read(IFile file)
     {
         var length = file.Length;
-        var start = Math.Max(0, length - MostTornBytes);
+        var start = Math.Max(0, length - MaxTornBytes);
         var bytes = new byte[length - start];
         try
         {

@@ -10,7 +10,7 @@ namespace FlyMQ.Security.Audit.Writing;
 internal sealed class TrailWriter : IDisposable
 {
     /// <summary>A write takes no more lines once it has this size.</summary>
-    public const int MostBytesOfBatch = 1024 * 1024;
+    public const int MaxBatchBytes = 1024 * 1024;
 
     private readonly IFiles _files;
     private readonly AuditOptions _options;
@@ -260,7 +260,7 @@ internal sealed class TrailWriter : IDisposable
     // The last process may have failed to flush these bytes before it was killed. Linux then has them in memory as if they were on disk, so they are written again.
     private static void Secure(IFile file, long length)
     {
-        var start = Math.Max(0, length - TrailEnd.MostTornBytes);
+        var start = Math.Max(0, length - TrailEnd.MaxTornBytes);
         var bytes = new byte[length - start];
         file.Read(bytes, start);
         file.Write(bytes, start);
@@ -343,7 +343,7 @@ internal sealed class TrailWriter : IDisposable
     {
         _batch.ResetWrittenCount();
         var (head, signed, unsigned, taken) = (Head, Signed, _unsigned, 0);
-        while (taken < entries.Count && _batch.WrittenCount < MostBytesOfBatch)
+        while (taken < entries.Count && _batch.WrittenCount < MaxBatchBytes)
         {
             var entry = entries[taken++];
             head = _lines.Write(entry, head, _batch);

@@ -13,7 +13,7 @@ namespace FlyMQ.Server.Exporters.Prometheus;
 internal sealed class BoundedSink(IMetricSink page, SeriesCount series) : IMetricSink
 {
     /// <summary>Ids of new groups are shorter. Older ones may have 32,767 characters, and each scrape repeats them in a dozen series.</summary>
-    private const int MostLabelChars = 256;
+    private const int MaxLabelChars = 256;
 
     /// <summary>The value, and the signs between it and the labels.</summary>
     private const int BytesOfRest = 24;
@@ -60,12 +60,12 @@ internal sealed class BoundedSink(IMetricSink page, SeriesCount series) : IMetri
     {
         foreach (var label in labels)
         {
-            if (label.Length >= MostLabelChars)
+            if (label.Length >= MaxLabelChars)
             {
                 var cut = labels.ToArray();
                 for (var i = 0; i < cut.Length; i++)
                 {
-                    cut[i] = cut[i].Length < MostLabelChars ? cut[i] : Cuts.GetValue(cut[i], static text => LabelText.Bounded(text, MostLabelChars));
+                    cut[i] = cut[i].Length < MaxLabelChars ? cut[i] : Cuts.GetValue(cut[i], static text => LabelText.Bounded(text, MaxLabelChars));
                 }
 
                 return cut;

@@ -14,15 +14,15 @@ namespace FlyMQ.Server.Exporters.Prometheus;
 internal sealed class MetricsListener : IAsyncDisposable
 {
     /// <summary>More connections than scrapers need. With one more, the oldest one has to go.</summary>
-    internal const int MostConnections = 64;
+    internal const int EffectiveMaxConnections = 64;
 
-    private const long MostKeptBytes = 64 << 20;
+    private const long MaxKeptBytes = 64 << 20;
 
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(1);
 
     private readonly ListenAddress _address;
     private readonly SharedPages _pages;
-    private readonly ScraperConnections _connections = new(MostConnections, MostKeptBytes);
+    private readonly ScraperConnections _connections = new(EffectiveMaxConnections, MaxKeptBytes);
     private readonly ILoggerFactory _loggers;
     private readonly MetricsEvents _events;
     private readonly Task _starting;

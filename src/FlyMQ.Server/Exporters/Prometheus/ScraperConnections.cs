@@ -6,9 +6,9 @@ namespace FlyMQ.Server.Exporters.Prometheus;
 /// The open connections to the metrics port. Clients that stay must neither keep Prometheus out nor take the broker's memory, so the oldest ones have to go: first those
 /// that ask nothing, then those that read slowly. Safe to call from any thread.
 /// </summary>
-/// <param name="most">The most connections.</param>
-/// <param name="mostBytes">The most compressed bytes of pages that are kept for slow readers, beside the newest page.</param>
-internal sealed class ScraperConnections(int most, long mostBytes)
+/// <param name="max">The most connections.</param>
+/// <param name="maxBytes">The most compressed bytes of pages that are kept for slow readers, beside the newest page.</param>
+internal sealed class ScraperConnections(int max, long maxBytes)
 {
     private readonly Lock _gate = new();
 
@@ -22,7 +22,7 @@ internal sealed class ScraperConnections(int most, long mostBytes)
         ScraperConnection? surplus = null;
         lock (_gate)
         {
-            if (_open.Count >= most)
+            if (_open.Count >= max)
             {
                 surplus = _open.FirstOrDefault(c => !c.IsAsking) ?? _open.First!.Value;
                 _open.Remove(surplus);
@@ -65,7 +65,7 @@ internal sealed class ScraperConnections(int most, long mostBytes)
             HashSet<WrittenPage> counted = [page];
             for (var place = _open.Last; place is not null; place = place.Previous)
             {
-                if (place.Value.Page is { } older && counted.Add(older) && (kept += older.CompressedBytes) > mostBytes)
+                if (place.Value.Page is { } older && counted.Add(older) && (kept += older.CompressedBytes) > maxBytes)
                 {
                     tooSlow.AddRange(_open.Where(c => ReferenceEquals(c.Page, older)));
                 }

@@ -6,7 +6,7 @@ namespace FlyMQ.Server.Exporters.Prometheus.Sections;
 internal sealed class ClientsSection(KafkaBroker broker) : IMetricsSection
 {
     /// <summary>A client calls itself what it likes: so many kinds are told apart, with names of that length.</summary>
-    private const int MostKinds = 100, MostCharacters = 64;
+    private const int MaxKinds = 100, MaxCharacters = 64;
 
     private const string Other = "<other>";
 
@@ -21,7 +21,7 @@ internal sealed class ClientsSection(KafkaBroker broker) : IMetricsSection
         long kinds = 0, others = 0;
         foreach (var (name, version, connections) in broker.ClientSoftware)
         {
-            if (kinds < MostKinds && name.Length <= MostCharacters && version.Length <= MostCharacters)
+            if (kinds < MaxKinds && name.Length <= MaxCharacters && version.Length <= MaxCharacters)
             {
                 page.Sample(Connections, connections, name, version);
                 kinds++;
