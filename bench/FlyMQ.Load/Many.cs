@@ -20,7 +20,7 @@ internal sealed class Many(Settings settings, int topics, int groups)
             var created = connection.Ask(
                 new CreateTopicsRequest
                 {
-                    timeoutMs = 60_000,
+                    TimeoutMs = 60_000,
                     Topics = [.. some.Select(t => new CreateTopicsRequest.CreatableTopic { Name = Topic(t), NumPartitions = settings.Partitions, ReplicationFactor = 1 })],
                 },
                 CreateVersion);

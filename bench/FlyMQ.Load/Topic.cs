@@ -23,7 +23,7 @@ internal sealed class Topic(Settings settings)
             topic.Configs = [Config("retention.bytes", kept), Config("segment.bytes", Math.Clamp(kept / 4, 1 << 20, 1 << 30))];
         }
 
-        var created = connection.Ask(new CreateTopicsRequest { timeoutMs = LimitSeconds * 1000, Topics = [topic] }, CreateVersion).Topics[0];
+        var created = connection.Ask(new CreateTopicsRequest { TimeoutMs = LimitSeconds * 1000, Topics = [topic] }, CreateVersion).Topics[0];
         if (created.ErrorCode is not (ErrorCode.None or ErrorCode.TopicAlreadyExists))
         {
             throw new IOException($"{settings.Topic}: {created.ErrorCode} {created.ErrorMessage}");

@@ -56,7 +56,7 @@ public sealed class KafkaBroker : IAsyncDisposable
     private readonly GroupLags _lags;
     private readonly LostRecords _lost;
     private readonly ApiRegistry _apis;
-    private readonly Door _door;
+    private readonly AccessControl _accessControl;
     private readonly Authenticator _authenticator;
     private readonly ConnectionMemory _memory;
     private readonly ClientListeners _listeners;
@@ -90,10 +90,10 @@ public sealed class KafkaBroker : IAsyncDisposable
         _apis = Apis(parts);
         SlowRequests = new SlowRequests(parts.Time);
         Quotas = new ClientQuotas(() => parts.Metadata.Image, parts.Quotas, parts.Time);
-        _door = new Door(parts.Authorizer, parts.Audit);
+        _accessControl = new AccessControl(parts.Authorizer, parts.Audit);
         _authenticator = new Authenticator(parts.Sasl, () => parts.Metadata.Image, parts.Authentication, RandomNumberGenerator.GetBytes, parts.Time, parts.Bearer);
-        var gate = new AuthenticationGate(_authenticator, new RequestDispatcher(_apis.Only(ApiKey.ApiVersions, ApiKey.SaslHandshake, ApiKey.SaslAuthenticate), _door, parts.Time));
-        _listeners = new ClientListeners(new RequestDispatcher(_apis, _door, parts.Time, Quotas), SlowRequests, Limits, _memory, parts.Time, parts.Loggers, gate, parts.Tls, Quotas);
+        var gate = new AuthenticationGate(_authenticator, new RequestDispatcher(_apis.Only(ApiKey.ApiVersions, ApiKey.SaslHandshake, ApiKey.SaslAuthenticate), _accessControl, parts.Time));
+        _listeners = new ClientListeners(new RequestDispatcher(_apis, _accessControl, parts.Time, Quotas), SlowRequests, Limits, _memory, parts.Time, parts.Loggers, gate, parts.Tls, Quotas);
         _canary = parts.Canary.Enabled ? NewCanary(parts) : null;
     }
 
@@ -165,7 +165,7 @@ public sealed class KafkaBroker : IAsyncDisposable
 
     /// <summary>Takes a client that has connected to the admin API.</summary>
     /// <param name="listener">The name by which the audit trail knows the API's address.</param>
-    public AdminClient NewAdminClient(string listener, IPEndPoint remote) => new(_door, _authenticator, listener, remote);
+    public AdminClient NewAdminClient(string listener, IPEndPoint remote) => new(_accessControl, _authenticator, listener, remote);
 
     /// <summary>Adds TLS to the listener of the admin API. Only once the broker is started, and with <see cref="TlsOptions.ForAdmin"/>.</summary>
     public void UseAdminTls(ListenOptions listen) => _listeners.UseTlsForHttp(listen);
@@ -279,7 +279,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         var apis = new ApiRegistry(parts.Time, parts.Measuring.Buckets)
             .Add(new ProduceHandler(_producing with { Lookup = lookup, Tracing = null }))
             .Add(new FetchHandler(_fetching with { Lookup = lookup }, _sessions, tracing: null));
-        return new Canary(parts.Canary, topic, new RequestDispatcher(apis, Door.Open, parts.Time), _listeners, parts.Logs, parts.Time, new CanaryEvents(logger));
+        return new Canary(parts.Canary, topic, new RequestDispatcher(apis, AccessControl.AllowAll, parts.Time), _listeners, parts.Logs, parts.Time, new CanaryEvents(logger));
     }
 
     // Metrics are read until the very end, and groups are gone before it. A shard that does not answer is not worth a late stop.

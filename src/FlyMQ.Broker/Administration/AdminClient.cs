@@ -21,15 +21,15 @@ public sealed class AdminClient
     /// <summary>The users whose logins are remembered. A proxy with more of them logs all out and begins again.</summary>
     private const int MaxUsers = 100;
 
-    private readonly Door _door;
+    private readonly AccessControl _accessControl;
     private readonly Authenticator _authenticator;
     private readonly ClientInfo _client;
     private readonly Dictionary<string, Login> _logins = [];
     private volatile bool _hasFailed;
 
-    internal AdminClient(Door door, Authenticator authenticator, string listener, IPEndPoint remote)
+    internal AdminClient(AccessControl accessControl, Authenticator authenticator, string listener, IPEndPoint remote)
     {
-        (_door, _authenticator) = (door, authenticator);
+        (_accessControl, _authenticator) = (accessControl, authenticator);
         _client = new ClientInfo(NoNumber, listener, remote);
     }
 
@@ -84,10 +84,10 @@ public sealed class AdminClient
 
     /// <summary>Asks for a right on the cluster, and tells the audit trail.</summary>
     /// <param name="endpoint">Method and path of the request.</param>
-    public bool May(AclOperation operation, string endpoint)
+    public bool IsAllowed(AclOperation operation, string endpoint)
     {
-        var context = new RequestContext(_client, Version: 0, _client.ClientId, CancellationToken.None) { Door = _door, Endpoint = endpoint };
-        return context.May(operation, Resource.Cluster);
+        var context = new RequestContext(_client, Version: 0, _client.ClientId, CancellationToken.None) { AccessControl = _accessControl, Endpoint = endpoint };
+        return context.IsAllowed(operation, Resource.Cluster);
     }
 
     /// <summary>Call when the connection has ended.</summary>

@@ -19,7 +19,7 @@ internal sealed class ApiRegistry(TimeProvider time, LatencyBuckets buckets)
         where TRequest : class, IRequestMessage<TRequest, TResponse>
         where TResponse : class, IResponseMessage<TResponse>
     {
-        _routes.Add(TRequest.Api.Key, new SerialRoute<TRequest, TResponse>(handler, time) { Metrics = new ApiMetrics(TRequest.Api, buckets), Needs = handler.Needs });
+        _routes.Add(TRequest.Api.Key, new SerialRoute<TRequest, TResponse>(handler, time) { Metrics = new ApiMetrics(TRequest.Api, buckets), RequiredAccess = handler.RequiredAccess });
         return this;
     }
 
@@ -27,7 +27,7 @@ internal sealed class ApiRegistry(TimeProvider time, LatencyBuckets buckets)
         where TRequest : class, IRequestMessage<TRequest, TResponse>
         where TResponse : class, IResponseMessage<TResponse>
     {
-        _routes.Add(TRequest.Api.Key, new PipelinedRoute<TRequest, TResponse>(handler, time) { Metrics = new ApiMetrics(TRequest.Api, buckets), Needs = handler.Needs });
+        _routes.Add(TRequest.Api.Key, new PipelinedRoute<TRequest, TResponse>(handler, time) { Metrics = new ApiMetrics(TRequest.Api, buckets), RequiredAccess = handler.RequiredAccess });
         return this;
     }
 

@@ -13,13 +13,13 @@ internal abstract class ApiRoute(ApiDescription api, TimeProvider time)
     public required ApiMetrics Metrics { get; init; }
 
     /// <summary>The rights that its handler declares.</summary>
-    public required AccessNeeds Needs { get; init; }
+    public required RequiredAccess RequiredAccess { get; init; }
 
     /// <summary>Whether its requests overlap on a connection.</summary>
     public virtual bool IsPipelined => false;
 
-    /// <inheritdoc cref="IPipelinedApiHandler{TRequest,TResponse}.AnswerBytes"/>
-    public virtual long AnswerBytes(ref WireReader body, short version, long max) => 0;
+    /// <inheritdoc cref="IPipelinedApiHandler{TRequest,TResponse}.EstimateAnswerBytes"/>
+    public virtual long EstimateAnswerBytes(ref WireReader body, short version, long max) => 0;
 
     /// <summary>Decodes the body and starts the handler.</summary>
     /// <exception cref="MalformedMessageException">At once: the bytes are not this request.</exception>
@@ -75,7 +75,7 @@ internal sealed class PipelinedRoute<TRequest, TResponse>(IPipelinedApiHandler<T
 {
     public override bool IsPipelined => true;
 
-    public override long AnswerBytes(ref WireReader body, short version, long max) => handler.AnswerBytes(ref body, version, max);
+    public override long EstimateAnswerBytes(ref WireReader body, short version, long max) => handler.EstimateAnswerBytes(ref body, version, max);
 
     public override ValueTask<StartedRequest> StartAsync(ref WireReader reader, RequestContext context)
         => handler.StartAsync(Decode<TRequest, TResponse>(ref reader, context), context);

@@ -15,8 +15,8 @@ public interface IApiHandler<TRequest, TResponse>
     where TRequest : class, IRequestMessage<TRequest, TResponse>
     where TResponse : class, IResponseMessage<TResponse>
 {
-    /// <summary>The rights that the API asks for. A handler without this does not compile. It asks with <see cref="Questions"/>.</summary>
-    AccessNeeds Needs { get; }
+    /// <summary>The rights that the API asks for. A handler without this does not compile. It asks with <see cref="AccessChecks"/>.</summary>
+    RequiredAccess RequiredAccess { get; }
 
     ValueTask<TResponse> HandleAsync(TRequest request, RequestContext context);
 }

@@ -13,8 +13,8 @@ public interface IPipelinedApiHandler<TRequest, TResponse>
     where TRequest : class, IRequestMessage<TRequest, TResponse>
     where TResponse : class, IResponseMessage<TResponse>
 {
-    /// <inheritdoc cref="IApiHandler{TRequest,TResponse}.Needs"/>
-    AccessNeeds Needs { get; }
+    /// <inheritdoc cref="IApiHandler{TRequest,TResponse}.RequiredAccess"/>
+    RequiredAccess RequiredAccess { get; }
 
     ValueTask<StartedRequest> StartAsync(TRequest request, RequestContext context);
 
@@ -22,7 +22,7 @@ public interface IPipelinedApiHandler<TRequest, TResponse>
     /// <param name="body">The fields of the request. They may break off anywhere, because the rest has not arrived yet.</param>
     /// <param name="version">The version of the request.</param>
     /// <param name="max">The estimate may end above it.</param>
-    long AnswerBytes(ref WireReader body, short version, long max);
+    long EstimateAnswerBytes(ref WireReader body, short version, long max);
 }
 
 /// <summary>A request that has started, and its answer.</summary>

@@ -43,7 +43,7 @@ public sealed record RequestContext(ClientInfo Client, short Version, string? Cl
     public string? Topic { get; set; }
 
     /// <summary>The time after the answer in which the connection starts no further request of the client. The answer tells the client.</summary>
-    internal int PauseMs { get; set; }
+    internal int ThrottleMs { get; set; }
 
     /// <summary>The trace that the request is part of, once it is answered; none when it is not sampled.</summary>
     public ActivityTraceId TraceId => Span.TraceId;
@@ -72,13 +72,13 @@ public sealed record RequestContext(ClientInfo Client, short Version, string? Cl
     internal ApiMetrics? Metrics { get; init; }
 
     /// <summary>Decides what the client may do.</summary>
-    internal Door Door { get; init; } = Door.Open;
+    internal AccessControl AccessControl { get; init; } = AccessControl.AllowAll;
 
     /// <summary>Decides how much the client may do.</summary>
     internal ClientQuotas Quotas { get; init; } = ClientQuotas.None;
 
     /// <summary>The resources and operations that the handler has declared; null in tests of handlers alone.</summary>
-    internal AccessNeeds? Needs { get; init; }
+    internal RequiredAccess? RequiredAccess { get; init; }
 
     /// <summary>How often the client was refused something in this request.</summary>
     internal int Refusals { get; set; }

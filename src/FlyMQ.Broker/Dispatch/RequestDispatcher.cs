@@ -11,7 +11,7 @@ namespace FlyMQ.Broker.Dispatch;
 /// <summary>
 /// Reads a request's header and starts the handler of its API. One instance serves all connections at once. They share its cache of names, which is thread-safe.
 /// </summary>
-internal sealed class RequestDispatcher(ApiRegistry apis, Door door, TimeProvider time, ClientQuotas? quotas = null)
+internal sealed class RequestDispatcher(ApiRegistry apis, AccessControl accessControl, TimeProvider time, ClientQuotas? quotas = null)
 {
     private readonly StringCache _names = new();
     private readonly ClientQuotas _quotas = quotas ?? ClientQuotas.None;
@@ -19,7 +19,7 @@ internal sealed class RequestDispatcher(ApiRegistry apis, Door door, TimeProvide
     /// <summary>Estimates the memory of the answer to a request that may be started while others before it wait for their answers. Null for other requests.</summary>
     /// <param name="frame">Without its size. It may break off after the API's key, because the rest has not arrived yet.</param>
     /// <param name="max">The estimate may end above it.</param>
-    public long? AnswerBytes(in ReadOnlySequence<byte> frame, long max)
+    public long? EstimateAnswerBytes(in ReadOnlySequence<byte> frame, long max)
     {
         if (apis.Find(KeyOf(frame)) is not { IsPipelined: true } route)
         {
@@ -40,7 +40,7 @@ internal sealed class RequestDispatcher(ApiRegistry apis, Door door, TimeProvide
             }
 
             // The client's id is kept until the request is answered, or the beginning of a very long one.
-            return (sizeof(char) * clientId) + route.AnswerBytes(ref reader, version, max);
+            return (sizeof(char) * clientId) + route.EstimateAnswerBytes(ref reader, version, max);
         }
         catch (MalformedMessageException)
         {
@@ -89,7 +89,7 @@ internal sealed class RequestDispatcher(ApiRegistry apis, Door door, TimeProvide
 
         var context = new RequestContext(client, header.ApiVersion, header.ClientId, aborted)
         {
-            Door = door, Quotas = _quotas, Needs = route.Needs, Metrics = route.Metrics, Bytes = (int)frame.Length, Turn = turn, Clock = time,
+            AccessControl = accessControl, Quotas = _quotas, RequiredAccess = route.RequiredAccess, Metrics = route.Metrics, Bytes = (int)frame.Length, Turn = turn, Clock = time,
         };
         (context.Times.ArrivedAt, context.Times.StartedAt) = (arrivedAt, startedAt);
         var started = route.StartAsync(ref reader, context);

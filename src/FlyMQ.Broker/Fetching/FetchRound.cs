@@ -28,7 +28,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
 
     private readonly Slot[] _slots = new Slot[fetch.Partitions.Count];
     private readonly int _maxBytes = Math.Clamp(request.MaxBytes, 0, Math.Min(services.Limits.MaxBytes, IsOfReplica(request) ? int.MaxValue : context.Quotas.MaxFetchBytes(context)));
-    private readonly int _places = fetch.Partitions.Sum(static p => p.Key.Places) + FetchKey.PlacesOf(context.ClientId ?? "");
+    private readonly int _weight = fetch.Partitions.Sum(static p => p.Key.Weight) + FetchKey.WeightOf(context.ClientId ?? "");
     private readonly long _began = services.Time.GetTimestamp();
     private FetchTrace? _trace = tracing?.Fetch(context, fetch.Partitions.Count);
     private int _bytes;
@@ -68,7 +68,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
         }
 
         // Without the cap, a fetch that is larger than the limit could never read, even when alone.
-        using var queued = services.Reading.TryEnter(context.Client.Network, Math.Min(_places, services.Reading.MaxPerFetch));
+        using var queued = services.Reading.TryEnter(context.Client.Network, Math.Min(_weight, services.Reading.MaxPerFetch));
         if (queued is null)
         {
             return false;
@@ -82,7 +82,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
     /// <returns>False if the fetch may not wait, because other fetches already wait for too many partitions.</returns>
     public async ValueTask<bool> TryWaitAsync()
     {
-        using var wait = services.Waiting.TryEnter(context.Client.Network, _places);
+        using var wait = services.Waiting.TryEnter(context.Client.Network, _weight);
         if (wait is null)
         {
             return false;
@@ -313,7 +313,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
             answer.AbortedTransactions = [];
             // As in Kafka, a fetch waits for its other partitions. Otherwise a consumer of a deleted topic would ask again at once until it has new metadata.
             // A partition that disappears during the wait ends it.
-            _missing += key.Places;
+            _missing += key.Weight;
             _mustAnswerNow |= slot.Seen is not null || _missing > MaxMissing;
             return;
         }

@@ -24,8 +24,8 @@ internal sealed class FetchSession(bool usesTopicIds)
 
     public long LastUsed { get; set; }
 
-    /// <summary>The places that the session takes. It remembers the names of its partitions.</summary>
-    public int Places { get; private set; }
+    /// <summary>The summed weight of the session's partitions.</summary>
+    public int Weight { get; private set; }
 
     /// <summary>The partitions in the order in which they are served. One that gave records goes to the end.</summary>
     public IEnumerable<SessionPartition> Partitions => _order;
@@ -52,7 +52,7 @@ internal sealed class FetchSession(bool usesTopicIds)
                 else
                 {
                     _partitions.Add(key, _order.AddLast(new SessionPartition(key) { Request = partition }));
-                    Places += key.Places;
+                    Weight += key.Weight;
                 }
             }
         }
@@ -64,7 +64,7 @@ internal sealed class FetchSession(bool usesTopicIds)
                 if (_partitions.Remove(new FetchKey(topic.TopicId, topic.Topic, partition), out var node))
                 {
                     _order.Remove(node);
-                    Places -= node.Value.Key.Places;
+                    Weight -= node.Value.Key.Weight;
                 }
             }
         }
@@ -77,7 +77,7 @@ internal sealed class FetchSession(bool usesTopicIds)
     {
         lock (Lock)
         {
-            (HasEnded, Places) = (true, 0);
+            (HasEnded, Weight) = (true, 0);
             _order.Clear();
             _partitions.Clear();
             _partitions.ShrinkIfSparse();

@@ -7,13 +7,13 @@ namespace FlyMQ.Broker.Fetching;
 /// The fetch sessions of this node (KIP-227). If there are too many sessions, or too many partitions in them, a new session replaces the one that has been unused for
 /// longest, but only after two minutes without use. Otherwise the client works without a session. Safe to call from any thread.
 /// </summary>
-internal sealed class FetchSessions(int places, TimeProvider time, Random ids)
+internal sealed class FetchSessions(int maxSessions, TimeProvider time, Random ids)
 {
     private const int FinalEpoch = -1, InitialEpoch = 0;
 
     /// <summary>
     /// The most partitions that all sessions remember together, some hundred bytes each. Sessions outlive their connections, and a client may name partitions that do not
-    /// exist. A partition with an impossibly long name takes several places.
+    /// exist. A partition with an impossibly long name counts as several.
     /// </summary>
     internal const int MaxPartitions = 200_000;
 
@@ -83,11 +83,11 @@ internal sealed class FetchSessions(int places, TimeProvider time, Random ids)
 
             session.Advance();
             session.LastUsed = time.GetTimestamp();
-            var before = session.Places;
+            var before = session.Weight;
             session.Update(request);
-            grew = session.Places > before;
+            grew = session.Weight > before;
             context = new FetchContext(ErrorCode.None, session, IsIncremental: true, []) { IsLargeSession = true };
-            context = session.Places > SmallSession ? context : context.WithAllPartitions();
+            context = session.Weight > SmallSession ? context : context.WithAllPartitions();
         }
 
         if (context is { IsLargeSession: false, Partitions.Count: 0 })
@@ -110,7 +110,7 @@ internal sealed class FetchSessions(int places, TimeProvider time, Random ids)
     private FetchContext Begin(FetchRequest request, bool usesTopicIds)
     {
         var all = Named(request);
-        var wanted = all.Sum(p => (long)p.Key.Places);
+        var wanted = all.Sum(p => (long)p.Key.Weight);
         // Every fetch needs the lock, so the session is filled before it is taken.
         var session = request.SessionEpoch == InitialEpoch && wanted <= MaxPartitions ? new FetchSession(usesTopicIds) { LastUsed = time.GetTimestamp() } : null;
         session?.Update(request);
@@ -166,11 +166,11 @@ internal sealed class FetchSessions(int places, TimeProvider time, Random ids)
     {
         lock (_lock)
         {
-            return PlacesTaken > MaxPartitions;
+            return TotalWeight > MaxPartitions;
         }
     }
 
-    private long PlacesTaken => _sessions.Values.Sum(s => (long)s.Places);
+    private long TotalWeight => _sessions.Values.Sum(s => (long)s.Weight);
 
     private bool TryAdd(FetchSession session)
     {
@@ -179,7 +179,7 @@ internal sealed class FetchSessions(int places, TimeProvider time, Random ids)
             FetchSession? oldest;
             lock (_lock)
             {
-                if (_sessions.Count < places && PlacesTaken + session.Places <= MaxPartitions)
+                if (_sessions.Count < maxSessions && TotalWeight + session.Weight <= MaxPartitions)
                 {
                     session.Id = NewId();
                     _sessions.Add(session.Id, session);

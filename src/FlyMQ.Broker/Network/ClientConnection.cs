@@ -323,7 +323,7 @@ internal sealed class ClientConnection
             if (await StartAsync(frame, arrivedAt, share).ConfigureAwait(false) is { } started)
             {
                 await _answers.AddAsync(started).ConfigureAwait(false);
-                if (started.Request.Context is { PauseMs: > 0 and var pauseMs })
+                if (started.Request.Context is { ThrottleMs: > 0 and var pauseMs })
                 {
                     await _answers.FlushIfOwnerAsync().ConfigureAwait(false);
                     if (!_isFrameGivenBack)
@@ -371,7 +371,7 @@ internal sealed class ClientConnection
         }
 
         var chargedBytes = Math.Max(AnswerQueue.MaxBytes, frame.Length);
-        var answerBytes = _dispatcher.AnswerBytes(frame, chargedBytes);
+        var answerBytes = _dispatcher.EstimateAnswerBytes(frame, chargedBytes);
         if (!_answers.HasRoomFor(answerBytes))
         {
             await _answers.AllAnsweredAsync().ConfigureAwait(false);

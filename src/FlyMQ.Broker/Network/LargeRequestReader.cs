@@ -63,7 +63,7 @@ internal sealed class LargeRequestReader(
                 var waitsForAnswers = false;
                 if (received >= estimatedFrom && answers.Count != 0)
                 {
-                    waitsForAnswers = !answers.HasRoomFor(dispatcher.AnswerBytes(buffer.Slice(Frame.SizePrefix), AnswerQueue.MaxBytes));
+                    waitsForAnswers = !answers.HasRoomFor(dispatcher.EstimateAnswerBytes(buffer.Slice(Frame.SizePrefix), AnswerQueue.MaxBytes));
                     estimatedFrom = (int)Math.Min(2L * received, int.MaxValue);
                 }
 

@@ -78,7 +78,7 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
             return ValueTask.CompletedTask;
         }
 
-        if (request.Context is { PauseMs: > 0 and var pauseMs })
+        if (request.Context is { ThrottleMs: > 0 and var pauseMs })
         {
             response.ThrottleTimeMs = pauseMs;
         }

@@ -61,7 +61,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     private int _recordErrors;
 
     /// <summary>About the memory of the reasons that the answer gives for refused batches and records.</summary>
-    public long ReasonBytes { get; private set; }
+    public long ErrorMessageBytes { get; private set; }
 
     /// <summary>Set when the client's later requests have to be dropped (<see cref="AppendOutcome.IsUnremembered"/>). The client sends them again, in their order.</summary>
     public string? CloseReason { get; private set; }
@@ -216,7 +216,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
             answer.RecordErrors = [answer.RecordErrors[0]];
         }
 
-        ReasonBytes += BytesOf(answer.ErrorMessage) + answer.RecordErrors.Sum(static error => BytesOf(error.BatchIndexErrorMessage));
+        ErrorMessageBytes += BytesOf(answer.ErrorMessage) + answer.RecordErrors.Sum(static error => BytesOf(error.BatchIndexErrorMessage));
 
         static long BytesOf(string? reason) => 64 + (sizeof(char) * (reason?.Length ?? 0));
     }

@@ -62,7 +62,7 @@ internal sealed class ClientQuotas
 
     /// <summary>Counts the records that a client is about to get, and tells the connection how long to pause.</summary>
     /// <returns>False when the client gets an empty answer instead, and has to ask again after its pause.</returns>
-    public bool MayFetch(RequestContext context, long bytes)
+    public bool TryChargeFetch(RequestContext context, long bytes)
     {
         if (Quotas is not { } quotas)
         {
@@ -76,7 +76,7 @@ internal sealed class ClientQuotas
     /// <summary>Counts partitions that a client is about to create or delete (KIP-599), and tells the connection how long to pause.</summary>
     /// <param name="knowsError">Whether the client's version of the API has the error. Older clients are never refused, and only have to pause.</param>
     /// <returns>False when the client is refused.</returns>
-    public bool MayChange(RequestContext context, int partitions, bool knowsError)
+    public bool TryChargePartitions(RequestContext context, int partitions, bool knowsError)
     {
         Pause(context, QuotaKind.Mutation, Spend(context, partitions, knowsError, out var isTaken));
         return isTaken;
@@ -134,7 +134,7 @@ internal sealed class ClientQuotas
         if (pauseMs > 0)
         {
             pauseMs = Math.Min(pauseMs, LongestPauseMs);
-            context.PauseMs = Math.Max(context.PauseMs, pauseMs);
+            context.ThrottleMs = Math.Max(context.ThrottleMs, pauseMs);
             Interlocked.Add(ref _pausedMs[(int)kind], pauseMs);
         }
     }

@@ -27,7 +27,7 @@ internal sealed record PartitionLookup(PartitionSet Partitions, IMetadataQuorum 
         var error = Find(byId, topicId, topic, index, out partition);
         var name = partition?.Topic ?? (byId ? Metadata.Image.TopicOrNull(topicId)?.Name : topic);
         // Nobody has rights to a topic whose id means nothing.
-        if (operation == AclOperation.ClusterAction ? context.May(operation, Resource.Cluster) : name is null || context.May(operation, Resource.Topic(name)))
+        if (operation == AclOperation.ClusterAction ? context.IsAllowed(operation, Resource.Cluster) : name is null || context.IsAllowed(operation, Resource.Topic(name)))
         {
             return error;
         }

@@ -15,7 +15,7 @@ internal sealed class TracedHandler<TRequest, TResponse>(IApiHandler<TRequest, T
     // Itself and the append to the metadata log.
     private const int Spans = 2;
 
-    public AccessNeeds Needs => handler.Needs;
+    public RequiredAccess RequiredAccess => handler.RequiredAccess;
 
     public ValueTask<TResponse> HandleAsync(TRequest request, RequestContext context) =>
         tracing.Wants(Spans) ? TraceAsync(request, context) : handler.HandleAsync(request, context);

@@ -100,10 +100,10 @@ internal sealed class AdminApi(Func<IPEndPoint, AdminClient> newClient, IReadOnl
             return new HttpProblem(StatusCodes.Status413PayloadTooLarge, $"{endpoint.Path} takes no body. Write parameters into the URL.");
         }
 
-        return connection.Client.May(endpoint.Needs, $"GET {endpoint.Path}")
+        return connection.Client.IsAllowed(endpoint.RequiredOperation, $"GET {endpoint.Path}")
             ? await endpoint.AnswerAsync(context, connection).ConfigureAwait(false)
             : new HttpProblem(
-                StatusCodes.Status403Forbidden, $"The user {credentials.User} needs the right to {endpoint.Needs} the cluster: kafka-acls --add --allow-principal 'User:{credentials.User}' --operation {endpoint.Needs} --cluster");
+                StatusCodes.Status403Forbidden, $"The user {credentials.User} needs the right to {endpoint.RequiredOperation} the cluster: kafka-acls --add --allow-principal 'User:{credentials.User}' --operation {endpoint.RequiredOperation} --cluster");
     }
 
     private static HttpProblem Refusal(PasswordAnswer login, HttpResponse response)

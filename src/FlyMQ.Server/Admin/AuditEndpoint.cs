@@ -17,7 +17,7 @@ internal abstract class AuditEndpoint(IFiles files, string? folder, TrailReaders
     /// The trail has the addresses of all clients, and whatever somebody typed as a user's name. So the right to describe the cluster, which guests have, is not enough. DescribeConfigs also
     /// shows the broker's configuration, and allows no change.
     /// </summary>
-    public AclOperation Needs => AclOperation.DescribeConfigs;
+    public AclOperation RequiredOperation => AclOperation.DescribeConfigs;
 
     protected IFiles Files => files;
 

@@ -11,8 +11,8 @@ internal sealed class AuditHeadEndpoint(AuditTrail? trail) : IAdminEndpoint
 {
     public string Path => "/api/v1/audit/head";
 
-    /// <inheritdoc cref="AuditEndpoint.Needs"/>
-    public AclOperation Needs => AclOperation.DescribeConfigs;
+    /// <inheritdoc cref="AuditEndpoint.RequiredOperation"/>
+    public AclOperation RequiredOperation => AclOperation.DescribeConfigs;
 
     public async Task<HttpProblem?> AnswerAsync(HttpContext context, AdminConnection connection)
     {

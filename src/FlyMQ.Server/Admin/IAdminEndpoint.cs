@@ -9,7 +9,7 @@ internal interface IAdminEndpoint
     string Path { get; }
 
     /// <summary>The right that a client needs on the cluster.</summary>
-    AclOperation Needs { get; }
+    AclOperation RequiredOperation { get; }
 
     /// <returns>The problem, if nothing was answered because of one.</returns>
     Task<HttpProblem?> AnswerAsync(HttpContext context, AdminConnection connection);

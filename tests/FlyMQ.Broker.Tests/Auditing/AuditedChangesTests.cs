@@ -31,7 +31,7 @@ public sealed class AuditedChangesTests : IAsyncLifetime
         await using var client = await _broker.ConnectAsync();
         await client.AskAsync(new CreateTopicsRequest
         {
-            Topics = [new() { Name = "orders", NumPartitions = 2, ReplicationFactor = 1, Configs = [new() { Name = "retention.ms", Value = "1000" }] }], timeoutMs = 10_000,
+            Topics = [new() { Name = "orders", NumPartitions = 2, ReplicationFactor = 1, Configs = [new() { Name = "retention.ms", Value = "1000" }] }], TimeoutMs = 10_000,
         });
         await AlterConfigsTests.AlterAsync(client, Topic, "orders", ("retention.ms", Set, "2000"), ("flush.ms", Set, "5"));
         await AlterConfigsTests.AlterAsync(client, Topic, "orders", ("flush.ms", Delete, null));
@@ -84,7 +84,7 @@ public sealed class AuditedChangesTests : IAsyncLifetime
         await using var client = await _broker.ConnectAsync();
         await client.CreateAsync("there");
         Trail.Refusal = "Refused: the disk is full.";
-        var creation = (await client.AskAsync(new CreateTopicsRequest { Topics = [new() { Name = "new", NumPartitions = 1, ReplicationFactor = 1 }], timeoutMs = 10_000 })).Topics[0];
+        var creation = (await client.AskAsync(new CreateTopicsRequest { Topics = [new() { Name = "new", NumPartitions = 1, ReplicationFactor = 1 }], TimeoutMs = 10_000 })).Topics[0];
         Assert.Equal((ErrorCode.PolicyViolation, Trail.Refusal), (creation.ErrorCode, creation.ErrorMessage));
         var deletion = (await client.AskAsync(new DeleteTopicsRequest { Topics = [new() { Name = "there" }], TimeoutMs = 10_000 })).Responses[0];
         Assert.Equal((ErrorCode.PolicyViolation, Trail.Refusal), (deletion.ErrorCode, deletion.ErrorMessage));
@@ -100,7 +100,7 @@ public sealed class AuditedChangesTests : IAsyncLifetime
     {
         await using var client = await _broker.ConnectAsync();
         Trail.Written = Task.FromResult<string?>("The change was made, but not recorded.");
-        var creation = (await client.AskAsync(new CreateTopicsRequest { Topics = [new() { Name = "unrecorded", NumPartitions = 1, ReplicationFactor = 1 }], timeoutMs = 10_000 })).Topics[0];
+        var creation = (await client.AskAsync(new CreateTopicsRequest { Topics = [new() { Name = "unrecorded", NumPartitions = 1, ReplicationFactor = 1 }], TimeoutMs = 10_000 })).Topics[0];
         Assert.Equal((ErrorCode.PolicyViolation, "The change was made, but not recorded."), (creation.ErrorCode, creation.ErrorMessage));
     }
 

@@ -12,7 +12,7 @@ public sealed class FetchSessionLimitsTests
     private readonly FakeTimeProvider _time = new();
     private readonly FetchSessions _sessions;
 
-    public FetchSessionLimitsTests() => _sessions = new FetchSessions(places: 10, _time, new Random(1));
+    public FetchSessionLimitsTests() => _sessions = new FetchSessions(maxSessions: 10, _time, new Random(1));
 
     [Theory]
     [InlineData(0)]

@@ -83,13 +83,13 @@ public sealed class FileReadersTests
         // It has more partitions than there are places.
         Assert.Equal((Batches.Of("a").Length, 0), await Task.Run(FetchAsync));
 
-        async Task<(int Bytes, int PauseMs)> FetchAsync()
+        async Task<(int Bytes, int ThrottleMs)> FetchAsync()
         {
             var request = Fetch(scene.Log.Topic, 0, scene.Log.Id.Partition);
             request.Topics[0].Partitions.AddRange(Enumerable.Range(100, 500).Select(p => new FetchRequest.FetchPartition { Partition = p }));
             var context = new RequestContext(new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), 12, "client", CancellationToken.None);
             using var response = await handler.HandleAsync(request, context);
-            return (response.Responses.SelectMany(t => t.Partitions).Sum(p => p.Records!.Length), context.PauseMs);
+            return (response.Responses.SelectMany(t => t.Partitions).Sum(p => p.Records!.Length), context.ThrottleMs);
         }
     }
 

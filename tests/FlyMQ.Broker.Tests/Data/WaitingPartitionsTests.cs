@@ -47,7 +47,7 @@ public sealed class WaitingPartitionsTests
         Assert.All(waiting, fetch => Assert.False(fetch.IsCompleted));
         var context = Context();
         var refused = await FetchAsync(partitions, offset: 0, context).WaitAsync(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken);
-        Assert.Equal((0, 1000), (Bytes(refused), context.PauseMs));
+        Assert.Equal((0, 1000), (Bytes(refused), context.ThrottleMs));
         waiting.Add(FetchAsync(ofOthers, offset: 0));
         Assert.False(waiting[^1].IsCompleted);
         Assert.InRange(_memory.Used, (fetches * partitions) + ofOthers, _memory.Limit);

@@ -11,7 +11,7 @@ namespace FlyMQ.Broker.Tests.Dispatch;
 
 public sealed class RequestSizeTests : IApiHandler<OffsetCommitRequest, OffsetCommitResponse>
 {
-    public AccessNeeds Needs { get; } = AccessNeeds.Nothing(because: "This is a test.");
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Nothing(because: "This is a test.");
 
     private RequestContext? _handled;
     private string? _clientIdInHandler;
@@ -56,7 +56,7 @@ public sealed class RequestSizeTests : IApiHandler<OffsetCommitRequest, OffsetCo
         var written = new ArrayBufferWriter<byte>();
         Frame.WriteRequest(written, 8, 1, clientId, request);
         var frame = new ReadOnlySequence<byte>(written.WrittenMemory[Frame.SizePrefix..]);
-        var dispatcher = new RequestDispatcher(new ApiRegistry(TimeProvider.System, LatencyBuckets.Default).Add(this), Door.Open, TimeProvider.System);
+        var dispatcher = new RequestDispatcher(new ApiRegistry(TimeProvider.System, LatencyBuckets.Default).Add(this), AccessControl.AllowAll, TimeProvider.System);
         Assert.True(dispatcher.Start(frame, new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), 0, turn: null, CancellationToken.None).Started.IsCompletedSuccessfully);
         return frame.Length;
     }

@@ -28,7 +28,7 @@ public sealed class StartingTests
     public async Task Connections_are_bounded_before_the_broker_is_open()
     {
         var time = TimeProvider.System;
-        var dispatcher = new RequestDispatcher(new ApiRegistry(time, new LatencyBuckets(TimeSpan.FromSeconds(1))), Door.Open, time);
+        var dispatcher = new RequestDispatcher(new ApiRegistry(time, new LatencyBuckets(TimeSpan.FromSeconds(1))), AccessControl.AllowAll, time);
         await using var listeners = new ClientListeners(dispatcher, new SlowRequests(time), () => new NetworkLimits { MaxConnections = 2 }, new ConnectionMemory(new NetworkLimits()), time, NullLoggerFactory.Instance);
         var address = (await listeners.StartAsync([new ListenerBinding("clients", IPAddress.Loopback, [], 0)], CancellationToken.None))[0][0];
         await using var first = await Client.ConnectAsync(address);

@@ -593,11 +593,11 @@ public sealed class ReceivingTests : IDisposable
         Frame.ReadResponse<HeartbeatResponse>(await ReceiveAsync(), 4, out var first);
         Assert.Equal((1, 1), (first, _pausing.Handled));
 
-        _time.Advance(TimeSpan.FromMilliseconds(PausingHandler.PauseMs));
+        _time.Advance(TimeSpan.FromMilliseconds(PausingHandler.ThrottleMs));
         Frame.ReadResponse<HeartbeatResponse>(await ReceiveAsync(), 4, out var second);
         Assert.Equal((2, 2), (second, _pausing.Handled));
         await _sent.Writer.CompleteAsync();
-        _time.Advance(TimeSpan.FromMilliseconds(PausingHandler.PauseMs));
+        _time.Advance(TimeSpan.FromMilliseconds(PausingHandler.ThrottleMs));
         await serving.WaitAsync(Patience);
     }
 
@@ -605,7 +605,7 @@ public sealed class ReceivingTests : IDisposable
     {
         var buckets = new LatencyBuckets(TimeSpan.FromSeconds(1));
         var apis = new ApiRegistry(_time, buckets).Add(_produce).Add(new TopicCounter()).Add(_offsets).Add(_push).Add(_groups).Add(_fetches).Add(_pausing);
-        var services = new ConnectionServices(new RequestDispatcher(apis, Door.Open, _time), _connectionMemory, _blocks, new SlowRequests(_time), new NetworkEvents(NullLogger.Instance), _time);
+        var services = new ConnectionServices(new RequestDispatcher(apis, AccessControl.AllowAll, _time), _connectionMemory, _blocks, new SlowRequests(_time), new NetworkEvents(NullLogger.Instance), _time);
         _context = new Context(new Duplex(_sent.Reader, _answers.Writer), new Duplex(_answers.Reader, _sent.Writer)) { ConnectionClosed = _closed.Token };
         _context.Features.Set<IConnectionSocketFeature>(new Sockets(socket!));
         _context.Features.Set<IConnectionHeartbeatFeature>(_heartbeat);
@@ -654,7 +654,7 @@ public sealed class ReceivingTests : IDisposable
 
     private sealed class LateAnswer : IPipelinedApiHandler<ProduceRequest, ProduceResponse>
     {
-        public AccessNeeds Needs { get; } = AccessNeeds.Nothing(because: "This is a test.");
+        public RequiredAccess RequiredAccess { get; } = RequiredAccess.Nothing(because: "This is a test.");
 
         public TaskCompletionSource Answer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -673,7 +673,7 @@ public sealed class ReceivingTests : IDisposable
         /// <summary>By all estimates of answers.</summary>
         public long BytesLookedThrough { get; private set; }
 
-        public long AnswerBytes(ref WireReader body, short version, long max)
+        public long EstimateAnswerBytes(ref WireReader body, short version, long max)
         {
             var before = body.Remaining;
             var bytes = ProduceAnswerSize.Estimate(ref body, version, max);
@@ -699,7 +699,7 @@ public sealed class ReceivingTests : IDisposable
         where TRequest : class, IRequestMessage<TRequest, TResponse>
         where TResponse : class, IResponseMessage<TResponse>
     {
-        public AccessNeeds Needs { get; } = AccessNeeds.Nothing(because: "This is a test.");
+        public RequiredAccess RequiredAccess { get; } = RequiredAccess.Nothing(because: "This is a test.");
 
         public TaskCompletionSource<TResponse> Answer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -714,23 +714,23 @@ public sealed class ReceivingTests : IDisposable
 
     private sealed class PausingHandler : IApiHandler<HeartbeatRequest, HeartbeatResponse>
     {
-        public const int PauseMs = 700;
+        public const int ThrottleMs = 700;
 
-        public AccessNeeds Needs { get; } = AccessNeeds.Nothing(because: "This is a test.");
+        public RequiredAccess RequiredAccess { get; } = RequiredAccess.Nothing(because: "This is a test.");
 
         public int Handled { get; private set; }
 
         public ValueTask<HeartbeatResponse> HandleAsync(HeartbeatRequest request, RequestContext context)
         {
             Handled++;
-            context.PauseMs = PauseMs;
+            context.ThrottleMs = ThrottleMs;
             return new(new HeartbeatResponse());
         }
     }
 
     private sealed class TopicCounter : IApiHandler<MetadataRequest, MetadataResponse>
     {
-        public AccessNeeds Needs { get; } = AccessNeeds.Nothing(because: "This is a test.");
+        public RequiredAccess RequiredAccess { get; } = RequiredAccess.Nothing(because: "This is a test.");
 
         public ValueTask<MetadataResponse> HandleAsync(MetadataRequest request, RequestContext context) => new(new MetadataResponse { ClusterId = $"{request.Topics!.Count} topics" });
     }

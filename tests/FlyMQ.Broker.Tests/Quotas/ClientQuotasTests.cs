@@ -83,7 +83,7 @@ public sealed class ClientQuotasTests
         (bool, int) Change(int partitions, bool knowsError = true)
         {
             var request = Request(client, 0);
-            return (_quotas.MayChange(request, partitions, knowsError), request.PauseMs);
+            return (_quotas.TryChargePartitions(request, partitions, knowsError), request.ThrottleMs);
         }
 
         // 22 in eleven seconds. The last change may go beyond that.
@@ -233,7 +233,7 @@ public sealed class ClientQuotasTests
     {
         var request = Request(client, bytes, clientId);
         _quotas.Count(request, ApiKey.Produce);
-        return request.PauseMs;
+        return request.ThrottleMs;
     }
 
     private int Work(ClientInfo client, int workedMs, int waitedMs)
@@ -243,12 +243,12 @@ public sealed class ClientQuotasTests
         request.Times.HandledAt = request.Times.StartedAt + ((workedMs + waitedMs) * (_time.TimestampFrequency / 1000));
         request.Times.Add(RequestStage.Purgatory, TimeSpan.FromMilliseconds(waitedMs));
         _quotas.Count(request, ApiKey.Metadata);
-        return request.PauseMs;
+        return request.ThrottleMs;
     }
 
-    private (bool MayFetch, int PauseMs) Fetch(ClientInfo client, int bytes)
+    private (bool TryChargeFetch, int ThrottleMs) Fetch(ClientInfo client, int bytes)
     {
         var request = Request(client, 0);
-        return (_quotas.MayFetch(request, bytes), request.PauseMs);
+        return (_quotas.TryChargeFetch(request, bytes), request.ThrottleMs);
     }
 }

@@ -33,7 +33,7 @@ public sealed class GateTurnTests
         var sent = new Pipe(new PipeOptions(blocks, readerScheduler: PipeScheduler.Inline, pauseWriterThreshold: 0, useSynchronizationContext: false));
         var answers = new Pipe(new PipeOptions(blocks, pauseWriterThreshold: 0, useSynchronizationContext: false));
         var handler = new Counter();
-        var dispatcher = new RequestDispatcher(new ApiRegistry(time, new LatencyBuckets(TimeSpan.FromSeconds(1))).Add(handler), Door.Open, time);
+        var dispatcher = new RequestDispatcher(new ApiRegistry(time, new LatencyBuckets(TimeSpan.FromSeconds(1))).Add(handler), AccessControl.AllowAll, time);
         var gate = new AuthenticationGate(new Authenticator(new SaslOptions(), () => ClusterImage.Empty, null, length => new byte[length], TimeProvider.System), dispatcher);
         var services = new ConnectionServices(dispatcher, memory, blocks, new SlowRequests(time), new NetworkEvents(NullLogger.Instance), time) { Gate = gate };
         var remote = new IPEndPoint(IPAddress.Loopback, 4242);
@@ -59,7 +59,7 @@ public sealed class GateTurnTests
 
     private sealed class Counter : IApiHandler<ApiVersionsRequest, ApiVersionsResponse>
     {
-        public AccessNeeds Needs { get; } = AccessNeeds.Nothing(because: "This is a test.");
+        public RequiredAccess RequiredAccess { get; } = RequiredAccess.Nothing(because: "This is a test.");
 
         public int Handled { get; private set; }
 

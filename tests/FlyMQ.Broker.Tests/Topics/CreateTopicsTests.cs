@@ -191,7 +191,7 @@ public sealed class CreateTopicsTests(CreateTopicsTests.ThreePartitionsBroker br
     };
 
     private static async Task<CreatableTopicResult> CreateAsync(Client client, CreatableTopic topic, bool validateOnly = false)
-        => Assert.Single((await client.AskAsync(new CreateTopicsRequest { Topics = [topic], validateOnly = validateOnly })).Topics);
+        => Assert.Single((await client.AskAsync(new CreateTopicsRequest { Topics = [topic], ValidateOnly = validateOnly })).Topics);
 
     public sealed class ThreePartitionsBroker : TestBroker
     {

@@ -84,7 +84,7 @@ public sealed class NamedLeadersTests(SlowFilesTests.HoldingBroker broker) : ICl
 
     private static async Task CreateSlowlyAsync(Client client, string topic, int partitions)
     {
-        var late = await client.AskAsync(new CreateTopicsRequest { Topics = [new() { Name = topic, NumPartitions = partitions, ReplicationFactor = 1 }], timeoutMs = 20 });
+        var late = await client.AskAsync(new CreateTopicsRequest { Topics = [new() { Name = topic, NumPartitions = partitions, ReplicationFactor = 1 }], TimeoutMs = 20 });
         Assert.Equal(ErrorCode.RequestTimedOut, Assert.Single(late.Topics).ErrorCode);
     }
 

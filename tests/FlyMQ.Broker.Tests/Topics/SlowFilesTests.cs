@@ -114,7 +114,7 @@ public sealed class SlowFilesTests(SlowFilesTests.HoldingBroker broker) : IClass
         Until.TrueAsync(() => Task.FromResult(broker.Broker.Partitions.Find(topic, partition) is { View.IsLeader: true }), $"the leader of {topic}-{partition}");
 
     private static CreateTopicsRequest Creation(string[] topics, int partitions, int timeoutMs = 10_000) =>
-        new() { Topics = [.. topics.Select(t => new CreateTopicsRequest.CreatableTopic { Name = t, NumPartitions = partitions, ReplicationFactor = 1 })], timeoutMs = timeoutMs };
+        new() { Topics = [.. topics.Select(t => new CreateTopicsRequest.CreatableTopic { Name = t, NumPartitions = partitions, ReplicationFactor = 1 })], TimeoutMs = timeoutMs };
 
     public sealed class HoldingBroker : TestBroker
     {

@@ -55,7 +55,8 @@ internal static class ReferenceLayouts
         var nested = !isStruct ? [] : Fields(field.TryGetProperty("fields", out var own) ? own : structs[value], structs, valid);
         var inAllVersions = range.From <= valid.From && range.To >= valid.To;
         return new FieldLayout(
-            field.GetProperty("name").GetString()!,
+            // A few of Kafka's fields begin with a small letter. Our properties never do.
+            field.GetProperty("name").GetString() is [var first, .. var rest] ? char.ToUpperInvariant(first) + rest : "",
             isStruct ? "struct" : value,
             isList,
             range.From,

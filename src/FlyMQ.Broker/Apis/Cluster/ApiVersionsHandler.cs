@@ -15,7 +15,7 @@ internal sealed class ApiVersionsHandler(ApiRegistry apis, IMetadataQuorum metad
 {
     private const short SaysWhoSince = 3;
 
-    public AccessNeeds Needs { get; } = AccessNeeds.Nothing(because: "Clients send this request before they log in.");
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Nothing(because: "Clients send this request before they log in.");
 
     public ValueTask<ApiVersionsResponse> HandleAsync(ApiVersionsRequest request, RequestContext context)
     {

@@ -12,7 +12,7 @@ internal sealed class DescribeClusterHandler(IMetadataQuorum metadata) : IApiHan
 {
     private const sbyte BrokerEndpoints = 1, ControllerEndpoints = 2;
 
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Describe, AclResourceType.Cluster));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Describe, AclResourceType.Cluster));
 
     public ValueTask<DescribeClusterResponse> HandleAsync(DescribeClusterRequest request, RequestContext context)
     {

@@ -10,11 +10,11 @@ namespace FlyMQ.Broker.Apis.Cluster;
 /// <summary>Handles DescribeLogDirs (KIP-113): returns the size of each partition on this node. FlyMQ has one log directory.</summary>
 internal sealed class DescribeLogDirsHandler(PartitionSet partitions, DataFolderSpace space) : IApiHandler<DescribeLogDirsRequest, DescribeLogDirsResponse>
 {
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Describe, AclResourceType.Cluster));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Describe, AclResourceType.Cluster));
 
     public ValueTask<DescribeLogDirsResponse> HandleAsync(DescribeLogDirsRequest request, RequestContext context)
     {
-        if (!context.May(AclOperation.Describe, Resource.Cluster))
+        if (!context.IsAllowed(AclOperation.Describe, Resource.Cluster))
         {
             return ValueTask.FromResult(new DescribeLogDirsResponse { ErrorCode = ErrorCode.ClusterAuthorizationFailed });
         }

@@ -18,11 +18,11 @@ internal sealed class DescribeQuorumHandler(IMetadataQuorum metadata, TimeProvid
     /// <summary>Kafka's usual name for the listener of its metadata quorum.</summary>
     private const string ControllerListener = "CONTROLLER";
 
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Describe, AclResourceType.Cluster));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Describe, AclResourceType.Cluster));
 
     public ValueTask<DescribeQuorumResponse> HandleAsync(DescribeQuorumRequest request, RequestContext context)
     {
-        if (!context.May(AclOperation.Describe, Resource.Cluster))
+        if (!context.IsAllowed(AclOperation.Describe, Resource.Cluster))
         {
             return ValueTask.FromResult(new DescribeQuorumResponse { ErrorCode = ErrorCode.ClusterAuthorizationFailed });
         }

@@ -14,14 +14,14 @@ internal sealed class DescribeTopicPartitionsHandler(IMetadataQuorum metadata, N
 {
     private const int MaxPartitions = 2000;
 
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Describe, AclResourceType.Topic));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Describe, AclResourceType.Topic));
 
     public ValueTask<DescribeTopicPartitionsResponse> HandleAsync(DescribeTopicPartitionsRequest request, RequestContext context)
     {
         var image = metadata.Image;
         var denied = new List<string>();
         var names = request.Topics.Count == 0
-            ? SortedTopics.NamesFrom(image, request.Cursor?.TopicName).Where(n => context.MayList(AclOperation.Describe, Resource.Topic(n)))
+            ? SortedTopics.NamesFrom(image, request.Cursor?.TopicName).Where(n => context.IsAllowedWithoutAudit(AclOperation.Describe, Resource.Topic(n)))
             : request.Topics.Select(t => t.Name).Distinct().Where(n => request.Cursor is null || string.CompareOrdinal(n, request.Cursor.TopicName) >= 0).Order(StringComparer.Ordinal).Where(MayDescribe);
         var response = new DescribeTopicPartitionsResponse();
         var left = Math.Clamp(request.ResponsePartitionLimit, 1, MaxPartitions);
@@ -40,13 +40,13 @@ internal sealed class DescribeTopicPartitionsHandler(IMetadataQuorum metadata, N
                 {
                     Name = name,
                     ErrorCode = TopicNames.IsValid(name) ? ErrorCode.UnknownTopicOrPartition : ErrorCode.InvalidTopicException,
-                    TopicAuthorizedOperations = context.MayList(AclOperation.Describe, Resource.Topic(name)).Operations,
+                    TopicAuthorizedOperations = context.IsAllowedWithoutAudit(AclOperation.Describe, Resource.Topic(name)).Operations,
                 });
                 continue;
             }
 
             var count = Math.Min(left, topic.Partitions.Length - first);
-            response.Topics.Add(Describe(image, topic, first, Math.Max(0, count), context.MayList(AclOperation.Describe, Resource.Topic(name)).Operations));
+            response.Topics.Add(Describe(image, topic, first, Math.Max(0, count), context.IsAllowedWithoutAudit(AclOperation.Describe, Resource.Topic(name)).Operations));
             left -= Math.Max(0, count);
             if (first + count < topic.Partitions.Length)
             {
@@ -60,7 +60,7 @@ internal sealed class DescribeTopicPartitionsHandler(IMetadataQuorum metadata, N
 
         bool MayDescribe(string name)
         {
-            if (context.May(AclOperation.Describe, Resource.Topic(name)))
+            if (context.IsAllowed(AclOperation.Describe, Resource.Topic(name)))
             {
                 return true;
             }

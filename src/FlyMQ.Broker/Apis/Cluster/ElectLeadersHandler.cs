@@ -19,11 +19,11 @@ internal sealed class ElectLeadersHandler(IMetadataQuorum metadata, ILocalPartit
 {
     private const sbyte UncleanElection = 1;
 
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Alter, AclResourceType.Cluster));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Alter, AclResourceType.Cluster));
 
     public async ValueTask<ElectLeadersResponse> HandleAsync(ElectLeadersRequest request, RequestContext context)
     {
-        if (!context.May(AclOperation.Alter, Resource.Cluster))
+        if (!context.IsAllowed(AclOperation.Alter, Resource.Cluster))
         {
             return Denied(request);
         }

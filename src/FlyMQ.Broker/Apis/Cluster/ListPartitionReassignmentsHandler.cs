@@ -9,11 +9,11 @@ namespace FlyMQ.Broker.Apis.Cluster;
 /// <summary>Handles ListPartitionReassignments (KIP-455). The list is always empty, because FlyMQ cannot reassign partitions yet.</summary>
 internal sealed class ListPartitionReassignmentsHandler : IApiHandler<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>
 {
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Describe, AclResourceType.Cluster));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Describe, AclResourceType.Cluster));
 
     public ValueTask<ListPartitionReassignmentsResponse> HandleAsync(ListPartitionReassignmentsRequest request, RequestContext context)
         => ValueTask.FromResult(new ListPartitionReassignmentsResponse
         {
-            ErrorCode = context.May(AclOperation.Describe, Resource.Cluster) ? ErrorCode.None : ErrorCode.ClusterAuthorizationFailed,
+            ErrorCode = context.IsAllowed(AclOperation.Describe, Resource.Cluster) ? ErrorCode.None : ErrorCode.ClusterAuthorizationFailed,
         });
 }

@@ -20,7 +20,7 @@ internal sealed class MetadataHandler(IMetadataQuorum metadata, NamedLeaders lea
     /// <summary>A request may spend this long creating topics. The client asks again for the topics that are still missing.</summary>
     private static readonly TimeSpan MaxCreationTime = TimeSpan.FromSeconds(5);
 
-    public AccessNeeds Needs { get; } = AccessNeeds.Of(
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of(
         (AclOperation.Describe, AclResourceType.Topic), (AclOperation.Create, AclResourceType.Topic), (AclOperation.Create, AclResourceType.Cluster),
         (AclOperation.Describe, AclResourceType.Cluster));
 
@@ -31,14 +31,14 @@ internal sealed class MetadataHandler(IMetadataQuorum metadata, NamedLeaders lea
         // Null means all topics. Version 0 cannot send null, and sends an empty list instead.
         var all = asked is null || (context.Version == 0 && asked.Count == 0);
         List<string> names = all ? [] : [.. asked!.Where(t => t.TopicId == Guid.Empty).Select(t => t.Name).OfType<string>()];
-        var refused = names.Where(name => !context.May(AclOperation.Describe, Resource.Topic(name))).ToDictionary(name => name, _ => ErrorCode.TopicAuthorizationFailed, StringComparer.Ordinal);
+        var refused = names.Where(name => !context.IsAllowed(AclOperation.Describe, Resource.Topic(name))).ToDictionary(name => name, _ => ErrorCode.TopicAuthorizationFailed, StringComparer.Ordinal);
         if (request.AllowAutoTopicCreation && autoCreate())
         {
             await CreateAsync(names.FindAll(name => !refused.ContainsKey(name)), refused, context).ConfigureAwait(false);
         }
 
         var image = metadata.Image;
-        int OperationsOn(string topic) => request.IncludeTopicAuthorizedOperations ? context.MayList(AclOperation.Describe, Resource.Topic(topic)).Operations : Access.NotAsked;
+        int OperationsOn(string topic) => request.IncludeTopicAuthorizedOperations ? context.IsAllowedWithoutAudit(AclOperation.Describe, Resource.Topic(topic)).Operations : Access.NotAsked;
         return new MetadataResponse
         {
             ClusterId = image.ClusterIdText,
@@ -53,7 +53,7 @@ internal sealed class MetadataHandler(IMetadataQuorum metadata, NamedLeaders lea
             ],
             ClusterAuthorizedOperations = context.ClusterOperationsIf(request.IncludeClusterAuthorizedOperations),
             Topics = all
-                ? [.. SortedTopics.Of(image).Where(t => context.MayList(AclOperation.Describe, Resource.Topic(t.Name))).Select(t => Describe(image, t, OperationsOn(t.Name)))]
+                ? [.. SortedTopics.Of(image).Where(t => context.IsAllowedWithoutAudit(AclOperation.Describe, Resource.Topic(t.Name))).Select(t => Describe(image, t, OperationsOn(t.Name)))]
                 : [.. asked!.Select(t => t.TopicId == Guid.Empty ? Find(image, t.Name, OperationsOn, refused) : Find(image, t.TopicId, OperationsOn, context))],
         };
     }
@@ -68,7 +68,7 @@ internal sealed class MetadataHandler(IMetadataQuorum metadata, NamedLeaders lea
         {
             // EnsureAsync is also called for existing topics. Another client may have just created one, and its partitions may not be ready.
             var isNew = before.TopicOrNull(name) is null;
-            var error = isNew && !context.MayList(AclOperation.Create, Resource.Cluster) && !context.May(AclOperation.Create, Resource.Topic(name)) ? ErrorCode.TopicAuthorizationFailed
+            var error = isNew && !context.IsAllowedWithoutAudit(AclOperation.Create, Resource.Cluster) && !context.IsAllowed(AclOperation.Create, Resource.Topic(name)) ? ErrorCode.TopicAuthorizationFailed
                 : tooMany && isNew ? ErrorCode.PolicyViolation
                 : context.Clock.GetElapsedTime(began) > MaxCreationTime ? ErrorCode.LeaderNotAvailable
                 : isNew && creation.NewPartitionsOf(name) is > 0 and var partitions && !context.Quotas.MayAutoCreate(context, partitions) ? ErrorCode.LeaderNotAvailable
@@ -83,7 +83,7 @@ internal sealed class MetadataHandler(IMetadataQuorum metadata, NamedLeaders lea
     // A client without the right to describe the topic learns that the id exists, but not the topic's name.
     private MetadataResponseTopic Find(ClusterImage image, Guid id, Func<string, int> operationsOn, RequestContext context) =>
         image.TopicOrNull(id) is not { } topic ? new MetadataResponseTopic { ErrorCode = ErrorCode.UnknownTopicId, TopicId = id, Name = null }
-        : context.May(AclOperation.Describe, Resource.Topic(topic.Name)) ? Describe(image, topic, operationsOn(topic.Name))
+        : context.IsAllowed(AclOperation.Describe, Resource.Topic(topic.Name)) ? Describe(image, topic, operationsOn(topic.Name))
         : new MetadataResponseTopic { ErrorCode = ErrorCode.TopicAuthorizationFailed, TopicId = id, Name = null };
 
     private MetadataResponseTopic Find(ClusterImage image, string? name, Func<string, int> operationsOn, Dictionary<string, ErrorCode> refused)

@@ -15,11 +15,11 @@ namespace FlyMQ.Broker.Apis.Cluster;
 /// </summary>
 internal sealed class UnregisterBrokerHandler(IMetadataQuorum metadata, AuditedChanges changes, int nodeId, Func<Guid> newId) : IApiHandler<UnregisterBrokerRequest, UnregisterBrokerResponse>
 {
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Alter, AclResourceType.Cluster));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Alter, AclResourceType.Cluster));
 
     public async ValueTask<UnregisterBrokerResponse> HandleAsync(UnregisterBrokerRequest request, RequestContext context)
     {
-        if (!context.May(AclOperation.Alter, Resource.Cluster))
+        if (!context.IsAllowed(AclOperation.Alter, Resource.Cluster))
         {
             return new UnregisterBrokerResponse { ErrorCode = ErrorCode.ClusterAuthorizationFailed };
         }

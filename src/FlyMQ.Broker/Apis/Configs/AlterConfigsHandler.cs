@@ -10,7 +10,7 @@ namespace FlyMQ.Broker.Apis.Configs;
 /// <summary>Handles AlterConfigs (KIP-133): replaces the whole configuration of each resource. Keys that the request leaves out return to their defaults.</summary>
 internal sealed class AlterConfigsHandler(ConfigAlteration alteration) : IApiHandler<AlterConfigsRequest, AlterConfigsResponse>
 {
-    public AccessNeeds Needs => ConfigAlteration.Needs;
+    public RequiredAccess RequiredAccess => ConfigAlteration.RequiredAccess;
 
     public async ValueTask<AlterConfigsResponse> HandleAsync(AlterConfigsRequest request, RequestContext context)
     {

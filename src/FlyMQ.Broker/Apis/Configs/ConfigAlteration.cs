@@ -16,7 +16,7 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
 {
     private readonly ConfigEvents _events = new(loggers.CreateLogger("FlyMQ.Configs"));
 
-    public static AccessNeeds Needs { get; } = AccessNeeds.Of(
+    public static RequiredAccess RequiredAccess { get; } = RequiredAccess.Of(
         (AclOperation.AlterConfigs, AclResourceType.Topic), (AclOperation.AlterConfigs, AclResourceType.Group), (AclOperation.AlterConfigs, AclResourceType.Cluster));
 
     /// <summary>The list that append and subtract start from while nothing is set.</summary>

@@ -20,7 +20,7 @@ internal static class ConfigResources
             ConfigResourceType.Group => (Resource.Group(resource.Name), ErrorCode.GroupAuthorizationFailed, "group"),
             _ => (Resource.Cluster, ErrorCode.ClusterAuthorizationFailed, "cluster"),
         };
-        return context.May(operation, asked) ? null : (error, $"Not authorized to access the {what}'s configuration.");
+        return context.IsAllowed(operation, asked) ? null : (error, $"Not authorized to access the {what}'s configuration.");
     }
 
     /// <returns>The problem when there is one.</returns>

@@ -25,7 +25,7 @@ internal sealed class DescribeConfigsHandler(IMetadataQuorum metadata, ConfigRes
     /// <summary>Once an answer exceeds this many characters, the remaining resources of the request get an error. A topic needs about 2,000, or 10,000 with synonyms and documentation.</summary>
     private const long MaxTextLength = 64 << 20;
 
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.DescribeConfigs, AclResourceType.Topic), (AclOperation.DescribeConfigs, AclResourceType.Group), (AclOperation.DescribeConfigs, AclResourceType.Cluster));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.DescribeConfigs, AclResourceType.Topic), (AclOperation.DescribeConfigs, AclResourceType.Group), (AclOperation.DescribeConfigs, AclResourceType.Cluster));
 
     public ValueTask<DescribeConfigsResponse> HandleAsync(DescribeConfigsRequest request, RequestContext context)
     {

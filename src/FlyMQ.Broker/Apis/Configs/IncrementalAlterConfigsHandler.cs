@@ -10,7 +10,7 @@ namespace FlyMQ.Broker.Apis.Configs;
 /// <summary>Handles IncrementalAlterConfigs (KIP-339): sets or deletes single keys, or changes the elements of a list. All other keys keep their values.</summary>
 internal sealed class IncrementalAlterConfigsHandler(ConfigAlteration alteration) : IApiHandler<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>
 {
-    public AccessNeeds Needs => ConfigAlteration.Needs;
+    public RequiredAccess RequiredAccess => ConfigAlteration.RequiredAccess;
 
     public async ValueTask<IncrementalAlterConfigsResponse> HandleAsync(IncrementalAlterConfigsRequest request, RequestContext context)
     {

@@ -15,11 +15,11 @@ internal sealed class ListConfigResourcesHandler(IMetadataQuorum metadata) : IAp
     private static readonly ConfigResourceType[] Supported =
         [ConfigResourceType.Topic, ConfigResourceType.Broker, ConfigResourceType.BrokerLogger, ConfigResourceType.ClientMetrics, ConfigResourceType.Group];
 
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.DescribeConfigs, AclResourceType.Cluster));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.DescribeConfigs, AclResourceType.Cluster));
 
     public ValueTask<ListConfigResourcesResponse> HandleAsync(ListConfigResourcesRequest request, RequestContext context)
     {
-        if (!context.May(AclOperation.DescribeConfigs, Resource.Cluster))
+        if (!context.IsAllowed(AclOperation.DescribeConfigs, Resource.Cluster))
         {
             return ValueTask.FromResult(new ListConfigResourcesResponse { ErrorCode = ErrorCode.ClusterAuthorizationFailed });
         }

@@ -25,7 +25,7 @@ internal sealed class DeleteRecordsHandler(PartitionSet partitions, IMetadataQuo
     /// <summary>A request starts no further deletions after this time. Its client asks again for the rest.</summary>
     private static readonly TimeSpan MaxDeleting = TimeSpan.FromSeconds(5);
 
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Delete, AclResourceType.Topic));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Delete, AclResourceType.Topic));
 
     public async ValueTask<DeleteRecordsResponse> HandleAsync(DeleteRecordsRequest request, RequestContext context)
     {
@@ -35,7 +35,7 @@ internal sealed class DeleteRecordsHandler(PartitionSet partitions, IMetadataQuo
         {
             var result = new DeleteRecordsResponse.DeleteRecordsTopicResult { Name = topic.Name };
             response.Topics.Add(result);
-            var mayDelete = context.May(AclOperation.Delete, Resource.Topic(topic.Name));
+            var mayDelete = context.IsAllowed(AclOperation.Delete, Resource.Topic(topic.Name));
             // If the request names a partition more than once, the last entry counts, as in Kafka.
             foreach (var asked in topic.Partitions.GroupBy(p => p.PartitionIndex, SeededComparer<int>.Instance).Select(p => p.Last()))
             {

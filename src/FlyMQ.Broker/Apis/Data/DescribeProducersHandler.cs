@@ -14,7 +14,7 @@ internal sealed class DescribeProducersHandler(PartitionSet partitions) : IApiHa
     /// <summary>An answer is full when it lists this many producers. Further partitions with producers get REQUEST_TIMED_OUT, and the client can ask for them again.</summary>
     public const int MaxProducers = 50_000;
 
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Read, AclResourceType.Topic));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Read, AclResourceType.Topic));
 
     public ValueTask<DescribeProducersResponse> HandleAsync(DescribeProducersRequest request, RequestContext context)
     {
@@ -22,7 +22,7 @@ internal sealed class DescribeProducersHandler(PartitionSet partitions) : IApiHa
         var described = 0;
         foreach (var topic in request.Topics.DistinctBy(t => t.Name))
         {
-            var mayRead = context.May(AclOperation.Read, Resource.Topic(topic.Name));
+            var mayRead = context.IsAllowed(AclOperation.Read, Resource.Topic(topic.Name));
             List<PartitionResponse> answers = [];
             foreach (var index in topic.PartitionIndexes.Distinct(SeededComparer<int>.Instance))
             {

@@ -21,27 +21,30 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
 
     private readonly Turns _largeSessions = new();
 
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Read, AclResourceType.Topic), (AclOperation.ClusterAction, AclResourceType.Cluster));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Read, AclResourceType.Topic), (AclOperation.ClusterAction, AclResourceType.Cluster));
 
     public ValueTask<FetchResponse> HandleAsync(FetchRequest request, RequestContext context)
     {
         var fetch = sessions.Enter(request, context.Version >= TopicIdsSince);
-        // A client can make a fetch wait for days. Free the request's large fields, which are no longer needed.
+        // The request stays in memory until it is answered, which may take days. So clear its large fields.
         (request.Topics, request.ForgottenTopicsData, request.RackId, request.ClusterId) = ([], [], "", null);
-        return fetch.Error != ErrorCode.None ? ValueTask.FromResult(new FetchResponse { ErrorCode = fetch.Error })
-            : fetch.IsLargeSession ? FetchLargeSessionAsync(request, fetch, context)
-            : FetchAsync(request, fetch, context);
+        if (fetch.Error != ErrorCode.None)
+        {
+            return ValueTask.FromResult(new FetchResponse { ErrorCode = fetch.Error });
+        }
+
+        return fetch.IsLargeSession ? FetchLargeSessionAsync(request, fetch, context) : FetchAsync(request, fetch, context);
     }
 
-    // A session with thousands of partitions takes long to go through. Such fetches start one at a time, so that other clients still get a thread.
+    // Checking thousands of partitions takes much CPU time. So such fetches take turns, which leaves threads for other clients.
     private async ValueTask<FetchResponse> FetchLargeSessionAsync(FetchRequest request, FetchContext fetch, RequestContext context)
     {
         ValueTask<FetchResponse> fetching;
-        using (await _largeSessions.TakeAsync(fetch.Session!.Places, context.Client.Network, context.Aborted).ConfigureAwait(false))
+        using (await _largeSessions.TakeAsync(fetch.Session!.Weight, context.Client.Network, context.Aborted).ConfigureAwait(false))
         {
-            // Move to the thread pool, because this thread may be the one that polls the sockets.
+            // Move to the thread pool. The current thread may be serving the sockets of all clients.
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-            // Start the fetch here, but await it below. It must give up its turn before it waits for records.
+            // The fetch is awaited outside the using block, so that it does not hold the turn while it waits for records.
             fetching = FetchAsync(request, fetch.WithAllPartitions(), context);
         }
 
@@ -55,29 +58,24 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
         {
             if (!await round.TryReadAsync().ConfigureAwait(false))
             {
-                // Too many reads are queued for the disk.
-                context.PauseMs = Math.Max(context.PauseMs, BusyDiskThrottleMs);
+                // The disk has too many queued reads, so the client gets an empty answer and a pause.
+                context.ThrottleMs = Math.Max(context.ThrottleMs, BusyDiskThrottleMs);
                 return sessions.AnswerWithoutRecords(fetch);
             }
 
-            var couldNotWait = false;
-            if (round.ShouldWait)
-            {
-                // The long poll.
-                couldNotWait = !await round.TryWaitAsync().ConfigureAwait(false);
-            }
-
-            if (!round.IsReplica && !context.Quotas.MayFetch(context, round.Bytes))
+            // Wait for min_bytes. The broker refuses the wait if too many fetches are waiting already.
+            var waitWasRefused = round.ShouldWait && !await round.TryWaitAsync().ConfigureAwait(false);
+            if (!round.IsReplica && !context.Quotas.TryChargeFetch(context, round.Bytes))
             {
                 // The client is over its quota.
                 round.ReleaseRecords();
                 return sessions.AnswerWithoutRecords(fetch);
             }
 
-            if (couldNotWait)
+            if (waitWasRefused)
             {
-                // Too many fetches are waiting already, so this one is answered early. Throttle the client, or it would ask again at once.
-                context.PauseMs = Math.Max(context.PauseMs, Math.Min(request.MaxWaitMs, LongestThrottleMs));
+                // Throttle the client, or it would ask again at once.
+                context.ThrottleMs = Math.Max(context.ThrottleMs, Math.Min(request.MaxWaitMs, LongestThrottleMs));
             }
 
             return round.Answer();

@@ -20,11 +20,11 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
 {
     private const short OffsetNotAvailableSince = 5;
 
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Describe, AclResourceType.Topic));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Describe, AclResourceType.Topic));
 
     public async ValueTask<ListOffsetsResponse> HandleAsync(ListOffsetsRequest request, RequestContext context)
     {
-        var topicsByAccess = request.Topics.ToLookup(t => context.May(AclOperation.Describe, Resource.Topic(t.Name)).IsGranted);
+        var topicsByAccess = request.Topics.ToLookup(t => context.IsAllowed(AclOperation.Describe, Resource.Topic(t.Name)).IsGranted);
         request.Topics = [.. topicsByAccess[true]];
         if (request.Topics.Exists(t => t.Partitions.Exists(IsSearch)))
         {

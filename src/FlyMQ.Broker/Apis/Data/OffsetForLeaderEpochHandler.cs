@@ -11,7 +11,7 @@ namespace FlyMQ.Broker.Apis.Data;
 /// <summary>Handles OffsetForLeaderEpoch (KIP-101, KIP-279, KIP-320): returns the offset at which a leader epoch ends. Clients use it to detect that a log was truncated.</summary>
 internal sealed class OffsetForLeaderEpochHandler(PartitionSet partitions) : IApiHandler<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse>
 {
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.ClusterAction, AclResourceType.Cluster), (AclOperation.Describe, AclResourceType.Topic));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.ClusterAction, AclResourceType.Cluster), (AclOperation.Describe, AclResourceType.Topic));
 
     public ValueTask<OffsetForLeaderEpochResponse> HandleAsync(OffsetForLeaderEpochRequest request, RequestContext context) => ValueTask.FromResult(new OffsetForLeaderEpochResponse
     {
@@ -22,7 +22,7 @@ internal sealed class OffsetForLeaderEpochHandler(PartitionSet partitions) : IAp
     });
 
     private List<OffsetForLeaderEpochResponse.EpochEndOffset> Answers(OffsetForLeaderEpochRequest.OffsetForLeaderTopic asked, RequestContext context) =>
-        context.MayList(AclOperation.ClusterAction, Resource.Cluster) || context.May(AclOperation.Describe, Resource.Topic(asked.Topic))
+        context.IsAllowedWithoutAudit(AclOperation.ClusterAction, Resource.Cluster) || context.IsAllowed(AclOperation.Describe, Resource.Topic(asked.Topic))
             ? asked.Partitions.ConvertAll(p => Answer(asked.Topic, p))
             : asked.Partitions.ConvertAll(p => new OffsetForLeaderEpochResponse.EpochEndOffset { Partition = p.Partition, ErrorCode = ErrorCode.TopicAuthorizationFailed });
 

@@ -10,17 +10,39 @@ namespace FlyMQ.Broker.Apis.Data;
 
 /// <summary>
 /// Handles Produce: appends one batch to each partition, and answers when the batches are as durable as <c>acks</c> requires.
-/// With acks=0 there is no answer, so an error closes the connection. Supports zstd (KIP-110), topic ids (KIP-516) and errors for single records (KIP-467).
+/// Supports zstd (KIP-110), topic ids (KIP-516) and errors for single records (KIP-467).
 /// </summary>
 internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHandler<ProduceRequest, ProduceResponse>
 {
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Write, AclResourceType.Topic));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Write, AclResourceType.Topic));
 
-    public long AnswerBytes(ref WireReader body, short version, long max) => ProduceAnswerSize.Estimate(ref body, version, max);
+    // The connection uses this estimate to limit the memory of unsent answers.
+    public long EstimateAnswerBytes(ref WireReader body, short version, long max) => ProduceAnswerSize.Estimate(ref body, version, max);
 
     public async ValueTask<StartedRequest> StartAsync(ProduceRequest request, RequestContext context)
     {
-        // Back-pressure: wait while the logs have too many records in memory. Meanwhile this connection starts no further request.
+        await WaitForTailMemoryAsync(request, context).ConfigureAwait(false);
+        var round = new ProduceRound(services, request, context);
+        await round.AppendAllAsync().ConfigureAwait(false);
+        if (request.Acks == 0)
+        {
+            return WithoutAnswer(round, context);
+        }
+
+        // The answer may have to wait for the flush. It is returned as a pending task, so that the connection can start its next produce meanwhile.
+        var answer = round.AnswerAsync();
+        if (context.Turn is not null)
+        {
+            // This answer is large, which is why the produce needed a turn. Awaiting it here keeps a connection from piling up large answers.
+            answer = ValueTask.FromResult(await answer.ConfigureAwait(false));
+        }
+
+        return new StartedRequest(answer) { ExtraBytes = round.ErrorMessageBytes, CloseReason = round.CloseReason };
+    }
+
+    // Back-pressure: the producer waits while too many records are in memory.
+    private async ValueTask WaitForTailMemoryAsync(ProduceRequest request, RequestContext context)
+    {
         var room = services.Logs.WaitForRoomAsync(ProduceRound.CancellationOf(request, context));
         if (!room.IsCompletedSuccessfully)
         {
@@ -28,22 +50,11 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
             await room.ConfigureAwait(false);
             context.Times.Add(RequestStage.BackPressure, services.Time.GetElapsedTime(began));
         }
+    }
 
-        var round = new ProduceRound(services, request, context);
-        await round.AppendAllAsync().ConfigureAwait(false);
-        if (request.Acks != 0)
-        {
-            // Usually this method returns before the flush, so that the connection can start its next produce.
-            var answer = round.AnswerAsync();
-            if (context.Turn is not null)
-            {
-                // A produce needs a turn only if its answer is large. Wait for the flush, so that a connection cannot pile up such answers.
-                answer = ValueTask.FromResult(await answer.ConfigureAwait(false));
-            }
-
-            return new StartedRequest(answer) { ExtraBytes = round.ReasonBytes, CloseReason = round.CloseReason };
-        }
-
+    // With acks=0 the client gets no answer. As in Kafka, an error closes the connection instead.
+    private static StartedRequest WithoutAnswer(ProduceRound round, RequestContext context)
+    {
         if (round.FirstError() is not { } error)
         {
             return new StartedRequest(ValueTask.FromResult<IResponseMessage?>(null));

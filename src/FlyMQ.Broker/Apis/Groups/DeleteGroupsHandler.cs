@@ -10,11 +10,11 @@ namespace FlyMQ.Broker.Apis.Groups;
 /// <summary>Handles DeleteGroups (KIP-229): deletes groups that have no members, together with their offsets.</summary>
 internal sealed class DeleteGroupsHandler(GroupCoordinator groups) : IApiHandler<DeleteGroupsRequest, DeleteGroupsResponse>
 {
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Delete, AclResourceType.Group));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Delete, AclResourceType.Group));
 
     public async ValueTask<DeleteGroupsResponse> HandleAsync(DeleteGroupsRequest request, RequestContext context)
     {
-        var asked = request.GroupsNames.Distinct(StringComparer.Ordinal).ToLookup(groupId => context.May(AclOperation.Delete, Resource.Group(groupId)).IsGranted);
+        var asked = request.GroupsNames.Distinct(StringComparer.Ordinal).ToLookup(groupId => context.IsAllowed(AclOperation.Delete, Resource.Group(groupId)).IsGranted);
         // An empty group id is valid, because old clients commit offsets under it.
         var results = await groups.AskEachAsync(
             asked[true],

@@ -15,7 +15,7 @@ internal sealed class DescribeGroupsHandler(GroupCoordinator groups) : IApiHandl
     // A request may name a million unknown groups, and an empty list for each would take 32 MB. So they all share this list, which must stay empty.
     private static readonly List<DescribeGroupsResponse.DescribedGroupMember> NoMembers = [];
 
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Describe, AclResourceType.Group));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Describe, AclResourceType.Group));
 
     public async ValueTask<DescribeGroupsResponse> HandleAsync(DescribeGroupsRequest request, RequestContext context)
     {
@@ -23,7 +23,7 @@ internal sealed class DescribeGroupsHandler(GroupCoordinator groups) : IApiHandl
         List<DescribeGroupsResponse.DescribedGroup> denied = [];
         foreach (var groupId in request.Groups.Distinct())
         {
-            if (context.May(AclOperation.Describe, Resource.Group(groupId)))
+            if (context.IsAllowed(AclOperation.Describe, Resource.Group(groupId)))
             {
                 allowed.Add(groupId);
             }
@@ -43,7 +43,7 @@ internal sealed class DescribeGroupsHandler(GroupCoordinator groups) : IApiHandl
         {
             foreach (var group in described.Where(g => g.ErrorCode == ErrorCode.None))
             {
-                group.AuthorizedOperations = context.May(AclOperation.Describe, Resource.Group(group.GroupId)).OperationsIf(true);
+                group.AuthorizedOperations = context.IsAllowed(AclOperation.Describe, Resource.Group(group.GroupId)).OperationsIf(true);
             }
         }
 

@@ -21,7 +21,7 @@ internal sealed class FindCoordinatorHandler(IMetadataQuorum metadata, GroupCoor
     private const short SeveralSince = 4;
     private const sbyte GroupKey = 0, TransactionKey = 1;
 
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Describe, AclResourceType.Group), (AclOperation.Describe, AclResourceType.TransactionalId));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Describe, AclResourceType.Group), (AclOperation.Describe, AclResourceType.TransactionalId));
 
     public async ValueTask<FindCoordinatorResponse> HandleAsync(FindCoordinatorRequest request, RequestContext context)
     {
@@ -46,8 +46,8 @@ internal sealed class FindCoordinatorHandler(IMetadataQuorum metadata, GroupCoor
 
     private static bool MayFind(RequestContext context, sbyte keyType, string key) => keyType switch
     {
-        GroupKey => context.May(AclOperation.Describe, Resource.Group(key)),
-        TransactionKey => context.May(AclOperation.Describe, Resource.TransactionalId(key)),
+        GroupKey => context.IsAllowed(AclOperation.Describe, Resource.Group(key)),
+        TransactionKey => context.IsAllowed(AclOperation.Describe, Resource.TransactionalId(key)),
         _ => true,
     };
 

@@ -10,11 +10,11 @@ namespace FlyMQ.Broker.Apis.Groups;
 /// <summary>Handles Heartbeat: renews a member's session, and tells the member when its group is rebalancing.</summary>
 internal sealed class HeartbeatHandler(GroupCoordinator groups) : IApiHandler<HeartbeatRequest, HeartbeatResponse>
 {
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Read, AclResourceType.Group));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Read, AclResourceType.Group));
 
     public async ValueTask<HeartbeatResponse> HandleAsync(HeartbeatRequest request, RequestContext context)
     {
-        if (!context.May(AclOperation.Read, Resource.Group(request.GroupId)))
+        if (!context.IsAllowed(AclOperation.Read, Resource.Group(request.GroupId)))
         {
             return new HeartbeatResponse { ErrorCode = ErrorCode.GroupAuthorizationFailed };
         }

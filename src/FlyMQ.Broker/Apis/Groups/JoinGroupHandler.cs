@@ -16,13 +16,13 @@ internal sealed class JoinGroupHandler(GroupCoordinator groups) : IApiHandler<Jo
 {
     private const short KnownMemberIdSince = 4, SkipAssignmentSince = 9;
 
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Read, AclResourceType.Group));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Read, AclResourceType.Group));
 
     public async ValueTask<JoinGroupResponse> HandleAsync(JoinGroupRequest request, RequestContext context)
     {
         JoinGroupResponse Refused(ErrorCode error) => new() { ErrorCode = error, MemberId = request.MemberId };
 
-        if (!context.May(AclOperation.Read, Resource.Group(request.GroupId)))
+        if (!context.IsAllowed(AclOperation.Read, Resource.Group(request.GroupId)))
         {
             return Refused(ErrorCode.GroupAuthorizationFailed);
         }

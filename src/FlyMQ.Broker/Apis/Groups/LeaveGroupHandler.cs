@@ -13,11 +13,11 @@ internal sealed class LeaveGroupHandler(GroupCoordinator groups) : IApiHandler<L
 {
     private const short SeveralSince = 3;
 
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Read, AclResourceType.Group));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Read, AclResourceType.Group));
 
     public async ValueTask<LeaveGroupResponse> HandleAsync(LeaveGroupRequest request, RequestContext context)
     {
-        if (!context.May(AclOperation.Read, Resource.Group(request.GroupId)))
+        if (!context.IsAllowed(AclOperation.Read, Resource.Group(request.GroupId)))
         {
             return new LeaveGroupResponse { ErrorCode = ErrorCode.GroupAuthorizationFailed };
         }

@@ -12,7 +12,7 @@ internal sealed class ListGroupsHandler(GroupCoordinator groups) : IApiHandler<L
     // Lists are built one at a time, because a list of a million groups takes 100 MB.
     private readonly SemaphoreSlim _turn = new(1);
 
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Describe, AclResourceType.Cluster), (AclOperation.Describe, AclResourceType.Group));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Describe, AclResourceType.Cluster), (AclOperation.Describe, AclResourceType.Group));
 
     public async ValueTask<ListGroupsResponse> HandleAsync(ListGroupsRequest request, RequestContext context)
     {
@@ -31,11 +31,11 @@ internal sealed class ListGroupsHandler(GroupCoordinator groups) : IApiHandler<L
     {
         var (states, types) = (Wanted(request.StatesFilter), Wanted(request.TypesFilter));
         var (error, all) = await groups.ListAsync(context).ConfigureAwait(false);
-        var seesAll = context.MayList(AclOperation.Describe, Resource.Cluster);
+        var seesAll = context.IsAllowedWithoutAudit(AclOperation.Describe, Resource.Cluster);
         return new ListGroupsResponse
         {
             ErrorCode = error,
-            Groups = [.. all.Where(g => (seesAll || context.MayList(AclOperation.Describe, Resource.Group(g.GroupId))) && states?.Contains(g.GroupState) != false && types?.Contains(g.GroupType) != false).OrderBy(g => g.GroupId, StringComparer.Ordinal)],
+            Groups = [.. all.Where(g => (seesAll || context.IsAllowedWithoutAudit(AclOperation.Describe, Resource.Group(g.GroupId))) && states?.Contains(g.GroupState) != false && types?.Contains(g.GroupType) != false).OrderBy(g => g.GroupId, StringComparer.Ordinal)],
         };
     }
 

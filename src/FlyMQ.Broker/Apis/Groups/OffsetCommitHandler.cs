@@ -19,13 +19,13 @@ internal sealed class OffsetCommitHandler(GroupCoordinator groups, IMetadataQuor
 {
     private const short GroupNotFoundSince = 9, TopicIdsSince = 10;
 
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Read, AclResourceType.Group), (AclOperation.Read, AclResourceType.Topic));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Read, AclResourceType.Group), (AclOperation.Read, AclResourceType.Topic));
 
     public async ValueTask<OffsetCommitResponse> HandleAsync(OffsetCommitRequest request, RequestContext context)
     {
         var trace = tracing?.Commit(context, request.GroupId);
         var image = metadata.Image;
-        var mayCommit = context.May(AclOperation.Read, Resource.Group(request.GroupId));
+        var mayCommit = context.IsAllowed(AclOperation.Read, Resource.Group(request.GroupId));
         var response = new OffsetCommitResponse();
         var offsets = new List<OffsetToCommit>();
         var results = new List<PartitionResult>();
@@ -35,7 +35,7 @@ internal sealed class OffsetCommitHandler(GroupCoordinator groups, IMetadataQuor
             response.Topics.Add(answer);
             var known = context.Version >= TopicIdsSince ? image.TopicOrNull(topic.TopicId) : image.TopicOrNull(topic.Name);
             var denied = !mayCommit ? ErrorCode.GroupAuthorizationFailed
-                : (context.Version < TopicIdsSince || known is not null) && !context.May(AclOperation.Read, Resource.Topic(known?.Name ?? topic.Name)) ? ErrorCode.TopicAuthorizationFailed
+                : (context.Version < TopicIdsSince || known is not null) && !context.IsAllowed(AclOperation.Read, Resource.Topic(known?.Name ?? topic.Name)) ? ErrorCode.TopicAuthorizationFailed
                 : ErrorCode.None;
             foreach (var partition in topic.Partitions)
             {

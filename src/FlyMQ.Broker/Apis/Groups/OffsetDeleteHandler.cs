@@ -12,11 +12,11 @@ namespace FlyMQ.Broker.Apis.Groups;
 /// <summary>Handles OffsetDelete (KIP-496): deletes a group's committed offsets. The group must no longer be subscribed to their topics.</summary>
 internal sealed class OffsetDeleteHandler(GroupCoordinator groups, IMetadataQuorum metadata) : IApiHandler<OffsetDeleteRequest, OffsetDeleteResponse>
 {
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Delete, AclResourceType.Group), (AclOperation.Read, AclResourceType.Topic));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Delete, AclResourceType.Group), (AclOperation.Read, AclResourceType.Topic));
 
     public async ValueTask<OffsetDeleteResponse> HandleAsync(OffsetDeleteRequest request, RequestContext context)
     {
-        if (!context.May(AclOperation.Delete, Resource.Group(request.GroupId)))
+        if (!context.IsAllowed(AclOperation.Delete, Resource.Group(request.GroupId)))
         {
             return new OffsetDeleteResponse { ErrorCode = ErrorCode.GroupAuthorizationFailed };
         }
@@ -33,7 +33,7 @@ internal sealed class OffsetDeleteHandler(GroupCoordinator groups, IMetadataQuor
         {
             var answer = new OffsetDeleteResponse.OffsetDeleteResponseTopic { Name = topic.Name };
             response.Topics.Add(answer);
-            var isDenied = !context.May(AclOperation.Read, Resource.Topic(topic.Name));
+            var isDenied = !context.IsAllowed(AclOperation.Read, Resource.Topic(topic.Name));
             foreach (var partition in topic.Partitions)
             {
                 var result = new PartitionResult { PartitionIndex = partition.PartitionIndex };

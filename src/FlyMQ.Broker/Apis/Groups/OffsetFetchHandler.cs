@@ -22,7 +22,7 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
     private const short SeveralGroupsSince = 8, TopicIdsSince = 10, GroupErrorSince = 2;
     private static readonly OffsetCommitValue NothingCommitted = new() { Offset = -1, LeaderEpoch = -1, Metadata = "" };
 
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Describe, AclResourceType.Group), (AclOperation.Describe, AclResourceType.Topic));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Describe, AclResourceType.Group), (AclOperation.Describe, AclResourceType.Topic));
 
     public async ValueTask<OffsetFetchResponse> HandleAsync(OffsetFetchRequest request, RequestContext context)
     {
@@ -32,7 +32,7 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
         }
 
         var room = new AnswerRoom();
-        var wanted = request.Groups.DistinctBy(g => g.GroupId).ToLookup(g => context.May(AclOperation.Describe, Resource.Group(g.GroupId)).IsGranted);
+        var wanted = request.Groups.DistinctBy(g => g.GroupId).ToLookup(g => context.IsAllowed(AclOperation.Describe, Resource.Group(g.GroupId)).IsGranted);
         var fetched = await groups.ReadEachAsync(
             wanted[true],
             asked => asked.GroupId,
@@ -55,14 +55,14 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
     {
         if (isListed)
         {
-            group.Topics.RemoveAll(t => !context.MayList(AclOperation.Describe, Resource.Topic(t.Name)));
+            group.Topics.RemoveAll(t => !context.IsAllowedWithoutAudit(AclOperation.Describe, Resource.Topic(t.Name)));
             return;
         }
 
         foreach (var topic in group.Topics)
         {
             var name = context.Version >= TopicIdsSince ? metadata.Image.TopicOrNull(topic.TopicId)?.Name : topic.Name;
-            if (name is not null && !context.May(AclOperation.Describe, Resource.Topic(name)))
+            if (name is not null && !context.IsAllowed(AclOperation.Describe, Resource.Topic(name)))
             {
                 topic.Partitions = topic.Partitions.ConvertAll(p => Partition(p.PartitionIndex, NothingCommitted, ErrorCode.TopicAuthorizationFailed));
             }
@@ -78,7 +78,7 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
                 ? null
                 : [.. request.Topics.Select(t => new OffsetFetchRequest.OffsetFetchRequestTopics { Name = t.Name, PartitionIndexes = t.PartitionIndexes })],
         };
-        var fetched = context.May(AclOperation.Describe, Resource.Group(group.GroupId))
+        var fetched = context.IsAllowed(AclOperation.Describe, Resource.Group(group.GroupId))
             ? await groups.ReadAsync(
                 group.GroupId, (shard, now) => Fetch(shard, group, context.Version, now), error => Failed(group, error), context).ConfigureAwait(false)
             : Failed(group, ErrorCode.GroupAuthorizationFailed);

@@ -12,11 +12,11 @@ internal sealed class SyncGroupHandler(GroupCoordinator groups) : IApiHandler<Sy
 {
     private const short NamesProtocolSince = 5;
 
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Read, AclResourceType.Group));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Read, AclResourceType.Group));
 
     public async ValueTask<SyncGroupResponse> HandleAsync(SyncGroupRequest request, RequestContext context)
     {
-        if (!context.May(AclOperation.Read, Resource.Group(request.GroupId)))
+        if (!context.IsAllowed(AclOperation.Read, Resource.Group(request.GroupId)))
         {
             return Refused(ErrorCode.GroupAuthorizationFailed);
         }

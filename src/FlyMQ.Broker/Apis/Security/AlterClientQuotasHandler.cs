@@ -17,11 +17,11 @@ namespace FlyMQ.Broker.Apis.Security;
 /// </summary>
 internal sealed class AlterClientQuotasHandler(IMetadataQuorum metadata, AuditedChanges audited, Func<Guid> newId) : IApiHandler<AlterClientQuotasRequest, AlterClientQuotasResponse>
 {
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.AlterConfigs, AclResourceType.Cluster));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.AlterConfigs, AclResourceType.Cluster));
 
     public async ValueTask<AlterClientQuotasResponse> HandleAsync(AlterClientQuotasRequest request, RequestContext context)
     {
-        if (!context.May(AclOperation.AlterConfigs, Resource.Cluster))
+        if (!context.IsAllowed(AclOperation.AlterConfigs, Resource.Cluster))
         {
             return new AlterClientQuotasResponse { Entries = request.Entries.ConvertAll(e => EntryOf(e, ErrorCode.ClusterAuthorizationFailed, null)) };
         }

@@ -20,11 +20,11 @@ internal sealed class AlterUserScramCredentialsHandler(IMetadataQuorum metadata,
     /// <summary>The salt is limited because every login sends it to the client. Kafka's clients use about 30 bytes.</summary>
     private const int LongestSalt = 1024;
 
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Alter, AclResourceType.Cluster));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Alter, AclResourceType.Cluster));
 
     public async ValueTask<AlterUserScramCredentialsResponse> HandleAsync(AlterUserScramCredentialsRequest request, RequestContext context)
     {
-        if (!context.May(AclOperation.Alter, Resource.Cluster))
+        if (!context.IsAllowed(AclOperation.Alter, Resource.Cluster))
         {
             var users = request.Deletions.Select(d => d.Name).Concat(request.Upsertions.Select(u => u.Name)).Distinct();
             return new AlterUserScramCredentialsResponse { Results = [.. users.Select(u => ResultOf(u, ErrorCode.ClusterAuthorizationFailed, null))] };

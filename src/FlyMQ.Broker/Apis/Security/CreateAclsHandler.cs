@@ -14,7 +14,7 @@ namespace FlyMQ.Broker.Apis.Security;
 /// <param name="authorizer">Applies the rules. Null if there is none.</param>
 internal sealed class CreateAclsHandler(IMetadataQuorum metadata, AclChanges changes, Authorizer? authorizer, Func<Guid> newId) : IApiHandler<CreateAclsRequest, CreateAclsResponse>
 {
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Alter, AclResourceType.Cluster));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Alter, AclResourceType.Cluster));
 
     public async ValueTask<CreateAclsResponse> HandleAsync(CreateAclsRequest request, RequestContext context)
     {
@@ -25,7 +25,7 @@ internal sealed class CreateAclsHandler(IMetadataQuorum metadata, AclChanges cha
             AclMapping.RequireKnown(asked.ResourceType, asked.ResourcePatternType, asked.Operation, asked.PermissionType);
         }
 
-        if (!context.May(AclOperation.Alter, Resource.Cluster))
+        if (!context.IsAllowed(AclOperation.Alter, Resource.Cluster))
         {
             return All(ErrorCode.ClusterAuthorizationFailed, null);
         }

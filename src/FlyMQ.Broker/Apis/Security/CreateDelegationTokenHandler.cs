@@ -7,7 +7,7 @@ namespace FlyMQ.Broker.Apis.Security;
 /// <summary>Handles CreateDelegationToken (KIP-48) by refusing it. FlyMQ has no delegation tokens.</summary>
 internal sealed class CreateDelegationTokenHandler : IApiHandler<CreateDelegationTokenRequest, CreateDelegationTokenResponse>
 {
-    public AccessNeeds Needs { get; } = AccessNeeds.Nothing(because: "The request is refused for every client.");
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Nothing(because: "The request is refused for every client.");
 
     public ValueTask<CreateDelegationTokenResponse> HandleAsync(CreateDelegationTokenRequest request, RequestContext context) =>
         ValueTask.FromResult(new CreateDelegationTokenResponse

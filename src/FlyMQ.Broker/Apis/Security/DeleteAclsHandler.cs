@@ -14,14 +14,14 @@ namespace FlyMQ.Broker.Apis.Security;
 /// <param name="authorizer">Applies the rules. Null if there is none.</param>
 internal sealed class DeleteAclsHandler(IMetadataQuorum metadata, AclChanges changes, Authorizer? authorizer, Func<Guid> newId) : IApiHandler<DeleteAclsRequest, DeleteAclsResponse>
 {
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Alter, AclResourceType.Cluster));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Alter, AclResourceType.Cluster));
 
     public async ValueTask<DeleteAclsResponse> HandleAsync(DeleteAclsRequest request, RequestContext context)
     {
         DeleteAclsResponse All(ErrorCode error, string? message) => new() { FilterResults = [.. request.Filters.Select(_ => new FilterResult { ErrorCode = error, ErrorMessage = message })] };
 
         var filters = request.Filters.ConvertAll(AclMapping.FilterOf);
-        if (!context.May(AclOperation.Alter, Resource.Cluster))
+        if (!context.IsAllowed(AclOperation.Alter, Resource.Cluster))
         {
             return All(ErrorCode.ClusterAuthorizationFailed, null);
         }

@@ -11,12 +11,12 @@ namespace FlyMQ.Broker.Apis.Security;
 /// <param name="isEnabled">Whether there is an authorizer that applies the rules.</param>
 internal sealed class DescribeAclsHandler(IMetadataQuorum metadata, bool isEnabled) : IApiHandler<DescribeAclsRequest, DescribeAclsResponse>
 {
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Describe, AclResourceType.Cluster));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Describe, AclResourceType.Cluster));
 
     public ValueTask<DescribeAclsResponse> HandleAsync(DescribeAclsRequest request, RequestContext context)
     {
         var filter = AclMapping.FilterOf(request);
-        if (!context.May(AclOperation.Describe, Resource.Cluster))
+        if (!context.IsAllowed(AclOperation.Describe, Resource.Cluster))
         {
             return ValueTask.FromResult(new DescribeAclsResponse { ErrorCode = ErrorCode.ClusterAuthorizationFailed });
         }

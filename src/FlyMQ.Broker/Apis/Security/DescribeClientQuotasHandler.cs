@@ -17,10 +17,10 @@ internal sealed class DescribeClientQuotasHandler(IMetadataQuorum metadata) : IA
 {
     private const sbyte Exactly = 0, TheDefault = 1, Any = 2;
 
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.DescribeConfigs, AclResourceType.Cluster));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.DescribeConfigs, AclResourceType.Cluster));
 
     public ValueTask<DescribeClientQuotasResponse> HandleAsync(DescribeClientQuotasRequest request, RequestContext context) => ValueTask.FromResult(
-        !context.May(AclOperation.DescribeConfigs, Resource.Cluster) ? new DescribeClientQuotasResponse { ErrorCode = ErrorCode.ClusterAuthorizationFailed }
+        !context.IsAllowed(AclOperation.DescribeConfigs, Resource.Cluster) ? new DescribeClientQuotasResponse { ErrorCode = ErrorCode.ClusterAuthorizationFailed }
         : Refusal(request.Components) is var (error, message) ? new DescribeClientQuotasResponse { ErrorCode = error, ErrorMessage = message }
         : new DescribeClientQuotasResponse { Entries = Matching(request) });
 

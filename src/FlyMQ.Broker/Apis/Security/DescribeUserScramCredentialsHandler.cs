@@ -11,11 +11,11 @@ namespace FlyMQ.Broker.Apis.Security;
 /// <summary>Handles DescribeUserScramCredentials (KIP-554): lists the mechanisms and iteration counts of the named users, or of all users. It never returns a salt or a key.</summary>
 internal sealed class DescribeUserScramCredentialsHandler(IMetadataQuorum metadata) : IApiHandler<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>
 {
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Describe, AclResourceType.Cluster));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Describe, AclResourceType.Cluster));
 
     public ValueTask<DescribeUserScramCredentialsResponse> HandleAsync(DescribeUserScramCredentialsRequest request, RequestContext context)
     {
-        if (!context.May(AclOperation.Describe, Resource.Cluster))
+        if (!context.IsAllowed(AclOperation.Describe, Resource.Cluster))
         {
             // As in Kafka, the error is repeated for every user.
             return ValueTask.FromResult(new DescribeUserScramCredentialsResponse

@@ -7,7 +7,7 @@ namespace FlyMQ.Broker.Apis.Security;
 /// <summary>Handles ExpireDelegationToken (KIP-48) by refusing it. FlyMQ has no delegation tokens.</summary>
 internal sealed class ExpireDelegationTokenHandler : IApiHandler<ExpireDelegationTokenRequest, ExpireDelegationTokenResponse>
 {
-    public AccessNeeds Needs { get; } = AccessNeeds.Nothing(because: "The request is refused for every client.");
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Nothing(because: "The request is refused for every client.");
 
     public ValueTask<ExpireDelegationTokenResponse> HandleAsync(ExpireDelegationTokenRequest request, RequestContext context) =>
         ValueTask.FromResult(new ExpireDelegationTokenResponse

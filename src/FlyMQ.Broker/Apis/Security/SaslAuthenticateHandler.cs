@@ -8,7 +8,7 @@ namespace FlyMQ.Broker.Apis.Security;
 /// <summary>Handles SaslAuthenticate (KIP-152): runs one step of a login. The answer to the last step says how long the session lasts (KIP-368).</summary>
 internal sealed class SaslAuthenticateHandler : IApiHandler<SaslAuthenticateRequest, SaslAuthenticateResponse>
 {
-    public AccessNeeds Needs { get; } = AccessNeeds.Nothing(because: "A client authenticates.");
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Nothing(because: "A client authenticates.");
 
     public async ValueTask<SaslAuthenticateResponse> HandleAsync(SaslAuthenticateRequest request, RequestContext context)
     {

@@ -12,7 +12,7 @@ namespace FlyMQ.Broker.Apis.Security;
 /// </summary>
 internal sealed class SaslHandshakeHandler : IApiHandler<SaslHandshakeRequest, SaslHandshakeResponse>
 {
-    public AccessNeeds Needs { get; } = AccessNeeds.Nothing(because: "The client has not logged in yet.");
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Nothing(because: "The client has not logged in yet.");
 
     public ValueTask<SaslHandshakeResponse> HandleAsync(SaslHandshakeRequest request, RequestContext context)
     {

@@ -23,7 +23,7 @@ internal sealed class CreatePartitionsHandler(IMetadataQuorum metadata, AuditedC
 {
     private const short QuotaErrorSince = 3;
 
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Alter, AclResourceType.Topic));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Alter, AclResourceType.Topic));
 
     public async ValueTask<CreatePartitionsResponse> HandleAsync(CreatePartitionsRequest request, RequestContext context)
     {
@@ -36,9 +36,9 @@ internal sealed class CreatePartitionsHandler(IMetadataQuorum metadata, AuditedC
         {
             var (partitions, error, message) = twice.Contains(asked.Name)
                 ? (null, ErrorCode.InvalidRequest, "The topic is named twice in one request.")
-                : !context.May(AclOperation.Alter, Resource.Topic(asked.Name)) ? (null, ErrorCode.TopicAuthorizationFailed, null)
+                : !context.IsAllowed(AclOperation.Alter, Resource.Topic(asked.Name)) ? (null, ErrorCode.TopicAuthorizationFailed, null)
                 : Plan(image, asked, CreateTopicsHandler.MaxPartitions - added);
-            if (partitions is not null && !request.ValidateOnly && !context.Quotas.MayChange(context, partitions.Assignments.Length, context.Version >= QuotaErrorSince))
+            if (partitions is not null && !request.ValidateOnly && !context.Quotas.TryChargePartitions(context, partitions.Assignments.Length, context.Version >= QuotaErrorSince))
             {
                 (partitions, error, message) = (null, ErrorCode.ThrottlingQuotaExceeded, ClientQuotas.Exceeded);
             }

@@ -27,11 +27,12 @@ internal sealed class CreateTopicsHandler(
 
     private const short QuotaErrorSince = 6;
 
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Create, AclResourceType.Cluster), (AclOperation.Create, AclResourceType.Topic), (AclOperation.DescribeConfigs, AclResourceType.Topic));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of(
+        (AclOperation.Create, AclResourceType.Cluster), (AclOperation.Create, AclResourceType.Topic), (AclOperation.DescribeConfigs, AclResourceType.Topic));
 
     public async ValueTask<CreateTopicsResponse> HandleAsync(CreateTopicsRequest request, RequestContext context)
     {
-        // Kafka's controller has the same limit. Without it, one large number in a request could use up all memory.
+        // A huge partition count could use up all memory, so a request has a limit. Kafka has the same one.
         var requested = request.Topics.Sum(t => Math.Max(t.NumPartitions == -1 ? defaults.NumPartitions : (long)t.NumPartitions, t.Assignments.Count));
         if (requested > MaxPartitions)
         {
@@ -49,10 +50,10 @@ internal sealed class CreateTopicsHandler(
         var duplicates = request.Topics.GroupBy(t => t.Name, StringComparer.Ordinal).Where(g => g.Count() > 1).Select(g => g.Key).ToHashSet(StringComparer.Ordinal);
         var results = new Dictionary<string, CreatableTopicResult>(StringComparer.Ordinal);
         var wanted = new List<NewTopic>();
-        // All topics without settings share this list of defaults. The list takes kilobytes, and a request may create 10,000 topics.
+        // The answer lists each topic's configuration, which takes kilobytes. To save memory, topics with the default configuration share one list.
         List<CreateTopicsResponse.CreatableTopicConfigs>? defaultConfigs = null;
         List<CreateTopicsResponse.CreatableTopicConfigs> ConfigsOf(NewTopic topic) => topic.Configs.IsEmpty ? defaultConfigs ??= Describe(image, topic) : Describe(image, topic);
-        var mayCreateAll = context.MayList(AclOperation.Create, Resource.Cluster);
+        var mayCreateAll = context.IsAllowedWithoutAudit(AclOperation.Create, Resource.Cluster);
         foreach (var topic in request.Topics)
         {
             if (duplicates.Contains(topic.Name))
@@ -61,28 +62,28 @@ internal sealed class CreateTopicsHandler(
                 continue;
             }
 
-            if (!mayCreateAll && !context.May(AclOperation.Create, Resource.Topic(topic.Name)))
+            if (!mayCreateAll && !context.IsAllowed(AclOperation.Create, Resource.Topic(topic.Name)))
             {
                 results[topic.Name] = Refused(topic.Name, ErrorCode.TopicAuthorizationFailed, "Authorization failed.");
                 continue;
             }
 
             var (planned, refusal) = Plan(image, topic);
-            if (planned is not null && !request.validateOnly && !context.Quotas.MayChange(context, planned.Assignments.Length, context.Version >= QuotaErrorSince))
+            if (planned is not null && !request.ValidateOnly && !context.Quotas.TryChargePartitions(context, planned.Assignments.Length, knowsError: context.Version >= QuotaErrorSince))
             {
                 (planned, refusal) = (null, Refused(topic.Name, ErrorCode.ThrottlingQuotaExceeded, ClientQuotas.Exceeded));
             }
 
-            results[topic.Name] = refusal ?? Accepted(planned!, context.MayList(AclOperation.DescribeConfigs, Resource.Topic(topic.Name)) ? ConfigsOf(planned!) : null);
+            results[topic.Name] = refusal ?? Accepted(planned!, context.IsAllowedWithoutAudit(AclOperation.DescribeConfigs, Resource.Topic(topic.Name)) ? ConfigsOf(planned!) : null);
             if (planned is not null)
             {
                 wanted.Add(planned);
             }
         }
 
-        if (wanted.Count > 0 && !request.validateOnly)
+        if (wanted.Count > 0 && !request.ValidateOnly)
         {
-            using var deadline = new RequestDeadline(context, request.timeoutMs);
+            using var deadline = new RequestDeadline(context, request.TimeoutMs);
             await CreateAsync(wanted, results, context.Origin, deadline).ConfigureAwait(false);
         }
 

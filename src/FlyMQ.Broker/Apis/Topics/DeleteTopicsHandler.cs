@@ -19,7 +19,7 @@ internal sealed class DeleteTopicsHandler(IMetadataQuorum metadata, AuditedChang
 {
     private const short TopicIdsSince = 6, QuotaErrorSince = 5, DisabledSince = 3;
 
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.Delete, AclResourceType.Cluster), (AclOperation.Delete, AclResourceType.Topic), (AclOperation.Describe, AclResourceType.Topic));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Delete, AclResourceType.Cluster), (AclOperation.Delete, AclResourceType.Topic), (AclOperation.Describe, AclResourceType.Topic));
 
     public async ValueTask<DeleteTopicsResponse> HandleAsync(DeleteTopicsRequest request, RequestContext context)
     {
@@ -33,7 +33,7 @@ internal sealed class DeleteTopicsHandler(IMetadataQuorum metadata, AuditedChang
         // A topic that is named twice is not deleted. The request is probably a mistake, and a deletion cannot be undone.
         var twice = asked.CountBy(a => a, AskedTopicComparer.Instance).Where(a => a.Value > 1).Select(a => a.Key).ToHashSet(AskedTopicComparer.Instance);
         var bothWays = found.Where(f => f.Topic is not null).CountBy(f => f.Topic!.Id).Where(t => t.Value > 1).Select(t => t.Key).ToHashSet();
-        var mayDeleteAll = context.MayList(AclOperation.Delete, Resource.Cluster);
+        var mayDeleteAll = context.IsAllowedWithoutAudit(AclOperation.Delete, Resource.Cluster);
         foreach (var (name, id, topic) in found)
         {
             if (!mayDeleteAll && defaults.AllowDelete && Denied(context, name, topic) is { } denied)
@@ -45,7 +45,7 @@ internal sealed class DeleteTopicsHandler(IMetadataQuorum metadata, AuditedChang
             var repeated = twice.Contains((name, id)) || (topic is not null && bothWays.Contains(topic.Id));
             var result = new DeletableTopicResult { Name = name ?? topic?.Name, TopicId = topic?.Id ?? id, ErrorCode = Problem(name, id, topic, repeated, context.Version) };
             response.Responses.Add(result);
-            if (result.ErrorCode == ErrorCode.None && !context.Quotas.MayChange(context, topic!.Partitions.Length, context.Version >= QuotaErrorSince))
+            if (result.ErrorCode == ErrorCode.None && !context.Quotas.TryChargePartitions(context, topic!.Partitions.Length, context.Version >= QuotaErrorSince))
             {
                 (result.ErrorCode, result.ErrorMessage) = (ErrorCode.ThrottlingQuotaExceeded, ClientQuotas.Exceeded);
             }
@@ -80,12 +80,12 @@ internal sealed class DeleteTopicsHandler(IMetadataQuorum metadata, AuditedChang
     // A refusal must not reveal a topic's name or id to a client that may not describe the topic. Such a client gets back only what it has sent.
     private static DeletableTopicResult? Denied(RequestContext context, string? name, TopicImage? topic)
     {
-        if ((name ?? topic?.Name) is not { } asked || context.May(AclOperation.Delete, Resource.Topic(asked)))
+        if ((name ?? topic?.Name) is not { } asked || context.IsAllowed(AclOperation.Delete, Resource.Topic(asked)))
         {
             return null;
         }
 
-        var isKnown = context.MayList(AclOperation.Describe, Resource.Topic(asked));
+        var isKnown = context.IsAllowedWithoutAudit(AclOperation.Describe, Resource.Topic(asked));
         return isKnown && topic is null ? null : new DeletableTopicResult
         {
             Name = name ?? (isKnown ? asked : null), TopicId = name is null ? topic!.Id : Guid.Empty, ErrorCode = ErrorCode.TopicAuthorizationFailed,

@@ -15,16 +15,16 @@ internal sealed class InitProducerIdHandler(ProducerIds ids) : IApiHandler<InitP
 {
     private const short NoProducer = -1;
 
-    public AccessNeeds Needs { get; } = AccessNeeds.Of((AclOperation.IdempotentWrite, AclResourceType.Cluster), (AclOperation.Write, AclResourceType.Topic), (AclOperation.Write, AclResourceType.TransactionalId));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.IdempotentWrite, AclResourceType.Cluster), (AclOperation.Write, AclResourceType.Topic), (AclOperation.Write, AclResourceType.TransactionalId));
 
     public async ValueTask<InitProducerIdResponse> HandleAsync(InitProducerIdRequest request, RequestContext context)
     {
-        if (request.TransactionalId is null && !context.MayList(AclOperation.IdempotentWrite, Resource.Cluster) && !context.MayAny(AclOperation.Write, AclResourceType.Topic))
+        if (request.TransactionalId is null && !context.IsAllowedWithoutAudit(AclOperation.IdempotentWrite, Resource.Cluster) && !context.IsAllowedOnAny(AclOperation.Write, AclResourceType.Topic))
         {
             return Refused(ErrorCode.ClusterAuthorizationFailed);
         }
 
-        if (request.TransactionalId is { } id && !context.May(AclOperation.Write, Resource.TransactionalId(id)))
+        if (request.TransactionalId is { } id && !context.IsAllowed(AclOperation.Write, Resource.TransactionalId(id)))
         {
             return Refused(ErrorCode.TransactionalIdAuthorizationFailed);
         }

@@ -4,7 +4,7 @@ namespace FlyMQ.Protocol.Messages.Cluster;
 [ApiRequest(ApiKey.UpdateFeatures, 0, 2, FlexibleSince = 0)]
 public sealed partial class UpdateFeaturesRequest
 {
-    public int timeoutMs { get; set; } = 60000;
+    public int TimeoutMs { get; set; } = 60000;
 
     public List<FeatureUpdateKey> FeatureUpdates { get; set; } = [];
 

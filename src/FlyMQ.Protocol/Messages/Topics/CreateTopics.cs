@@ -6,10 +6,10 @@ public sealed partial class CreateTopicsRequest
 {
     public List<CreatableTopic> Topics { get; set; } = [];
 
-    public int timeoutMs { get; set; } = 60000;
+    public int TimeoutMs { get; set; } = 60000;
 
     [Since(1)]
-    public bool validateOnly { get; set; }
+    public bool ValidateOnly { get; set; }
 
     public sealed partial class CreatableTopic
     {

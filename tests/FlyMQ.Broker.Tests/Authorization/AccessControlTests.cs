@@ -13,15 +13,15 @@ using FlyMQ.Tests;
 
 namespace FlyMQ.Broker.Tests.Authorization;
 
-public sealed class DoorTests : IAuditTrail
+public sealed class AccessControlTests : IAuditTrail
 {
     private static readonly Resource Orders = Resource.Topic("orders");
     private readonly InMemoryMetadataQuorum _quorum = new();
     private readonly List<string> _recorded = [];
     private readonly ClientInfo _client = new(1, "clients", new IPEndPoint(IPAddress.Parse("::ffff:10.0.0.1"), 4242));
-    private readonly Door _door;
+    private readonly AccessControl _accessControl;
 
-    public DoorTests() => _door = new Door(new Authorizer(new AuthorizerOptions([Principal.User("admin")]), () => _quorum.Image), this);
+    public AccessControlTests() => _accessControl = new AccessControl(new Authorizer(new AuthorizerOptions([Principal.User("admin")]), () => _quorum.Image), this);
 
     string? IAuditTrail.Refusal => null;
 
@@ -72,7 +72,7 @@ public sealed class DoorTests : IAuditTrail
         {
             Ask(AclOperation.Write, Orders);
             Ask(AclOperation.Read, Orders);
-            _door.Ask(Request(), AclOperation.Describe, Resource.Topic("others"), isListed: true);
+            _accessControl.Ask(Request(), AclOperation.Describe, Resource.Topic("others"), isListed: true);
         }
 
         Assert.Equal(["access.granted ANONYMOUS 10.0.0.1 Write Topic:orders Success", .. Enumerable.Repeat("access.denied ANONYMOUS 10.0.0.1 Read Topic:orders Denied", 3)], _recorded.OrderDescending());
@@ -89,7 +89,7 @@ public sealed class DoorTests : IAuditTrail
         var request = Request();
         for (var i = 0; i < 1000; i++)
         {
-            Assert.False(request.May(AclOperation.Delete, Resource.Topic($"t{i}")));
+            Assert.False(request.IsAllowed(AclOperation.Delete, Resource.Topic($"t{i}")));
         }
 
         Assert.Equal(1000, _recorded.Count);
@@ -108,11 +108,11 @@ public sealed class DoorTests : IAuditTrail
             memory.Add(others);
             _recorded.Clear();
             var client = new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Parse("10.0.0.1"), 4242)) { Access = new KnownAccess(memory) };
-            var request = new RequestContext(client, 1, "client", CancellationToken.None) { Door = _door };
+            var request = new RequestContext(client, 1, "client", CancellationToken.None) { AccessControl = _accessControl };
             for (var i = 0; i < 3; i++)
             {
-                Assert.True(request.May(AclOperation.Write, Orders));
-                Assert.False(request.May(AclOperation.Write, Resource.Topic("bills")));
+                Assert.True(request.IsAllowed(AclOperation.Write, Orders));
+                Assert.False(request.IsAllowed(AclOperation.Write, Resource.Topic("bills")));
             }
 
             Assert.EndsWith(others == 0 ? "Write Topic:orders Success" : "Write Topic:<other> Success", Assert.Single(_recorded, r => r.StartsWith("access.granted", StringComparison.Ordinal)), StringComparison.Ordinal);
@@ -132,7 +132,7 @@ public sealed class DoorTests : IAuditTrail
         {
             for (var i = 0; i < 1000; i++)
             {
-                granted += _door.Ask(request, AclOperation.Write, Orders, isListed: false) ? 1 : 0;
+                granted += _accessControl.Ask(request, AclOperation.Write, Orders, isListed: false) ? 1 : 0;
             }
         }
 
@@ -158,9 +158,9 @@ public sealed class DoorTests : IAuditTrail
     [Fact]
     public void A_handler_cannot_ask_for_a_right_that_it_does_not_declare()
     {
-        var request = Request() with { Needs = AccessNeeds.Of((AclOperation.Read, AclResourceType.Group)) };
-        Assert.False(request.May(AclOperation.Read, Resource.Group("g")));
-        Assert.Throws<InvalidOperationException>(() => request.May(AclOperation.Delete, Resource.Group("g")).IsGranted);
+        var request = Request() with { RequiredAccess = RequiredAccess.Of((AclOperation.Read, AclResourceType.Group)) };
+        Assert.False(request.IsAllowed(AclOperation.Read, Resource.Group("g")));
+        Assert.Throws<InvalidOperationException>(() => request.IsAllowed(AclOperation.Delete, Resource.Group("g")).IsGranted);
     }
 
     void IAuditTrail.Record(AuditEvent happened) => _recorded.Add($"{happened.Type} {happened.Origin.User} {happened.Origin.ClientIp} {happened.Action} {happened.Resource} {happened.Result}");
@@ -171,7 +171,7 @@ public sealed class DoorTests : IAuditTrail
 
     private static AclRule Rule(AclOperation operation) => GuardedBroker.Allow(IPAddress.Parse("10.0.0.1"), operation, AclResourceType.Topic, "orders");
 
-    private RequestContext Request() => new(_client, 9, "client", CancellationToken.None) { Door = _door };
+    private RequestContext Request() => new(_client, 9, "client", CancellationToken.None) { AccessControl = _accessControl };
 
-    private bool Ask(AclOperation operation, Resource resource) => Request().May(operation, resource);
+    private bool Ask(AclOperation operation, Resource resource) => Request().IsAllowed(operation, resource);
 }

@@ -11,10 +11,10 @@ namespace FlyMQ.Broker.Authorization;
 /// </summary>
 /// <param name="authorizer">Null when everybody may do everything.</param>
 /// <param name="audit">Told who did what.</param>
-internal sealed class Door(Authorizer? authorizer, IAuditTrail audit)
+internal sealed class AccessControl(Authorizer? authorizer, IAuditTrail audit)
 {
-    /// <summary>Everybody may pass, and nobody writes it down.</summary>
-    public static readonly Door Open = new(authorizer: null, NoAuditTrail.Instance);
+    /// <summary>Allows everything, and audits nothing.</summary>
+    public static readonly AccessControl AllowAll = new(authorizer: null, NoAuditTrail.Instance);
 
     /// <summary>The refusals of one request that the audit trail has by name.</summary>
     private const int MaxNamedRefusals = 100;
