@@ -60,7 +60,10 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     private int _refused;
     private int _recordErrors;
 
-    /// <summary>About the memory of the reasons that the answer gives for refused batches and records.</summary>
+    /// <summary>True if the request names so many partitions that its answer is large. Only such a produce has to take a turn.</summary>
+    public bool HasLargeAnswer => context.Turn is not null;
+
+    /// <summary>The estimated memory of the answer's error messages.</summary>
     public long ErrorMessageBytes { get; private set; }
 
     /// <summary>Set when the client's later requests have to be dropped (<see cref="AppendOutcome.IsUnremembered"/>). The client sends them again, in their order.</summary>

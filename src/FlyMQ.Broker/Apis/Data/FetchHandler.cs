@@ -10,8 +10,9 @@ using FlyMQ.Protocol.Messages.Data;
 namespace FlyMQ.Broker.Apis.Data;
 
 /// <summary>
-/// Handles Fetch: returns records of the requested partitions. The handler waits until there are <c>min_bytes</c> of them, but no longer than <c>max_wait_ms</c>.
-/// The first batch is sent even if it exceeds the size limits (KIP-74). Supports sessions (KIP-227), leader epochs (KIP-320, KIP-595) and topic ids (KIP-516).
+/// Handles Fetch: returns records of the requested partitions. The handler waits until <c>min_bytes</c> are available or <c>max_wait_ms</c> have passed.
+/// The first batch is sent even if it exceeds the size limits (KIP-74). <see cref="FetchRound"/> checks the client's rights and does the reads.
+/// Supports sessions (KIP-227), leader epochs (KIP-320, KIP-595) and topic ids (KIP-516).
 /// </summary>
 internal sealed class FetchHandler(FetchServices services, FetchSessions sessions, RequestTracing? tracing)
     : IApiHandler<FetchRequest, FetchResponse>
@@ -19,14 +20,15 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
     private const short TopicIdsSince = 13;
     private const int BusyDiskThrottleMs = 500, LongestThrottleMs = 1000;
 
-    private readonly Turns _largeSessions = new();
+    private readonly Turns _largeSessionTurns = new();
 
+    // Consumers need Read. A fetch that comes from a replica needs ClusterAction.
     public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Read, AclResourceType.Topic), (AclOperation.ClusterAction, AclResourceType.Cluster));
 
     public ValueTask<FetchResponse> HandleAsync(FetchRequest request, RequestContext context)
     {
         var fetch = sessions.Enter(request, context.Version >= TopicIdsSince);
-        // The request stays in memory until it is answered, which may take days. So clear its large fields.
+        // The request stays in memory while the fetch waits. So clear its large fields, which are no longer needed.
         (request.Topics, request.ForgottenTopicsData, request.RackId, request.ClusterId) = ([], [], "", null);
         if (fetch.Error != ErrorCode.None)
         {
@@ -36,20 +38,9 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
         return fetch.IsLargeSession ? FetchLargeSessionAsync(request, fetch, context) : FetchAsync(request, fetch, context);
     }
 
-    // Checking thousands of partitions takes much CPU time. So such fetches take turns, which leaves threads for other clients.
-    private async ValueTask<FetchResponse> FetchLargeSessionAsync(FetchRequest request, FetchContext fetch, RequestContext context)
-    {
-        ValueTask<FetchResponse> fetching;
-        using (await _largeSessions.TakeAsync(fetch.Session!.Weight, context.Client.Network, context.Aborted).ConfigureAwait(false))
-        {
-            // Move to the thread pool. The current thread may be serving the sockets of all clients.
-            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-            // The fetch is awaited outside the using block, so that it does not hold the turn while it waits for records.
-            fetching = FetchAsync(request, fetch.WithAllPartitions(), context);
-        }
-
-        return await fetching.ConfigureAwait(false);
-    }
+    // A session with thousands of partitions costs much CPU time. Its fetches queue for a turn, so that they cannot occupy all threads.
+    private ValueTask<FetchResponse> FetchLargeSessionAsync(FetchRequest request, FetchContext fetch, RequestContext context) =>
+        _largeSessionTurns.RunAsync(fetch.Session!.Weight, context.Client.Network, () => FetchAsync(request, fetch.WithAllPartitions(), context), context.Aborted);
 
     private async ValueTask<FetchResponse> FetchAsync(FetchRequest request, FetchContext fetch, RequestContext context)
     {
@@ -63,8 +54,13 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
                 return sessions.AnswerWithoutRecords(fetch);
             }
 
-            // Wait for min_bytes. The broker refuses the wait if too many fetches are waiting already.
-            var waitWasRefused = round.ShouldWait && !await round.TryWaitAsync().ConfigureAwait(false);
+            var waitWasRefused = false;
+            if (round.ShouldWait)
+            {
+                // Wait for min_bytes. The broker refuses the wait if too many fetches are waiting already.
+                waitWasRefused = !await round.TryWaitAsync().ConfigureAwait(false);
+            }
+
             if (!round.IsReplica && !context.Quotas.TryChargeFetch(context, round.Bytes))
             {
                 // The client is over its quota.

@@ -10,7 +10,7 @@ namespace FlyMQ.Broker.Apis.Data;
 
 /// <summary>
 /// Handles Produce: appends one batch to each partition, and answers when the batches are as durable as <c>acks</c> requires.
-/// Supports zstd (KIP-110), topic ids (KIP-516) and errors for single records (KIP-467).
+/// <see cref="ProduceRound"/> checks the client's rights and does the appends. Supports zstd (KIP-110), topic ids (KIP-516) and errors for single records (KIP-467).
 /// </summary>
 internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHandler<ProduceRequest, ProduceResponse>
 {
@@ -29,11 +29,11 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
             return WithoutAnswer(round, context);
         }
 
-        // The answer may have to wait for the flush. It is returned as a pending task, so that the connection can start its next produce meanwhile.
+        // The answer may still be waiting for the flush when this method returns. Meanwhile the connection can start its next produce.
         var answer = round.AnswerAsync();
-        if (context.Turn is not null)
+        if (round.HasLargeAnswer)
         {
-            // This answer is large, which is why the produce needed a turn. Awaiting it here keeps a connection from piling up large answers.
+            // Many large answers would take too much memory, so finish this produce before the next one starts.
             answer = ValueTask.FromResult(await answer.ConfigureAwait(false));
         }
 
@@ -55,12 +55,12 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
     // With acks=0 the client gets no answer. As in Kafka, an error closes the connection instead.
     private static StartedRequest WithoutAnswer(ProduceRound round, RequestContext context)
     {
-        if (round.FirstError() is not { } error)
+        if (round.FirstError() is { } error)
         {
-            return new StartedRequest(ValueTask.FromResult<IResponseMessage?>(null));
+            context.EndTrace();
+            throw new CloseConnectionException($"A produce with acks=0 failed with {error}. The connection is closed so that the client notices.");
         }
 
-        context.EndTrace();
-        throw new CloseConnectionException($"A produce with acks=0 failed with {error}. The connection is closed so that the client notices.");
+        return new StartedRequest(ValueTask.FromResult<IResponseMessage?>(null));
     }
 }

@@ -9,7 +9,7 @@ using FlyMQ.Protocol.Messages.Groups;
 namespace FlyMQ.Broker.Apis.Groups;
 
 /// <summary>
-/// Handles JoinGroup, and answers when all members of the group have joined. Since version 4 a new member first gets an id, and has to join again with it (KIP-394).
+/// Handles JoinGroup, and answers when all members of the group have joined. From version 4 on, a new member first gets an id and then joins again with that id (KIP-394).
 /// A static member can restart without causing a rebalance (KIP-345).
 /// </summary>
 internal sealed class JoinGroupHandler(GroupCoordinator groups) : IApiHandler<JoinGroupRequest, JoinGroupResponse>
@@ -32,27 +32,24 @@ internal sealed class JoinGroupHandler(GroupCoordinator groups) : IApiHandler<Jo
             return Refused(ErrorCode.InvalidGroupId);
         }
 
-        return await context.WaitAsync(RequestStage.Purgatory, JoinAsync(TakeJoin(request, context), Refused, context)).ConfigureAwait(false);
-    }
-
-    private static JoinRequest TakeJoin(JoinGroupRequest request, RequestContext context)
-    {
-        var join = new JoinRequest(
-            request.GroupId,
-            request.MemberId,
-            request.GroupInstanceId,
-            context.ClientId ?? "",
-            context.Client.Host,
-            request.SessionTimeoutMs,
-            request.RebalanceTimeoutMs,
-            request.ProtocolType,
-            [.. request.Protocols.Select(p => (p.Name, p.Metadata))],
-            RequiresKnownMemberId: context.Version >= KnownMemberIdSince,
-            KnowsSkipAssignment: context.Version >= SkipAssignmentSince);
+        var joining = JoinAsync(ToJoin(request, context), Refused, context);
         // The request stays in memory until it is answered, which may take minutes. So clear its large fields.
         (request.Protocols, request.Reason) = ([], null);
-        return join;
+        return await context.WaitAsync(RequestStage.Purgatory, joining).ConfigureAwait(false);
     }
+
+    private static JoinRequest ToJoin(JoinGroupRequest request, RequestContext context) => new(
+        request.GroupId,
+        request.MemberId,
+        request.GroupInstanceId,
+        context.ClientId ?? "",
+        context.Client.Host,
+        request.SessionTimeoutMs,
+        request.RebalanceTimeoutMs,
+        request.ProtocolType,
+        [.. request.Protocols.Select(p => (p.Name, p.Metadata))],
+        RequiresKnownMemberId: context.Version >= KnownMemberIdSince,
+        KnowsSkipAssignment: context.Version >= SkipAssignmentSince);
 
     private ValueTask<JoinGroupResponse> JoinAsync(JoinRequest join, Func<ErrorCode, JoinGroupResponse> refused, RequestContext context) =>
         groups.AskAsync(join.GroupId, (shard, effects, now, reply) => shard.Join(join, reply, effects, now), refused, context, member: join.InstanceId ?? join.MemberId);
