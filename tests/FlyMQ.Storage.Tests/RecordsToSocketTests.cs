@@ -143,6 +143,31 @@ public sealed class RecordsToSocketTests : IDisposable
         }
     }
 
+    [Fact]
+    public async Task Records_behind_a_truncation_are_copied_until_the_next_checkpoint()
+    {
+        await using var store = Open();
+        var log = await store.CreateAsync(Orders, "orders", LogConfig.Default);
+        Settle(store, log, valueBytes: 5000);
+        var cut = (int)log.SizeInBytes;
+        Settle(store, log, valueBytes: 10_000);
+        store.CheckpointOnce();
+        await log.TruncateAsync(new Offset(1));
+        Settle(store, log, valueBytes: 15_000);
+
+        var (server, client) = Connected();
+        using (server)
+        using (client)
+        using (var records = log.Read(Offset.Zero, log.EndOffset, int.MaxValue, atLeastOneBatch: true).Records!)
+        {
+            int[] positions = [cut - 10, cut];
+            Assert.Equal([10, 0], positions.Select(position => records.SendTo(server.SafeHandle, position, 100)));
+
+            store.CheckpointOnce();
+            Assert.Equal([100, 100], positions.Select(position => records.SendTo(server.SafeHandle, position, 100)));
+        }
+    }
+
     private static void Settle(LogStore store, IPartitionLog log, int valueBytes)
     {
         log.Append(TestBatches.Batch(1, valueBytes: valueBytes, fill: (byte)'A'), new LeaderEpoch(3));

@@ -109,6 +109,10 @@ public sealed class OptionsLoaderTests
     }
 
     [Fact]
+    public void A_retention_time_below_minus_one_is_refused() => Assert.Equal(
+        "topics.retention_ms = \"-2\" (flymq.json:1:15): not accepted; accepted: -1 or [1,...]", Assert.Single(Load("""{ "topics": { "retention_ms": -2 } }""", []).Problems).ToString());
+
+    [Fact]
     public void A_wrong_value_is_a_problem_even_where_a_stronger_source_overrules_it()
     {
         Assert.StartsWith("node.id = \"-1\" (flymq.json:", Problem("""{ "node": { "id": -1 } }""", ("node.id", "1")), StringComparison.Ordinal);
