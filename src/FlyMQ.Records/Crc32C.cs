@@ -13,7 +13,7 @@ public static class Crc32C
 {
     private const int LaneBytes = 1024, ByteValues = 256;
 
-    /// <summary>What each value of each byte of a sum becomes after a lane of zeros.</summary>
+    /// <summary>The table that carries a sum over one lane of zeros. It has an entry for each value of each byte of the sum.</summary>
     private static readonly uint[] AfterLane = TableOfLane();
 
     public static uint Compute(ReadOnlySpan<byte> data) => ~Append(uint.MaxValue, data);

@@ -27,8 +27,8 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
 
     public ValueTask<FetchResponse> HandleAsync(FetchRequest request, RequestContext context)
     {
-        var fetch = sessions.Enter(request, context.Version >= TopicIdsSince);
-        // The request stays in memory while the fetch waits. So clear its large fields, which are no longer needed.
+        var fetch = sessions.Enter(request, usesTopicIds: context.Version >= TopicIdsSince);
+        // The request stays in memory until it is answered. So clear the fields that can be large and are no longer needed.
         (request.Topics, request.ForgottenTopicsData, request.RackId, request.ClusterId) = ([], [], "", null);
         if (fetch.Error != ErrorCode.None)
         {
@@ -49,7 +49,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
         {
             if (!await round.TryReadAsync().ConfigureAwait(false))
             {
-                // The disk has too many queued reads, so the client gets an empty answer and a pause.
+                // The disk has too many queued reads. Throttle the client, and send an empty answer.
                 context.ThrottleMs = Math.Max(context.ThrottleMs, BusyDiskThrottleMs);
                 return sessions.AnswerWithoutRecords(fetch);
             }
@@ -70,7 +70,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
 
             if (waitWasRefused)
             {
-                // Throttle the client, or it would ask again at once.
+                // The answer comes before max_wait_ms is over. Without a throttle, the client would ask again at once.
                 context.ThrottleMs = Math.Max(context.ThrottleMs, Math.Min(request.MaxWaitMs, LongestThrottleMs));
             }
 

@@ -16,7 +16,6 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
 {
     public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Write, AclResourceType.Topic));
 
-    // The connection uses this estimate to limit the memory of unsent answers.
     public long EstimateAnswerBytes(ref WireReader body, short version, long max) => ProduceAnswerSize.Estimate(ref body, version, max);
 
     public async ValueTask<StartedRequest> StartAsync(ProduceRequest request, RequestContext context)
@@ -29,7 +28,7 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
             return WithoutAnswer(round, context);
         }
 
-        // The answer may still be waiting for the flush when this method returns. Meanwhile the connection can start its next produce.
+        // This task is usually not awaited here. So the connection can start its next produce while this one waits for the flush.
         var answer = round.AnswerAsync();
         if (round.HasLargeAnswer)
         {
