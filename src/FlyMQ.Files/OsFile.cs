@@ -29,7 +29,18 @@ internal sealed class OsFile(string path, SafeFileHandle handle) : IFile
         return total;
     }
 
-    public int SendTo(SafeHandle socket, long position, int count) => (int)Math.Max(0, LibC.SendFile(socket, handle, ref position, count));
+    public int SendTo(SafeHandle socket, long position, int count)
+    {
+        try
+        {
+            return (int)Math.Max(0, LibC.SendFile(socket, handle, ref position, count));
+        }
+        catch (ObjectDisposedException) when (socket.IsClosed)
+        {
+            // As after any other error, the caller sends a copy, and learns from that send that its client has gone.
+            return 0;
+        }
+    }
 
     public void Write(ReadOnlySpan<byte> source, long position)
     {

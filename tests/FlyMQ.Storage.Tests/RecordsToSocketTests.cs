@@ -168,6 +168,26 @@ public sealed class RecordsToSocketTests : IDisposable
         }
     }
 
+    // The transport closes a socket as soon as its client has gone, also in the middle of an answer.
+    [Fact]
+    public async Task A_closed_socket_takes_nothing()
+    {
+        await using var store = Open();
+        var log = await store.CreateAsync(Orders, "orders", LogConfig.Default);
+        Settle(store, log, valueBytes: 5000);
+        store.CheckpointOnce();
+        using var records = log.Read(Offset.Zero, log.EndOffset, int.MaxValue, atLeastOneBatch: true).Records!;
+        var (server, client) = Connected();
+        var socket = server.SafeHandle;
+        using (server)
+        using (client)
+        {
+            Assert.Equal(100, records.SendTo(socket, 0, 100));
+        }
+
+        Assert.Equal(0, records.SendTo(socket, 100, 100));
+    }
+
     private static void Settle(LogStore store, IPartitionLog log, int valueBytes)
     {
         log.Append(TestBatches.Batch(1, valueBytes: valueBytes, fill: (byte)'A'), new LeaderEpoch(3));
