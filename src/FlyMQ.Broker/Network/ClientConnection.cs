@@ -147,7 +147,7 @@ internal sealed class ClientConnection
     /// <summary>The client has gone, and the transport does not notice while requests wait to be read. Ends the wait for the answer to the one that is being handled.</summary>
     public void ClientHasGone() => _ = _ending.CancelAsync();
 
-    /// <summary>The client has gone long ago, and others need its place or its memory. Drops the requests that it has left.</summary>
+    /// <summary>The connection is closed, and others need its place or its memory. Drops the requests that it has left.</summary>
     public void GiveUp()
     {
         if (!_givenUp.IsCancellationRequested)

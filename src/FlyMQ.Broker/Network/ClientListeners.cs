@@ -249,6 +249,7 @@ internal sealed class ClientListeners : IAsyncDisposable
                 return;
             }
 
+            context.Features.Set(admission);
             await _open.Task.ConfigureAwait(false);
             await next(context).ConfigureAwait(false);
         }
@@ -279,7 +280,7 @@ internal sealed class ClientListeners : IAsyncDisposable
         var areTooMany = all > limits.EffectiveMaxConnections;
         if (!areTooMany && !_memory.IsFull)
         {
-            return _shares.Admit(context);
+            return _shares.Admit(context, isProvisional: ConnectionShares.IsNearlyFull(all, limits.EffectiveMaxConnections) || ConnectionShares.IsNearlyFull(_memory.Used, _memory.Limit));
         }
 
         // One client is turned away in either case: the new one, or the one that it displaces.
@@ -293,8 +294,8 @@ internal sealed class ClientListeners : IAsyncDisposable
             return null;
         }
 
-        _events.Displaced(RemoteOf(displaced), remote, reason);
-        displaced.Abort(new ConnectionAbortedException("A client of another address needs the room."));
+        _events.Displaced(displaced.Remote, remote, reason);
+        displaced.Close();
         return admission;
     }
 
@@ -324,6 +325,8 @@ internal sealed class ClientListeners : IAsyncDisposable
             }
 
             var connection = new ClientConnection(context, client, _limits(), _services);
+            // Produces with acks=0 go on after their connection is closed. Those of a displaced one must not, because its room is given away.
+            using var displaced = context.Features.Get<ConnectionShares.Admission>()!.Closed.UnsafeRegister(static state => ((ClientConnection)state!).GiveUp(), connection);
             _connections[client.ConnectionId] = (connection, running.Task);
             if (_draining)
             {

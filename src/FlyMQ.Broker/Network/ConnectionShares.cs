@@ -5,19 +5,19 @@ using Microsoft.AspNetCore.Connections;
 namespace FlyMQ.Broker.Network;
 
 /// <summary>
-/// The admitted connections of each address (for IPv6, each /64). One address may fill the broker, because it may be a proxy for all clients. But it cannot lock others out: when the
-/// broker is full, an address with few connections displaces the newest connection of an address with many. Safe to call from any thread.
+/// Shares the last sixteenth of the room for connections among addresses (for IPv6, /64 networks). A connection that is admitted into that room is provisional. When the broker is full, a client of
+/// a much smaller address can displace it. So one address may fill the broker, but cannot lock others out. Safe to call from any thread.
 /// </summary>
 internal sealed class ConnectionShares
 {
-    // "Many" is more than an eighth of all connections, and "few" is at most a sixteenth. The gap keeps two addresses from displacing each other for ever.
-    private const int ManyDivisor = 8, FewDivisor = 16;
+    private const int SharedDivisor = 16;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<IPAddress, LinkedList<Admission>> _byNetwork = [];
+    private readonly Dictionary<IPAddress, int> _counts = [];
+    private readonly Dictionary<IPAddress, LinkedList<Admission>> _provisional = [];
     private int _admitted;
 
-    // Displaced connections that have not ended yet. They keep their memory while they carry out their last requests.
+    // Displaced connections that have not ended yet. They still take memory, so their number is limited.
     private int _leaving;
 
     /// <summary>True if a client from a new address would be admitted to a full broker.</summary>
@@ -32,65 +32,75 @@ internal sealed class ConnectionShares
         }
     }
 
+    /// <summary>Whether the use of a limited resource reaches into its last sixteenth.</summary>
+    public static bool IsNearlyFull(long used, long limit) => used > limit - (limit / SharedDivisor);
+
     /// <summary>Adds a connection for which the broker has room. Dispose the result when the connection has ended.</summary>
-    public Admission Admit(ConnectionContext connection)
+    public Admission Admit(ConnectionContext connection, bool isProvisional)
     {
         var admission = new Admission(this, connection);
         lock (_lock)
         {
-            Add(admission);
+            Add(admission, isProvisional);
         }
 
         return admission;
     }
 
-    /// <summary>Adds a connection to a full broker, in place of another one. The caller closes the displaced connection.</summary>
-    /// <returns>Null if the newcomer's address has its share already, or no address has many connections.</returns>
-    public (Admission Admission, ConnectionContext Displaced)? TryDisplace(ConnectionContext connection)
+    /// <summary>Adds a connection to a full broker, in place of a provisional one. The caller closes the displaced connection.</summary>
+    /// <returns>Null if no provisional connection belongs to a much larger address.</returns>
+    public (Admission Admitted, Admission Displaced)? TryDisplace(ConnectionContext connection)
     {
         var admission = new Admission(this, connection);
         lock (_lock)
         {
-            if (FindDisplaceable(_byNetwork.GetValueOrDefault(admission.Network)?.Count ?? 0) is not { } displaced)
+            if (_leaving > _admitted / SharedDivisor || FindDisplaceable(_counts.GetValueOrDefault(admission.Network)) is not { } displaced)
             {
                 return null;
             }
 
             Remove(displaced);
+            displaced.IsLeaving = true;
             _leaving++;
-            Add(admission);
-            return (admission, displaced.Connection);
+            Add(admission, isProvisional: true);
+            return (admission, displaced);
         }
     }
 
-    private Admission? FindDisplaceable(int newcomerHas)
-    {
-        var few = _admitted / FewDivisor;
-        return newcomerHas < few && _leaving < few && _byNetwork.Values.MaxBy(static connections => connections.Count) is { } largest && largest.Count > _admitted / ManyDivisor
-            ? largest.Last!.Value
-            : null;
-    }
+    // The loser must have more than twice as many as the newcomer will have. Otherwise two addresses could displace each other for ever.
+    private Admission? FindDisplaceable(int newcomerHas) =>
+        _provisional.Keys.MaxBy(network => _counts[network]) is { } largest && _counts[largest] > 2 * (newcomerHas + 1) ? _provisional[largest].Last!.Value : null;
 
-    private void Add(Admission admission)
+    private void Add(Admission admission, bool isProvisional)
     {
-        if (!_byNetwork.TryGetValue(admission.Network, out var connections))
-        {
-            _byNetwork[admission.Network] = connections = [];
-        }
-
-        admission.Node = connections.AddLast(admission);
         _admitted++;
+        _counts[admission.Network] = _counts.GetValueOrDefault(admission.Network) + 1;
+        if (isProvisional)
+        {
+            if (!_provisional.TryGetValue(admission.Network, out var connections))
+            {
+                _provisional[admission.Network] = connections = [];
+            }
+
+            admission.Node = connections.AddLast(admission);
+        }
     }
 
     private void Remove(Admission admission)
     {
-        var connections = admission.Node!.List!;
-        connections.Remove(admission.Node);
-        admission.Node = null;
         _admitted--;
-        if (connections.Count == 0)
+        if (--_counts[admission.Network] == 0)
         {
-            _byNetwork.Remove(admission.Network);
+            _counts.Remove(admission.Network);
+        }
+
+        if (admission.Node is { List: { } connections } node)
+        {
+            connections.Remove(node);
+            if (connections.Count == 0)
+            {
+                _provisional.Remove(admission.Network);
+            }
         }
     }
 
@@ -98,7 +108,7 @@ internal sealed class ConnectionShares
     {
         lock (_lock)
         {
-            if (admission.Node is null)
+            if (admission.IsLeaving)
             {
                 _leaving--;
             }
@@ -112,12 +122,28 @@ internal sealed class ConnectionShares
     /// <summary>One admitted connection. Dispose it once.</summary>
     internal sealed class Admission(ConnectionShares shares, ConnectionContext connection) : IDisposable
     {
-        public ConnectionContext Connection => connection;
+        // Never disposed, because another thread may close the connection while it ends. It has no timer.
+        private readonly CancellationTokenSource _closed = new();
 
-        public IPAddress Network { get; } = FailedLogins.NetworkOf(ClientListeners.RemoteOf(connection).Address);
+        public IPEndPoint Remote { get; } = ClientListeners.RemoteOf(connection);
 
-        /// <summary>The entry in its address's list. Null once the connection is displaced.</summary>
+        public IPAddress Network => field ??= FailedLogins.NetworkOf(Remote.Address);
+
+        /// <summary>Cancelled by <see cref="Close"/>.</summary>
+        public CancellationToken Closed => _closed.Token;
+
+        /// <summary>The entry among the provisional connections of its address. Null for any other connection.</summary>
         public LinkedListNode<Admission>? Node { get; set; }
+
+        /// <summary>True once the connection is displaced.</summary>
+        public bool IsLeaving { get; set; }
+
+        /// <summary>Closes a displaced connection.</summary>
+        public void Close()
+        {
+            connection.Abort(new ConnectionAbortedException("A client of another address needs the room."));
+            _ = _closed.CancelAsync();
+        }
 
         public void Dispose() => shares.End(this);
     }

@@ -9,55 +9,65 @@ public sealed class ConnectionSharesTests
     private readonly ConnectionShares _shares = new();
 
     [Fact]
-    public void A_newcomer_displaces_the_newest_connections_of_the_largest_address_until_it_has_a_sixteenth()
+    public void A_newcomer_displaces_the_newest_provisional_connections_until_it_has_about_half_as_many()
     {
-        var hog = Admit("10.0.0.1", 40);
-        Admit("10.0.0.2", 24);
+        Admit("10.0.0.1", 150, isProvisional: false);
+        var second = Admit("10.0.0.2", 10, isProvisional: true);
+        Assert.Null(_shares.TryDisplace(From("10.0.0.1")));
 
-        for (var i = 1; i <= 4; i++)
+        for (var i = 1; i <= 3; i++)
         {
-            Assert.Same(hog[^i].Connection, _shares.TryDisplace(From("10.0.0.3"))?.Displaced);
-            hog[^i].Dispose();
+            Assert.Same(second[^i], _shares.TryDisplace(From("10.0.0.3"))?.Displaced);
+            second[^i].Dispose();
         }
 
         Assert.Null(_shares.TryDisplace(From("10.0.0.3")));
         Assert.Null(_shares.TryDisplace(From("10.0.0.2")));
-        Assert.Null(_shares.TryDisplace(From("10.0.0.1")));
         Assert.True(_shares.CanAdmitNewAddress);
     }
 
     [Fact]
-    public void Addresses_with_an_eighth_keep_their_connections()
+    public void The_address_with_the_most_connections_of_any_kind_loses_one()
     {
-        var all = Enumerable.Range(1, 8).SelectMany(i => Admit($"10.0.0.{i}", 8)).ToList();
-        Assert.False(_shares.CanAdmitNewAddress);
-        Assert.Null(_shares.TryDisplace(From("10.0.1.1")));
+        Admit("10.0.0.1", 20, isProvisional: false);
+        var only = Admit("10.0.0.1", 1, isProvisional: true)[0];
+        Admit("10.0.0.2", 10, isProvisional: true);
 
-        all[0].Dispose();
-        Assert.Same(Admit("10.0.0.8", 1)[0].Connection, _shares.TryDisplace(From("10.0.1.1"))?.Displaced);
+        Assert.Same(only, _shares.TryDisplace(From("10.0.0.3"))?.Displaced);
+    }
+
+    [Fact]
+    public void Addresses_with_two_connections_keep_them()
+    {
+        Admit("10.0.0.1", 30, isProvisional: false);
+        Admit("10.0.0.2", 2, isProvisional: true);
+
+        Assert.False(_shares.CanAdmitNewAddress);
+        Assert.Null(_shares.TryDisplace(From("10.0.0.3")));
     }
 
     [Fact]
     public void A_machine_with_IPv6_is_one_address()
     {
-        var hog = Enumerable.Range(1, 32).SelectMany(i => Admit($"2001:db8::{i}", 1)).ToList();
+        var hog = Enumerable.Range(1, 32).SelectMany(i => Admit($"2001:db8::{i}", 1, isProvisional: true)).ToList();
         Assert.Null(_shares.TryDisplace(From("2001:db8::ffff")));
-        Assert.Same(hog[^1].Connection, _shares.TryDisplace(From("2001:db8:1::1"))?.Displaced);
+        Assert.Same(hog[^1], _shares.TryDisplace(From("2001:db8:1::1"))?.Displaced);
     }
 
     [Fact]
     public void Displaced_connections_that_have_not_ended_are_bounded()
     {
-        var hog = Admit("10.0.0.1", 32);
+        var hog = Admit("10.0.0.1", 16, isProvisional: true);
         Assert.NotNull(_shares.TryDisplace(From("10.0.1.1")));
         Assert.NotNull(_shares.TryDisplace(From("10.0.1.2")));
         Assert.Null(_shares.TryDisplace(From("10.0.1.3")));
 
         hog[^1].Dispose();
-        Assert.Same(hog[^3].Connection, _shares.TryDisplace(From("10.0.1.3"))?.Displaced);
+        Assert.Same(hog[^3], _shares.TryDisplace(From("10.0.1.3"))?.Displaced);
     }
 
     private static DefaultConnectionContext From(string address) => new() { RemoteEndPoint = new IPEndPoint(IPAddress.Parse(address), 4242) };
 
-    private List<ConnectionShares.Admission> Admit(string address, int connections) => [.. Enumerable.Range(0, connections).Select(_ => _shares.Admit(From(address)))];
+    private List<ConnectionShares.Admission> Admit(string address, int connections, bool isProvisional) =>
+        [.. Enumerable.Range(0, connections).Select(_ => _shares.Admit(From(address), isProvisional))];
 }
