@@ -130,7 +130,7 @@ public sealed class KafkaBroker : IAsyncDisposable
     /// <summary>Clients that are connected.</summary>
     public int ActiveConnections => _listeners.ActiveConnections;
 
-    /// <summary>True if one address has so many connections that a client from a new address would be admitted to a full broker.</summary>
+    /// <inheritdoc cref="ClientListeners.CanAdmitNewAddress"/>
     public bool CanAdmitNewAddress => _listeners.CanAdmitNewAddress;
 
     /// <summary>True while no listener has memory for one more connection. No lock.</summary>

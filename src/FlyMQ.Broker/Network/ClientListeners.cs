@@ -37,7 +37,7 @@ internal sealed class ClientListeners : IAsyncDisposable
     private readonly BlockPool _blocks;
     private readonly ConcurrentDictionary<long, (ClientConnection Connection, Task Running)> _connections = new();
     private readonly ConcurrentDictionary<IPAddress, int> _perAddress = new();
-    private readonly ConnectionShares _shares = new();
+    private readonly ConnectionShares _shares;
     private readonly TaskCompletionSource _open = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TlsTermination _termination;
     private readonly TlsOptions _tls;
@@ -67,6 +67,7 @@ internal sealed class ClientListeners : IAsyncDisposable
         _termination = new TlsTermination(_events);
         _memory = memory;
         _blocks = new BlockPool(memory);
+        _shares = new ConnectionShares(memory.Limit);
         _services = new ConnectionServices(dispatcher, _memory, _blocks, slow, _events, time) { Gate = gate, ArePlacesShort = () => ActiveConnections > limits().EffectiveMaxConnections / 2 };
         _ownSlow = new SlowRequests(time);
     }
@@ -74,8 +75,8 @@ internal sealed class ClientListeners : IAsyncDisposable
     /// <summary>Connections that are open, those included that are about to be refused.</summary>
     public int ActiveConnections => Volatile.Read(ref _count);
 
-    /// <inheritdoc cref="ConnectionShares.CanAdmitNewAddress"/>
-    public bool CanAdmitNewAddress => _shares.CanAdmitNewAddress;
+    /// <summary>True if a client from a new address would be admitted to a full broker.</summary>
+    public bool CanAdmitNewAddress => _shares.CanAdmitNewAddress(lacksOnlyMemory: ActiveConnections < _limits().EffectiveMaxConnections);
 
     /// <summary>Connections that were served since the start.</summary>
     public long TotalConnections => Volatile.Read(ref _lastConnectionId);
@@ -281,6 +282,11 @@ internal sealed class ClientListeners : IAsyncDisposable
         if (!areTooMany && !_memory.IsFull)
         {
             return _shares.Admit(context, isProvisional: ConnectionShares.IsNearlyFull(all, limits.EffectiveMaxConnections) || ConnectionShares.IsNearlyFull(_memory.Used, _memory.Limit));
+        }
+
+        if (!areTooMany && _shares.TryAdmitBeyondMemory(context) is { } beyond)
+        {
+            return beyond;
         }
 
         // One client is turned away in either case: the new one, or the one that it displaces.

@@ -6,29 +6,31 @@ namespace FlyMQ.Broker.Network;
 
 /// <summary>
 /// Shares the last sixteenth of the room for connections among addresses (for IPv6, /64 networks). A connection that is admitted into that room is provisional. When the broker is full, a client of
-/// a much smaller address can displace it. So one address may fill the broker, but cannot lock others out. Safe to call from any thread.
+/// a much smaller address can displace it. So one address may fill the broker, but cannot keep that room from others. Safe to call from any thread.
 /// </summary>
-internal sealed class ConnectionShares
+/// <param name="memoryLimit">The memory that all connections may take.</param>
+internal sealed class ConnectionShares(long memoryLimit)
 {
     private const int SharedDivisor = 16;
 
+    // The provisional connections that fit a sixteenth of the memory, even with TLS.
+    private readonly long _sharedConnections = memoryLimit / SharedDivisor / (ConnectionMemory.BytesOfConnection + ConnectionMemory.BytesOfEncryption + BlockPool.SmallBytes);
     private readonly Lock _lock = new();
     private readonly Dictionary<IPAddress, int> _counts = [];
     private readonly Dictionary<IPAddress, LinkedList<Admission>> _provisional = [];
     private int _admitted;
+    private int _provisionalCount;
 
     // Displaced connections that have not ended yet. They still take memory, so their number is limited.
     private int _leaving;
 
-    /// <summary>True if a client from a new address would be admitted to a full broker.</summary>
-    public bool CanAdmitNewAddress
+    /// <summary>Whether a client from a new address would be admitted to a full broker.</summary>
+    /// <param name="lacksOnlyMemory">True if the number of connections is below its limit.</param>
+    public bool CanAdmitNewAddress(bool lacksOnlyMemory)
     {
-        get
+        lock (_lock)
         {
-            lock (_lock)
-            {
-                return FindDisplaceable(newcomerHas: 0) is not null;
-            }
+            return (lacksOnlyMemory && HasSharedMemory(newcomerHas: 0)) || FindDisplaceable(newcomerHas: 0) is not null;
         }
     }
 
@@ -45,6 +47,25 @@ internal sealed class ConnectionShares
         }
 
         return admission;
+    }
+
+    /// <summary>
+    /// Adds a provisional connection of a small address although the memory is full. Connections can grow after their admission, and then they fill the last sixteenth without being provisional.
+    /// </summary>
+    /// <returns>Null if provisional connections have their sixteenth already, or the address is not small.</returns>
+    public Admission? TryAdmitBeyondMemory(ConnectionContext connection)
+    {
+        var admission = new Admission(this, connection);
+        lock (_lock)
+        {
+            if (!HasSharedMemory(_counts.GetValueOrDefault(admission.Network)))
+            {
+                return null;
+            }
+
+            Add(admission, isProvisional: true);
+            return admission;
+        }
     }
 
     /// <summary>Adds a connection to a full broker, in place of a provisional one. The caller closes the displaced connection.</summary>
@@ -67,6 +88,8 @@ internal sealed class ConnectionShares
         }
     }
 
+    private bool HasSharedMemory(int newcomerHas) => _provisionalCount < _sharedConnections && newcomerHas < _admitted / SharedDivisor;
+
     // The loser must have more than twice as many as the newcomer will have. Otherwise two addresses could displace each other for ever.
     private Admission? FindDisplaceable(int newcomerHas) =>
         _provisional.Keys.MaxBy(network => _counts[network]) is { } largest && _counts[largest] > 2 * (newcomerHas + 1) ? _provisional[largest].Last!.Value : null;
@@ -83,6 +106,7 @@ internal sealed class ConnectionShares
             }
 
             admission.Node = connections.AddLast(admission);
+            _provisionalCount++;
         }
     }
 
@@ -97,6 +121,7 @@ internal sealed class ConnectionShares
         if (admission.Node is { List: { } connections } node)
         {
             connections.Remove(node);
+            _provisionalCount--;
             if (connections.Count == 0)
             {
                 _provisional.Remove(admission.Network);

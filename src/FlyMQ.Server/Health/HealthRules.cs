@@ -153,7 +153,7 @@ internal static class HealthRules
 
     private static Problem? ConnectionsProblem(HealthFacts facts) => ConnectionLimitProblem(facts) switch
     {
-        { } full when facts.Serving!.CanAdmitNewAddress => full with { Message = $"{full.Message} One address has many of them, and other addresses can still connect.", Severe = false },
+        { } full when facts.Serving!.CanAdmitNewAddress => full with { Message = $"{full.Message} Addresses with few connections can still connect.", Severe = false },
         var problem => problem,
     };
 

@@ -45,7 +45,7 @@ public sealed record ServingFacts
     /// <summary>The next connection would be refused for <c>network.connection_memory_bytes</c>.</summary>
     public bool ConnectionsLackMemory { get; init; }
 
-    /// <summary>A client from a new address would get in even at the limit, in place of a connection of an address that has many.</summary>
+    /// <summary>A client from a new address would get in even at the limit (decision 0032).</summary>
     public bool CanAdmitNewAddress { get; init; }
 
     /// <summary>The listeners by which other machines get in without authentication.</summary>

@@ -6,7 +6,7 @@ namespace FlyMQ.Broker.Tests.Network;
 
 public sealed class ConnectionSharesTests
 {
-    private readonly ConnectionShares _shares = new();
+    private readonly ConnectionShares _shares = new(memoryLimit: 1 << 30);
 
     [Fact]
     public void A_newcomer_displaces_the_newest_provisional_connections_until_it_has_about_half_as_many()
@@ -23,7 +23,7 @@ public sealed class ConnectionSharesTests
 
         Assert.Null(_shares.TryDisplace(From("10.0.0.3")));
         Assert.Null(_shares.TryDisplace(From("10.0.0.2")));
-        Assert.True(_shares.CanAdmitNewAddress);
+        Assert.True(_shares.CanAdmitNewAddress(lacksOnlyMemory: false));
     }
 
     [Fact]
@@ -42,7 +42,7 @@ public sealed class ConnectionSharesTests
         Admit("10.0.0.1", 30, isProvisional: false);
         Admit("10.0.0.2", 2, isProvisional: true);
 
-        Assert.False(_shares.CanAdmitNewAddress);
+        Assert.False(_shares.CanAdmitNewAddress(lacksOnlyMemory: false));
         Assert.Null(_shares.TryDisplace(From("10.0.0.3")));
     }
 
