@@ -147,15 +147,21 @@ internal sealed class ClientConnection
     /// <summary>The client has gone, and the transport does not notice while requests wait to be read. Ends the wait for the answer to the one that is being handled.</summary>
     public void ClientHasGone() => _ = _ending.CancelAsync();
 
-    /// <summary>The connection is closed, and others need its place or its memory. Drops the requests that it has left.</summary>
+    /// <summary>The client has gone long ago, and others need its place or its memory. Drops the requests that it has left.</summary>
     public void GiveUp()
     {
         if (!_givenUp.IsCancellationRequested)
         {
             _events.GivenUp(_client.ConnectionId, _client.Remote);
-            Drain();
-            _ = _givenUp.CancelAsync();
+            DropRequests();
         }
+    }
+
+    /// <summary>Starts no further request, and ends the waits of produces with acks=0.</summary>
+    public void DropRequests()
+    {
+        Drain();
+        _ = _givenUp.CancelAsync();
     }
 
     /// <summary>Ends the connection because of the request that is arriving.</summary>

@@ -332,7 +332,7 @@ internal sealed class ClientListeners : IAsyncDisposable
 
             var connection = new ClientConnection(context, client, _limits(), _services);
             // Produces with acks=0 go on after their connection is closed. Those of a displaced one must not, because its room is given away.
-            using var displaced = context.Features.Get<ConnectionShares.Admission>()!.Closed.UnsafeRegister(static state => ((ClientConnection)state!).GiveUp(), connection);
+            using var displaced = context.Features.Get<ConnectionShares.Admission>()!.Closed.UnsafeRegister(static state => ((ClientConnection)state!).DropRequests(), connection);
             _connections[client.ConnectionId] = (connection, running.Task);
             if (_draining)
             {

@@ -24,7 +24,7 @@ internal sealed partial class NetworkEvents(ILogger logger)
     [LoggerMessage(1013, LogLevel.Warning, "Closing the connection from {Remote} to make room for {Newcomer}, whose address has far fewer connections: {Reason}")]
     public partial void Displaced(IPEndPoint remote, IPEndPoint newcomer, string reason);
 
-    [LoggerMessage(1012, LogLevel.Warning, "Dropping the last requests of connection {ConnectionId} from {Remote}: it is closed, and others need its place or its memory.")]
+    [LoggerMessage(1012, LogLevel.Warning, "Dropping the last requests of connection {ConnectionId} from {Remote}: the client has gone, and others need its place or its memory.")]
     public partial void GivenUp(long connectionId, IPEndPoint remote);
 
     [LoggerMessage(1007, LogLevel.Warning, "Closing connection {ConnectionId} from {Remote}: the client takes too little of its responses, and nothing for {StalledMs} ms.")]
