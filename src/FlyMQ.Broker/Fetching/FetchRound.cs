@@ -79,10 +79,10 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
     }
 
     /// <summary>Waits and reads again, as long as <see cref="ShouldWait"/> is true.</summary>
-    /// <returns>False if the fetch may not wait, because other fetches already wait for too many partitions.</returns>
+    /// <returns>False if the fetch may not wait, because it has too many unknown partitions, or other fetches already wait for too many partitions.</returns>
     public async ValueTask<bool> TryWaitAsync()
     {
-        using var wait = services.Waiting.TryEnter(context.Client.Network, _weight);
+        using var wait = _missing > MaxMissing ? null : services.Waiting.TryEnter(context.Client.Network, _weight);
         if (wait is null)
         {
             return false;
@@ -314,7 +314,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
             // As in Kafka, a fetch waits for its other partitions. Otherwise a consumer of a deleted topic would ask again at once until it has new metadata.
             // A partition that disappears during the wait ends it.
             _missing += key.Weight;
-            _mustAnswerNow |= slot.Seen is not null || _missing > MaxMissing;
+            _mustAnswerNow |= slot.Seen is not null;
             return;
         }
 

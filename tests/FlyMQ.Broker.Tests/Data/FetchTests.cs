@@ -215,13 +215,14 @@ public sealed class FetchTests(TestBroker broker) : IClassFixture<TestBroker>
 
     // All that a fetch names stays in memory while it waits, which may be for days.
     [Fact]
-    public async Task Fetch_with_thousands_of_partitions_that_do_not_exist_is_answered_at_once()
+    public async Task Fetch_with_thousands_of_partitions_that_do_not_exist_is_answered_at_once_and_throttled()
     {
         await using var reader = await broker.ConnectAsync();
         await reader.CreateAsync("most-are-missing");
         var request = Waiting("most-are-missing", minBytes: 1, maxWaitMs: int.MaxValue);
         request.Topics[0].Partitions.AddRange(Enumerable.Range(1, 5000).Select(i => new FetchRequest.FetchPartition { Partition = i }));
-        Assert.Equal(5001, (await reader.AskAsync(request, 12)).Responses[0].Partitions.Count);
+        var answer = await reader.AskAsync(request, 12);
+        Assert.Equal((5001, 1000), (answer.Responses[0].Partitions.Count, answer.ThrottleTimeMs));
     }
 
     [Fact]

@@ -57,7 +57,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
             var waitWasRefused = false;
             if (round.ShouldWait)
             {
-                // Wait for min_bytes. The broker refuses the wait if too many fetches are waiting already.
+                // Wait for min_bytes. The broker refuses a wait that would take too much memory.
                 waitWasRefused = !await round.TryWaitAsync().ConfigureAwait(false);
             }
 
