@@ -18,6 +18,7 @@ internal static partial class LibC
     private const uint Identity = 0x4 | 0x100;
 
     public const int LockExclusive = 2, LockNonBlocking = 4, KeepSize = 1, NotNeeded = 4;
+    public const int ReadAndWritePages = 0x1 | 0x2, PrivateMemory = 0x2 | 0x20;
     public const uint AwaitWriting = 1, StartWriting = 2;
     public const int NotPermitted = 1, AccessDenied = 13, InvalidArgument = 22, SystemFileLimit = 23, ProcessFileLimit = 24, NoSpace = 28, NotSeekable = 29, NotImplemented = 38, QuotaExceeded = 122;
 
@@ -47,6 +48,15 @@ internal static partial class LibC
 
     [LibraryImport("libc", EntryPoint = "posix_fadvise")]
     public static partial int Advise(SafeHandle descriptor, long offset, long length, int advice);
+
+    [LibraryImport("libc", EntryPoint = "mmap", SetLastError = true)]
+    public static partial nint Map(nint address, nuint length, int protection, int flags, int descriptor, long offset);
+
+    [LibraryImport("libc", EntryPoint = "munmap")]
+    public static partial int Unmap(nint address, nuint length);
+
+    [LibraryImport("libc", EntryPoint = "madvise")]
+    public static partial int AdviseMemory(nint address, nuint length, int advice);
 
     [LibraryImport("libc", EntryPoint = "fallocate", SetLastError = true)]
     public static partial int Fallocate(SafeHandle descriptor, int mode, long offset, long length);

@@ -1,15 +1,22 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
+using FlyMQ.Files;
 
 namespace FlyMQ.Storage.Journal;
 
 /// <summary>
-/// Page-aligned native memory that the journal is written from and that is the tail of the partitions whose batches lie in it. Counted: one
-/// for the journal while it still fills or writes it, one for each batch that is not settled, one for each read under way.
+/// Page-aligned native memory that the journal is written from. It is also the tail of the partitions whose batches lie in it. References are counted: one
+/// for the journal while it still fills or writes the chunk, one for each batch that is not settled, one for each read under way.
 /// </summary>
-internal sealed unsafe class Chunk(ChunkPool pool, int size) : MemoryManager<byte>
+/// <param name="pool">Gets the chunk when its last reference is released.</param>
+/// <param name="size">Whole pages.</param>
+/// <param name="isPooled">
+/// True for a chunk that the pool may keep. It bypasses the C library, which would keep it once more after the pool has freed it, in each thread's arena.
+/// A chunk for a single large batch does come from the C library, so that the next large batch needs no new pages.
+/// </param>
+internal sealed unsafe class Chunk(ChunkPool pool, int size, bool isPooled) : MemoryManager<byte>
 {
-    private readonly byte* _memory = (byte*)NativeMemory.AlignedAlloc((nuint)size, ChunkPool.PageSize);
+    private readonly byte* _memory = isPooled ? (byte*)MappedMemory.Allocate(size) : (byte*)NativeMemory.AlignedAlloc((nuint)size, ChunkPool.PageSize);
     private int _references = 1;
 
     public int Size => size;
@@ -37,8 +44,18 @@ internal sealed unsafe class Chunk(ChunkPool pool, int size) : MemoryManager<byt
     {
     }
 
-    /// <summary>By the pool: gives the memory back to the operating system.</summary>
-    public void Free() => NativeMemory.AlignedFree(_memory);
+    /// <summary>Called by the pool when it does not keep the chunk.</summary>
+    public void Free()
+    {
+        if (isPooled)
+        {
+            MappedMemory.Free((nint)_memory, size);
+        }
+        else
+        {
+            NativeMemory.AlignedFree(_memory);
+        }
+    }
 
     protected override void Dispose(bool disposing)
     {

@@ -39,7 +39,7 @@ internal sealed class ChunkPool(int chunkBytes, int kept)
             }
         }
 
-        return new Chunk(this, size);
+        return new Chunk(this, size, isPooled: size == chunkBytes);
     }
 
     public void Return(Chunk chunk)

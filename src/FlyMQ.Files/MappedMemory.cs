@@ -1,0 +1,21 @@
+namespace FlyMQ.Files;
+
+/// <summary>Page-aligned memory that comes straight from the operating system, and goes back to it when it is freed.</summary>
+internal static class MappedMemory
+{
+    /// <exception cref="InsufficientMemoryException"/>
+    public static nint Allocate(int bytes)
+    {
+        var address = LibC.Map(0, (nuint)bytes, LibC.ReadAndWritePages, LibC.PrivateMemory, -1, 0);
+        return address != -1 ? address : throw new InsufficientMemoryException(LibC.Failure("mmap", $"of {bytes} bytes").Message);
+    }
+
+    public static void Free(nint address, int bytes)
+    {
+        // Unmapping splits a mapping in two, and fails when the process has vm.max_map_count of them. Then only the pages go back.
+        if (LibC.Unmap(address, (nuint)bytes) != 0)
+        {
+            _ = LibC.AdviseMemory(address, (nuint)bytes, LibC.NotNeeded);
+        }
+    }
+}
