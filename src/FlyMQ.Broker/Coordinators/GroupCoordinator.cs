@@ -3,6 +3,7 @@ using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Coordination;
 using FlyMQ.Coordination.Groups;
+using FlyMQ.Coordination.Groups.Classic;
 using FlyMQ.Metadata;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
@@ -135,6 +136,13 @@ internal sealed class GroupCoordinator : IAsyncDisposable
 
     /// <summary>Whether this node has the groups of a partition of <c>__consumer_offsets</c>, loaded or not yet.</summary>
     public bool Coordinates(int partition) => _shards.ContainsKey(partition);
+
+    /// <summary>Lets a member join its group. Completes when the rebalance has all members, or the join is refused.</summary>
+    /// <param name="join">The member's request.</param>
+    /// <param name="failed">Makes the answer from an error of the coordinator.</param>
+    /// <param name="context">The request's.</param>
+    public ValueTask<JoinGroupResponse> JoinAsync(JoinRequest join, Func<ErrorCode, JoinGroupResponse> failed, RequestContext context)
+        => AskAsync(join.GroupId, (shard, effects, now, reply) => shard.Join(join, reply, effects, now), failed, context, member: join.InstanceId ?? join.MemberId);
 
     /// <summary>
     /// Lets a group's shard decide a request, and answers when everything up to that decision is committed. A request whose client goes before its turn is not decided, because the client needs the

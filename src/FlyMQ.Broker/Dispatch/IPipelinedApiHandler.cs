@@ -29,6 +29,9 @@ public interface IPipelinedApiHandler<TRequest, TResponse>
 /// <param name="Answer">Completes when the request is answered; null for no answer.</param>
 public readonly record struct StartedRequest(ValueTask<IResponseMessage?> Answer)
 {
+    /// <summary>A request that the client expects no answer to.</summary>
+    public static StartedRequest Unanswered => new(ValueTask.FromResult<IResponseMessage?>(null));
+
     /// <summary>The memory of the answer beyond its estimate. The reasons for a refusal do not show in the request.</summary>
     public long ExtraBytes { get; init; }
 

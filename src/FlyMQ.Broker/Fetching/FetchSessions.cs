@@ -87,7 +87,7 @@ internal sealed class FetchSessions(int maxSessions, TimeProvider time, Random i
             session.Update(request);
             grew = session.Weight > before;
             context = new FetchContext(ErrorCode.None, session, IsIncremental: true, []) { IsLargeSession = true };
-            context = session.Weight > SmallSession ? context : context.WithAllPartitions();
+            context = session.Weight > SmallSession ? context : context.WithSessionPartitions();
         }
 
         if (context is { IsLargeSession: false, Partitions.Count: 0 })
@@ -223,7 +223,7 @@ internal readonly record struct FetchContext(
     public static FetchContext Failed(ErrorCode error) => new(error, null, IsIncremental: false, []);
 
     /// <summary>The same with the partitions that the session has now.</summary>
-    public FetchContext WithAllPartitions()
+    public FetchContext WithSessionPartitions()
     {
         lock (Session!.Lock)
         {

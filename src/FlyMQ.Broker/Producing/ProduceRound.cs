@@ -64,10 +64,10 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     public bool HasLargeAnswer => context.Turn is not null;
 
     /// <summary>The estimated memory of the answer's error messages.</summary>
-    public long ErrorMessageBytes { get; private set; }
+    private long ErrorMessageBytes { get; set; }
 
     /// <summary>Set when the client's later requests have to be dropped (<see cref="AppendOutcome.IsUnremembered"/>). The client sends them again, in their order.</summary>
-    public string? CloseReason { get; private set; }
+    private string? CloseReason { get; set; }
 
     /// <summary>Cancelled when nobody needs the records any more. A producer with acks=0 sends its last ones and goes, and they are written all the same, unless its connection is given up.</summary>
     public static CancellationToken CancellationOf(ProduceRequest request, RequestContext context) => request.Acks == 0 ? context.Client.GivenUp : context.Aborted;
@@ -103,8 +103,11 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         }
     }
 
-    /// <summary>The answer, once the records are as safe as the request asks.</summary>
-    public ValueTask<IResponseMessage?> AnswerAsync() => _waits is null ? ValueTask.FromResult<IResponseMessage?>(_response) : AnswerAsync(_waits);
+    /// <summary>Completes when the records are as safe as the request asks. After that the answer is ready at once.</summary>
+    public async ValueTask WaitForFlushAsync() => await AnswerAsync().ConfigureAwait(false);
+
+    /// <summary>Hands the produce over to the connection. Its answer completes when the records are as safe as the request asks.</summary>
+    public StartedRequest ToStartedRequest() => new(AnswerAsync()) { ExtraBytes = ErrorMessageBytes, CloseReason = CloseReason };
 
     /// <summary>Kafka's name of the first error; null when all batches were appended.</summary>
     public string? FirstError()
@@ -312,6 +315,13 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
 
     private static PartitionProduceResponse Failed(int index, ErrorCode error, string? message)
         => new() { Index = index, ErrorCode = error, ErrorMessage = message, BaseOffset = -1 };
+
+    private ValueTask<IResponseMessage?> AnswerAsync()
+    {
+        var waits = _waits;
+        _waits = null;
+        return waits is null ? ValueTask.FromResult<IResponseMessage?>(_response) : AnswerAsync(waits);
+    }
 
     private async ValueTask<IResponseMessage?> AnswerAsync(List<Wait> waits)
     {

@@ -11,7 +11,7 @@ namespace FlyMQ.Broker.Apis.Data;
 
 /// <summary>
 /// Handles Fetch: returns records of the requested partitions. The handler waits until <c>min_bytes</c> are available or <c>max_wait_ms</c> have passed.
-/// The first batch is sent even if it exceeds the size limits (KIP-74). <see cref="FetchRound"/> checks the client's rights and does the reads.
+/// The first batch is sent even if it exceeds the size limits (KIP-74). <see cref="FetchRound"/> checks the client's permissions and does the reads.
 /// Supports sessions (KIP-227), leader epochs (KIP-320, KIP-595) and topic ids (KIP-516).
 /// </summary>
 internal sealed class FetchHandler(FetchServices services, FetchSessions sessions, RequestTracing? tracing)
@@ -28,8 +28,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
     public ValueTask<FetchResponse> HandleAsync(FetchRequest request, RequestContext context)
     {
         var fetch = sessions.Enter(request, usesTopicIds: context.Version >= TopicIdsSince);
-        // The request stays in memory until it is answered. So clear the fields that can be large and are no longer needed.
-        (request.Topics, request.ForgottenTopicsData, request.RackId, request.ClusterId) = ([], [], "", null);
+        ClearLargeFields(request);
         if (fetch.Error != ErrorCode.None)
         {
             return ValueTask.FromResult(new FetchResponse { ErrorCode = fetch.Error });
@@ -38,9 +37,24 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
         return fetch.IsLargeSession ? FetchLargeSessionAsync(request, fetch, context) : FetchAsync(request, fetch, context);
     }
 
+    // The request stays in memory until it is answered. These fields can be large, and FetchSessions has already taken what it needs from them.
+    private static void ClearLargeFields(FetchRequest request)
+    {
+        request.Topics = [];
+        request.ForgottenTopicsData = [];
+        request.RackId = "";
+        request.ClusterId = null;
+    }
+
     // A session with thousands of partitions costs much CPU time. Its fetches queue for a turn, so that they cannot occupy all threads.
-    private ValueTask<FetchResponse> FetchLargeSessionAsync(FetchRequest request, FetchContext fetch, RequestContext context) =>
-        _largeSessionTurns.RunAsync(fetch.Session!.Weight, context.Client.Network, () => FetchAsync(request, fetch.WithAllPartitions(), context), context.Aborted);
+    private ValueTask<FetchResponse> FetchLargeSessionAsync(FetchRequest request, FetchContext fetch, RequestContext context)
+    {
+        // WithSessionPartitions copies a long list, so it runs during the turn. The turn ends as soon as the fetch has to wait.
+        ValueTask<FetchResponse> FetchInTurnAsync() => FetchAsync(request, fetch.WithSessionPartitions(), context);
+
+        // The turns are shared fairly among the clients' IP networks.
+        return _largeSessionTurns.RunAsync(fetch.Session!.Weight, context.Client.Network, FetchInTurnAsync, context.Aborted);
+    }
 
     private async ValueTask<FetchResponse> FetchAsync(FetchRequest request, FetchContext fetch, RequestContext context)
     {
@@ -63,14 +77,14 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
 
             if (!round.IsReplica && !context.Quotas.TryChargeFetch(context, round.Bytes))
             {
-                // The client is over its quota.
+                // The client is over its quota. TryChargeFetch has set the throttle time.
                 round.ReleaseRecords();
                 return sessions.AnswerWithoutRecords(fetch);
             }
 
             if (waitWasRefused)
             {
-                // The answer comes before max_wait_ms is over. Without a throttle, the client would ask again at once.
+                // The fetch could not wait, so the client gets less than min_bytes. Throttle the client, or it would ask again in a tight loop.
                 context.ThrottleMs = Math.Max(context.ThrottleMs, Math.Min(request.MaxWaitMs, LongestThrottleMs));
             }
 

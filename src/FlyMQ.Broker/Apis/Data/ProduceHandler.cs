@@ -2,15 +2,14 @@ using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Producing;
 using FlyMQ.Metadata.Acls;
-using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Protocol.Wire;
 
 namespace FlyMQ.Broker.Apis.Data;
 
 /// <summary>
-/// Handles Produce: appends one batch to each partition, and answers when the batches are as durable as <c>acks</c> requires.
-/// <see cref="ProduceRound"/> checks the client's rights and does the appends. Supports zstd (KIP-110), topic ids (KIP-516) and errors for single records (KIP-467).
+/// Handles Produce: appends one batch to each partition of the request, and answers when the batches are as durable as <c>acks</c> requires.
+/// <see cref="ProduceRound"/> checks the client's permissions and does the appends. Supports zstd (KIP-110), topic ids (KIP-516) and errors for single records (KIP-467).
 /// </summary>
 internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHandler<ProduceRequest, ProduceResponse>
 {
@@ -28,15 +27,14 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
             return WithoutAnswer(round, context);
         }
 
-        // This task is usually not awaited here. So the connection can start its next produce while this one waits for the flush.
-        var answer = round.AnswerAsync();
+        // Normally the connection starts the client's next produce without waiting for this one's flush.
+        // A produce to many partitions has a large answer. Finish such a produce first, so that large answers cannot pile up in memory.
         if (round.HasLargeAnswer)
         {
-            // Many large answers would take too much memory, so finish this produce before the next one starts.
-            answer = ValueTask.FromResult(await answer.ConfigureAwait(false));
+            await round.WaitForFlushAsync().ConfigureAwait(false);
         }
 
-        return new StartedRequest(answer) { ExtraBytes = round.ErrorMessageBytes, CloseReason = round.CloseReason };
+        return round.ToStartedRequest();
     }
 
     // Back-pressure: the producer waits while too many records are in memory.
@@ -56,10 +54,11 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
     {
         if (round.FirstError() is { } error)
         {
+            // End the trace here, because the connection is about to close.
             context.EndTrace();
             throw new CloseConnectionException($"A produce with acks=0 failed with {error}. The connection is closed so that the client notices.");
         }
 
-        return new StartedRequest(ValueTask.FromResult<IResponseMessage?>(null));
+        return StartedRequest.Unanswered;
     }
 }

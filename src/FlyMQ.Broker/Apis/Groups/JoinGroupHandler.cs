@@ -10,7 +10,7 @@ namespace FlyMQ.Broker.Apis.Groups;
 
 /// <summary>
 /// Handles JoinGroup, and answers when all members of the group have joined. From version 4 on, a new member first gets an id and then joins again with that id (KIP-394).
-/// A static member can restart without causing a rebalance (KIP-345).
+/// A static member can restart without causing a rebalance (KIP-345, KIP-814).
 /// </summary>
 internal sealed class JoinGroupHandler(GroupCoordinator groups) : IApiHandler<JoinGroupRequest, JoinGroupResponse>
 {
@@ -32,9 +32,11 @@ internal sealed class JoinGroupHandler(GroupCoordinator groups) : IApiHandler<Jo
             return Refused(ErrorCode.InvalidGroupId);
         }
 
-        var joining = JoinAsync(ToJoin(request, context), Refused, context);
+        var joining = groups.JoinAsync(ToJoin(request, context), Refused, context);
         // The request stays in memory until it is answered, which may take minutes. So clear its large fields.
-        (request.Protocols, request.Reason) = ([], null);
+        request.Protocols = [];
+        request.Reason = null;
+        // Wait until the other members have joined. The metrics show this wait as time in "purgatory", as Kafka calls it.
         return await context.WaitAsync(RequestStage.Purgatory, joining).ConfigureAwait(false);
     }
 
@@ -50,7 +52,4 @@ internal sealed class JoinGroupHandler(GroupCoordinator groups) : IApiHandler<Jo
         [.. request.Protocols.Select(p => (p.Name, p.Metadata))],
         RequiresKnownMemberId: context.Version >= KnownMemberIdSince,
         KnowsSkipAssignment: context.Version >= SkipAssignmentSince);
-
-    private ValueTask<JoinGroupResponse> JoinAsync(JoinRequest join, Func<ErrorCode, JoinGroupResponse> refused, RequestContext context) =>
-        groups.AskAsync(join.GroupId, (shard, effects, now, reply) => shard.Join(join, reply, effects, now), refused, context, member: join.InstanceId ?? join.MemberId);
 }
