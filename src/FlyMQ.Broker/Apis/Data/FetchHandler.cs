@@ -49,10 +49,10 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
     // A session with thousands of partitions costs much CPU time. Its fetches queue for a turn, so that they cannot occupy all threads.
     private ValueTask<FetchResponse> FetchLargeSessionAsync(FetchRequest request, FetchContext fetch, RequestContext context)
     {
-        // WithSessionPartitions copies a long list, so it runs during the turn. The turn ends as soon as the fetch has to wait.
+        // Copying the session's partition list is expensive, so do it only after the fetch has got its turn.
         ValueTask<FetchResponse> FetchInTurnAsync() => FetchAsync(request, fetch.WithSessionPartitions(), context);
 
-        // The turns are shared fairly among the clients' IP networks.
+        // Turns are shared fairly among the clients' addresses. A fetch gives its turn back before it waits for the disk or for new records.
         return _largeSessionTurns.RunAsync(fetch.Session!.Weight, context.Client.Network, FetchInTurnAsync, context.Aborted);
     }
 

@@ -27,10 +27,9 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
             return WithoutAnswer(round, context);
         }
 
-        // Normally the connection starts the client's next produce without waiting for this one's flush.
-        // A produce to many partitions has a large answer. Finish such a produce first, so that large answers cannot pile up in memory.
         if (round.HasLargeAnswer)
         {
+            // Large answers must not pile up in memory. So wait for the flush before the connection starts the client's next produce.
             await round.WaitForFlushAsync().ConfigureAwait(false);
         }
 
