@@ -52,7 +52,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
         // Copying the session's partition list is expensive, so do it only after the fetch has got its turn.
         ValueTask<FetchResponse> FetchInTurnAsync() => FetchAsync(request, fetch.WithSessionPartitions(), context);
 
-        // Turns are shared fairly among the clients' addresses. A fetch gives its turn back before it waits for the disk or for new records.
+        // Turns are shared fairly among the clients' addresses. RunAsync holds the turn only until the first await that suspends the fetch.
         return _largeSessionTurns.RunAsync(fetch.Session!.Weight, context.Client.Network, FetchInTurnAsync, context.Aborted);
     }
 
@@ -71,7 +71,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
             var waitWasRefused = false;
             if (round.ShouldWait)
             {
-                // Wait for min_bytes. The broker refuses a wait that would take too much memory.
+                // Wait for min_bytes. A waiting fetch keeps its partition list in memory, so the broker refuses the wait when memory is short.
                 waitWasRefused = !await round.TryWaitAsync().ConfigureAwait(false);
             }
 

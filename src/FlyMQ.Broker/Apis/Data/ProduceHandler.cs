@@ -29,7 +29,8 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
 
         if (round.HasLargeAnswer)
         {
-            // Large answers must not pile up in memory. So wait for the flush before the connection starts the client's next produce.
+            // The request names many partitions, so its answer is large. The connection starts the next produce as soon as this method returns.
+            // Wait for the flush before returning, or the connection would hold many large answers at once.
             await round.WaitForFlushAsync().ConfigureAwait(false);
         }
 
