@@ -21,6 +21,8 @@ internal sealed unsafe class Chunk(ChunkPool pool, int size, bool isPooled) : Me
 
     public int Size => size;
 
+    public bool IsPooled => isPooled;
+
     public override Span<byte> GetSpan() => new(_memory, size);
 
     public Span<byte> Span(int position, int length) => new Span<byte>(_memory, size).Slice(position, length);

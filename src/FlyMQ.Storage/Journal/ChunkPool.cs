@@ -25,8 +25,9 @@ internal sealed class ChunkPool(int chunkBytes, int kept)
     public Chunk Rent(int atLeast)
     {
         var size = Math.Max(chunkBytes, AlignUp(atLeast));
+        var isPooled = size == chunkBytes;
         Interlocked.Add(ref _bytesOut, size);
-        if (size == chunkBytes)
+        if (isPooled)
         {
             lock (_lock)
             {
@@ -39,14 +40,14 @@ internal sealed class ChunkPool(int chunkBytes, int kept)
             }
         }
 
-        return new Chunk(this, size, isPooled: size == chunkBytes);
+        return new Chunk(this, size, isPooled);
     }
 
     public void Return(Chunk chunk)
     {
         Interlocked.Add(ref _bytesOut, -chunk.Size);
         var keep = false;
-        if (chunk.Size == chunkBytes)
+        if (chunk.IsPooled)
         {
             lock (_lock)
             {
