@@ -78,5 +78,16 @@ internal sealed class PipelinedRoute<TRequest, TResponse>(IPipelinedApiHandler<T
     public override long EstimateAnswerBytes(ref WireReader body, short version, long max) => handler.EstimateAnswerBytes(ref body, version, max);
 
     public override ValueTask<StartedRequest> StartAsync(ref WireReader reader, RequestContext context)
-        => handler.StartAsync(Decode<TRequest, TResponse>(ref reader, context), context);
+    {
+        var starting = handler.StartAsync(Decode<TRequest, TResponse>(ref reader, context), context);
+        return context.Turn is null ? starting : UntilAnsweredAsync(starting);
+    }
+
+    // A request takes a turn because its answer is large. That memory is counted only until the request has started, so the start has to include the wait for the answer.
+    private static async ValueTask<StartedRequest> UntilAnsweredAsync(ValueTask<StartedRequest> starting)
+    {
+        var started = await starting.ConfigureAwait(false);
+        var answer = await started.Answer.ConfigureAwait(false);
+        return started with { Answer = ValueTask.FromResult(answer) };
+    }
 }

@@ -43,7 +43,7 @@ public sealed record RequestContext(ClientInfo Client, short Version, string? Cl
     public string? Topic { get; set; }
 
     /// <summary>The time after the answer in which the connection starts no further request of the client. The answer tells the client.</summary>
-    internal int ThrottleMs { get; set; }
+    internal int ThrottleMs { get; private set; }
 
     /// <summary>The trace that the request is part of, once it is answered; none when it is not sampled.</summary>
     public ActivityTraceId TraceId => Span.TraceId;
@@ -98,6 +98,9 @@ public sealed record RequestContext(ClientInfo Client, short Version, string? Cl
             ClientId = whole[..(char.IsHighSurrogate(whole[KeptClientIdChars - 1]) ? KeptClientIdChars - 1 : KeptClientIdChars)];
         }
     }
+
+    /// <summary>Makes the client pause after the answer. If there are several reasons, the longest pause counts.</summary>
+    internal void Throttle(int pauseMs) => ThrottleMs = Math.Max(ThrottleMs, pauseMs);
 
     /// <summary>Called when the request is answered. Makes its spans.</summary>
     internal void EndTrace()

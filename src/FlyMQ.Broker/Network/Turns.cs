@@ -25,20 +25,6 @@ internal sealed class Turns
     public async ValueTask<Turn> TakeAsync(long bytes, IPAddress client, CancellationToken cancellation) =>
         await TryTakeAsync(bytes, client, cancellation).ConfigureAwait(false) ?? throw new OperationCanceledException(cancellation);
 
-    /// <summary>Waits for a turn, and starts work in the thread pool. The turn ends at the first <c>await</c> that suspends the work, so work that waits holds up nobody.</summary>
-    public async ValueTask<T> RunAsync<T>(long bytes, IPAddress client, Func<ValueTask<T>> work, CancellationToken cancellation)
-    {
-        ValueTask<T> running;
-        using (await TakeAsync(bytes, client, cancellation).ConfigureAwait(false))
-        {
-            // The caller's thread may be serving the sockets of other clients.
-            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-            running = work();
-        }
-
-        return await running.ConfigureAwait(false);
-    }
-
     /// <inheritdoc cref="TakeAsync" path="/summary"/>
     /// <returns>Null when the wait was cancelled.</returns>
     public async ValueTask<Turn?> TryTakeAsync(long bytes, IPAddress client, CancellationToken cancellation)

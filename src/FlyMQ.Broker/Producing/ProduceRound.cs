@@ -59,15 +59,9 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     private long _sparedExcessBytes;
     private int _refused;
     private int _recordErrors;
-
-    /// <summary>True if the request names so many partitions that its answer is large. Only such a produce has to take a turn.</summary>
-    public bool HasLargeAnswer => context.Turn is not null;
-
-    /// <summary>The estimated memory of the answer's error messages.</summary>
-    private long ErrorMessageBytes { get; set; }
-
-    /// <summary>Set when the client's later requests have to be dropped (<see cref="AppendOutcome.IsUnremembered"/>). The client sends them again, in their order.</summary>
-    private string? CloseReason { get; set; }
+    private long _errorMessageBytes;
+    // Set when the client's later requests have to be dropped (AppendOutcome.IsUnremembered). The client sends them again, in their order.
+    private string? _closeReason;
 
     /// <summary>Cancelled when nobody needs the records any more. A producer with acks=0 sends its last ones and goes, and they are written all the same, unless its connection is given up.</summary>
     public static CancellationToken CancellationOf(ProduceRequest request, RequestContext context) => request.Acks == 0 ? context.Client.GivenUp : context.Aborted;
@@ -103,11 +97,8 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         }
     }
 
-    /// <summary>Completes when the records are as safe as the request asks. After that the answer is ready at once.</summary>
-    public async ValueTask WaitForFlushAsync() => await AnswerAsync().ConfigureAwait(false);
-
     /// <summary>Hands the produce over to the connection. Its answer completes when the records are as safe as the request asks.</summary>
-    public StartedRequest ToStartedRequest() => new(AnswerAsync()) { ExtraBytes = ErrorMessageBytes, CloseReason = CloseReason };
+    public StartedRequest ToStartedRequest() => new(AnswerAsync()) { ExtraBytes = _errorMessageBytes, CloseReason = _closeReason };
 
     /// <summary>Kafka's name of the first error; null when all batches were appended.</summary>
     public string? FirstError()
@@ -187,7 +178,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         return AppendInPlace(partition, batch);
     }
 
-    private bool MayHaveMoreExcess => _sparedExcessBytes < MaxExcess && CloseReason is null;
+    private bool MayHaveMoreExcess => _sparedExcessBytes < MaxExcess && _closeReason is null;
 
     private PartitionProduceResponse AppendInPlace(Partition partition, in ReadOnlySequence<byte> batch) => Append(partition, batch, long.MaxValue, sparesWork: _excessBytes >= MaxExcess);
 
@@ -222,7 +213,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
             answer.RecordErrors = [answer.RecordErrors[0]];
         }
 
-        ErrorMessageBytes += BytesOf(answer.ErrorMessage) + answer.RecordErrors.Sum(static error => BytesOf(error.BatchIndexErrorMessage));
+        _errorMessageBytes += BytesOf(answer.ErrorMessage) + answer.RecordErrors.Sum(static error => BytesOf(error.BatchIndexErrorMessage));
 
         static long BytesOf(string? reason) => 64 + (sizeof(char) * (reason?.Length ?? 0));
     }
@@ -309,19 +300,14 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     {
         if (outcome.IsUnremembered)
         {
-            CloseReason ??= $"Partition {partition.Id.Partition} of {partition.Topic} has no room for another idempotent producer. This client or others have begun too many; flymq_topic_producers_active shows in which topics.";
+            _closeReason ??= $"Partition {partition.Id.Partition} of {partition.Topic} has no room for another idempotent producer. This client or others have begun too many; flymq_topic_producers_active shows in which topics.";
         }
     }
 
     private static PartitionProduceResponse Failed(int index, ErrorCode error, string? message)
         => new() { Index = index, ErrorCode = error, ErrorMessage = message, BaseOffset = -1 };
 
-    private ValueTask<IResponseMessage?> AnswerAsync()
-    {
-        var waits = _waits;
-        _waits = null;
-        return waits is null ? ValueTask.FromResult<IResponseMessage?>(_response) : AnswerAsync(waits);
-    }
+    private ValueTask<IResponseMessage?> AnswerAsync() => _waits is null ? ValueTask.FromResult<IResponseMessage?>(_response) : AnswerAsync(_waits);
 
     private async ValueTask<IResponseMessage?> AnswerAsync(List<Wait> waits)
     {

@@ -134,7 +134,7 @@ internal sealed class ClientQuotas
         if (pauseMs > 0)
         {
             pauseMs = Math.Min(pauseMs, LongestPauseMs);
-            context.ThrottleMs = Math.Max(context.ThrottleMs, pauseMs);
+            context.Throttle(pauseMs);
             Interlocked.Add(ref _pausedMs[(int)kind], pauseMs);
         }
     }

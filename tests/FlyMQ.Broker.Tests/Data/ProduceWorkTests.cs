@@ -268,24 +268,6 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         Assert.Equal(Enumerable.Range(0, 100).Select(i => $"record {20 * i}"), (await client.FetchAsync(Fetch(topic, 0))).Values());
     }
 
-    /// <summary>Its answer is counted until then, and no longer.</summary>
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_request_that_has_a_turn_is_not_started_before_its_flush(bool tookTurn)
-    {
-        var scene = new Scene();
-        var all = new PartitionSet();
-        all.Add(scene.Partition);
-        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, new HeavyWork(), new FakeTimeProvider(), Tracing: null));
-        var context = new RequestContext(new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), 12, "client", CancellationToken.None) { Bytes = 1, Turn = tookTurn ? TurnThatCannotEnd() : null };
-        var starting = handler.StartAsync(Produce(scene.Log.Topic, Batches.Of("a"), scene.Log.Id.Partition), context).AsTask();
-        Assert.Equal((tookTurn, 1), (!starting.IsCompleted, scene.Log.EndOffset.Value));
-
-        scene.Log.Flush();
-        Assert.Equal(ErrorCode.None, Assert.IsType<ProduceResponse>(await (await starting).Answer).Responses[0].PartitionResponses[0].ErrorCode);
-    }
-
     [Fact]
     public async Task Last_records_of_a_producer_without_acks_are_written_although_it_has_gone()
     {

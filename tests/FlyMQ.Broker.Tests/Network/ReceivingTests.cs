@@ -235,20 +235,18 @@ public sealed class ReceivingTests : IDisposable
     [Theory]
     [InlineData(0, true)]
     [InlineData(300, false)]
-    public async Task Produce_keeps_a_turn_until_it_is_appended_if_its_answer_is_larger_than_itself(int batchBytes, bool takesTurn)
+    public async Task Produce_keeps_a_turn_until_it_is_answered_if_its_answer_is_larger_than_itself(int batchBytes, bool takesTurn)
     {
         var serving = Connection().RunAsync();
         var request = ProduceTo(6);
         request.TopicData[0].PartitionData = [.. Enumerable.Range(0, 2000).Select(i => new ProduceRequest.PartitionProduceData { Index = i, Records = new ReadOnlySequence<byte>(new byte[batchBytes]) })];
         var wide = Encoded(request, 8, correlationId: 1);
-        _produce.Room = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await SendAsync(wide);
 
         var next = _memory.Turns.LineOfWideProduce(wide.Length).Turns.TakeAsync(wide.Length, IPAddress.Loopback, CancellationToken.None).AsTask();
         Assert.Equal((1, takesTurn, takesTurn), (_produce.Started, !next.IsCompleted, _produce.TookTurn));
-        _produce.Room.SetResult();
-        (await next.WaitAsync(Patience)).Dispose();
         _produce.Answer.SetResult();
+        (await next.WaitAsync(Patience)).Dispose();
         await AreAnsweredAsync(1);
         await _sent.Writer.CompleteAsync();
         await serving.WaitAsync(Patience);
@@ -723,7 +721,7 @@ public sealed class ReceivingTests : IDisposable
         public ValueTask<HeartbeatResponse> HandleAsync(HeartbeatRequest request, RequestContext context)
         {
             Handled++;
-            context.ThrottleMs = ThrottleMs;
+            context.Throttle(ThrottleMs);
             return new(new HeartbeatResponse());
         }
     }

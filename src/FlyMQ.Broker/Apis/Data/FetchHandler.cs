@@ -1,7 +1,6 @@
 using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Fetching;
-using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Tracing;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Protocol;
@@ -18,11 +17,11 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
     : IApiHandler<FetchRequest, FetchResponse>
 {
     private const short TopicIdsSince = 13;
-    private const int BusyDiskThrottleMs = 500, LongestThrottleMs = 1000;
+    private const int BusyDiskThrottleMs = 500, MaxThrottleMs = 1000;
 
-    private readonly Turns _largeSessionTurns = new();
+    private readonly LargeSessionLine _largeSessions = new();
 
-    // Consumers need Read. A fetch that comes from a replica needs ClusterAction.
+    // Consumers need Read. Other brokers need ClusterAction.
     public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Read, AclResourceType.Topic), (AclOperation.ClusterAction, AclResourceType.Cluster));
 
     public ValueTask<FetchResponse> HandleAsync(FetchRequest request, RequestContext context)
@@ -37,7 +36,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
         return fetch.IsLargeSession ? FetchLargeSessionAsync(request, fetch, context) : FetchAsync(request, fetch, context);
     }
 
-    // The request stays in memory until it is answered. These fields can be large, and FetchSessions has already taken what it needs from them.
+    // The request stays in memory until it is answered. These fields can be large, and are no longer needed.
     private static void ClearLargeFields(FetchRequest request)
     {
         request.Topics = [];
@@ -46,15 +45,9 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
         request.ClusterId = null;
     }
 
-    // A session with thousands of partitions costs much CPU time. Its fetches queue for a turn, so that they cannot occupy all threads.
-    private ValueTask<FetchResponse> FetchLargeSessionAsync(FetchRequest request, FetchContext fetch, RequestContext context)
-    {
-        // Copying the session's partition list is expensive, so do it only after the fetch has got its turn.
-        ValueTask<FetchResponse> FetchInTurnAsync() => FetchAsync(request, fetch.WithSessionPartitions(), context);
-
-        // Turns are shared fairly among the clients' addresses. RunAsync holds the turn only until the first await that suspends the fetch.
-        return _largeSessionTurns.RunAsync(fetch.Session!.Weight, context.Client.Network, FetchInTurnAsync, context.Aborted);
-    }
+    // A session with thousands of partitions takes much CPU time, so its fetches have to queue.
+    private ValueTask<FetchResponse> FetchLargeSessionAsync(FetchRequest request, FetchContext queued, RequestContext context)
+        => _largeSessions.RunAsync(queued, context, fetch => FetchAsync(request, fetch, context));
 
     private async ValueTask<FetchResponse> FetchAsync(FetchRequest request, FetchContext fetch, RequestContext context)
     {
@@ -63,16 +56,15 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
         {
             if (!await round.TryReadAsync().ConfigureAwait(false))
             {
-                // The disk has too many queued reads. Throttle the client, and send an empty answer.
-                context.ThrottleMs = Math.Max(context.ThrottleMs, BusyDiskThrottleMs);
+                // Nothing was read, because the disk has too many queued reads. Tell the client to come back later.
+                context.Throttle(BusyDiskThrottleMs);
                 return sessions.AnswerWithoutRecords(fetch);
             }
 
-            var waitWasRefused = false;
-            if (round.ShouldWait)
+            if (round.ShouldWait && !await round.TryWaitAsync().ConfigureAwait(false))
             {
-                // Wait for min_bytes. A waiting fetch keeps its partition list in memory, so the broker refuses the wait when memory is short.
-                waitWasRefused = !await round.TryWaitAsync().ConfigureAwait(false);
+                // The broker limits waiting fetches, and has refused this wait. Throttle the client, or it would ask again in a tight loop.
+                context.Throttle(Math.Min(request.MaxWaitMs, MaxThrottleMs));
             }
 
             if (!round.IsReplica && !context.Quotas.TryChargeFetch(context, round.Bytes))
@@ -80,12 +72,6 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
                 // The client is over its quota. TryChargeFetch has set the throttle time.
                 round.ReleaseRecords();
                 return sessions.AnswerWithoutRecords(fetch);
-            }
-
-            if (waitWasRefused)
-            {
-                // The fetch could not wait, so the client gets less than min_bytes. Throttle the client, or it would ask again in a tight loop.
-                context.ThrottleMs = Math.Max(context.ThrottleMs, Math.Min(request.MaxWaitMs, LongestThrottleMs));
             }
 
             return round.Answer();

@@ -8,48 +8,38 @@ using FlyMQ.Protocol.Wire;
 namespace FlyMQ.Broker.Apis.Data;
 
 /// <summary>
-/// Handles Produce: appends one batch to each partition of the request, and answers when the batches are as durable as <c>acks</c> requires.
-/// <see cref="ProduceRound"/> checks the client's permissions and does the appends. Supports zstd (KIP-110), topic ids (KIP-516) and errors for single records (KIP-467).
+/// Handles Produce: appends one batch to each partition of the request. <see cref="ProduceRound"/> checks the client's permissions, does the appends and builds the answer.
+/// Supports zstd (KIP-110), topic ids (KIP-516) and errors for single records (KIP-467).
 /// </summary>
 internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHandler<ProduceRequest, ProduceResponse>
 {
     public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Write, AclResourceType.Topic));
 
+    /// <summary>Estimates how much memory the answer will take.</summary>
     public long EstimateAnswerBytes(ref WireReader body, short version, long max) => ProduceAnswerSize.Estimate(ref body, version, max);
 
+    /// <summary>Appends the batches, and returns without waiting for the disk. With acks=all, the connection sends the answer later, when the batches are on disk.</summary>
     public async ValueTask<StartedRequest> StartAsync(ProduceRequest request, RequestContext context)
     {
-        await WaitForTailMemoryAsync(request, context).ConfigureAwait(false);
+        await ApplyBackPressureAsync(request, context).ConfigureAwait(false);
         var round = new ProduceRound(services, request, context);
         await round.AppendAllAsync().ConfigureAwait(false);
-        if (request.Acks == 0)
-        {
-            return WithoutAnswer(round, context);
-        }
-
-        if (round.HasLargeAnswer)
-        {
-            // The request names many partitions, so its answer is large. The connection starts the next produce as soon as this method returns.
-            // Wait for the flush before returning, or the connection would hold many large answers at once.
-            await round.WaitForFlushAsync().ConfigureAwait(false);
-        }
-
-        return round.ToStartedRequest();
+        return request.Acks == 0 ? WithoutAnswer(round, context) : round.ToStartedRequest();
     }
 
-    // Back-pressure: the producer waits while too many records are in memory.
-    private async ValueTask WaitForTailMemoryAsync(ProduceRequest request, RequestContext context)
+    // The producer waits while too many records are in memory.
+    private async ValueTask ApplyBackPressureAsync(ProduceRequest request, RequestContext context)
     {
-        var room = services.Logs.WaitForRoomAsync(ProduceRound.CancellationOf(request, context));
-        if (!room.IsCompletedSuccessfully)
+        var waiting = services.Logs.WaitForRoomAsync(ProduceRound.CancellationOf(request, context));
+        if (!waiting.IsCompletedSuccessfully)
         {
             var began = services.Time.GetTimestamp();
-            await room.ConfigureAwait(false);
+            await waiting.ConfigureAwait(false);
             context.Times.Add(RequestStage.BackPressure, services.Time.GetElapsedTime(began));
         }
     }
 
-    // With acks=0 the client gets no answer. As in Kafka, an error closes the connection instead.
+    // With acks=0 the client gets no answer. If an append has failed, the broker closes the connection, as Kafka does.
     private static StartedRequest WithoutAnswer(ProduceRound round, RequestContext context)
     {
         if (round.FirstError() is { } error)

@@ -14,7 +14,7 @@ namespace FlyMQ.Broker.Apis.Groups;
 /// </summary>
 internal sealed class JoinGroupHandler(GroupCoordinator groups) : IApiHandler<JoinGroupRequest, JoinGroupResponse>
 {
-    private const short KnownMemberIdSince = 4, SkipAssignmentSince = 9;
+    private const short RequiresKnownMemberIdSince = 4, SkipAssignmentSince = 9;
 
     public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Read, AclResourceType.Group));
 
@@ -33,11 +33,16 @@ internal sealed class JoinGroupHandler(GroupCoordinator groups) : IApiHandler<Jo
         }
 
         var joining = groups.JoinAsync(ToJoin(request, context), Refused, context);
-        // The request stays in memory until it is answered, which may take minutes. So clear its large fields.
+        ClearLargeFields(request);
+        // Wait until the other members have joined. "Purgatory" is Kafka's name for such a wait in the metrics.
+        return await context.WaitAsync(RequestStage.Purgatory, joining).ConfigureAwait(false);
+    }
+
+    // The request stays in memory until it is answered. These fields can be large, and are no longer needed.
+    private static void ClearLargeFields(JoinGroupRequest request)
+    {
         request.Protocols = [];
         request.Reason = null;
-        // Wait until the other members have joined. The metrics show this wait as time in "purgatory", as Kafka calls it.
-        return await context.WaitAsync(RequestStage.Purgatory, joining).ConfigureAwait(false);
     }
 
     private static JoinRequest ToJoin(JoinGroupRequest request, RequestContext context) => new(
@@ -50,6 +55,6 @@ internal sealed class JoinGroupHandler(GroupCoordinator groups) : IApiHandler<Jo
         request.RebalanceTimeoutMs,
         request.ProtocolType,
         [.. request.Protocols.Select(p => (p.Name, p.Metadata))],
-        RequiresKnownMemberId: context.Version >= KnownMemberIdSince,
+        RequiresKnownMemberId: context.Version >= RequiresKnownMemberIdSince,
         KnowsSkipAssignment: context.Version >= SkipAssignmentSince);
 }
