@@ -45,7 +45,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
         request.ClusterId = null;
     }
 
-    // A session with thousands of partitions takes much CPU time, so its fetches have to queue.
+    // A fetch of thousands of partitions takes much CPU time. So all such fetches go through one queue, which leaves threads for other clients.
     private ValueTask<FetchResponse> FetchLargeSessionAsync(FetchRequest request, FetchContext queued, RequestContext context)
         => _largeSessions.RunAsync(queued, context, fetch => FetchAsync(request, fetch, context));
 
@@ -61,9 +61,11 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
                 return sessions.AnswerWithoutRecords(fetch);
             }
 
-            if (round.ShouldWait && !await round.TryWaitAsync().ConfigureAwait(false))
+            // Wait for min_bytes. The broker refuses to wait if too many other fetches are waiting already.
+            var isWaitRefused = round.ShouldWait && !await round.TryWaitAsync().ConfigureAwait(false);
+            if (isWaitRefused)
             {
-                // The broker limits waiting fetches, and has refused this wait. Throttle the client, or it would ask again in a tight loop.
+                // The fetch is answered without waiting. Throttle the client, or it would ask again in a tight loop.
                 context.Throttle(Math.Min(request.MaxWaitMs, MaxThrottleMs));
             }
 

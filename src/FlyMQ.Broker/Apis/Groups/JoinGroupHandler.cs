@@ -34,7 +34,7 @@ internal sealed class JoinGroupHandler(GroupCoordinator groups) : IApiHandler<Jo
 
         var joining = groups.JoinAsync(ToJoin(request, context), Refused, context);
         ClearLargeFields(request);
-        // Wait until the other members have joined. "Purgatory" is Kafka's name for such a wait in the metrics.
+        // Wait until the other members have joined. Kafka calls such a wait "purgatory".
         return await context.WaitAsync(RequestStage.Purgatory, joining).ConfigureAwait(false);
     }
 
