@@ -45,7 +45,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
         request.ClusterId = null;
     }
 
-    // A fetch of thousands of partitions takes much CPU time. So all such fetches go through one queue, which leaves threads for other clients.
+    // A fetch of thousands of partitions takes much CPU time. Such fetches start one at a time, so that they cannot occupy all threads.
     private ValueTask<FetchResponse> FetchLargeSessionAsync(FetchRequest request, FetchContext queued, RequestContext context)
         => _largeSessions.RunAsync(queued, context, fetch => FetchAsync(request, fetch, context));
 
