@@ -12,7 +12,7 @@ public class TrailPropertyTests
     private const int Steps = 60;
 
     [Fact]
-    public void Acknowledged_events_are_in_an_unbroken_chain() => Seeds.Run(300, (seed, story) => new Run(new Random(seed), story).Go());
+    public Task Acknowledged_events_are_in_an_unbroken_chain() => Seeds.RunAsync(300, (seed, story) => new Run(new Random(seed), story).Go());
 
     private sealed class Run(Random random, List<string> story)
     {

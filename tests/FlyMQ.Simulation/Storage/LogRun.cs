@@ -868,10 +868,10 @@ internal sealed class LogRun
             {
             }
 
-            ((IAsyncResult)task).AsyncWaitHandle.WaitOne(TimeSpan.FromSeconds(10));
+            Assert.True(Task.WaitAny([task], TimeSpan.FromMinutes(1)) == 0, "The call has not ended, though the journal has room again.");
         }
 
-        Assert.True(task.IsCompleted);
+        Assert.True(task.IsCompleted, "The call waits, though the disk is not full.");
         task.GetAwaiter().GetResult();
     }
 
