@@ -16,6 +16,7 @@ public sealed class JavaClientTelemetry : ClientTest
 {
     private const string Total = "flymq_client_metric_total", Value = "flymq_client_metric_value";
     private const string SendTotal = "org.apache.kafka.producer.record.send.total", QueueTime = "org.apache.kafka.producer.record.queue.time.max";
+    private const string Consumed = "org.apache.kafka.consumer.fetch.manager.records.consumed.total", Assigned = "org.apache.kafka.consumer.coordinator.assigned.partitions";
 
     [Fact]
     [Covers(Feature.OwnMetrics)]
@@ -85,17 +86,16 @@ public sealed class JavaClientTelemetry : ClientTest
         var (instanceId, own) = await java.TellMemberAsync();
         Assert.Equal(60, own["consumer-fetch-manager-metrics/records-consumed-total"]!.GetValue<double>());
         (string, string)[] ofReader = [("client_id", "reader"), ("client_instance_id", instanceId)];
-        const string consumed = "org.apache.kafka.consumer.fetch.manager.records.consumed.total", assigned = "org.apache.kafka.consumer.coordinator.assigned.partitions";
         Scrape? scrape = null;
         // A consumer of the classic protocol pushes while it polls.
         await Until.TrueAsync("the records that were consumed", async () =>
         {
             await java.PollAsync();
             scrape = await Scrape.OfAsync(broker.MetricsPort);
-            return scrape.Values(Total, [.. ofReader, ("metric", consumed), ("topic", "")]) is [60];
+            return scrape.Values(Total, [.. ofReader, ("metric", Consumed), ("topic", "")]) is [60];
         });
-        Assert.Equal([60], scrape!.Values(Total, [.. ofReader, ("metric", consumed), ("topic", "orders")]));
-        Assert.Equal([3], scrape.Values(Value, [.. ofReader, ("metric", assigned)]));
+        Assert.Equal([60], scrape!.Values(Total, [.. ofReader, ("metric", Consumed), ("topic", "orders")]));
+        Assert.Equal([3], scrape.Values(Value, [.. ofReader, ("metric", Assigned)]));
         foreach (var partition in new[] { "0", "1", "2" })
         {
             Assert.Equal([0], scrape.Values(Value, [.. ofReader, ("metric", "org.apache.kafka.consumer.fetch.manager.records.lag"), ("topic", "orders"), ("partition", partition)]));
@@ -115,22 +115,56 @@ public sealed class JavaClientTelemetry : ClientTest
             Assert.Equal(("apache-kafka-java", "4.4.0", "127.0.0.1", "1"), (resource["client_software_name"]!.GetValue<string>(), resource["client_software_version"]!.GetValue<string>(), resource["client_source_address"]!.GetValue<string>(), resource["broker_id"]!.GetValue<string>()));
         });
 
-        // The client's last push is final. It stays on the page for a while.
+        // The numbers follow the client, and stay on the page for a while after it has left.
         await java.SendAsync(producer, "orders", 10);
-        for (var got = 0; got < 10;)
+        await Until.TrueAsync("the later records", async () =>
         {
-            got += await java.PollAsync();
-        }
-
+            await java.PollAsync();
+            return (await Scrape.OfAsync(broker.MetricsPort)).Values(Total, [.. ofReader, ("metric", Consumed), ("topic", "")]) is [70];
+        });
         await java.LeaveAsync();
-        await UntilAsync(broker, "the last push", s => s.Values(Total, [.. ofReader, ("metric", consumed), ("topic", "")]) is [70] && s.Values(Value, [.. ofReader, ("metric", assigned)]) is [0]);
         await Until.TrueAsync("the endpoint has it too", async () => (await ConsumedAsync()) == 70);
         var end = await Scrape.OfAsync(broker.MetricsPort);
+        Assert.Equal([70], end.Values(Total, [.. ofReader, ("metric", Consumed), ("topic", "")]));
         Assert.Equal(0, end["flymq_client_telemetry_forward_dropped_total", ("reason", "failed")]);
         Assert.Equal(0, end["flymq_client_telemetry_rejected_total", ("reason", "invalid_request")]);
 
         async Task<double> ConsumedAsync() => (await java.ReadAsync(receiver.Posts.Last().Body))
-            .Single(p => p!["metric"]!.GetValue<string>() == consumed && p["attributes"]!.AsObject().Count == 0)!["value"]!.GetValue<double>();
+            .Single(p => p!["metric"]!.GetValue<string>() == Consumed && p["attributes"]!.AsObject().Count == 0)!["value"]!.GetValue<double>();
+    }
+
+    [Fact]
+    public async Task The_push_of_a_consumer_that_closes_is_on_the_page()
+    {
+        SuiteEnvironment.OnlyFlyMQ();
+        JavaHelper.Require();
+        await using var broker = await BrokerProcess.StartAsync();
+        await using var java = new TellingHelper(broker);
+        await java.RunToolAsync(Tool.Topics, "--create", "--topic", "orders", "--partitions", "1");
+        // With an interval of an hour, a consumer pushes only when it closes.
+        await java.RunToolAsync(Tool.ClientMetrics, "--alter", "--name", "all", "--metrics", "*", "--interval", "3600000", "--match", "client_id=reader");
+        await java.SendAsync(await java.OpenProducerAsync("writer"), "orders", 60);
+
+        // The client does not wait for that push, and may close without it (KAFKA-17731). So consumers come until one has sent it.
+        var consumers = 0;
+        var scrape = await Scrape.OfAsync(broker.MetricsPort);
+        await Until.TrueAsync("a consumer's last push", async () =>
+        {
+            await java.JoinAsync("orders", $"readers-{++consumers}", "reader");
+            for (var got = 0; got < 60;)
+            {
+                got += await java.PollAsync();
+            }
+
+            await java.TellMemberAsync();
+            await java.LeaveAsync();
+            scrape = await Scrape.OfAsync(broker.MetricsPort);
+            return scrape.Values(Value, ("metric", Assigned)).Count > 0;
+        }, TimeSpan.FromMinutes(3));
+
+        Assert.Equal([60], scrape.Values(Total, ("metric", Consumed), ("topic", "")).Distinct());
+        Assert.Equal([0], scrape.Values(Value, ("metric", Assigned)).Distinct());
+        Assert.Equal(0, scrape["flymq_client_telemetry_rejected_total", ("reason", "throttled")]);
     }
 
     [Fact]
