@@ -34,8 +34,6 @@ internal sealed class SilentCrowd
         for (var attempt = 0; attempt < Attempts && each > SlackBytes; attempt++)
         {
             var (crowd, earlier, others) = (new SilentCrowd(), broker.Broker.TotalConnections, broker.Broker.ActiveConnections);
-            // The heap also shrinks by itself, as pools and earlier tests let go of memory. So a repeat counts only what the crowd has both added and freed.
-            var before = attempt == 0 ? long.MinValue : Uncounted(broker);
             long silent;
             try
             {
@@ -51,7 +49,7 @@ internal sealed class SilentCrowd
             }
 
             await Until.TrueAsync(() => Task.FromResult(broker.Broker.ActiveConnections <= others), "the end of the crowd's connections");
-            each = (silent - Math.Max(before, Uncounted(broker))) / Size;
+            each = (silent - Uncounted(broker)) / Size;
         }
 
         Assert.True(each <= SlackBytes, $"{what}: each connection keeps {each} bytes that are not counted.");
