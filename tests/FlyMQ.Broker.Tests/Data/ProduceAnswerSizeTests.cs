@@ -80,7 +80,7 @@ public sealed class ProduceAnswerSizeTests
         Assert.InRange(body.WrittenCount - reader.Remaining, 1, 2 * max);
     }
 
-    private static byte[] Encoded(ProduceRequest request, short version)
+    internal static byte[] Encoded(ProduceRequest request, short version)
     {
         var body = new ArrayBufferWriter<byte>();
         var writer = new WireWriter(body);

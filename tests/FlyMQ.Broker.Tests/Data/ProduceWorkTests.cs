@@ -8,7 +8,9 @@ using FlyMQ.Broker.Topics;
 using FlyMQ.Partitions;
 using FlyMQ.Partitions.Tests;
 using FlyMQ.Protocol;
+using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Data;
+using FlyMQ.Protocol.Wire;
 using FlyMQ.Records;
 using FlyMQ.Storage;
 using Microsoft.Extensions.Time.Testing;
@@ -266,6 +268,28 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
 
         Assert.Equal(100, (await client.ListOffsetAsync(topic, -1)).Offset);
         Assert.Equal(Enumerable.Range(0, 100).Select(i => $"record {20 * i}"), (await client.FetchAsync(Fetch(topic, 0))).Values());
+    }
+
+    /// <summary>The memory of its answer is counted until it has started, and no longer.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_request_that_has_a_turn_is_not_started_before_its_flush(bool tookTurn)
+    {
+        const short version = 12;
+        var (scene, all, time) = (new Scene(), new PartitionSet(), new FakeTimeProvider());
+        all.Add(scene.Partition);
+        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, new HeavyWork(), time, Tracing: null));
+        var client = new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242));
+        var context = new RequestContext(client, version, "client", CancellationToken.None) { Bytes = 1, Turn = tookTurn ? TurnThatCannotEnd() : null };
+        var body = new WireReader(ProduceAnswerSizeTests.Encoded(Produce(scene.Log.Topic, Batches.Of("a"), scene.Log.Id.Partition), version));
+        var route = new PipelinedRoute<ProduceRequest, ProduceResponse>(handler, time) { Metrics = new ApiMetrics(ApiTable.Produce), RequiredAccess = handler.RequiredAccess };
+
+        var starting = route.StartAsync(ref body, context).AsTask();
+        Assert.Equal((tookTurn, 1), (!starting.IsCompleted, scene.Log.EndOffset.Value));
+
+        scene.Log.Flush();
+        Assert.Equal(ErrorCode.None, Assert.IsType<ProduceResponse>(await (await starting).Answer).Responses[0].PartitionResponses[0].ErrorCode);
     }
 
     [Fact]
