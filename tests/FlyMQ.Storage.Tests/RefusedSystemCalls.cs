@@ -2,21 +2,28 @@ using System.Runtime.InteropServices;
 
 namespace FlyMQ.Storage.Tests;
 
-/// <summary>Runs code on a thread whose calls of <c>sync_file_range</c> fail. A seccomp filter refuses the calls of this thread alone.</summary>
+/// <summary>Runs code on a thread on which a system call fails. A seccomp filter refuses the calls of this thread alone.</summary>
 internal static unsafe partial class RefusedSystemCalls
 {
     private const int NoNewPrivileges = 38, SetSeccomp = 22, Filter = 2;
     private const ushort LoadWord = 0x20, JumpIfEqual = 0x15, Return = 0x06;
-    private const uint Allow = 0x7FFF0000, Refuse = 0x00050000, NumberAt = 0, FourthArgumentAt = 40;
+    private const uint Allow = 0x7FFF0000, Refuse = 0x00050000, NumberAt = 0, SecondArgumentAt = 24, FourthArgumentAt = 40;
 
     private static readonly uint SyncFileRange = RuntimeInformation.ProcessArchitecture == Architecture.Arm64 ? 84u : 277u;
+    private static readonly uint Map = RuntimeInformation.ProcessArchitecture == Architecture.Arm64 ? 222u : 9u;
 
-    public const int NotPermitted = 1, NotImplemented = 38, NeedsCleaning = 117;
+    public const int NotPermitted = 1, NoMemory = 12, NotImplemented = 38, NeedsCleaning = 117;
 
     /// <param name="error">The error of the calls.</param>
     /// <param name="flags">Only calls with these flags fail; null when all do.</param>
     /// <param name="run">The code.</param>
     public static void SyncFileRangeFails(int error, uint? flags, Action run)
+        => Fails(SyncFileRange, flags is null ? NumberAt : FourthArgumentAt, flags ?? SyncFileRange, error, run);
+
+    /// <summary>Only calls of <c>mmap</c> for exactly so many bytes fail, so that the runtime still gets its memory.</summary>
+    public static void MapFails(uint bytes, Action run) => Fails(Map, SecondArgumentAt, bytes, NoMemory, run);
+
+    private static void Fails(uint call, uint wordAt, uint word, int error, Action run)
     {
         Exception? failure = null;
         var isFiltered = false;
@@ -24,7 +31,7 @@ internal static unsafe partial class RefusedSystemCalls
         {
             try
             {
-                isFiltered = TryFilter((uint)error, flags);
+                isFiltered = TryFilter(call, wordAt, word, (uint)error);
                 if (isFiltered)
                 {
                     run();
@@ -44,14 +51,14 @@ internal static unsafe partial class RefusedSystemCalls
         }
     }
 
-    private static bool TryFilter(uint error, uint? flags)
+    private static bool TryFilter(uint call, uint wordAt, uint word, uint error)
     {
         ReadOnlySpan<Instruction> program =
         [
             new(LoadWord, 0, 0, NumberAt),
-            new(JumpIfEqual, 0, 3, SyncFileRange),
-            new(LoadWord, 0, 0, flags is null ? NumberAt : FourthArgumentAt),
-            new(JumpIfEqual, 0, 1, flags ?? SyncFileRange),
+            new(JumpIfEqual, 0, 3, call),
+            new(LoadWord, 0, 0, wordAt),
+            new(JumpIfEqual, 0, 1, word),
             new(Return, 0, 0, Refuse | error),
             new(Return, 0, 0, Allow),
         ];

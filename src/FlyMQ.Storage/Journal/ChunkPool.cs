@@ -22,25 +22,15 @@ internal sealed class ChunkPool(int chunkBytes, int kept)
     /// <summary>Told when a chunk comes back: producers may be waiting for room.</summary>
     public Action? Returned { get; set; }
 
+    /// <exception cref="OutOfMemoryException">The system has refused the memory.</exception>
     public Chunk Rent(int atLeast)
     {
         var size = Math.Max(chunkBytes, AlignUp(atLeast));
         var isPooled = size == chunkBytes;
+        var chunk = (isPooled ? TakeKept() : null) ?? new Chunk(this, size, isPooled);
+        // Count only memory that exists. Nobody returns a failed allocation, so its bytes would fill the tails for ever.
         Interlocked.Add(ref _bytesOut, size);
-        if (isPooled)
-        {
-            lock (_lock)
-            {
-                if (_free.TryPop(out var chunk))
-                {
-                    _unused = Math.Min(_unused, _free.Count);
-                    chunk.Revive();
-                    return chunk;
-                }
-            }
-        }
-
-        return new Chunk(this, size, isPooled);
+        return chunk;
     }
 
     public void Return(Chunk chunk)
@@ -84,21 +74,25 @@ internal sealed class ChunkPool(int chunkBytes, int kept)
 
     public static int AlignUp(int bytes) => checked(bytes + (PageSize - 1)) & ~(PageSize - 1);
 
-    private void Free(int max)
+    private Chunk? TakeKept()
     {
-        for (; max > 0; max--)
+        lock (_lock)
         {
-            Chunk? chunk;
-            lock (_lock)
+            if (!_free.TryPop(out var chunk))
             {
-                if (!_free.TryPop(out chunk))
-                {
-                    return;
-                }
-
-                _unused = Math.Min(_unused, _free.Count);
+                return null;
             }
 
+            _unused = Math.Min(_unused, _free.Count);
+            chunk.Revive();
+            return chunk;
+        }
+    }
+
+    private void Free(int max)
+    {
+        for (; max > 0 && TakeKept() is { } chunk; max--)
+        {
             chunk.Free();
         }
     }

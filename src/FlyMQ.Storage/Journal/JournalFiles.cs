@@ -196,7 +196,7 @@ internal sealed class JournalFiles(IFiles files, string folder, LogStoreOptions 
         catch (Exception e)
         {
             spare?.Dispose();
-            if (e is not StorageShortageException)
+            if (e is not (StorageShortageException or OutOfMemoryException))
             {
                 throw;
             }
