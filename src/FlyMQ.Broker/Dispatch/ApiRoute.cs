@@ -80,14 +80,16 @@ internal sealed class PipelinedRoute<TRequest, TResponse>(IPipelinedApiHandler<T
     public override ValueTask<StartedRequest> StartAsync(ref WireReader reader, RequestContext context)
     {
         var starting = handler.StartAsync(Decode<TRequest, TResponse>(ref reader, context), context);
-        return context.Turn is null ? starting : UntilAnsweredAsync(starting);
+        return context.Turn is null ? starting : UntilAnsweredAsync(starting, context);
     }
 
     // A request takes a turn because its answer is large. That memory is counted only until the request has started, so the start has to include the wait for the answer.
-    private static async ValueTask<StartedRequest> UntilAnsweredAsync(ValueTask<StartedRequest> starting)
+    private static async ValueTask<StartedRequest> UntilAnsweredAsync(ValueTask<StartedRequest> starting, RequestContext context)
     {
         var started = await starting.ConfigureAwait(false);
-        var answer = await started.Answer.ConfigureAwait(false);
-        return started with { Answer = ValueTask.FromResult(answer) };
+        var answer = context.WaitAsync(RequestStage.FlushWait, started.Answer).AsTask();
+        // The records are appended, so the start has succeeded. A failed wait goes to whoever awaits the answer. Thrown here, it would drop the client's later requests.
+        await ((Task)answer).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return started with { Answer = new ValueTask<IResponseMessage?>(answer) };
     }
 }

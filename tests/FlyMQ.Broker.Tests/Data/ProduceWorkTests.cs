@@ -281,15 +281,18 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         all.Add(scene.Partition);
         var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, new HeavyWork(), time, Tracing: null));
         var client = new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242));
-        var context = new RequestContext(client, version, "client", CancellationToken.None) { Bytes = 1, Turn = tookTurn ? TurnThatCannotEnd() : null };
+        var context = new RequestContext(client, version, "client", CancellationToken.None) { Clock = time, Bytes = 1, Turn = tookTurn ? TurnThatCannotEnd() : null };
         var body = new WireReader(ProduceAnswerSizeTests.Encoded(Produce(scene.Log.Topic, Batches.Of("a"), scene.Log.Id.Partition), version));
         var route = new PipelinedRoute<ProduceRequest, ProduceResponse>(handler, time) { Metrics = new ApiMetrics(ApiTable.Produce), RequiredAccess = handler.RequiredAccess };
 
         var starting = route.StartAsync(ref body, context).AsTask();
         Assert.Equal((tookTurn, 1), (!starting.IsCompleted, scene.Log.EndOffset.Value));
 
+        time.Advance(TimeSpan.FromSeconds(1));
         scene.Log.Flush();
         Assert.Equal(ErrorCode.None, Assert.IsType<ProduceResponse>(await (await starting).Answer).Responses[0].PartitionResponses[0].ErrorCode);
+        // A wait within the start must not count as work, which quotas charge. The connection itself times a wait after the start.
+        Assert.Equal(TimeSpan.FromSeconds(tookTurn ? 1 : 0), context.Times[RequestStage.FlushWait]);
     }
 
     [Fact]

@@ -525,6 +525,27 @@ public sealed class ReceivingTests : IDisposable
         Assert.Equal(1, _produce.Started);
     }
 
+    // Its records are in their logs, so nothing is missing before the next request. A produce with 2000 partitions takes a turn.
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2000)]
+    public async Task The_next_produce_is_started_when_the_client_goes_during_a_flush(int partitions)
+    {
+        _produce.AnswerEndsWithClient = true;
+        var serving = Connection().RunAsync();
+        var first = ProduceTo(6);
+        first.TopicData[0].PartitionData = [.. Enumerable.Range(0, partitions).Select(i => new ProduceRequest.PartitionProduceData { Index = i, Records = ReadOnlySequence<byte>.Empty })];
+        await SendAsync(Encoded(first, 8, correlationId: 1));
+        Assert.Equal((1, partitions > 1), (_produce.Started, _produce.TookTurn));
+        await SendAsync(Encoded(Produce("orders", new byte[100]), 8, correlationId: 2));
+
+        await _sent.Writer.CompleteAsync();
+        _closed.Cancel();
+
+        await serving.WaitAsync(Patience);
+        Assert.Equal(2, _produce.Started);
+    }
+
     /// <summary>A request of the client's address that has passed the limit. The client waits until it is disposed.</summary>
     private async Task<RequestMemory.Share> PassingAsync()
     {
@@ -659,6 +680,9 @@ public sealed class ReceivingTests : IDisposable
         /// <summary>Each request waits for it first.</summary>
         public TaskCompletionSource? Room { get; set; }
 
+        /// <summary>The wait for <see cref="Answer"/> is cancelled when the client goes, as the real handler's wait for a flush is.</summary>
+        public bool AnswerEndsWithClient { get; set; }
+
         public int Started { get; private set; }
 
         public long ExtraBytes { get; set; }
@@ -683,12 +707,12 @@ public sealed class ReceivingTests : IDisposable
         {
             (Started, TookTurn) = (Started + 1, context.Turn is not null);
             await (Room?.Task.WaitAsync(context.Aborted) ?? Task.CompletedTask);
-            return new StartedRequest(AnswerAsync()) { ExtraBytes = ExtraBytes };
+            return new StartedRequest(AnswerAsync(AnswerEndsWithClient ? context.Aborted : CancellationToken.None)) { ExtraBytes = ExtraBytes };
         }
 
-        private async ValueTask<IResponseMessage?> AnswerAsync()
+        private async ValueTask<IResponseMessage?> AnswerAsync(CancellationToken cancellation)
         {
-            await Answer.Task;
+            await Answer.Task.WaitAsync(cancellation);
             return new ProduceResponse { Responses = [.. Enumerable.Range(0, Names).Select(_ => new ProduceResponse.TopicProduceResponse { Name = new string('t', 30_000) })] };
         }
     }
