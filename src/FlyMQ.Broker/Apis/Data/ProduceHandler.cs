@@ -27,7 +27,7 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
         return request.Acks == 0 ? WithoutAnswer(round, context) : round.ToStartedRequest();
     }
 
-    // The producer waits while too many records are in memory.
+    // The request waits here while the broker's memory for tails is full.
     private async ValueTask ApplyBackPressureAsync(ProduceRequest request, RequestContext context)
     {
         var waiting = services.Logs.WaitForRoomAsync(ProduceRound.CancellationOf(request, context));
