@@ -45,7 +45,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
         request.ClusterId = null;
     }
 
-    // A fetch of thousands of partitions takes much CPU time. Such fetches start one at a time, so that they cannot occupy all threads.
+    // Reading thousands of partitions takes much CPU time. Large sessions take turns for their first read, so that they cannot occupy all threads.
     private ValueTask<FetchResponse> FetchLargeSessionAsync(FetchRequest request, FetchContext queued, RequestContext context)
         => _largeSessions.RunAsync(queued, context, fetch => FetchAsync(request, fetch, context));
 
@@ -61,7 +61,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
                 return sessions.AnswerWithoutRecords(fetch);
             }
 
-            // Wait for min_bytes. The broker refuses to wait if too many other fetches are waiting already.
+            // Wait for min_bytes. TryWaitAsync may refuse, for example if too many other fetches are already waiting.
             var isWaitRefused = round.ShouldWait && !await round.TryWaitAsync().ConfigureAwait(false);
             if (isWaitRefused)
             {

@@ -8,7 +8,7 @@ using FlyMQ.Protocol.Wire;
 namespace FlyMQ.Broker.Apis.Data;
 
 /// <summary>
-/// Handles Produce: appends one batch to each partition of the request. <see cref="ProduceRound"/> checks the client's permissions, does the appends and builds the answer.
+/// Handles Produce: appends each batch of the request to its partition. <see cref="ProduceRound"/> checks the client's permissions, does the appends and builds the answer.
 /// Supports zstd (KIP-110), topic ids (KIP-516) and errors for single records (KIP-467).
 /// </summary>
 internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHandler<ProduceRequest, ProduceResponse>
