@@ -46,10 +46,21 @@ public sealed class SilentClientsTests(SampleBroker broker) : IClassFixture<Samp
     {
         const int each = 1000;
         await using var client = await broker.ConnectAsync();
+        // The broker must have counted this connection before the crowd's are counted.
+        await client.AskAsync(new ApiVersionsRequest(), 0);
         var (produce, versions) = (client.Encode(Produce(SampleBroker.Topic, Batches.Of("a")), 9).Frame, client.Encode(new ApiVersionsRequest(), 0).Frame);
         byte[] frames = [.. Enumerable.Repeat(produce, each).Concat(Enumerable.Repeat(versions, each)).SelectMany(f => f)];
 
-        await FallSilentAsync("Many requests", frames, readAnswers: 2 * each);
+        await SilentCrowd.KeepsWhatIsCountedAsync(
+            broker,
+            "Many requests",
+            async crowd =>
+            {
+                await Task.WhenAll(crowd.SendAsync(_ => frames), crowd.ReadAsync(2 * each));
+                // The tail's list of these batches takes up to 2.6 MB. If the settler freed it during the measurement, the crowd would be blamed.
+                await broker.SettledAsync(broker.TopicId);
+            },
+            receiveBytes: 16 << 10);
     }
 
     [Fact]
