@@ -49,7 +49,7 @@ public sealed class LogStore : ILogStore
         SmallSegments = new SmallSegments(options.SmallSegments);
         CacheBypass = new CacheBypass(options.DirectWrites, time);
         Files = new HandleSparingFiles(files, SpareHandle);
-        _chunks = new ChunkPool(options.ChunkBytes, kept: (int)Math.Max(2, options.TailMemoryBytes / options.ChunkBytes));
+        _chunks = new ChunkPool(options.ChunkBytes, maxKeptBytes: Math.Max(2L * options.ChunkBytes, options.TailMemoryBytes));
         _room = new TailRoom(_chunks, options.TailMemoryBytes);
         _space = new SpaceWatch(Files, options, Events);
         _strays = new StrayLogs(Files, TopicsPath);

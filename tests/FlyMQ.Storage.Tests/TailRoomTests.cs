@@ -72,7 +72,7 @@ public sealed class TailRoomTests : IDisposable
     [InlineData(10_000, 33, 49)]
     public void The_settler_is_woken_before_producers_are_slowed_and_that_before_they_wait(int logs, int wokenAtMebi, int slowedAtMebi)
     {
-        var chunks = new ChunkPool(Mebi, kept: 0);
+        var chunks = new ChunkPool(Mebi, maxKeptBytes: 0);
         var room = new TailRoom(chunks, 64 * Mebi);
         room.NoteUnsettled(logs);
         var rented = new List<Chunk>();

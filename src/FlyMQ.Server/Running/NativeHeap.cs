@@ -2,12 +2,12 @@ using System.Runtime.InteropServices;
 
 namespace FlyMQ.Server.Running;
 
-/// <summary>The heap of the C library. Large batches, codecs and the runtime take memory from it. Both methods do nothing with a library other than glibc.</summary>
+/// <summary>The heap of the C library. Codecs and the runtime take memory from it. Both methods do nothing with a library other than glibc.</summary>
 internal static partial class NativeHeap
 {
     private const int TrimThreshold = -1, MapThreshold = -3;
 
-    /// <summary>More than a large batch or a codec at its usual level takes. Those are taken all the time, and new pages would slow them down.</summary>
+    /// <summary>More than a codec takes at its usual level. Codecs take such blocks all the time, and new pages would slow them down.</summary>
     private const int KeptBytes = 4 << 20;
 
     /// <summary>

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Runtime.InteropServices;
 using FlyMQ.Files;
 
 namespace FlyMQ.Storage.Journal;
@@ -10,18 +9,13 @@ namespace FlyMQ.Storage.Journal;
 /// </summary>
 /// <param name="pool">Gets the chunk when its last reference is released.</param>
 /// <param name="size">Whole pages.</param>
-/// <param name="isPooled">
-/// True for a chunk that the pool may keep. It bypasses the C library, which would keep it once more after the pool has freed it, in each thread's arena.
-/// A chunk for a single large batch does come from the C library, so that the next large batch needs no new pages.
-/// </param>
-internal sealed unsafe class Chunk(ChunkPool pool, int size, bool isPooled) : MemoryManager<byte>
+internal sealed unsafe class Chunk(ChunkPool pool, int size) : MemoryManager<byte>
 {
-    private readonly byte* _memory = isPooled ? (byte*)MappedMemory.Allocate(size) : (byte*)NativeMemory.AlignedAlloc((nuint)size, ChunkPool.PageSize);
+    // Not from the C library, which would keep a freed chunk once more, in each thread's arena.
+    private readonly byte* _memory = (byte*)MappedMemory.Allocate(size);
     private int _references = 1;
 
     public int Size => size;
-
-    public bool IsPooled => isPooled;
 
     public override Span<byte> GetSpan() => new(_memory, size);
 
@@ -47,17 +41,7 @@ internal sealed unsafe class Chunk(ChunkPool pool, int size, bool isPooled) : Me
     }
 
     /// <summary>Called by the pool when it does not keep the chunk.</summary>
-    public void Free()
-    {
-        if (isPooled)
-        {
-            MappedMemory.Free((nint)_memory, size);
-        }
-        else
-        {
-            NativeMemory.AlignedFree(_memory);
-        }
-    }
+    public void Free() => MappedMemory.Free((nint)_memory, size);
 
     protected override void Dispose(bool disposing)
     {

@@ -4,17 +4,21 @@ namespace FlyMQ.Storage.Journal;
 /// Hands out <see cref="Chunk"/>s, keeps those that came back while there is use for them, and counts those in use. New memory costs a page fault for each page, which under load takes longer than
 /// filling it. Safe to call from any thread.
 /// </summary>
-/// <param name="chunkBytes">The size of a chunk; a larger one is made when needed, and not kept.</param>
-/// <param name="kept">The most chunks that are kept.</param>
-internal sealed class ChunkPool(int chunkBytes, int kept)
+/// <param name="chunkBytes">The size of an ordinary chunk. A larger batch gets a larger one.</param>
+/// <param name="maxKeptBytes">The limit for the chunks that are kept.</param>
+internal sealed class ChunkPool(int chunkBytes, long maxKeptBytes)
 {
     public const int PageSize = 4096;
 
+    // Large chunks come in few sizes, so that a kept one fits a later batch.
+    private readonly int _sizeStep = AlignUp(chunkBytes / 8);
     private readonly Lock _lock = new();
-    private readonly Stack<Chunk> _free = new();
+    // The chunk that came back last is at the end.
+    private readonly List<Chunk> _kept = [];
+    private long _keptBytes;
+    // The kept bytes that nobody has needed since the last look.
+    private long _unusedBytes;
     private long _bytesOut;
-    // Chunks that nobody has needed since the last look.
-    private int _unused;
 
     /// <summary>Bytes of the chunks that somebody holds.</summary>
     public long BytesOut => Volatile.Read(ref _bytesOut);
@@ -25,9 +29,18 @@ internal sealed class ChunkPool(int chunkBytes, int kept)
     /// <exception cref="OutOfMemoryException">The system has refused the memory.</exception>
     public Chunk Rent(int atLeast)
     {
-        var size = Math.Max(chunkBytes, AlignUp(atLeast));
-        var isPooled = size == chunkBytes;
-        var chunk = (isPooled ? TakeKept() : null) ?? new Chunk(this, size, isPooled);
+        var size = atLeast <= chunkBytes ? chunkBytes : checked(atLeast + (_sizeStep - 1)) / _sizeStep * _sizeStep;
+        if (TakeKept(size) is { } chunk)
+        {
+            chunk.Revive();
+        }
+        else
+        {
+            // The new chunk replaces kept ones of other sizes. Otherwise those would come on top of the memory that tails may take.
+            FreeOldest(size);
+            chunk = new Chunk(this, size);
+        }
+
         // Count only memory that exists. Nobody returns a failed allocation, so its bytes would fill the tails for ever.
         Interlocked.Add(ref _bytesOut, size);
         return chunk;
@@ -36,20 +49,7 @@ internal sealed class ChunkPool(int chunkBytes, int kept)
     public void Return(Chunk chunk)
     {
         Interlocked.Add(ref _bytesOut, -chunk.Size);
-        var keep = false;
-        if (chunk.IsPooled)
-        {
-            lock (_lock)
-            {
-                keep = _free.Count < kept;
-                if (keep)
-                {
-                    _free.Push(chunk);
-                }
-            }
-        }
-
-        if (!keep)
+        if (!TryKeep(chunk))
         {
             chunk.Free();
         }
@@ -58,42 +58,77 @@ internal sealed class ChunkPool(int chunkBytes, int kept)
     }
 
     /// <summary>Frees the chunks that are kept.</summary>
-    public void Trim() => Free(int.MaxValue);
+    public void Trim() => FreeOldest(long.MaxValue);
 
     /// <summary>Frees the chunks that nobody has needed since the last call.</summary>
     public void TrimUnused()
     {
-        int unused;
+        long unused;
         lock (_lock)
         {
-            (unused, _unused) = (_unused, _free.Count);
+            (unused, _unusedBytes) = (_unusedBytes, _keptBytes);
         }
 
-        Free(unused);
+        FreeOldest(unused);
     }
 
     public static int AlignUp(int bytes) => checked(bytes + (PageSize - 1)) & ~(PageSize - 1);
 
-    private Chunk? TakeKept()
+    private bool TryKeep(Chunk chunk)
     {
         lock (_lock)
         {
-            if (!_free.TryPop(out var chunk))
+            if (_keptBytes + chunk.Size > maxKeptBytes)
             {
-                return null;
+                return false;
             }
 
-            _unused = Math.Min(_unused, _free.Count);
-            chunk.Revive();
-            return chunk;
+            _kept.Add(chunk);
+            _keptBytes += chunk.Size;
+            return true;
         }
     }
 
-    private void Free(int max)
+    private Chunk? TakeKept(int size)
     {
-        for (; max > 0 && TakeKept() is { } chunk; max--)
+        lock (_lock)
         {
+            for (var i = _kept.Count - 1; i >= 0; i--)
+            {
+                if (_kept[i].Size == size)
+                {
+                    return RemoveAt(i);
+                }
+            }
+
+            return null;
+        }
+    }
+
+    private void FreeOldest(long bytes)
+    {
+        while (bytes > 0 && TakeOldest() is { } chunk)
+        {
+            bytes -= chunk.Size;
             chunk.Free();
         }
+    }
+
+    private Chunk? TakeOldest()
+    {
+        lock (_lock)
+        {
+            return _kept.Count == 0 ? null : RemoveAt(0);
+        }
+    }
+
+    // Under the lock.
+    private Chunk RemoveAt(int index)
+    {
+        var chunk = _kept[index];
+        _kept.RemoveAt(index);
+        _keptBytes -= chunk.Size;
+        _unusedBytes = Math.Min(_unusedBytes, _keptBytes);
+        return chunk;
     }
 }
