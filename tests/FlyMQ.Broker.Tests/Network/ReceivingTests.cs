@@ -7,6 +7,10 @@ using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Producing;
+using FlyMQ.Broker.Quotas;
+using FlyMQ.Broker.Tests.Quotas;
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Quotas;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Cluster;
@@ -533,9 +537,7 @@ public sealed class ReceivingTests : IDisposable
     {
         _produce.AnswerEndsWithClient = true;
         var serving = Connection().RunAsync();
-        var first = ProduceTo(6);
-        first.TopicData[0].PartitionData = [.. Enumerable.Range(0, partitions).Select(i => new ProduceRequest.PartitionProduceData { Index = i, Records = ReadOnlySequence<byte>.Empty })];
-        await SendAsync(Encoded(first, 8, correlationId: 1));
+        await SendAsync(Encoded(ProduceToPartitions(partitions), 8, correlationId: 1));
         Assert.Equal((1, partitions > 1), (_produce.Started, _produce.TookTurn));
         await SendAsync(Encoded(Produce("orders", new byte[100]), 8, correlationId: 2));
 
@@ -544,6 +546,25 @@ public sealed class ReceivingTests : IDisposable
 
         await serving.WaitAsync(Patience);
         Assert.Equal(2, _produce.Started);
+    }
+
+    [Fact]
+    public async Task A_wide_produce_counts_for_the_quota_when_the_client_goes_during_its_flush()
+    {
+        var image = QuotaLookupTests.With(ClusterImage.Empty, (new QuotaEntity(QuotaEntity.Default, null, null), QuotaKeys.ProducerByteRate, 1000));
+        var quotas = new ClientQuotas(() => image, new QuotaWindows(), _time);
+        _produce.AnswerEndsWithClient = true;
+        var serving = Connection(quotas: quotas).RunAsync();
+        var request = Encoded(ProduceToPartitions(2000), 8, correlationId: 1);
+        await SendAsync(request);
+        Assert.True(_produce.TookTurn);
+
+        await _sent.Writer.CompleteAsync();
+        _closed.Cancel();
+
+        await serving.WaitAsync(Patience);
+        // Ten seconds of the quota are free, and each further byte costs a millisecond.
+        Assert.InRange(quotas.Paused(QuotaKind.Produce).TotalMilliseconds, request.Length - Frame.SizePrefix - 10_000, request.Length - 10_000);
     }
 
     /// <summary>A request of the client's address that has passed the limit. The client waits until it is disposed.</summary>
@@ -620,11 +641,11 @@ public sealed class ReceivingTests : IDisposable
         await serving.WaitAsync(Patience);
     }
 
-    private ClientConnection Connection(Socket? socket = null)
+    private ClientConnection Connection(Socket? socket = null, ClientQuotas? quotas = null)
     {
         var buckets = new LatencyBuckets(TimeSpan.FromSeconds(1));
         var apis = new ApiRegistry(_time, buckets).Add(_produce).Add(new TopicCounter()).Add(_offsets).Add(_push).Add(_groups).Add(_fetches).Add(_pausing);
-        var services = new ConnectionServices(new RequestDispatcher(apis, AccessControl.AllowAll, _time), _connectionMemory, _blocks, new SlowRequests(_time), new NetworkEvents(NullLogger.Instance), _time);
+        var services = new ConnectionServices(new RequestDispatcher(apis, AccessControl.AllowAll, _time, quotas), _connectionMemory, _blocks, new SlowRequests(_time), new NetworkEvents(NullLogger.Instance), _time);
         _context = new Context(new Duplex(_sent.Reader, _answers.Writer), new Duplex(_answers.Reader, _sent.Writer)) { ConnectionClosed = _closed.Token };
         _context.Features.Set<IConnectionSocketFeature>(new Sockets(socket!));
         _context.Features.Set<IConnectionHeartbeatFeature>(_heartbeat);
@@ -636,6 +657,13 @@ public sealed class ReceivingTests : IDisposable
     {
         TopicData = [.. names.Select(length => new ProduceRequest.TopicProduceData { Name = new string('t', length), PartitionData = [new() { Records = ReadOnlySequence<byte>.Empty }] })],
     };
+
+    private static ProduceRequest ProduceToPartitions(int partitions)
+    {
+        var request = ProduceTo(6);
+        request.TopicData[0].PartitionData = [.. Enumerable.Range(0, partitions).Select(i => new ProduceRequest.PartitionProduceData { Index = i, Records = ReadOnlySequence<byte>.Empty })];
+        return request;
+    }
 
     private async Task AreAnsweredAsync(int produces)
     {
