@@ -71,7 +71,7 @@ public sealed class JavaClientTelemetry : ClientTest
         SuiteEnvironment.OnlyFlyMQ();
         JavaHelper.Require();
         await using var receiver = new OtlpReceiver();
-        await using var broker = await BrokerProcess.StartAsync(new BrokerSettings { FlyMQ = new Dictionary<string, string> { ["observability.clients.forward_endpoint"] = receiver.Address } });
+        await using var broker = await StartForwardingAsync(receiver);
         await using var java = new TellingHelper(broker);
         await java.RunToolAsync(Tool.Topics, "--create", "--topic", "orders", "--partitions", "3");
         await java.RunToolAsync(Tool.ClientMetrics, "--alter", "--name", "all", "--metrics", "*", "--interval", "200", "--match", "client_id=reader");
@@ -103,7 +103,7 @@ public sealed class JavaClientTelemetry : ClientTest
 
         Assert.Single(scrape.Values("flymq_client_info", [.. ofReader, ("group", "readers")]));
         await UntilAsync(broker, "a push is passed on", s => s["flymq_client_telemetry_forwarded_total"] >= 1);
-        await Until.TrueAsync("the endpoint has what is on the page", async () => (await ConsumedAsync()) == 60);
+        await Until.TrueAsync("the endpoint has what is on the page", async () => (await ConsumedAsync(java, receiver)) == 60);
 
         // Read by the client's own library: what was sent, and who it was.
         Assert.All(receiver.Posts, post => Assert.Equal(("/v1/metrics", "application/x-protobuf"), (post.Path, post.ContentType)));
@@ -123,22 +123,20 @@ public sealed class JavaClientTelemetry : ClientTest
             return (await Scrape.OfAsync(broker.MetricsPort)).Values(Total, [.. ofReader, ("metric", Consumed), ("topic", "")]) is [70];
         });
         await java.LeaveAsync();
-        await Until.TrueAsync("the endpoint has it too", async () => (await ConsumedAsync()) == 70);
+        await Until.TrueAsync("the endpoint has it too", async () => (await ConsumedAsync(java, receiver)) == 70);
         var end = await Scrape.OfAsync(broker.MetricsPort);
         Assert.Equal([70], end.Values(Total, [.. ofReader, ("metric", Consumed), ("topic", "")]));
         Assert.Equal(0, end["flymq_client_telemetry_forward_dropped_total", ("reason", "failed")]);
         Assert.Equal(0, end["flymq_client_telemetry_rejected_total", ("reason", "invalid_request")]);
-
-        async Task<double> ConsumedAsync() => (await java.ReadAsync(receiver.Posts.Last().Body))
-            .Single(p => p!["metric"]!.GetValue<string>() == Consumed && p["attributes"]!.AsObject().Count == 0)!["value"]!.GetValue<double>();
     }
 
     [Fact]
-    public async Task The_push_of_a_consumer_that_closes_is_on_the_page()
+    public async Task The_push_of_a_consumer_that_closes_is_on_the_page_and_reaches_the_endpoint()
     {
         SuiteEnvironment.OnlyFlyMQ();
         JavaHelper.Require();
-        await using var broker = await BrokerProcess.StartAsync();
+        await using var receiver = new OtlpReceiver();
+        await using var broker = await StartForwardingAsync(receiver);
         await using var java = new TellingHelper(broker);
         await java.RunToolAsync(Tool.Topics, "--create", "--topic", "orders", "--partitions", "1");
         // With an interval of an hour, a consumer pushes only when it closes.
@@ -165,6 +163,8 @@ public sealed class JavaClientTelemetry : ClientTest
         Assert.Equal([60], scrape.Values(Total, ("metric", Consumed), ("topic", "")).Distinct());
         Assert.Equal([0], scrape.Values(Value, ("metric", Assigned)).Distinct());
         Assert.Equal(0, scrape["flymq_client_telemetry_rejected_total", ("reason", "throttled")]);
+        await Until.TrueAsync("the endpoint has that push", () => Task.FromResult(receiver.Posts.Any()));
+        Assert.Equal(60, await ConsumedAsync(java, receiver));
     }
 
     [Fact]
@@ -189,6 +189,12 @@ public sealed class JavaClientTelemetry : ClientTest
         Assert.Contains("Client metrics configs for producers", left, StringComparison.Ordinal);
         Assert.DoesNotContain("billing", left, StringComparison.Ordinal);
     }
+
+    private static Task<BrokerProcess> StartForwardingAsync(OtlpReceiver receiver) =>
+        BrokerProcess.StartAsync(new BrokerSettings { FlyMQ = new Dictionary<string, string> { ["observability.clients.forward_endpoint"] = receiver.Address } });
+
+    private static async Task<double> ConsumedAsync(TellingHelper java, OtlpReceiver receiver) => (await java.ReadAsync(receiver.Posts.Last().Body))
+        .Single(p => p!["metric"]!.GetValue<string>() == Consumed && p["attributes"]!.AsObject().Count == 0)!["value"]!.GetValue<double>();
 
     private static async Task<Scrape> UntilAsync(BrokerProcess broker, string what, Func<Scrape, bool> condition)
     {
