@@ -868,7 +868,7 @@ internal sealed class LogRun
             {
             }
 
-            Assert.True(Task.WaitAny([task], TimeSpan.FromMinutes(1)) == 0, "The call has not ended, though the journal has room again.");
+            Assert.True(Task.WaitAny([task], TimeSpan.FromSeconds(10)) == 0, "The call has not ended, though the journal has room again.");
         }
 
         Assert.True(task.IsCompleted, "The call waits, though the disk is not full.");
