@@ -66,6 +66,21 @@ public sealed class TailRoomTests : IDisposable
         Assert.False(store.IsBehind);
     }
 
+    /// <summary>The journal kept the large chunk to fill its end. It filled the tails by itself, so no producer ever came to do that.</summary>
+    [Fact]
+    public async Task The_tails_have_room_again_after_a_batch_that_is_larger_than_their_limit()
+    {
+        await using var store = Open(OsFiles.Instance, tailBytes: 4 * Mebi, threads: false);
+        var log = await store.CreateAsync(Orders, "orders", LogConfig.Default);
+        log.Append(TestBatches.Batch(1, valueBytes: 5 * Mebi), new LeaderEpoch(1));
+        Assert.True(store.TailsAreFull);
+
+        store.FlushOnce();
+        store.SettleOnce();
+
+        Assert.False(store.TailsAreFull);
+    }
+
     [Theory]
     [InlineData(1, 17, 33)]
     [InlineData(192, 25, 41)]

@@ -436,7 +436,8 @@ internal sealed class Journal : IDisposable
         // An empty range only carries the release: earlier ranges of the chunk may still be on their way to the disk.
         var length = ChunkPool.AlignUp(used);
         _chunk.Span(_position, length - used).Clear();
-        releaseChunk |= _rangeStart + length == _chunk.Size;
+        // A large chunk must not stay open. It can fill the tails by itself, and then no producer would come to complete it.
+        releaseChunk |= _rangeStart + length == _chunk.Size || _chunk.Size > _options.ChunkBytes;
         _filling.Ranges.Add(new WriteRange(_chunk, _rangeStart, length, _generation, _filePosition, _rangeSequence, releaseChunk));
         _filePosition += length;
         _position = _rangeStart + length;
