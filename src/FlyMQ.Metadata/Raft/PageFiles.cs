@@ -13,13 +13,18 @@ internal static partial class PageFiles
     // Places in struct statx.
     private const int SizeAt = 40, BlocksAt = 48, FactsBytes = 256;
 
-    /// <summary>Gives a file all blocks up to a length, and flushes it. What was written to it stays, also what the library writes meanwhile.</summary>
+    /// <summary>Gives a file all blocks up to a length. What was written to it stays, also what the library writes meanwhile.</summary>
     /// <returns>False when the disk is full, or fails.</returns>
     public static bool TryFill(string path, int bytes)
     {
+        // XFS would want room for the whole length again. And whoever gave the file its blocks has flushed it, so a start need not flush twenty such files.
+        if (HasBlocks(path, bytes))
+        {
+            return true;
+        }
+
         using var file = Open(path, ReadWrite);
-        // XFS wants room for the whole length, also if the file has all blocks already.
-        return !file.IsInvalid && (HasBlocks(path, bytes) || Allocate(file, 0, bytes) == 0) && Flush(file) == 0;
+        return !file.IsInvalid && Allocate(file, 0, bytes) == 0 && Flush(file) == 0;
     }
 
     /// <summary>Whether a file has all blocks up to a length.</summary>
