@@ -17,6 +17,7 @@ var environment = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
 var code = await CommandLine.RunAsync(args, new CommandOutput(Console.Out, Console.Error, environment), async (options, warnings) =>
 {
     NativeHeap.Limit();
+    CryptoLibrary.LoadAhead();
     using var signals = new Signals();
     using var logs = new BrokerLogs(Console.OpenStandardError(), options.Logging, !Console.IsErrorRedirected, TimeProvider.System);
     var process = new BrokerProcess(options, warnings, logs, StandardOutput.Open(), environment.GetValueOrDefault(ServiceNotifier.Variable), TimeProvider.System);
