@@ -4,7 +4,6 @@ namespace FlyMQ.Load.Compare;
 internal sealed class StartCell(string name, string title, bool quick, Settings load) : Cell(name, title, quick)
 {
     private const int Starts = 3;
-    private const double IdleSeconds = 5;
 
     public override Figures Measure(Contestant contestant)
     {
@@ -19,7 +18,7 @@ internal sealed class StartCell(string name, string title, bool quick, Settings 
             readyMs.Add(broker.StartUntilReady(settings, create: false));
         }
 
-        contestant.Interrupted.WaitHandle.WaitOne(TimeSpan.FromSeconds(Math.Min(IdleSeconds, settings.Seconds)));
+        contestant.Interrupted.WaitHandle.WaitOne(TimeSpan.FromSeconds(settings.Seconds));
         readyMs.Sort();
         return new Figures { P50Ms = readyMs[Starts / 2], SlowestMs = readyMs[^1], ResidentMiB = broker.ResidentMiB };
     }
