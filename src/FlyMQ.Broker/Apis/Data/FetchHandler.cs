@@ -10,7 +10,8 @@ namespace FlyMQ.Broker.Apis.Data;
 
 /// <summary>
 /// Handles Fetch: returns records of the requested partitions. The handler waits until <c>min_bytes</c> are available or <c>max_wait_ms</c> have passed.
-/// The first batch is sent even if it exceeds the size limits (KIP-74). <see cref="FetchRound"/> checks the client's permissions and does the reads.
+/// The first batch is sent even if it is larger than <c>max_bytes</c> or <c>partition_max_bytes</c> (KIP-74).
+/// <see cref="FetchRound"/> checks the client's permissions and does the reads.
 /// Supports sessions (KIP-227), leader epochs (KIP-320, KIP-595) and topic ids (KIP-516).
 /// </summary>
 internal sealed class FetchHandler(FetchServices services, FetchSessions sessions, RequestTracing? tracing)
@@ -21,7 +22,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
 
     private readonly LargeSessionLine _largeSessions = new();
 
-    // Consumers need Read. Other brokers need ClusterAction.
+    // A consumer needs Read. A fetch with a replica id needs ClusterAction, as in Kafka.
     public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Read, AclResourceType.Topic), (AclOperation.ClusterAction, AclResourceType.Cluster));
 
     public ValueTask<FetchResponse> HandleAsync(FetchRequest request, RequestContext context)
@@ -45,7 +46,8 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
         request.ClusterId = null;
     }
 
-    // Reading thousands of partitions takes much CPU time. Large sessions take turns for their first read, so that they cannot occupy all threads.
+    // A fetch session is called large if it covers thousands of partitions. Each fetch in such a session takes a lot of CPU time.
+    // These fetches wait in a queue, so that they cannot occupy all threads.
     private ValueTask<FetchResponse> FetchLargeSessionAsync(FetchRequest request, FetchContext queued, RequestContext context)
         => _largeSessions.RunAsync(queued, context, fetch => FetchAsync(request, fetch, context));
 

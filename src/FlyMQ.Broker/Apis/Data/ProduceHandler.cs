@@ -9,7 +9,7 @@ namespace FlyMQ.Broker.Apis.Data;
 
 /// <summary>
 /// Handles Produce: appends each batch of the request to its partition. <see cref="ProduceRound"/> checks the client's permissions, does the appends and builds the answer.
-/// Supports zstd (KIP-110), topic ids (KIP-516) and errors for single records (KIP-467).
+/// Supports zstd (KIP-110) and topic ids (KIP-516). If a batch is rejected, the answer can say which records were invalid (KIP-467).
 /// </summary>
 internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHandler<ProduceRequest, ProduceResponse>
 {

@@ -9,7 +9,8 @@ using FlyMQ.Protocol.Messages.Groups;
 namespace FlyMQ.Broker.Apis.Groups;
 
 /// <summary>
-/// Handles JoinGroup, and answers when all members of the group have joined. From version 4 on, a new member first gets an id and then joins again with that id (KIP-394).
+/// Handles JoinGroup, and answers when all members of the group have joined.
+/// From JoinGroup v4 on, a new member's first request is answered at once, with only a member id. The member then sends a second JoinGroup with that id (KIP-394).
 /// A static member can restart without causing a rebalance (KIP-345, KIP-814).
 /// </summary>
 internal sealed class JoinGroupHandler(GroupCoordinator groups) : IApiHandler<JoinGroupRequest, JoinGroupResponse>
