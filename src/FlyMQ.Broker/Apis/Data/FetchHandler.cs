@@ -22,7 +22,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
 
     private readonly LargeSessionLine _largeSessions = new();
 
-    // A consumer needs Read. A fetch with a replica id needs ClusterAction, as in Kafka.
+    // A consumer needs Read. A fetch from a follower broker (one that sets replica_id) needs ClusterAction, as in Kafka.
     public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Read, AclResourceType.Topic), (AclOperation.ClusterAction, AclResourceType.Cluster));
 
     public ValueTask<FetchResponse> HandleAsync(FetchRequest request, RequestContext context)
@@ -37,7 +37,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
         return fetch.IsLargeSession ? FetchLargeSessionAsync(request, fetch, context) : FetchAsync(request, fetch, context);
     }
 
-    // The request stays in memory until it is answered. These fields can be large, and are no longer needed.
+    // sessions.Enter has already taken what the fetch needs. These fields can be large, and the request stays in memory until it is answered.
     private static void ClearLargeFields(FetchRequest request)
     {
         request.Topics = [];
@@ -46,7 +46,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
         request.ClusterId = null;
     }
 
-    // A fetch session is called large if it covers thousands of partitions. Each fetch in such a session takes a lot of CPU time.
+    // A large fetch session is one that covers more than a thousand partitions. Each fetch in such a session takes a lot of CPU time.
     // These fetches wait in a queue, so that they cannot occupy all threads.
     private ValueTask<FetchResponse> FetchLargeSessionAsync(FetchRequest request, FetchContext queued, RequestContext context)
         => _largeSessions.RunAsync(queued, context, fetch => FetchAsync(request, fetch, context));
@@ -63,7 +63,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
                 return sessions.AnswerWithoutRecords(fetch);
             }
 
-            // Wait for min_bytes. TryWaitAsync may refuse, for example if too many other fetches are already waiting.
+            // Wait for min_bytes. TryWaitAsync returns false without waiting if, for example, too many other fetches are already waiting.
             var isWaitRefused = round.ShouldWait && !await round.TryWaitAsync().ConfigureAwait(false);
             if (isWaitRefused)
             {

@@ -39,7 +39,7 @@ internal sealed class JoinGroupHandler(GroupCoordinator groups) : IApiHandler<Jo
         return await context.WaitAsync(RequestStage.Purgatory, joining).ConfigureAwait(false);
     }
 
-    // The request stays in memory until it is answered. These fields can be large, and are no longer needed.
+    // ToJoin has already taken what the group needs. These fields can be large, and the request stays in memory until it is answered.
     private static void ClearLargeFields(JoinGroupRequest request)
     {
         request.Protocols = [];
