@@ -186,8 +186,9 @@ internal sealed class ClientListeners : IAsyncDisposable
             o.NoDelay = true;
             o.Backlog = 1024;
             o.CreateBoundListenSocket = Peers.Listen;
-            // Limits of a connection's bytes. Received and not looked at: what one receive brings, and the rest waits in the socket. Encrypted and not sent: one record of TLS.
-            o.MaxReadBufferSize = BlockPool.SmallBytes / 2;
+            // The transport receives again only when the connection has looked at every byte. If it met a reset earlier, its pipe would throw instead of handing out the requests that came before.
+            o.MaxReadBufferSize = 1;
+            // Bytes that are encrypted and not sent: one record of TLS.
             o.MaxWriteBufferSize = 2 * BlockPool.SmallBytes;
         });
 

@@ -136,5 +136,8 @@ internal sealed class Client : IAsyncDisposable
         }
     }
 
+    /// <summary>Ends a connection without TLS with RST instead of FIN, as a client does that closes while an answer is unread.</summary>
+    public void Reset() => ((NetworkStream)_stream).Socket.Close(timeout: 0);
+
     public ValueTask DisposeAsync() => _stream.DisposeAsync();
 }

@@ -51,6 +51,9 @@ internal sealed class HeldLogs(LogStore logs) : ILogStore
     /// <summary>The tails are full until it completes. The first that wait for room do not see that yet.</summary>
     public TaskCompletionSource? Room { get; set; }
 
+    /// <summary>The calls of <see cref="WaitForRoomAsync"/> since <see cref="Room"/> was first set.</summary>
+    public int RoomWaits => Volatile.Read(ref _roomWaits);
+
     public bool LacksRoom => DiskLacksRoom || logs.LacksRoom;
 
     public void SettleSoon() => logs.SettleSoon();
