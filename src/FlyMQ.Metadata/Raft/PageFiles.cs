@@ -17,7 +17,7 @@ internal static partial class PageFiles
     /// <returns>False when the disk is full, or fails.</returns>
     public static bool TryFill(string path, int bytes)
     {
-        // XFS would want room for the whole length again. And whoever gave the file its blocks has flushed it, so a start need not flush twenty such files.
+        // XFS would want room for the whole length again. Nor does a start flush twenty such files: if a power loss cuts one short, the next start fills it.
         if (HasBlocks(path, bytes))
         {
             return true;

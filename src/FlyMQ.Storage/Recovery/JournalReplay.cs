@@ -100,6 +100,8 @@ internal sealed class JournalReplay(
         if (_chunk is null || _chunk.Size - _position < batch.Length)
         {
             _chunk?.Release();
+            // Dispose must not release it again if the system refuses the next one.
+            _chunk = null;
             _chunk = chunks.Rent(batch.Length);
             _position = 0;
         }
