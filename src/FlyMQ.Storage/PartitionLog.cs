@@ -131,14 +131,24 @@ internal sealed class PartitionLog : IPartitionLog
         lock (_appending)
         {
             var nowMs = NowMs();
+            State.MakeRoomInTail();
             var slot = _store.Journal.Append(JournalRecordKind.Batch, Id, leaderEpoch, baseOffset, batch, _journaled, next, followsGap: baseOffset > EndOffset, nowMs);
             if (slot.Chunk is null)
             {
                 return new LogAppend(LogFault.Fenced, StartsSegment: false);
             }
 
-            Metrics.Wrote(header.SizeInBytes);
-            return new LogAppend(LogFault.None, State.Append(slot.Chunk, slot.Position, header, baseOffset, next, leaderEpoch, nowMs, Config));
+            try
+            {
+                Metrics.Wrote(header.SizeInBytes);
+                return new LogAppend(LogFault.None, State.Append(slot.Chunk, slot.Position, header, baseOffset, next, leaderEpoch, nowMs, Config));
+            }
+            catch
+            {
+                // The journal has the batch. If another one got its offset, a replay would keep this one and drop the acknowledged one.
+                Fence("An append broke off after its batch was in the journal, probably for want of memory. Restart the broker.");
+                throw;
+            }
         }
     }
 
@@ -382,7 +392,8 @@ internal sealed class PartitionLog : IPartitionLog
         // The journal may be quicker than the append that it writes for. A checkpoint looks for flushed batches in the tail, so they have to be there first.
         lock (_appending)
         {
-            State.FlushedOffset = Offset.Max(State.FlushedOffset, end);
+            // An append that broke off is in the journal, but not in the log.
+            State.FlushedOffset = Offset.Max(State.FlushedOffset, Offset.Min(end, EndOffset));
         }
 
         // Also for a fenced log: the next checkpoint covers the round, and what it covers has to be in a segment.

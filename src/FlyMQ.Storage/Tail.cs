@@ -31,9 +31,12 @@ internal sealed class Tail(SmallSegments smallSegments)
 
     public ref readonly TailBatch this[int index] => ref _ring[(_head + index) & (_ring.Length - 1)];
 
-    public void Add(in TailBatch batch)
+    /// <summary>True when the next batch needs a larger ring.</summary>
+    public bool IsFull => Count >= _ring.Length;
+
+    public void MakeRoom()
     {
-        if (Count == _ring.Length)
+        if (IsFull)
         {
             var larger = new TailBatch[_ring.Length * 2];
             for (var i = 0; i < Count; i++)
@@ -44,7 +47,11 @@ internal sealed class Tail(SmallSegments smallSegments)
             _ring = larger;
             _head = 0;
         }
+    }
 
+    public void Add(in TailBatch batch)
+    {
+        MakeRoom();
         _ring[(_head + Count) & (_ring.Length - 1)] = batch;
         Count++;
         if (batch.StartsSegment)

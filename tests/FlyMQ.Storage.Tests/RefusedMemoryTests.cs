@@ -64,6 +64,39 @@ public sealed class RefusedMemoryTests : IDisposable
         Assert.Single(AllFiles().Except(files));
     }
 
+    /// <summary>The heap was full when the tail had to grow. The next batch got the same offset and was acknowledged, and a replay kept the first one instead.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_offset_that_is_in_the_journal_is_not_given_to_another_batch(bool checkpoints)
+    {
+        await using (var store = Open())
+        {
+            var log = (PartitionLog)await store.CreateAsync(Orders, "orders", LogConfig.Default);
+            log.Append(TestBatches.Batch(1, valueBytes: 2000, fill: 1), Epoch);
+            // A test cannot make one allocation fail. A missing configuration throws at the same place: after the journal, and before the tail.
+            log.Config = null!;
+            Assert.Throws<NullReferenceException>(() => log.Append(TestBatches.Batch(1, valueBytes: 2000, fill: 2), Epoch));
+            log.Config = LogConfig.Default;
+
+            Assert.Equal(LogFault.Fenced, log.Append(TestBatches.Batch(1, valueBytes: 2000, fill: 3), Epoch).Fault);
+            store.FlushOnce();
+            Assert.Equal(new Offset(1), log.FlushedOffset);
+            if (checkpoints)
+            {
+                store.SettleOnce();
+                store.CheckpointOnce();
+            }
+        }
+
+        await using var restarted = Open();
+        var recovered = Assert.Single(restarted.Logs);
+        Assert.Equal(LogFault.None, recovered.Append(TestBatches.Batch(1, valueBytes: 2000, fill: 4), Epoch).Fault);
+        restarted.FlushOnce();
+        // Nobody was told of the second batch, so it may stay or go.
+        Assert.Equal([1, 4], recovered.ReadAll(Offset.Zero).Select(batch => (int)batch.Bytes[1000]).Where(fill => fill != 2));
+    }
+
     private string[] AllFiles() => [.. Directory.GetFiles(_folder, "*", SearchOption.AllDirectories).Order()];
 
     private LogStore Open() => LogStore.Open(

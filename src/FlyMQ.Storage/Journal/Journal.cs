@@ -170,6 +170,8 @@ internal sealed class Journal : IDisposable
                 return new JournalSlot(null, 0, -1);
             }
 
+            // Everything that allocates comes first. An append that throws must leave no record behind.
+            _filling.Logs.EnsureCapacity(_filling.Logs.Count + 1);
             MakeRoomFor(size);
             var position = _position;
             var record = _chunk!.Span(position, size);

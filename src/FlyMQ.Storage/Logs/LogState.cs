@@ -121,6 +121,19 @@ internal sealed class LogState
         }
     }
 
+    /// <summary>Allocates what the next <see cref="Append"/> needs, while a lack of memory can still fail that append alone. Under the lock of appends.</summary>
+    public void MakeRoomInTail()
+    {
+        // Only appends fill the tail, so the gate is not needed to see that there is room.
+        if (Tail.IsFull)
+        {
+            lock (Gate)
+            {
+                Tail.MakeRoom();
+            }
+        }
+    }
+
     /// <summary>Adds a batch to the tail.</summary>
     /// <param name="chunk">Retained for the batch by the caller.</param>
     /// <param name="position">The position of the batch in the chunk.</param>
