@@ -522,8 +522,18 @@ public sealed class Partition : ILogListener
             return Refused(append.Fault.ToErrorCode(), append.Fault.Describe(Log));
         }
 
-        _producers.KeepIfDue(baseOffset, append.StartsSegment);
-        producers.Apply(header, baseOffset, options.Network, nowMs);
+        try
+        {
+            _producers.KeepIfDue(baseOffset, append.StartsSegment);
+            producers.Apply(header, baseOffset, options.Network, nowMs);
+        }
+        catch when (header.HasProducerId)
+        {
+            // The log has the batch. Its producer will send it again, and it would be taken for a new one.
+            OnFenced("a producer's sequence could not be noted, probably for want of memory; restart the broker");
+            throw;
+        }
+
         PublishChange();
         if (origin == AppendOrigin.Client)
         {

@@ -254,6 +254,23 @@ public class IdempotenceTests
     }
 
     [Fact]
+    public void A_batch_whose_sequence_could_not_be_noted_is_not_appended_twice()
+    {
+        var scene = new Scene();
+        scene.Appended(Batch(0));
+        (scene.Log.StartsSegment, scene.Log.LacksMemory) = (true, true);
+        Assert.Throws<InsufficientMemoryException>(() => scene.Append(Batch(1)));
+        scene.Log.LacksMemory = false;
+
+        scene.Refused(ErrorCode.KafkaStorageError, Batch(1));
+
+        scene.Log.Flush();
+        scene.Partition.Close();
+        var after = new Scene(log: scene.Log.Reopen(), time: scene.Time);
+        Assert.Equal((1, 2), (after.Appended(Batch(1)).Value, after.Log.EndOffset.Value));
+    }
+
+    [Fact]
     public void Snapshots_of_producers_are_not_larger_than_the_records_however_many_segments_begin()
     {
         const int producers = 1000, segments = 2000;

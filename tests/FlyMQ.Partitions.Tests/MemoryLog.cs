@@ -49,6 +49,9 @@ internal sealed class MemoryLog : IPartitionLog
     /// <summary>Called in the middle of an append.</summary>
     public Action? Appending { get; set; }
 
+    /// <summary>Snapshots of producers throw.</summary>
+    public bool LacksMemory { get; set; }
+
     /// <summary>Awaited in the middle of a deletion.</summary>
     public Func<Task> Advancing { get; set; } = () => Task.CompletedTask;
 
@@ -95,7 +98,7 @@ internal sealed class MemoryLog : IPartitionLog
         return new LogAppend(LogFault.None, starts);
     }
 
-    public void TakeProducerSnapshot(Offset offset, IReadOnlyList<ProducerSnapshotEntry> producers) => Snapshots.Add((offset, producers));
+    public void TakeProducerSnapshot(Offset offset, IReadOnlyList<ProducerSnapshotEntry> producers) => Snapshots.Add(LacksMemory ? throw new InsufficientMemoryException() : (offset, producers));
 
     public RecoveredProducers RecoverProducers()
     {
