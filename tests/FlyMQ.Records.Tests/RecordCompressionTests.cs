@@ -128,6 +128,63 @@ public class RecordCompressionTests
         Assert.Equal(RecordBatchFault.CorruptCompression, RecordCompression.TryDecompress(CompressionType.Snappy, block, destination));
     }
 
+    /// <summary>The shared pool kept two arrays of 32 MiB for each thread that had seen such a block. Forty clients filled the heap of a small container.</summary>
+    [Fact]
+    public void A_large_snappy_block_takes_no_memory_from_the_heap()
+    {
+        var bytes = Enumerable.Range(0, 40 << 20).Select(i => (byte)(i % 251 * (i / 5000 + 1))).ToArray();
+        var block = Snappier.Snappy.CompressToArray(bytes);
+        using var reader = PieceReader.Open(CompressionType.Snappy, bytes.Length)!;
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        Assert.Equal(RecordBatchFault.None, reader.TryRead(block, out var piece));
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 1 << 20);
+        Assert.True(piece.SequenceEqual(bytes));
+    }
+
+    [Fact]
+    public void Large_snappy_blocks_are_judged_as_the_library_judges_small_ones()
+    {
+        var random = new Random(1);
+        var accepted = 0;
+        for (var i = 0; i < 30_000; i++)
+        {
+            var bytes = new byte[random.Next(1, 400)];
+            random.NextBytes(bytes.AsSpan(0, random.Next(bytes.Length)));
+            bytes.AsSpan(0, bytes.Length / 4).CopyTo(bytes.AsSpan(random.Next(bytes.Length / 2)));
+            var block = Snappier.Snappy.CompressToArray(bytes);
+            for (var changes = random.Next(3); changes > 0; changes--)
+            {
+                // The length stays.
+                block[random.Next(2, block.Length)] = (byte)random.Next(256);
+            }
+
+            using var expected = new PooledBuffer();
+            var isValid = RecordCompression.TryDecompress(CompressionType.Snappy, block, expected) == RecordBatchFault.None;
+
+            Assert.Equal((i, isValid), (i, LargeSnappyBlock.TryDecompress(block, bytes)));
+            Assert.True(!isValid || expected.WrittenSpan.SequenceEqual(bytes));
+            accepted += isValid ? 1 : 0;
+        }
+
+        Assert.InRange(accepted, 10_000, 29_000);
+    }
+
+    // Compressors hardly write these: a literal whose length has four bytes, and a copy whose distance has four.
+    [Theory]
+    [InlineData(2u, "ababab")]
+    [InlineData(0u, null)]
+    [InlineData(3u, null)]
+    [InlineData(uint.MaxValue, null)]
+    public void A_copy_in_a_large_snappy_block_stays_within_what_is_written(uint distance, string? expected)
+    {
+        byte[] block = [6, 0xFC, 1, 0, 0, 0, (byte)'a', (byte)'b', 0x0F, .. BitConverter.GetBytes(distance)];
+        var bytes = new byte[6];
+
+        Assert.Equal(expected, LargeSnappyBlock.TryDecompress(block, bytes) ? Encoding.ASCII.GetString(bytes) : null);
+    }
+
     [Theory]
     [InlineData(false, false)]
     [InlineData(true, true)]

@@ -21,10 +21,18 @@ internal sealed class SnappyPieces(long maxBytes) : PieceReader(maxBytes)
     /// </summary>
     private const int MaxBlockBytes = 128 << 20;
 
+    /// <summary>A larger block takes no memory from the shared pool.</summary>
+    private const int MaxPooledBytes = 1 << 20;
+
     private byte[] _piece = [];
+    private LargeSnappyBlock? _large;
     private int _position;
 
-    public override void Dispose() => Return(ref _piece);
+    public override void Dispose()
+    {
+        Return(ref _piece);
+        _large?.Dispose();
+    }
 
     protected override ReadOnlySpan<byte> Read(ReadOnlySpan<byte> source)
     {
@@ -69,6 +77,11 @@ internal sealed class SnappyPieces(long maxBytes) : PieceReader(maxBytes)
         }
 
         EnsureRoomFor(length);
+        if (length > MaxPooledBytes)
+        {
+            return (_large ??= new LargeSnappyBlock()).Decompress(block, length);
+        }
+
         if (_piece.Length < length)
         {
             Return(ref _piece);
