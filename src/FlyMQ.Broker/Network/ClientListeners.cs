@@ -64,7 +64,7 @@ internal sealed class ClientListeners : IAsyncDisposable
         _limits = limits;
         _loggers = loggers;
         _events = new NetworkEvents(loggers.CreateLogger("FlyMQ.Network"));
-        _termination = new TlsTermination(_events);
+        _termination = new TlsTermination(_events, memory);
         _memory = memory;
         _blocks = new BlockPool(memory);
         _shares = new ConnectionShares(memory.Limit);

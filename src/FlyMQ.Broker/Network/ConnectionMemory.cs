@@ -17,6 +17,9 @@ internal sealed class ConnectionMemory(long limit, RequestMemory requests)
     /// <summary>About what its encryption takes in addition.</summary>
     public const int BytesOfEncryption = 32 << 10;
 
+    /// <summary>About the most that its TLS handshake takes on top, until it is over. OpenSSL reserves what a message announces, before its bytes have arrived.</summary>
+    public const int BytesOfHandshake = 256 << 10;
+
     private long _blocks;
     private long _others;
     private long _reserved;

@@ -11,7 +11,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Https;
 namespace FlyMQ.Broker.Network;
 
 /// <summary>Adds TLS to listeners, with the limits that keep strangers from taking the broker's threads and memory. The admin API has the same ones as Kafka's clients.</summary>
-internal sealed class TlsTermination(NetworkEvents events)
+internal sealed class TlsTermination(NetworkEvents events, ConnectionMemory memory)
 {
     // Places for handshakes. The other cores serve clients that are connected.
     private readonly FairPlaces _firstSteps = new(Math.Max(1, Environment.ProcessorCount / 2)), _laterSteps = new(Math.Max(1, Environment.ProcessorCount / 4)), _largeSteps = new(1);
@@ -28,6 +28,7 @@ internal sealed class TlsTermination(NetworkEvents events)
             connection.Transport = handshake;
             connection.Features.Set(records);
             connection.Features.Set(handshake);
+            memory.Add(ConnectionMemory.BytesOfHandshake);
             try
             {
                 await next(connection).ConfigureAwait(false);
@@ -41,15 +42,28 @@ internal sealed class TlsTermination(NetworkEvents events)
                 // If the client sends no hello, .NET never asks for our certificate, and throws because it is missing.
                 Refused("the client has not begun its TLS handshake with a hello.");
             }
+            finally
+            {
+                EndOnce(handshake);
+            }
 
             void Refused(string reason) => events.Refused(remote, reason);
         });
         listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = hello => ValueTask.FromResult(optionsFor(ClientListeners.RemoteOf(hello.Connection))) });
         listen.Use(next => connection =>
         {
-            connection.Features.Get<HandshakeTransport>()!.EndHandshake();
+            EndOnce(connection.Features.Get<HandshakeTransport>()!);
             connection.Transport = connection.Features.Get<TlsRecordTransport>()!.Establish(connection.Transport);
             return next(connection);
         });
+    }
+
+    private void EndOnce(HandshakeTransport handshake)
+    {
+        if (!handshake.IsOver)
+        {
+            handshake.EndHandshake();
+            memory.Add(-ConnectionMemory.BytesOfHandshake);
+        }
     }
 }

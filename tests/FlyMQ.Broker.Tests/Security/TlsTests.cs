@@ -61,6 +61,30 @@ public sealed class TlsTests(TlsTests.Broker broker) : IClassFixture<TlsTests.Br
         Assert.False(named.Pending());
     }
 
+    /// <summary>OpenSSL reserves what a hello announces. Strangers who sent 105 bytes each took six times the memory that connections may have.</summary>
+    [Fact]
+    public async Task A_handshake_counts_with_the_memory_that_it_can_take_until_it_is_over()
+    {
+        const int strangers = 20, mostBytes = 256 << 10;
+        byte[] beginningOfHello = [0x16, 3, 1, 0, 100, 1, 2, 1, 0, .. new byte[96]];
+        await using (var established = await ConnectAsync(broker.Encrypted, certificate: null))
+        {
+            await established.AskAsync(new ApiVersionsRequest(), 0);
+            await Until.TrueAsync(() => Task.FromResult(broker.Load.ConnectionMemoryBytes < mostBytes), "the end of the handshake");
+        }
+
+        List<Client> open = [];
+        while (open.Count < strangers)
+        {
+            open.Add(await Client.ConnectAsync(broker.Encrypted));
+            await open[^1].SendBytesAsync(beginningOfHello);
+        }
+
+        await Until.TrueAsync(() => Task.FromResult(broker.Load.ConnectionMemoryBytes > strangers * mostBytes), "the handshakes");
+        await Task.WhenAll(open.Select(client => client.DisposeAsync().AsTask()));
+        await Until.TrueAsync(() => Task.FromResult(broker.Load.ConnectionMemoryBytes == 0), "the end of the strangers");
+    }
+
     [Fact]
     public async Task A_handshake_of_more_than_32_KiB_is_refused()
     {
