@@ -39,6 +39,11 @@ internal static class ConfigurationPage
             the ones marked *dynamic* can be changed under that name while the broker runs (`kafka-configs.sh --alter`), which then beats this
             configuration and survives restarts. Topics have [keys of their own](topic-configs.md).
 
+            ## Memory
+
+            The defaults assume a machine or container with at least 2 GiB. With less, lower `storage.tail_memory_bytes` and `network.request_memory_bytes`, because they do not follow
+            the machine's size. A compressed batch also takes up to its decompressed size while the broker checks it, and no setting limits the sum of these.
+
             ## Ports
 
             | port | for |
