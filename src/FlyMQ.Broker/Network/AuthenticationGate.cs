@@ -9,6 +9,7 @@ using FlyMQ.Security;
 using FlyMQ.Security.Certificates;
 using FlyMQ.Security.Sasl;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace FlyMQ.Broker.Network;
@@ -40,6 +41,7 @@ internal sealed class AuthenticationGate(Authenticator authenticator, RequestDis
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, connection.ConnectionClosed, stopping);
         // Also ends a write to a client that does not read.
         using var abort = ending.Token.UnsafeRegister(static state => ((ConnectionContext)state!).Abort(), connection);
+        using var watch = new DepartureWatch(connection);
         try
         {
             var pipe = SocketWriter.OutputOf(connection, services.Blocks);
@@ -213,6 +215,30 @@ internal sealed class AuthenticationGate(Authenticator authenticator, RequestDis
             output.Advance(Frame.SizePrefix);
             output.Write(step.Token);
             await output.FlushAsync(ending).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Aborts the connection of a client that has gone. The transport does not notice that while a request waits, for example for the check of its password.</summary>
+    private sealed class DepartureWatch : IDisposable
+    {
+        private volatile ConnectionContext? _connection;
+
+        public DepartureWatch(ConnectionContext connection)
+        {
+            _connection = connection;
+            connection.Features.Get<IConnectionHeartbeatFeature>()?.OnHeartbeat(static watch => ((DepartureWatch)watch).Look(), this);
+        }
+
+        // Kestrel cannot remove a callback from its heartbeat.
+        public void Dispose() => _connection = null;
+
+        private void Look()
+        {
+            // The last test is for a client that has logged in meanwhile. Its requests are carried out although it has gone.
+            if (_connection is { } connection && connection.Features.Get<IConnectionSocketFeature>()?.Socket is { } socket && Peers.HasGone(socket) && _connection is not null)
+            {
+                connection.Abort();
+            }
         }
     }
 }
