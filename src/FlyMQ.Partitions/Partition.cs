@@ -530,7 +530,7 @@ public sealed class Partition : ILogListener
         catch when (header.HasProducerId)
         {
             // The log has the batch. Its producer will send it again, and it would be taken for a new one.
-            OnFenced("a producer's sequence could not be noted, probably for want of memory; restart the broker");
+            Log.Fence("A producer's sequence could not be noted, probably for want of memory. Restart the broker.");
             throw;
         }
 

@@ -53,6 +53,9 @@ public interface IPartitionLog
     /// <summary>The reason why this log accepts no more appends, with file and position of any damage; null while it is in service.</summary>
     string? FenceReason { get; }
 
+    /// <summary>Takes no more records until the next start, and tells the listener.</summary>
+    void Fence(string reason);
+
     /// <summary>One listener, set by the partition before the first append. Called on the journal's thread, in offset order.</summary>
     ILogListener? Listener { get; set; }
 

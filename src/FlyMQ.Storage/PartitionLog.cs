@@ -145,6 +145,7 @@ internal sealed class PartitionLog : IPartitionLog
             }
             catch
             {
+                slot.Chunk.Release();
                 // The journal has the batch. If another one got its offset, a replay would keep this one and drop the acknowledged one.
                 Fence("An append broke off after its batch was in the journal, probably for want of memory. Restart the broker.");
                 throw;
@@ -314,12 +315,19 @@ internal sealed class PartitionLog : IPartitionLog
     //   Freeze        The start found damage. The log's files are left as they are, and its batches in the journal are salvaged.
     //   Leave         The partition was deleted, or the log is set aside. This is no error to report. Reads are refused too.
     // The settler still moves a fenced log's flushed batches into segments, but not those of a frozen one.
-    internal void Fence(string reason)
+    public void Fence(string reason)
     {
         if (Interlocked.CompareExchange(ref _fenceReason, reason, null) is null)
         {
-            _store.Events.LogFenced(Topic, Id.Partition, reason);
-            Listener?.OnFenced(reason);
+            try
+            {
+                _store.Events.LogFenced(Topic, Id.Partition, reason);
+            }
+            finally
+            {
+                // Also if there was no memory for the line in the log.
+                Listener?.OnFenced(reason);
+            }
         }
     }
 

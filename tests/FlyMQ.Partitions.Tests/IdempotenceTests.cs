@@ -263,6 +263,8 @@ public class IdempotenceTests
         scene.Log.LacksMemory = false;
 
         scene.Refused(ErrorCode.KafkaStorageError, Batch(1));
+        // Health checks and metrics ask the log.
+        Assert.NotNull(scene.Log.FenceReason);
 
         scene.Log.Flush();
         scene.Partition.Close();

@@ -76,12 +76,12 @@ public sealed class RefusedMemoryTests : IDisposable
             log.Append(TestBatches.Batch(1, valueBytes: 2000, fill: 1), Epoch);
             // A test cannot make one allocation fail. A missing configuration throws at the same place: after the journal, and before the tail.
             log.Config = null!;
-            Assert.Throws<NullReferenceException>(() => log.Append(TestBatches.Batch(1, valueBytes: 2000, fill: 2), Epoch));
+            Assert.Throws<NullReferenceException>(() => log.Append(TestBatches.Batch(1, valueBytes: 9 * ChunkBytes, fill: 2), Epoch));
             log.Config = LogConfig.Default;
 
             Assert.Equal(LogFault.Fenced, log.Append(TestBatches.Batch(1, valueBytes: 2000, fill: 3), Epoch).Fault);
             store.FlushOnce();
-            Assert.Equal(new Offset(1), log.FlushedOffset);
+            Assert.Equal((new Offset(1), false), (log.FlushedOffset, store.TailsAreFull));
             if (checkpoints)
             {
                 store.SettleOnce();

@@ -163,9 +163,10 @@ internal sealed class LogState
             SizeInBytes += size;
             TailBytes += size;
             Records.Add(records, baseOffset, next);
+            Epochs.Note(leaderEpoch, baseOffset);
+            // Nothing may throw once the tail has the chunk.
             Tail.Add(new TailBatch(chunk, position, size, baseOffset, next, header.MaxTimestamp, appendedMs, leaderEpoch, starts, records, BytesAppended));
             BytesAppended += size;
-            Epochs.Note(leaderEpoch, baseOffset);
             EndOffset = next;
             return starts;
         }

@@ -44,6 +44,8 @@ internal sealed class PlantedLog(PartitionLog log, Plant plant) : IPartitionLog
 
     public string? FenceReason => log.FenceReason;
 
+    public void Fence(string reason) => log.Fence(reason);
+
     public ILogListener? Listener
     {
         get => log.Listener;
