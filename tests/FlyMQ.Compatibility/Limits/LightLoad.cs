@@ -12,13 +12,13 @@ public sealed class LightLoad
     [Fact]
     public async Task Garbage_is_collected_every_few_MiB()
     {
-        const int garbageBytes = 48 << 20, mostBytesPerCollection = 8 << 20;
+        const int garbageBytes = 48 << 20, mostBytesPerCollection = 8 << 20, mostScrapes = 50_000;
         SuiteEnvironment.OnlyFlyMQ();
         await using var broker = await BrokerProcess.StartAsync();
         var first = await Scrape.OfAsync(broker.MetricsPort);
 
         var last = first;
-        while (last[Allocated] - first[Allocated] < garbageBytes)
+        for (var scrapes = 0; scrapes < mostScrapes && last[Allocated] - first[Allocated] < garbageBytes; scrapes++)
         {
             last = await Scrape.OfAsync(broker.MetricsPort);
         }
