@@ -37,7 +37,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
         return fetch.IsLargeSession ? FetchLargeSessionAsync(request, fetch, context) : FetchAsync(request, fetch, context);
     }
 
-    // sessions.Enter has already taken what the fetch needs. These fields can be large, and the request stays in memory until it is answered.
+    // Clear the large fields to save memory, because the request is kept until it is answered. This is safe: sessions.Enter() has already taken what the fetch needs.
     private static void ClearLargeFields(FetchRequest request)
     {
         request.Topics = [];

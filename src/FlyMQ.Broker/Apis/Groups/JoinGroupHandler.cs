@@ -39,7 +39,7 @@ internal sealed class JoinGroupHandler(GroupCoordinator groups) : IApiHandler<Jo
         return await context.WaitAsync(RequestStage.Purgatory, joining).ConfigureAwait(false);
     }
 
-    // ToJoin has already taken what the group needs. These fields can be large, and the request stays in memory until it is answered.
+    // Clear the large fields to save memory, because the request is kept until it is answered. This is safe: ToJoin() has already taken what the group needs.
     private static void ClearLargeFields(JoinGroupRequest request)
     {
         request.Protocols = [];
