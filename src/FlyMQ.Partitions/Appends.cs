@@ -21,6 +21,7 @@ public enum AppendOrigin
 /// <param name="Epoch">The leader epoch that the writer believes in: under any other the batch is refused. Null for clients, who do not know it.</param>
 /// <param name="MaxExcessBytes">
 /// The bound on <see cref="AppendOutcome.ExcessBytes"/>. A batch that has more is not appended now: the answer is REQUEST_TIMED_OUT, and the caller may append it again with a higher bound.
+/// Under any bound, the same holds for a batch whose codec needs more than a few MiB of memory. So the caller decides how many of those are decompressed at once.
 /// </param>
 /// <param name="SparesWork">Compresses the records at their codec's default level if the topic wants a slow one.</param>
 public readonly record struct AppendOptions(

@@ -9,6 +9,10 @@ namespace FlyMQ.Records;
 public sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
 {
     private const int FirstSize = 4096;
+
+    /// <summary>A larger array is not from the pool. The pool keeps one of each size for each thread, and up to 32 more for each core.</summary>
+    private const int MaxPooledBytes = 2 << 20;
+
     private readonly int _limit;
     private byte[] _array;
 
@@ -18,7 +22,7 @@ public sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
     {
         ArgumentOutOfRangeException.ThrowIfNegative(limit);
         _limit = Math.Min(limit, Array.MaxLength);
-        _array = ArrayPool<byte>.Shared.Rent(Math.Clamp(sizeHint, 1, Math.Max(_limit, 1)));
+        _array = Rent(Math.Clamp(sizeHint, 1, Math.Max(_limit, 1)));
     }
 
     /// <summary>Copies bytes that came in pieces, so that they are in one.</summary>
@@ -86,7 +90,7 @@ public sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
     {
         if (_array.Length > 0)
         {
-            ArrayPool<byte>.Shared.Return(_array);
+            Return(_array);
             _array = [];
             Length = 0;
         }
@@ -108,9 +112,19 @@ public sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
             throw new BufferLimitException(_limit);
         }
 
-        var larger = ArrayPool<byte>.Shared.Rent((int)wanted);
+        var larger = Rent((int)wanted);
         WrittenSpan.CopyTo(larger);
-        ArrayPool<byte>.Shared.Return(_array);
+        Return(_array);
         _array = larger;
+    }
+
+    private static byte[] Rent(int size) => size <= MaxPooledBytes ? ArrayPool<byte>.Shared.Rent(size) : GC.AllocateUninitializedArray<byte>(size);
+
+    private static void Return(byte[] array)
+    {
+        if (array.Length <= MaxPooledBytes)
+        {
+            ArrayPool<byte>.Shared.Return(array);
+        }
     }
 }

@@ -33,7 +33,9 @@ public ref struct RecordWalker : IDisposable
     /// <param name="maxBytes">The bound on the decompressed records.</param>
     /// <param name="boundsWork">True if the bound holds for the decompressor's work, too.</param>
     /// <param name="maxStepBytes">The bound on the work of stepping over records and headers, in the decompressed bytes that take as long.</param>
-    public RecordWalker(scoped in ReadOnlySequence<byte> batch, scoped in RecordBatchHeader header, long maxBytes, bool boundsWork = false, long maxStepBytes = long.MaxValue)
+    /// <param name="boundsMemory">True if a batch also passes the bound when its codec has to keep more than a few MiB in memory at once.</param>
+    public RecordWalker(
+        scoped in ReadOnlySequence<byte> batch, scoped in RecordBatchHeader header, long maxBytes, bool boundsWork = false, long maxStepBytes = long.MaxValue, bool boundsMemory = false)
         : this(batch.Slice(RecordBatchHeader.Size, header.SizeInBytes - RecordBatchHeader.Size), header.RecordCount)
     {
         if (header.Compression == CompressionType.None)
@@ -44,6 +46,7 @@ public ref struct RecordWalker : IDisposable
         _maxStepBytes = maxStepBytes;
         _decompressor = PieceReader.Open(header.Compression, maxBytes);
         _decompressor?.BoundsWork = boundsWork;
+        _decompressor?.BoundsMemory = boundsMemory;
         if (_decompressor is null)
         {
             Fault = RecordBatchFault.UnknownCompression;

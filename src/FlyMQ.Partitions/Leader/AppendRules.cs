@@ -71,7 +71,7 @@ internal static class AppendRules
             return AppendVerdict.PutOff();
         }
 
-        if (RecordRules.Check(batch, header, rules, mayOpen, nowMs, out var refused, out var maxTimestampMs, out var opened))
+        if (RecordRules.Check(batch, header, rules, mayOpen, boundsMemory: options.MaxExcessBytes != long.MaxValue, nowMs, out var refused, out var maxTimestampMs, out var opened))
         {
             // It was not compressed.
             return refused with { ExcessBytes = Math.Max(0, opened.WorkBytes - ordinary.Bytes) };

@@ -15,12 +15,13 @@ internal static class RecordRules
     private const int MaxRecordErrors = 100;
 
     /// <param name="mayOpen">The decompressed bytes that may be read now. A batch that the topic allows to have more is refused for the time being.</param>
+    /// <param name="boundsMemory">True if a batch whose codec needs much memory is refused for the time being.</param>
     /// <param name="maxTimestampMs">The greatest timestamp of the records, −1 when none has one.</param>
     /// <param name="opened">The amount that was decompressed, also for a refused batch.</param>
     /// <returns>True when <paramref name="refusal"/> has a reason.</returns>
     public static bool Check(
-        in ReadOnlySequence<byte> batch, in RecordBatchHeader header, PartitionRules rules, long mayOpen, long nowMs, out AppendVerdict refusal, out long maxTimestampMs,
-        out Opened opened)
+        in ReadOnlySequence<byte> batch, in RecordBatchHeader header, PartitionRules rules, long mayOpen, bool boundsMemory, long nowMs,
+        out AppendVerdict refusal, out long maxTimestampMs, out Opened opened)
     {
         var bounds = Bounds.Of(rules, nowMs);
         var compact = rules.Compact && !header.IsControl;
@@ -30,7 +31,7 @@ internal static class RecordRules
         maxTimestampMs = NoTimestamp;
         var mayPutOff = mayOpen < rules.MaxOpenedBytes;
         // Honest batches can have millions of headers. They wait for a place, but are not refused.
-        using var walker = new RecordWalker(batch, header, Math.Min(mayOpen, rules.MaxOpenedBytes), boundsWork: true, maxStepBytes: mayPutOff ? mayOpen : long.MaxValue);
+        using var walker = new RecordWalker(batch, header, Math.Min(mayOpen, rules.MaxOpenedBytes), boundsWork: true, maxStepBytes: mayPutOff ? mayOpen : long.MaxValue, boundsMemory);
         while (walker.MoveNext())
         {
             if (walker.OffsetDelta != walker.Index)
@@ -54,7 +55,7 @@ internal static class RecordRules
         }
 
         opened = new Opened(walker.DecompressedBytes, walker.WorkBytes, walker.HasHeaders);
-        refusal = walker.Fault == RecordBatchFault.DecompressionLimitExceeded && mayPutOff
+        refusal = walker.Fault == RecordBatchFault.DecompressionLimitExceeded && (mayPutOff || (boundsMemory && walker.WorkBytes <= rules.MaxOpenedBytes))
                 ? AppendVerdict.PutOff()
             : walker.Fault != RecordBatchFault.None ? AppendVerdict.Refuse(walker.Fault)
             : errors is null ? default

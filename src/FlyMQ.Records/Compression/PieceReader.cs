@@ -10,6 +10,9 @@ internal abstract class PieceReader : IDisposable
 {
     protected const int PieceSize = 64 * 1024;
 
+    /// <summary>The most decompressed bytes that a codec keeps in memory at once for an ordinary batch. The largest block of LZ4 has this size.</summary>
+    protected const int OrdinaryMemory = 4 << 20;
+
     private readonly long _maxBytes;
     private long _tableBytes;
 
@@ -24,6 +27,9 @@ internal abstract class PieceReader : IDisposable
 
     /// <summary>True if the bound holds for <see cref="WorkBytes"/>, too.</summary>
     public bool BoundsWork { get; set; }
+
+    /// <summary>True if a batch that needs more than <see cref="OrdinaryMemory"/> counts as passing the bound.</summary>
+    public bool BoundsMemory { get; set; }
 
     /// <summary>Null for a codec that does not exist.</summary>
     public static PieceReader? Open(CompressionType codec, long maxBytes) => codec switch
@@ -70,6 +76,16 @@ internal abstract class PieceReader : IDisposable
         if (bytes > _maxBytes - ReadBytes)
         {
             throw new BufferLimitException((int)Math.Min(_maxBytes, int.MaxValue));
+        }
+    }
+
+    /// <summary>For a codec that keeps so many decompressed bytes in memory at once.</summary>
+    /// <exception cref="BufferLimitException">They are too many.</exception>
+    protected void EnsureMemoryFor(long bytes)
+    {
+        if (BoundsMemory && bytes > OrdinaryMemory)
+        {
+            throw new BufferLimitException(OrdinaryMemory);
         }
     }
 

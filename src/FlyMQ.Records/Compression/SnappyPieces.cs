@@ -77,6 +77,7 @@ internal sealed class SnappyPieces(long maxBytes) : PieceReader(maxBytes)
         }
 
         EnsureRoomFor(length);
+        EnsureMemoryFor(length);
         if (length > MaxPooledBytes)
         {
             return (_large ??= new LargeSnappyBlock()).Decompress(block, length);

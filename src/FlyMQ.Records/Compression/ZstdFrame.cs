@@ -11,6 +11,9 @@ namespace FlyMQ.Records.Compression;
 /// <param name="TableBytes">The work for its tiny blocks, in the decompressed bytes that take as long.</param>
 internal readonly record struct ZstdFrame(int Length, ulong? ContentSize, long TableBytes)
 {
+    /// <summary>The most decompressed bytes that the frame may refer back to. The decompressor keeps them in memory.</summary>
+    public ulong WindowBytes { get; init; }
+
     /// <summary>A block of 16 bytes can ask for three new tables. Building them takes as long as decompressing so many bytes, and so does beginning a frame.</summary>
     public const int WorkOfTables = 16 << 10;
 
@@ -36,7 +39,8 @@ internal readonly record struct ZstdFrame(int Length, ulong? ContentSize, long T
         var flags = magic == Magic ? (int)Take(ref rest, 1) : throw Corrupt();
         var (hasWindow, hasChecksum) = ((flags & 0x20) == 0, (flags & 0x04) != 0);
         var dictionaryIdSize = (1 << (flags & 3)) >> 1;
-        Skip(ref rest, (ulong)((hasWindow ? 1 : 0) + dictionaryIdSize));
+        var windowBytes = hasWindow ? WindowOf((int)Take(ref rest, 1)) : ulong.MaxValue;
+        Skip(ref rest, (ulong)dictionaryIdSize);
         var sizeOfSize = 1 << (flags >> 6);
         ulong? contentSize = sizeOfSize == 1 && hasWindow ? null : Take(ref rest, sizeOfSize) + (sizeOfSize == 2 ? 256u : 0);
         var tinyBlocks = 0L;
@@ -49,8 +53,14 @@ internal readonly record struct ZstdFrame(int Length, ulong? ContentSize, long T
         }
 
         Skip(ref rest, hasChecksum ? sizeof(uint) : 0u);
-        return new ZstdFrame(source.Length - rest.Length, contentSize, TableBytes: Math.Max(0, tinyBlocks - 1) * WorkOfTables);
+        return new ZstdFrame(source.Length - rest.Length, contentSize, TableBytes: Math.Max(0, tinyBlocks - 1) * WorkOfTables)
+        {
+            WindowBytes = Math.Min(windowBytes, contentSize ?? ulong.MaxValue),
+        };
     }
+
+    // Five bits are an exponent, and three bits add eighths.
+    private static ulong WindowOf(int descriptor) => (8ul + (uint)(descriptor & 7)) << (7 + (descriptor >> 3));
 
     private static ulong Take(ref ReadOnlySpan<byte> rest, int bytes)
     {

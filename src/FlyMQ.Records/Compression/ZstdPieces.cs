@@ -9,9 +9,6 @@ namespace FlyMQ.Records.Compression;
 /// </summary>
 internal sealed class ZstdPieces(long maxBytes) : PieceReader(maxBytes)
 {
-    // A decompressor keeps the memory it has looked back at: at most what it has read.
-    private const int MaxKeptBytes = 8 << 20;
-
     [ThreadStatic]
     private static Decompressor? t_spare;
 
@@ -24,6 +21,9 @@ internal sealed class ZstdPieces(long maxBytes) : PieceReader(maxBytes)
     private long _writtenBeforeFrame;
     private bool _isBetweenFrames = true;
 
+    // The decompressor keeps the largest buffer that a frame has asked for. Later frames fill all of it, however small their own windows are.
+    private bool _hasLargeBuffer;
+
     public override void Dispose()
     {
         if (_decompressor is not { } decompressor)
@@ -33,7 +33,7 @@ internal sealed class ZstdPieces(long maxBytes) : PieceReader(maxBytes)
 
         _decompressor = null;
         Return(ref _piece);
-        if (t_spare is null && _written <= MaxKeptBytes)
+        if (t_spare is null && !_hasLargeBuffer)
         {
             decompressor.ResetStream();
             t_spare = decompressor;
@@ -54,6 +54,7 @@ internal sealed class ZstdPieces(long maxBytes) : PieceReader(maxBytes)
             {
                 _frame = ZstdFrame.Read(source[_position..]);
                 BeginTables(_frame.TableBytes + (_position > 0 ? ZstdFrame.WorkOfTables : 0));
+                _hasLargeBuffer |= _frame.WindowBytes > OrdinaryMemory;
                 (_frameEnd, _writtenBeforeFrame) = (_position + _frame.Length, _written);
                 // The first byte goes alone. The library decodes a frame that it has whole by a shortcut, which skips checks such as that of the window's size. The Java client makes them.
                 end = _position + 1;
@@ -68,6 +69,8 @@ internal sealed class ZstdPieces(long maxBytes) : PieceReader(maxBytes)
                 throw new InvalidDataException("not a whole zstd frame");
             }
 
+            // The buffer's pages take memory only once they are written to.
+            EnsureMemoryFor(_hasLargeBuffer ? _written : 0);
             if (written > 0)
             {
                 return _piece.AsSpan(0, written);
