@@ -41,6 +41,8 @@ public sealed record BrokerParts
 
     public required NetworkLimits Network { get; init; }
 
+    public WorkLimits Work { get; init; } = WorkLimits.Plenty;
+
     /// <summary>The rules of authentication, for listeners that have it.</summary>
     public SaslOptions Sasl { get; init; } = new();
 

@@ -60,7 +60,7 @@ public sealed class KafkaBroker : IAsyncDisposable
     private readonly Authenticator _authenticator;
     private readonly ConnectionMemory _memory;
     private readonly ClientListeners _listeners;
-    private readonly HeavyWork _heavy = new();
+    private readonly HeavyWork _heavy;
     private readonly ProduceServices _producing;
     private readonly FetchServices _fetching;
     private readonly FetchSessions _sessions;
@@ -71,10 +71,11 @@ public sealed class KafkaBroker : IAsyncDisposable
     public KafkaBroker(BrokerParts parts)
     {
         _parts = parts;
+        _heavy = new HeavyWork(parts.Work.HeavyPlaces);
         _partitions = new PartitionSet(parts.Measuring);
         _local = new LocalPartitions(
             parts.NodeId, parts.Metadata, parts.Logs, _partitions, parts.Configs, parts.Producers, parts.Time, parts.Loggers, parts.Failed);
-        _groups = new GroupCoordinator(parts.Metadata, parts.Logs, parts.Groups, new GroupMetrics(_partitions.Traffic), parts.Time, parts.Loggers);
+        _groups = new GroupCoordinator(parts.Metadata, parts.Logs, parts.Groups, parts.Work, new GroupMetrics(_partitions.Traffic), parts.Time, parts.Loggers);
         var lagEvents = new LagEvents(parts.Loggers.CreateLogger("FlyMQ.Lag"));
         _arrivals = new Arrivals(_partitions, () => parts.Metadata.Image, OsFiles.Instance, parts.DataDir, parts.Time, lagEvents);
         _lags = new GroupLags(_partitions, _groups.Metrics.Owners.Starts, _arrivals, parts.Time, lagEvents, others: OtherGroups);
@@ -84,7 +85,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         Telemetry = new ClientTelemetry(parts.Metadata, parts.Telemetry, parts.NodeId, parts.ClientMetrics, _heavy, parts.Time, Guid.NewGuid, parts.Loggers);
         _memory = new ConnectionMemory(parts.Network);
         var lookup = new PartitionLookup(_partitions, parts.Metadata);
-        _producing = new ProduceServices(lookup, parts.Logs, _heavy, parts.Time, parts.Tracing);
+        _producing = new ProduceServices(lookup, parts.Logs, _heavy, parts.Time, parts.Tracing) { Codecs = new CodecWork(parts.Time, parts.Work) };
         _fetching = new FetchServices(lookup, _groups.Metrics.Owners, parts.Fetch, new WaitingPartitions(_memory), parts.Time);
         _sessions = new FetchSessions(parts.Fetch.MaxSessions, parts.Time, Random.Shared);
         _apis = Apis(parts);
@@ -93,7 +94,8 @@ public sealed class KafkaBroker : IAsyncDisposable
         _accessControl = new AccessControl(parts.Authorizer, parts.Audit);
         _authenticator = new Authenticator(parts.Sasl, () => parts.Metadata.Image, parts.Authentication, RandomNumberGenerator.GetBytes, parts.Time, parts.Bearer);
         var gate = new AuthenticationGate(_authenticator, new RequestDispatcher(_apis.Only(ApiKey.ApiVersions, ApiKey.SaslHandshake, ApiKey.SaslAuthenticate), _accessControl, parts.Time));
-        _listeners = new ClientListeners(new RequestDispatcher(_apis, _accessControl, parts.Time, Quotas), SlowRequests, Limits, _memory, parts.Time, parts.Loggers, gate, parts.Tls, Quotas);
+        var dispatcher = new RequestDispatcher(_apis, _accessControl, parts.Time, Quotas) { MaxElements = parts.Work.RequestElements };
+        _listeners = new ClientListeners(dispatcher, SlowRequests, Limits, _memory, parts.Time, parts.Loggers, gate, parts.Tls, Quotas);
         _canary = parts.Canary.Enabled ? NewCanary(parts) : null;
     }
 

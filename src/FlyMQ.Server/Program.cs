@@ -1,6 +1,7 @@
 using System.Collections;
 using FlyMQ.Server.Commands;
 using FlyMQ.Server.Composition;
+using FlyMQ.Server.Health;
 using FlyMQ.Server.Logging;
 using FlyMQ.Server.Running;
 
@@ -14,7 +15,8 @@ if (Environment.GetEnvironmentVariable(inlineCompletions) is null)
 var environment = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
     .ToDictionary(e => (string)e.Key, e => (string?)e.Value ?? "", StringComparer.Ordinal);
 
-var code = await CommandLine.RunAsync(args, new CommandOutput(Console.Out, Console.Error, environment), async (options, warnings) =>
+var output = new CommandOutput(Console.Out, Console.Error, environment) { MemoryBytes = MemoryLimit.OfProcess() };
+var code = await CommandLine.RunAsync(args, output, async (options, warnings) =>
 {
     NativeHeap.Limit();
     CryptoLibrary.LoadAhead();

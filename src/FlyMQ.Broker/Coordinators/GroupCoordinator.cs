@@ -46,13 +46,13 @@ internal sealed class GroupCoordinator : IAsyncDisposable
 
     private readonly IMetadataQuorum _metadata;
     private readonly ITailMemory _tails;
-    private readonly ShardBacklogMemory _backlogs = new();
+    private readonly ShardBacklogMemory _backlogs;
     private readonly CoordinatorOptions _options;
     private readonly TimeProvider _time;
     private readonly CoordinatorEvents _events;
     private readonly ConcurrentDictionary<int, ShardRunner<GroupShard>> _shards = new();
 
-    private readonly ShardBacklogMemory _asked = new();
+    private readonly ShardBacklogMemory _asked;
     private readonly ShardLoads _loads = new(Math.Max(2, Environment.ProcessorCount));
 
     /// <summary>The last owner of each partition, ended or about to. Under the lock.</summary>
@@ -65,7 +65,7 @@ internal sealed class GroupCoordinator : IAsyncDisposable
     private readonly ITimer _upkeep;
     private bool _disposed;
 
-    public GroupCoordinator(IMetadataQuorum metadata, ITailMemory tails, CoordinatorOptions options, GroupMetrics metrics, TimeProvider time, ILoggerFactory loggers)
+    public GroupCoordinator(IMetadataQuorum metadata, ITailMemory tails, CoordinatorOptions options, WorkLimits work, GroupMetrics metrics, TimeProvider time, ILoggerFactory loggers)
     {
         Metrics = metrics;
         _metadata = metadata;
@@ -73,8 +73,8 @@ internal sealed class GroupCoordinator : IAsyncDisposable
         _topics = new ImageTopics(metadata);
         _options = options;
         _members = new GroupMemory(options.MemberMemoryBytes);
-        // Every start loads all offsets, so more of them than fit would end each one. Where groups have committed before, they may take twice as much.
-        _offsets = new GroupMemory(Math.Min(options.OffsetMemoryBytes, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4));
+        _offsets = new GroupMemory(options.OffsetMemoryBytes);
+        (_backlogs, _asked) = (new ShardBacklogMemory(work.GroupBacklogBytes), new ShardBacklogMemory(work.GroupBacklogBytes));
         _time = time;
         _events = new CoordinatorEvents(loggers.CreateLogger("FlyMQ.Groups"));
         var interval = TimeSpan.FromMilliseconds(Math.Min(options.ExpirationCheckIntervalMs, int.MaxValue));

@@ -7,10 +7,11 @@ namespace FlyMQ.Broker.Coordinators;
 /// Limits the memory of requests that wait for their turn, or for room in their shards' logs, of all shards together. They are decoded, so <c>RequestMemory</c> does not count them any more. An
 /// address gets no more once it holds as much as is free. Safe to use from any thread.
 /// </summary>
-internal sealed class ShardBacklogMemory
+/// <param name="limit">The most that one address holds. All together hold twice as much, besides those that hold little.</param>
+internal sealed class ShardBacklogMemory(long limit = ShardBacklogMemory.MaxLimit)
 {
-    /// <summary>The most that one address holds. All together hold twice as much, besides those that hold little.</summary>
-    public const long Limit = 64 << 20;
+    /// <summary>The limit on a machine with plenty of memory.</summary>
+    public const long MaxLimit = 64 << 20;
 
     /// <summary>Ordinary commits are no larger. A quarter of the memory is for them alone, so that large requests do not keep them out.</summary>
     private const long SmallBytes = 64 << 10;
@@ -37,8 +38,8 @@ internal sealed class ShardBacklogMemory
         lock (_gate)
         {
             var own = _ofAddress.GetValueOrDefault(address);
-            var isModest = own + bytes <= (_used < 3 * Limit ? ModestBytes : SureBytes);
-            if (!isModest && _used + own + bytes > (bytes <= SmallBytes ? 2 * Limit : 3 * Limit / 2))
+            var isModest = own + bytes <= (_used < 3 * limit ? ModestBytes : SureBytes);
+            if (!isModest && _used + own + bytes > (bytes <= SmallBytes ? 2 * limit : 3 * limit / 2))
             {
                 return false;
             }
@@ -64,5 +65,5 @@ internal sealed class ShardBacklogMemory
     }
 
     // One request may be larger than the limit, if it is alone.
-    private static long Counted(long bytes) => Math.Min(bytes, Limit);
+    private long Counted(long bytes) => Math.Min(bytes, limit);
 }

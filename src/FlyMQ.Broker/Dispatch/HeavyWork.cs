@@ -4,7 +4,7 @@ namespace FlyMQ.Broker.Dispatch;
 
 /// <summary>
 /// Limits how many small requests with long work run at once: reading records that become gigabytes when they are decompressed, searching logs by time, and reading the metrics of
-/// clients. There is a place for half of the cores. The others are left to everybody else, however many clients ask for such work.
+/// clients. <see cref="WorkLimits.HeavyPlaces"/> leaves cores and memory to everybody else, however many clients ask for such work.
 /// </summary>
 internal sealed class HeavyWork(int places)
 {
@@ -14,7 +14,7 @@ internal sealed class HeavyWork(int places)
     private readonly FairPlaces _searches = new(places), _decompressions = new(places), _metrics = new(places);
 
     public HeavyWork()
-        : this(Math.Max(1, Environment.ProcessorCount / 2))
+        : this(WorkLimits.Plenty.HeavyPlaces)
     {
     }
 
@@ -38,7 +38,7 @@ internal sealed class HeavyWork(int places)
         return null;
     }
 
-    /// <summary>Waits for a place to read the records of a batch that is compressed far more than ordinary data.</summary>
+    /// <summary>Waits for a place to read the records of a batch that is compressed far more than ordinary data, or whose codec needs much memory.</summary>
     public ValueTask<Place> WaitToDecompressAsync(ClientInfo client, CancellationToken aborted) => EnterAsync(_decompressions, client.Network, aborted);
 
     /// <summary>Waits for a place to read a client's metrics, or to match it against subscriptions. A kilobyte may become half a million metrics. Dispose it after each request.</summary>

@@ -16,6 +16,9 @@ internal sealed class RequestDispatcher(ApiRegistry apis, AccessControl accessCo
     private readonly StringCache _names = new();
     private readonly ClientQuotas _quotas = quotas ?? ClientQuotas.None;
 
+    /// <inheritdoc cref="WorkLimits.RequestElements"/>
+    public int MaxElements { get; init; } = WireReader.MaxElementsOfRequest;
+
     /// <summary>Estimates the memory of the answer to a request that may be started while others before it wait for their answers. Null for other requests.</summary>
     /// <param name="frame">Without its size. It may break off after the API's key, because the rest has not arrived yet.</param>
     /// <param name="max">The estimate may end above it.</param>
@@ -65,7 +68,7 @@ internal sealed class RequestDispatcher(ApiRegistry apis, AccessControl accessCo
     public Dispatched Start(in ReadOnlySequence<byte> frame, ClientInfo client, long arrivedAt, RequestTurn? turn, CancellationToken aborted)
     {
         var startedAt = time.GetTimestamp();
-        var reader = new WireReader(frame, _names, WireReader.MaxElementsOfRequest);
+        var reader = new WireReader(frame, _names, MaxElements);
         var header = RequestHeader.Read(ref reader);
         reader.EndName();
         client.ClientId = header.ClientId ?? client.ClientId;

@@ -9,7 +9,7 @@ namespace FlyMQ.Broker.Producing;
 /// 200 bytes can take 5 ms. So the time is measured, and batches stay on that thread only while they take little of it. Otherwise they go to threads of their own, where each address has a line.
 /// Safe to call from any thread.
 /// </summary>
-internal sealed class CodecWork(TimeProvider time)
+internal sealed class CodecWork(TimeProvider time, WorkLimits limits)
 {
     /// <summary>A larger batch never stays. One of this size takes 20 ms at most.</summary>
     private const int MaxStayingBytes = 32 << 10;
@@ -21,8 +21,8 @@ internal sealed class CodecWork(TimeProvider time)
     private static readonly TimeSpan Cheap = TimeSpan.FromMicroseconds(100);
 
     // One address can use all cores, but not all threads.
-    private static readonly WorkThreads Threads = new("flymq-codec", Math.Max(16, 4 * Environment.ProcessorCount));
-    private readonly NetworkLines _lines = new(atOnce: Environment.ProcessorCount);
+    private readonly WorkThreads _threads = new("flymq-codec", limits.CodecThreads);
+    private readonly NetworkLines _lines = new(atOnce: Math.Min(limits.Cores, limits.CodecThreads / 2));
     private long _restsUntil = long.MinValue;
 
     /// <summary>Appends a batch that needs a codec.</summary>
@@ -53,7 +53,7 @@ internal sealed class CodecWork(TimeProvider time)
 
         try
         {
-            await Threads.EnterAsync();
+            await _threads.EnterAsync();
             return append(state);
         }
         finally

@@ -8,5 +8,5 @@ namespace FlyMQ.Broker.Producing;
 /// <summary>The parts of the broker that every produce works with.</summary>
 internal sealed record ProduceServices(PartitionLookup Lookup, ILogStore Logs, HeavyWork Heavy, TimeProvider Time, RequestTracing? Tracing)
 {
-    public CodecWork Codecs { get; } = new(Time);
+    public CodecWork Codecs { get; init; } = new(Time, WorkLimits.Plenty);
 }

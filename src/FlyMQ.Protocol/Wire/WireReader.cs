@@ -252,7 +252,7 @@ public ref struct WireReader
 
         // An array is an object of its own, also an empty one.
         Elements += count + 1;
-        return Elements <= maxElements ? count : throw new MalformedMessageException(field, "too many elements in all arrays of the message together");
+        return Elements <= maxElements ? count : throw new MalformedMessageException(field, $"too many elements in all arrays of the message together; accepted: up to {maxElements}");
     }
 
     /// <summary>Structs that may be null are preceded by one byte: negative for null.</summary>

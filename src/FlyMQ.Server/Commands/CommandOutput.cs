@@ -1,4 +1,8 @@
 namespace FlyMQ.Server.Commands;
 
 /// <summary>A command's output streams and environment.</summary>
-internal sealed record CommandOutput(TextWriter Out, TextWriter Error, IReadOnlyDictionary<string, string> Environment);
+internal sealed record CommandOutput(TextWriter Out, TextWriter Error, IReadOnlyDictionary<string, string> Environment)
+{
+    /// <summary>The memory that the process may have.</summary>
+    public long MemoryBytes { get; init; } = long.MaxValue;
+}

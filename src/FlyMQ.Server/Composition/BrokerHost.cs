@@ -37,6 +37,9 @@ internal sealed class BrokerHost : IRunningBroker
     /// <summary>The time that the last signed line of the audit trail gets to reach the metadata log.</summary>
     private static readonly TimeSpan AuditHeadBound = TimeSpan.FromSeconds(1);
 
+    /// <summary>The loaded indexes of segments take this part of the memory at most.</summary>
+    private const int IndexPart = 32;
+
     private readonly Action<string> _failed;
     private int _nodeId;
     private readonly AdminCounts _adminCounts = new();
@@ -206,8 +209,9 @@ internal sealed class BrokerHost : IRunningBroker
         // An image that lacks the last deletions would expect logs that are gone.
         await _metadata.ReadBarrierAsync(cancellation);
         var handles = HandleShares.Of(FileHandles.Limit());
+        var storage = options.Storage with { OpenLogFiles = handles.LogFiles, IndexMemoryBytes = Math.Min(options.Storage.IndexMemoryBytes, options.MemoryBytes / IndexPart) };
         _logs = LogStore.Open(
-            OsFiles.Instance, options.Storage with { OpenLogFiles = handles.LogFiles }, id => Broker.Topics.TopicConfigMapping.OfFoundLog(configs, _metadata.Image, id), time,
+            OsFiles.Instance, storage, id => Broker.Topics.TopicConfigMapping.OfFoundLog(configs, _metadata.Image, id), time,
             loggers.CreateLogger("FlyMQ.Storage"), watch.Recovery, TopicOf, cancellation);
         _broker = new KafkaBroker(PartsOf(options, configs, handles, time, loggers, levels));
         _page = new MetricsPage(_broker, _metadata, Sections(options, ofStart, time, exports), options.Metrics.MaxSeries, options.Metrics.MaxBytes);
@@ -269,6 +273,7 @@ internal sealed class BrokerHost : IRunningBroker
         Configs = configs,
         Authorizer = options.Authorization is { } authorization ? new Authorizer(authorization, () => _metadata.Image) : null,
         Network = options.Network with { HandlesForConnections = handles.Connections },
+        Work = new WorkLimits(options.MemoryBytes, Environment.ProcessorCount),
         Quotas = options.Quotas,
         Sasl = options.Sasl,
         Tls = options.Tls,

@@ -8,6 +8,14 @@ internal static class MemoryLimit
     private const string Groups = "/proc/self/cgroup", Machine = "/proc/meminfo";
     private const string VersionTwo = "/sys/fs/cgroup", VersionOne = "/sys/fs/cgroup/memory";
 
+    /// <summary>The memory of this process. A limit on its heap (<c>DOTNET_GCHeapHardLimit</c>) counts too, as the container in which the runtime would choose that limit.</summary>
+    public static long OfProcess()
+    {
+        // In a container the runtime gives the heap three quarters. Elsewhere it reports all of the machine.
+        var byHeap = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 3 * 4;
+        return Bytes(ReadFile) is > 0 and var bytes ? Math.Min(bytes, byHeap) : byHeap;
+    }
+
     /// <param name="read">A file's content; null where there is none.</param>
     /// <returns>Bytes; 0 where nothing tells.</returns>
     public static long Bytes(Func<string, string?> read)

@@ -15,8 +15,9 @@ internal static class OptionsLoader
     private const string AdminPassword = "FLYMQ_ADMIN_PASSWORD";
 
     /// <param name="flags">Names without the dashes, unknown ones included; a later one wins.</param>
+    /// <param name="memoryBytes">The memory that the process may have. Some defaults follow it.</param>
     public static EffectiveConfig Load(
-        IEnumerable<KeyValuePair<string, string>> flags, IEnumerable<KeyValuePair<string, string>> environment, ConfigFile? file)
+        IEnumerable<KeyValuePair<string, string>> flags, IEnumerable<KeyValuePair<string, string>> environment, ConfigFile? file, long memoryBytes = long.MaxValue)
     {
         var problems = new List<ConfigProblem>();
         var warnings = new List<string>();
@@ -35,18 +36,11 @@ internal static class OptionsLoader
 
         var values = new Dictionary<OptionKey, object?>();
         var holds = new Dictionary<OptionKey, OptionSetting>();
-        foreach (var setting in settings)
+        settings.ForEach(Take);
+        MemoryDefaults.Of(memoryBytes, values).ForEach(Take);
+        if (MemoryDefaults.WarningOf(memoryBytes) is { } tooLittle)
         {
-            holds[setting.Key] = setting;
-            if (setting.Key.TryRead(setting.Text, out var value))
-            {
-                values[setting.Key] = value;
-            }
-            else
-            {
-                // Also where a stronger source overrules it: what is written wrong is wrong.
-                problems.Add(ConfigProblem.NotAccepted(setting.Key, setting.Text, setting.Source));
-            }
+            warnings.Add(tooLittle);
         }
 
         foreach (var setting in holds.Values.Where(s => s.Key.NotThereYet))
@@ -61,7 +55,21 @@ internal static class OptionsLoader
             [.. OptionKeys.All.Select(k => holds.TryGetValue(k, out var s) ? new OptionEntry(k, s.Text, s.Source) : new OptionEntry(k, k.DefaultText, "default"))],
             problems,
             warnings,
-            problems.Count == 0 ? new BrokerOptions(typed, values.ContainsKey) : null);
+            problems.Count == 0 ? new BrokerOptions(typed, values.ContainsKey) { MemoryBytes = memoryBytes } : null);
+
+        void Take(OptionSetting setting)
+        {
+            holds[setting.Key] = setting;
+            if (setting.Key.TryRead(setting.Text, out var value))
+            {
+                values[setting.Key] = value;
+            }
+            else
+            {
+                // Also where a stronger source overrules it: what is written wrong is wrong.
+                problems.Add(ConfigProblem.NotAccepted(setting.Key, setting.Text, setting.Source));
+            }
+        }
     }
 
     private static void ReadEnvironment(IEnumerable<KeyValuePair<string, string>> environment, List<OptionSetting> settings, List<string> warnings)

@@ -17,7 +17,7 @@ public sealed class CodecWorkTests
     [Fact]
     public async Task Small_batches_stay_on_their_thread_only_while_they_take_little_of_it()
     {
-        var work = new CodecWork(_time);
+        var work = new CodecWork(_time, WorkLimits.Plenty);
         for (var i = 0; i < 100; i++)
         {
             Assert.True(await StaysAsync(microseconds: 50));
@@ -35,7 +35,7 @@ public sealed class CodecWorkTests
     [Fact]
     public async Task An_address_with_many_slow_batches_holds_up_only_its_own_and_a_client_that_has_gone_leaves_the_line()
     {
-        var work = new CodecWork(_time);
+        var work = new CodecWork(_time, WorkLimits.Plenty);
         using var done = new ManualResetEventSlim();
         using var gone = new CancellationTokenSource();
         var slow = Enumerable.Range(0, 100).Select(_ => RunAsync(work, Large, Greedy, () => done.Wait(2 * Patience))).ToList();

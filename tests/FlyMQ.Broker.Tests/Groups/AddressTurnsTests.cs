@@ -230,7 +230,7 @@ public sealed class AddressTurnsTests
             },
             _ => false,
             From(Honest));
-        Assert.InRange((await Task.WhenAll(hostile)).Count(error => error == ErrorCode.None) * 60_000L, ShardBacklogMemory.Limit / 2, ShardBacklogMemory.Limit);
+        Assert.InRange((await Task.WhenAll(hostile)).Count(error => error == ErrorCode.None) * 60_000L, ShardBacklogMemory.MaxLimit / 2, ShardBacklogMemory.MaxLimit);
         Assert.All(await Task.WhenAll(honest), error => Assert.Equal(ErrorCode.None, error));
         Assert.Equal(ErrorCode.None, await Beat(Hostile, 60_000));
 

@@ -298,7 +298,7 @@ public sealed class GroupCoordinatorTests
         await metadata.ProposeAsync(new CreateTopics(Guid.NewGuid(), [Topic("__consumer_offsets"), Topic("orders")]));
         scene.Partition.Lead(new LeaderEpoch(1));
         var coordinator = new GroupCoordinator(
-            metadata, scene, new CoordinatorOptions(), new GroupMetrics(new PartitionSet().Traffic), time ?? TimeProvider.System, NullLoggerFactory.Instance);
+            metadata, scene, new CoordinatorOptions(), WorkLimits.Plenty, new GroupMetrics(new PartitionSet().Traffic), time ?? TimeProvider.System, NullLoggerFactory.Instance);
         coordinator.OnLeadershipChanged(scene.Partition, leads: true);
         while ((await coordinator.ListAsync(Context(0))).Error is var error and not ErrorCode.None)
         {

@@ -725,8 +725,8 @@ public class ShardRunnerTests
             answers.Clear();
             await scene.AskAsync(null, (_, _, _) =>
             {
-                _ = PostAsync(2 * ShardBacklogMemory.Limit);
-                _ = PostAsync(ShardBacklogMemory.Limit / 10);
+                _ = PostAsync(2 * ShardBacklogMemory.MaxLimit);
+                _ = PostAsync(ShardBacklogMemory.MaxLimit / 10);
                 // A heartbeat.
                 _ = PostAsync(0);
                 return ErrorCode.None;

@@ -131,7 +131,7 @@ public sealed class MalformedFramesTests
             var ofClient = new WireReader(frame, maxElements: WireReader.MaxElementsOfRequest);
             OffsetFetchRequest.Read(ref ofClient, 8);
         });
-        Assert.Equal("OffsetFetchRequestTopics.PartitionIndexes: too many elements in all arrays of the message together", e.Message);
+        Assert.Equal("OffsetFetchRequestTopics.PartitionIndexes: too many elements in all arrays of the message together; accepted: up to 1010000", e.Message);
     }
 
     [Theory]

@@ -1,4 +1,6 @@
+using System.Globalization;
 using System.Text;
+using FlyMQ.Broker;
 using FlyMQ.Server.Options;
 
 namespace FlyMQ.Server.Tests.Options;
@@ -11,7 +13,7 @@ internal static class ConfigurationPage
     public static string Render()
     {
         var text = new StringBuilder();
-        text.Append("""
+        text.Append($$"""
             # Configuration
 
             One JSON file: `--config FILE`, else the file that `FLYMQ_CONFIG` names, else `./flymq.json`, else `/etc/flymq/flymq.json`; without a file
@@ -41,8 +43,20 @@ internal static class ConfigurationPage
 
             ## Memory
 
-            The defaults assume a machine or container with at least 2 GiB. With less, lower `storage.tail_memory_bytes` and `network.request_memory_bytes`, because they do not follow
-            the machine's size. A compressed batch also takes up to its decompressed size while the broker checks it, and no setting limits the sum of these.
+            FlyMQ needs a machine or container with {{MemoryDefaults.SmallestBytes >> 20}} MiB, and warns if it has less. The tables of keys show the defaults for plenty of memory. With less memory the
+            broker lowers the following ones to a share of it. It never changes a value that you have set. `flymq config print` shows the values in effect.
+
+            | key | share of the memory | default with {{MemoryDefaults.SmallestBytes >> 20}} MiB |
+            |---|---|---|
+            {{string.Join('\n', MemoryDefaults.Shares.Select(s => $"| `{s.Key.Name}` | 1/{s.Part} | {MemoryDefaults.SmallestBytes / s.Part >> 20} MiB |"))}}
+
+            A producer's `max.request.size` should stay below `network.socket_request_max_bytes`. The broker closes a connection that sends a larger request, and logs why.
+
+            Some limits have no key, and follow the memory too:
+
+            | limit | with {{MemoryDefaults.SmallestBytes >> 20}} MiB | with 4 GiB |
+            |---|---|---|
+            {{Row("elements in all arrays of a request", limits => limits.RequestElements)}}
 
             ## Ports
 
@@ -76,6 +90,9 @@ internal static class ConfigurationPage
 
         return text.ToString();
     }
+
+    private static string Row(string name, Func<WorkLimits, long> limit) =>
+        string.Create(CultureInfo.InvariantCulture, $"| {name} | {limit(new WorkLimits(MemoryDefaults.SmallestBytes, Cores: 2)):N0} | {limit(new WorkLimits(4L << 30, Cores: 2)):N0} |");
 
     private static string Code(string value) => value.Length == 0 ? "" : $"`{value}`";
 }

@@ -1,0 +1,28 @@
+using FlyMQ.Broker.Coordinators;
+using FlyMQ.Protocol.Wire;
+
+namespace FlyMQ.Broker;
+
+/// <summary>The limits on work that takes much memory for a short time. They have no configuration keys, because they follow from the machine's size.</summary>
+/// <param name="MemoryBytes">The memory that the process may have.</param>
+/// <param name="Cores">The cores that it may use.</param>
+public sealed record WorkLimits(long MemoryBytes, int Cores)
+{
+    /// <summary>The limits on a machine with plenty of memory.</summary>
+    public static WorkLimits Plenty { get; } = new(long.MaxValue, Environment.ProcessorCount);
+
+    /// <summary>The threads that check ordinary compressed batches. One batch takes up to some 12 MiB.</summary>
+    public int CodecThreads => (int)Math.Clamp(MemoryBytes / (128 << 20), 2, Math.Max(16, 4 * Cores));
+
+    /// <summary>The places for heavy work, such as a batch whose codec needs up to 128 MiB. Half of the cores are left to other work.</summary>
+    public int HeavyPlaces => (int)Math.Clamp(MemoryBytes / (1 << 30), 1, Math.Max(1, Cores / 2));
+
+    /// <summary>
+    /// The elements that all arrays of one request may have together. An element and its answer take some 200 bytes, and a few large requests are handled at once. The minimum lets a request name
+    /// all partitions that a cluster can have.
+    /// </summary>
+    public int RequestElements => (int)Math.Clamp(MemoryBytes / 2048, 120_000, WireReader.MaxElementsOfRequest);
+
+    /// <summary>The memory that the requests of one address may take while they wait for the group coordinator.</summary>
+    public long GroupBacklogBytes => Math.Clamp(MemoryBytes / 64, 4 << 20, ShardBacklogMemory.MaxLimit);
+}

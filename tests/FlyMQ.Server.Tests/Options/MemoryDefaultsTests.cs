@@ -1,0 +1,43 @@
+using FlyMQ.Server.Options;
+
+namespace FlyMQ.Server.Tests.Options;
+
+public sealed class MemoryDefaultsTests
+{
+    private const long Mebi = 1 << 20;
+
+    [Fact]
+    public void A_small_container_lowers_the_defaults_and_says_so()
+    {
+        var loaded = Load(512 * Mebi);
+
+        Assert.Equal((64 * Mebi, 32 * Mebi, 32 * Mebi), (loaded.Options!.Storage.TailMemoryBytes, loaded.Options.Network.RequestMemoryBytes, loaded.Options.Groups.OffsetMemoryBytes));
+        Assert.Equal(MemoryDefaults.Shares.Select(share => share.Key).ToHashSet(), [.. loaded.Entries.Where(entry => entry.Source == "default for 512 MiB of memory").Select(entry => entry.Key)]);
+        Assert.Empty(loaded.Warnings);
+    }
+
+    [Fact]
+    public void Plenty_of_memory_raises_no_default() => Assert.All(Load(1L << 40).Entries, entry => Assert.Equal("default", entry.Source));
+
+    [Fact]
+    public void A_value_of_the_operator_holds() => Assert.Equal(400 * Mebi, Load(512 * Mebi, ("storage.tail_memory_bytes", 400 * Mebi)).Options!.Storage.TailMemoryBytes);
+
+    [Fact]
+    public void The_memory_for_requests_holds_the_largest_request_that_the_operator_allows() =>
+        Assert.Equal(50 * Mebi, Load(512 * Mebi, ("network.socket_request_max_bytes", 50 * Mebi)).Options!.Network.RequestMemoryBytes);
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(128)]
+    [InlineData(511)]
+    public void Too_little_memory_is_a_warning_and_no_problem(int mebibytes) =>
+        Assert.Equal(
+            $"This process may have only {mebibytes} MiB of memory. With less than 512 MiB, a heavy load can end it.", Assert.Single(Load(mebibytes * Mebi).Warnings));
+
+    private static EffectiveConfig Load(long memoryBytes, params (string Name, long Value)[] flags)
+    {
+        var loaded = OptionsLoader.Load(flags.Select(flag => KeyValuePair.Create(flag.Name, $"{flag.Value}")), [], null, memoryBytes);
+        Assert.Empty(loaded.Problems);
+        return loaded;
+    }
+}
