@@ -1,4 +1,5 @@
 using FlyMQ.Broker.Coordinators;
+using FlyMQ.Partitions;
 using FlyMQ.Protocol.Wire;
 
 namespace FlyMQ.Broker;
@@ -22,6 +23,9 @@ public sealed record WorkLimits(long MemoryBytes, int Cores)
     /// all partitions that a cluster can have.
     /// </summary>
     public int RequestElements => (int)Math.Clamp(MemoryBytes / 2048, 120_000, WireReader.MaxElementsOfRequest);
+
+    /// <inheritdoc cref="AppendOptions.MaxRewrittenBytes"/>
+    public int RewrittenBytes => (int)Math.Clamp(MemoryBytes / 32, 8 << 20, AppendOptions.LargestRewrittenBytes);
 
     /// <summary>The memory that the requests of one address may take while they wait for the group coordinator.</summary>
     public long GroupBacklogBytes => Math.Clamp(MemoryBytes / 64, 4 << 20, ShardBacklogMemory.MaxLimit);

@@ -12,6 +12,9 @@ public interface IMetadataQuorum
     /// <summary>The newest image this node has applied.</summary>
     ClusterImage Image { get; }
 
+    /// <summary>The bounds under which this node proposes commands.</summary>
+    ImageLimits Limits { get; }
+
     /// <summary>The Raft term. Stays the same over restarts of a single node: no epoch may be derived from it.</summary>
     long Term { get; }
 

@@ -15,11 +15,8 @@ namespace FlyMQ.Metadata;
 /// <param name="Subscriptions">The greatest sizes of all client-metrics subscriptions together.</param>
 public sealed record ImageLimits(int Partitions, long ConfigBytes, int ValueBytes, SubscriptionSizes Subscriptions)
 {
-    // A number of a partition has at most five digits, so its folder's name has room for the longest topic name.
-    public static readonly ImageLimits Current = new(100_000, 64L << 20, short.MaxValue, new(ClientMetricsConfigs.MaxPatterns, ClientMetricsConfigs.MaxPrefixes));
-
-    /// <summary>For the brokers' own topics, which are created when they are first needed: topics of clients may have taken everything else by then.</summary>
-    public static readonly ImageLimits Internal = Current with { Partitions = 110_000, ConfigBytes = 65L << 20 };
+    /// <summary>The bounds on a node with plenty of memory. A partition's number has at most five digits, so its folder's name has room for the longest topic name.</summary>
+    public static readonly ImageLimits Plenty = new(100_000, 64L << 20, short.MaxValue, new(ClientMetricsConfigs.MaxPatterns, ClientMetricsConfigs.MaxPrefixes));
 
     /// <summary>For commands that were written before there were bounds.</summary>
     public static readonly ImageLimits None = new(int.MaxValue, long.MaxValue, int.MaxValue, new(int.MaxValue, int.MaxValue));
@@ -27,10 +24,14 @@ public sealed record ImageLimits(int Partitions, long ConfigBytes, int ValueByte
     // Every release has to count alike. A pattern that selects clients is parsed, which can take half a megabyte.
     private const int EntryOverhead = 50, ResourceOverhead = 200, PatternBytes = 256 << 10;
 
+    /// <summary>These bounds with a reserve for the brokers' own topics. Those are created when they are first needed, and clients may have taken everything else by then.</summary>
+    public ImageLimits WithReserve() => this with { Partitions = Partitions + 10_000, ConfigBytes = ConfigBytes + (1 << 20) };
+
     /// <summary>The reason why there is no place for so many partitions more; null when there is.</summary>
     public (ErrorCode Error, string Message)? RefusalOfPartitions(ClusterImage image, long added) => image.PartitionCount + added <= Partitions
         ? null
-        : (ErrorCode.PolicyViolation, $"There are {image.PartitionCount} partitions, and {added} more are asked for; accepted: at most {Partitions} in all.");
+        : (ErrorCode.PolicyViolation, $"There are {image.PartitionCount} partitions, and {added} more are asked for; accepted: at most {Partitions} in all."
+            + (Partitions < Plenty.Partitions ? " A broker with more memory accepts more." : ""));
 
     /// <summary>The reason why a resource cannot have a configuration; null when it can. One that becomes smaller is always accepted.</summary>
     public (ErrorCode Error, string Message)? RefusalOfConfigs(ClusterImage image, ConfigResource resource, ImmutableSortedDictionary<string, string> after)

@@ -16,6 +16,8 @@ public sealed class InMemoryMetadataQuorum(int nodeId = 0) : IMetadataQuorum
 
     public ClusterImage Image => Volatile.Read(ref _image);
 
+    public ImageLimits Limits { get; init; } = ImageLimits.Plenty;
+
     public long Term => 1;
 
     public long CommitIndex => Interlocked.Read(ref _index);
@@ -29,7 +31,7 @@ public sealed class InMemoryMetadataQuorum(int nodeId = 0) : IMetadataQuorum
     public ValueTask<CommandResult> ProposeAsync(MetadataCommand command, CancellationToken cancellation = default)
     {
         // Through the encoding, as every real command goes.
-        if (CommandCodec.TryEncode(command, out var bytes) is { } refusal)
+        if (CommandCodec.TryEncode(command, Limits, out var bytes) is { } refusal)
         {
             return ValueTask.FromResult(refusal);
         }

@@ -30,6 +30,12 @@ public readonly record struct AppendOptions(
     /// <summary>The client's address, or its /64. A new producer is charged to it (<see cref="ProducerRoom"/>). Null for the broker's own batches.</summary>
     public IPAddress? Network { get; init; }
 
+    /// <summary>The most bytes that the batch may grow to when it is compressed anew, whatever <c>max.message.bytes</c> is. A batch is in memory as a whole.</summary>
+    public int MaxRewrittenBytes { get; init; } = LargestRewrittenBytes;
+
+    /// <summary>As many as a request may have by default.</summary>
+    public const int LargestRewrittenBytes = 104_857_600;
+
     /// <summary>The decompressed bytes for each byte of a batch that are no excess. Ordinary data is not compressed further.</summary>
     public const int OrdinaryRatio = 64;
 

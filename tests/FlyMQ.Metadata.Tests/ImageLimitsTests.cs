@@ -32,6 +32,20 @@ public sealed class ImageLimitsTests
     }
 
     [Fact]
+    public async Task A_command_is_judged_by_the_bounds_of_the_node_that_proposed_it()
+    {
+        var small = new InMemoryMetadataQuorum { Limits = ImageLimits.Plenty with { Partitions = 2 } };
+        await small.ProposeAsync(_some.Broker(1));
+        Assert.Equal(ErrorCode.None, (await small.ProposeAsync(_some.Topic("two", [1], [1]))).Items[0].Error);
+
+        Assert.Equal(
+            "There are 2 partitions, and 1 more are asked for; accepted: at most 2 in all. A broker with more memory accepts more.",
+            (await small.ProposeAsync(_some.Topic("more", [1]))).Items[0].Message);
+        var offsets = _some.NewTopic("__consumer_offsets", [1]) with { IsInternal = true };
+        Assert.Equal(ErrorCode.None, (await small.ProposeAsync(new CreateTopics(_some.Id(), [offsets]))).Items[0].Error);
+    }
+
+    [Fact]
     public async Task Configurations_of_all_resources_share_a_bound_and_make_room_when_they_are_deleted()
     {
         var accepted = 0;
@@ -42,7 +56,7 @@ public sealed class ImageLimitsTests
         }
 
         Assert.Equal(ErrorCode.PolicyViolation, error);
-        Assert.InRange(_quorum.Image.ConfigBytes, ImageLimits.Current.ConfigBytes * 9 / 10, ImageLimits.Current.ConfigBytes);
+        Assert.InRange(_quorum.Image.ConfigBytes, ImageLimits.Plenty.ConfigBytes * 9 / 10, ImageLimits.Plenty.ConfigBytes);
         Assert.Equal(accepted, _quorum.Image.Configs.Count);
 
         // Smaller is always accepted.

@@ -264,7 +264,11 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     private PartitionProduceResponse Append(Partition partition, in ReadOnlySequence<byte> batch, long maxExcessBytes, bool sparesWork = false)
     {
         context.Topic ??= partition.Topic;
-        var options = new AppendOptions(request.Acks, context.Version >= ZstdSince, MaxExcessBytes: maxExcessBytes, SparesWork: sparesWork) { Network = context.Client.Network };
+        var options = new AppendOptions(request.Acks, context.Version >= ZstdSince, MaxExcessBytes: maxExcessBytes, SparesWork: sparesWork)
+        {
+            Network = context.Client.Network,
+            MaxRewrittenBytes = services.MaxRewrittenBytes,
+        };
         var outcome = partition.Append(batch, options, _tracing);
         NoteOrder(partition, outcome);
         (sparesWork ? ref _sparedExcessBytes : ref _excessBytes) += outcome.ExcessBytes;

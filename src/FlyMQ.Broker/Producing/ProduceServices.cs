@@ -9,4 +9,6 @@ namespace FlyMQ.Broker.Producing;
 internal sealed record ProduceServices(PartitionLookup Lookup, ILogStore Logs, HeavyWork Heavy, TimeProvider Time, RequestTracing? Tracing)
 {
     public CodecWork Codecs { get; init; } = new(Time, WorkLimits.Plenty);
+
+    public int MaxRewrittenBytes { get; init; } = WorkLimits.Plenty.RewrittenBytes;
 }

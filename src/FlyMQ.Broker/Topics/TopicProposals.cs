@@ -18,7 +18,7 @@ internal sealed class TopicProposals(IMetadataQuorum metadata, AuditedChanges ch
     /// <returns>The result of each topic, in order. Clients retry the error of a full disk.</returns>
     public async ValueTask<IReadOnlyList<(ErrorCode Error, string? Message)>> CreateAsync(IReadOnlyList<NewTopic> topics, AuditOrigin by, CancellationToken cancellation)
     {
-        if (local.RefusalOf(topics.Sum(t => t.Assignments.Length), CreateTopics.LimitsOf(topics)) is var (error, message))
+        if (local.RefusalOf(topics.Sum(t => t.Assignments.Length), CreateTopics.LimitsOf(topics, metadata.Limits)) is var (error, message))
         {
             return [.. topics.Select(_ => (error, (string?)message))];
         }

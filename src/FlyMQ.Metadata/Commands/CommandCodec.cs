@@ -15,10 +15,10 @@ public static class CommandCodec
 
     private const byte Format = 1;
 
-    /// <summary>The bytes of a command that is proposed now, under the bounds of this release; or why it is refused.</summary>
-    public static CommandResult? TryEncode(MetadataCommand command, out ReadOnlyMemory<byte> bytes)
+    /// <summary>The bytes of a command that is proposed now, under the bounds of this node; or why it is refused.</summary>
+    public static CommandResult? TryEncode(MetadataCommand command, ImageLimits limits, out ReadOnlyMemory<byte> bytes)
     {
-        bytes = Encode(command with { Limits = command.CurrentLimits });
+        bytes = Encode(command with { Limits = command.LimitsOn(limits) });
         return bytes.Length <= MaxBytes
             ? null
             : new CommandResult(

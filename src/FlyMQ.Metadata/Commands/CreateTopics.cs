@@ -13,10 +13,10 @@ public sealed record CreateTopics(Guid Id, ImmutableArray<NewTopic> Topics) : Me
 {
     internal override CommandType Type => CommandType.CreateTopics;
 
-    internal override ImageLimits CurrentLimits => LimitsOf(Topics);
+    internal override ImageLimits LimitsOn(ImageLimits node) => LimitsOf(Topics, node);
 
     /// <summary>The bounds under which topics are created now.</summary>
-    public static ImageLimits LimitsOf(IEnumerable<NewTopic> topics) => topics.All(t => t.IsInternal) ? ImageLimits.Internal : ImageLimits.Current;
+    public static ImageLimits LimitsOf(IEnumerable<NewTopic> topics, ImageLimits node) => topics.All(t => t.IsInternal) ? node.WithReserve() : node;
 
     internal override void Write(MetadataWriter writer) => writer.List(Topics, static (w, t) =>
     {

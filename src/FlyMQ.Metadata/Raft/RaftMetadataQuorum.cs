@@ -52,6 +52,8 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
 
     public ClusterImage Image => _state.Image;
 
+    public ImageLimits Limits => _options.Limits;
+
     public long Term => ((IPersistentState)_log).Term;
 
     public long CommitIndex => _log.LastCommittedEntryIndex;
@@ -132,7 +134,7 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
             command = command with { TraceParent = span.Id };
         }
 
-        if (CommandCodec.TryEncode(command, out var bytes) is { } refusal)
+        if (CommandCodec.TryEncode(command, Limits, out var bytes) is { } refusal)
         {
             span?.Answered(refusal);
             return refusal;

@@ -40,6 +40,9 @@ public sealed record RaftOptions
     /// <summary>The encoded bytes of commands that may wait before others are refused. In memory a command takes several times as much.</summary>
     public long MaxPendingBytes { get; init; } = 16 << 20;
 
+    /// <inheritdoc cref="IMetadataQuorum.Limits"/>
+    public ImageLimits Limits { get; init; } = ImageLimits.Plenty;
+
     /// <summary>How long a proposal may take before its outcome is called unknown.</summary>
     public int ProposalTimeoutMs { get; init; } = 10_000;
 

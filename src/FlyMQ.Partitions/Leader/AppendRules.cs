@@ -10,9 +10,6 @@ namespace FlyMQ.Partitions.Leader;
 /// </summary>
 internal static class AppendRules
 {
-    /// <summary>The most bytes that a batch may grow to when it is compressed anew, whatever <c>max.message.bytes</c> is. As many as a request may have by default. A batch is in memory as a whole.</summary>
-    private const int MaxRewrittenBytes = 104_857_600;
-
     /// <summary>The most bytes of records that are compressed at a slow level. Above it a batch would keep its place among the heavy work, and its request's memory, for up to minutes.</summary>
     private const int MaxSlowBytes = 8 << 20;
 
@@ -78,7 +75,8 @@ internal static class AppendRules
         }
 
         var recordBytes = plainBytes + opened.Bytes;
-        return Form(batch, header, recordBytes, rules, segmentBytes, nowMs, maxTimestampMs) with { ExcessBytes = ordinary.ExcessOf(plainBytes + opened.WorkBytes), HasHeaders = opened.HasHeaders };
+        return Form(batch, header, recordBytes, rules, options.MaxRewrittenBytes, segmentBytes, nowMs, maxTimestampMs)
+            with { ExcessBytes = ordinary.ExcessOf(plainBytes + opened.WorkBytes), HasHeaders = opened.HasHeaders };
     }
 
     private static AppendVerdict? RefuseToClients(in RecordBatchHeader header, in AppendOptions options)
@@ -126,7 +124,7 @@ internal static class AppendRules
 
     /// <summary>The client's own bytes, unless the topic wants another codec or append times, or the header is wrong about its records.</summary>
     private static AppendVerdict Form(
-        in ReadOnlySequence<byte> batch, in RecordBatchHeader header, long recordBytes, PartitionRules rules, int segmentBytes, long nowMs, long maxTimestampMs)
+        in ReadOnlySequence<byte> batch, in RecordBatchHeader header, long recordBytes, PartitionRules rules, int maxRewrittenBytes, int segmentBytes, long nowMs, long maxTimestampMs)
     {
         var appendTimeMs = rules.TimestampType == TimestampType.LogAppendTime ? nowMs : (long?)null;
         var codec = CodecOf(header, rules);
@@ -137,7 +135,7 @@ internal static class AppendRules
         }
 
         var level = recordBytes > MaxSlowBytes && RecordCompression.IsSlow(codec, rules.CompressionLevel) ? null : rules.CompressionLevel;
-        var maxBytes = Math.Min(rules.MaxMessageBytes, Math.Max(MaxRewrittenBytes, header.SizeInBytes));
+        var maxBytes = Math.Min(rules.MaxMessageBytes, Math.Max(maxRewrittenBytes, header.SizeInBytes));
         var rewritten = new PooledBuffer(maxBytes, header.SizeInBytes);
         AppendVerdict? refusal;
         RecordBatchHeader stored = default;

@@ -37,9 +37,6 @@ internal sealed class BrokerHost : IRunningBroker
     /// <summary>The time that the last signed line of the audit trail gets to reach the metadata log.</summary>
     private static readonly TimeSpan AuditHeadBound = TimeSpan.FromSeconds(1);
 
-    /// <summary>The loaded indexes of segments take this part of the memory at most.</summary>
-    private const int IndexPart = 32;
-
     private readonly Action<string> _failed;
     private int _nodeId;
     private readonly AdminCounts _adminCounts = new();
@@ -208,8 +205,13 @@ internal sealed class BrokerHost : IRunningBroker
 
         // An image that lacks the last deletions would expect logs that are gone.
         await _metadata.ReadBarrierAsync(cancellation);
+        if (_metadata.Image.PartitionCount > _metadata.Limits.WithReserve().Partitions)
+        {
+            new ServerEvents(loggers.CreateLogger("FlyMQ.Server")).TooManyPartitions(_metadata.Image.PartitionCount, options.MemoryBytes, _metadata.Limits.Partitions);
+        }
+
         var handles = HandleShares.Of(FileHandles.Limit());
-        var storage = options.Storage with { OpenLogFiles = handles.LogFiles, IndexMemoryBytes = Math.Min(options.Storage.IndexMemoryBytes, options.MemoryBytes / IndexPart) };
+        var storage = options.State.Limit(options.Storage) with { OpenLogFiles = handles.LogFiles };
         _logs = LogStore.Open(
             OsFiles.Instance, storage, id => Broker.Topics.TopicConfigMapping.OfFoundLog(configs, _metadata.Image, id), time,
             loggers.CreateLogger("FlyMQ.Storage"), watch.Recovery, TopicOf, cancellation);
@@ -252,7 +254,8 @@ internal sealed class BrokerHost : IRunningBroker
     private async Task StartMetadataAsync(BrokerOptions options, TimeProvider time, ILoggerFactory loggers, CancellationToken cancellation)
     {
         var identity = FolderIdentity.Check(OsFiles.Instance, options.DataDir, _nodeId);
-        _metadata = await RaftMetadataQuorum.StartAsync(options.Metadata, time, loggers, (reason, error) => _failed($"{reason}: {error.GetBaseException().Message}"), cancellation);
+        _metadata = await RaftMetadataQuorum.StartAsync(
+            options.Metadata with { Limits = options.State.Image }, time, loggers, (reason, error) => _failed($"{reason}: {error.GetBaseException().Message}"), cancellation);
         identity.Require(_metadata.Image);
         var admin = _metadata.Image.ClusterId == Guid.Empty ? AdminUser.Create(options.DataDir, options.AdminPassword) : null;
         await identity.FoundAsync(_metadata, cancellation, admin?.User);
@@ -281,7 +284,7 @@ internal sealed class BrokerHost : IRunningBroker
         Fetch = options.Fetch,
         Topics = options.Topics,
         Groups = options.Groups,
-        Producers = options.Producers,
+        Producers = options.State.Limit(options.Producers),
         Measuring = options.Metrics.Limits,
         Telemetry = options.ClientMetrics.Limits,
         ClientMetrics = _clientMetrics,

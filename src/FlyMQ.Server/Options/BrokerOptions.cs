@@ -67,6 +67,8 @@ public sealed record BrokerOptions
     /// <summary>The memory that the process may have. Limits without a key follow it.</summary>
     public long MemoryBytes { get; init; } = long.MaxValue;
 
+    internal StateLimits State => new(MemoryBytes);
+
     /// <summary>At least one; names are unique, whatever their case.</summary>
     public IReadOnlyList<ListenerOptions> Listeners { get; init; }
 

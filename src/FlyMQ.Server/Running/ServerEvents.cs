@@ -45,6 +45,9 @@ internal sealed partial class ServerEvents(ILogger logger)
     [LoggerMessage(7011, LogLevel.Warning, "The banner could not be written to standard output: {Reason}")]
     private static partial void NoBanner(ILogger logger, string reason);
 
+    [LoggerMessage(7013, LogLevel.Warning, "There are {Partitions} partitions, but the memory of {MemoryMiB} MiB is meant for {MaxPartitions}. The broker may run out of memory. Give it more.")]
+    private static partial void TooManyPartitions(ILogger logger, long partitions, long memoryMiB, int maxPartitions);
+
     public void Starting(string version, int node, string dataDir, string sync) => Starting(logger, version, node, Environment.ProcessId, dataDir, sync);
 
     public void Ready(long elapsedMs, string addresses) => Ready(logger, elapsedMs, addresses);
@@ -65,6 +68,8 @@ internal sealed partial class ServerEvents(ILogger logger)
     public void FewFileHandles(ulong limit, ulong before) => FewFileHandles(logger, limit, before);
 
     public void Configuration(string warning) => Configuration(logger, warning);
+
+    public void TooManyPartitions(long partitions, long memoryBytes, int maxPartitions) => TooManyPartitions(logger, partitions, memoryBytes >> 20, maxPartitions);
 
     public void NotNotified(string state, string reason) => NotNotified(logger, state, reason);
 

@@ -15,13 +15,16 @@ internal static class Bombs
 
     public static byte[] OfGzip() => Frames.CompressedBatch(Gzip, Zeros(700, head => [.. GzipMember(head), .. Repeat(GzipMember(new byte[Block]), 700)]));
 
-    public static byte[] OfZstd() => Frames.CompressedBatch(Zstd, Zeros(1000, head =>
+    /// <param name="windowLog">The decompressor keeps 2 to this power bytes in memory.</param>
+    /// <param name="paddingBytes">The size of a frame that decompressors skip. It makes the batch look no better compressed than ordinary data.</param>
+    public static byte[] OfZstd(int mebibytes = 1000, int windowLog = 20, int paddingBytes = 0) => Frames.CompressedBatch(Zstd, Zeros(mebibytes, head =>
     {
-        // No checksum, no content size, a window of 1 MiB. Blocks of 128 KiB: raw (0) or one byte repeated (1).
+        // No checksum, no content size. Blocks of 128 KiB: raw (0) or one byte repeated (1).
         const int blockBytes = 128 << 10;
-        byte[] frame = [0x28, 0xB5, 0x2F, 0xFD, 0x00, 0x50, .. BlockHeader(head.Length, 0, isLast: false), .. head];
+        byte[] frame = [0x28, 0xB5, 0x2F, 0xFD, 0x00, (byte)((windowLog - 10) << 3), .. BlockHeader(head.Length, 0, isLast: false), .. head];
         byte[] repeated = [.. BlockHeader(blockBytes, 1, isLast: false), 0];
-        return [.. frame, .. Repeat(repeated, (1000 * (Block / blockBytes)) - 1), .. BlockHeader(blockBytes, 1, isLast: true), 0];
+        byte[] padding = paddingBytes == 0 ? [] : [0x50, 0x2A, 0x4D, 0x18, .. LittleEndian((uint)paddingBytes), .. new byte[paddingBytes]];
+        return [.. padding, .. frame, .. Repeat(repeated, (mebibytes * (Block / blockBytes)) - 1), .. BlockHeader(blockBytes, 1, isLast: true), 0];
     }));
 
     public static byte[] OfLz4() => Frames.CompressedBatch(Lz4, Zeros(200, head =>
@@ -43,6 +46,14 @@ internal static class Bombs
         // A literal zero, then copies of 64 bytes from one byte before, then one of the 63 that are left.
         byte[] block = [0x80, 0x80, 0x40, 0, 0, .. Repeat([0xFE, 1, 0], (Block / 64) - 1), 0xFA, 1, 0];
         return [.. start, .. BigEndian(literal.Length), .. literal, .. Repeat([.. BigEndian(block.Length), .. block], 20)];
+    }));
+
+    /// <summary>One block without framing, as librdkafka writes it. The decompressor keeps all 20 MiB in memory.</summary>
+    public static byte[] OfOneSnappyBlock() => Frames.CompressedBatch(Snappy, Zeros(20, head =>
+    {
+        // The size, the head and a zero as literals, then copies as above.
+        byte[] size = [(byte)(0x80 | head.Length), 0x80, 0x80, (20 * Block) >> 21];
+        return [.. size, (byte)(head.Length << 2), .. head, 0, .. Repeat([0xFE, 1, 0], (20 * Block / 64) - 1), 0xFA, 1, 0];
     }));
 
     /// <summary>One record: what stands before its value, and then zeros, of which the last one says that there are no headers.</summary>

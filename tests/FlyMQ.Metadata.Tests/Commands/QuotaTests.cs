@@ -14,7 +14,7 @@ public sealed class QuotaTests
 
     private ErrorCode Alter(QuotaEntity entity, params (string Key, double? Value)[] values)
     {
-        var (image, result) = MetadataStateMachine.Apply(_image, new AlterClientQuotas(_some.Id(), [new QuotaChange(entity, [.. values])]) { Limits = ImageLimits.Current });
+        var (image, result) = MetadataStateMachine.Apply(_image, new AlterClientQuotas(_some.Id(), [new QuotaChange(entity, [.. values])]) { Limits = ImageLimits.Plenty });
         _image = image;
         return result.Items[0].Error;
     }

@@ -15,7 +15,7 @@ public sealed class UserTests
 
     private ErrorCode Alter(string user, ScramMechanism mechanism, ScramCredential? credential)
     {
-        var (image, result) = MetadataStateMachine.Apply(_image, new AlterScramCredentials(_some.Id(), [new ScramChange(user, mechanism, credential)]) { Limits = ImageLimits.Current });
+        var (image, result) = MetadataStateMachine.Apply(_image, new AlterScramCredentials(_some.Id(), [new ScramChange(user, mechanism, credential)]) { Limits = ImageLimits.Plenty });
         _image = image;
         return result.Items[0].Error;
     }

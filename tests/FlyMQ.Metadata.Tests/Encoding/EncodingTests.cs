@@ -76,9 +76,9 @@ public sealed class EncodingTests
     [Fact]
     public void A_command_that_is_proposed_carries_the_bounds_of_its_release()
     {
-        Assert.Null(CommandCodec.TryEncode(new UnregisterBroker(A, 7), out var bytes));
+        Assert.Null(CommandCodec.TryEncode(new UnregisterBroker(A, 7), ImageLimits.Plenty, out var bytes));
         Assert.Equal("0121000000040100112233445566778899aabbccddeeff00c09a0c80808040feff038001d00f010000000e", Convert.ToHexStringLower(bytes.Span));
-        Assert.Equal(ImageLimits.Current, CommandCodec.Decode(bytes).Limits);
+        Assert.Equal(ImageLimits.Plenty, CommandCodec.Decode(bytes).Limits);
     }
 
     /// <summary>SHA-256 of the snapshot release 0.1 writes after 500 commands of seed 42.</summary>
@@ -114,7 +114,7 @@ public sealed class EncodingTests
             w.UInt(1);
             w.Uuid(A);
             w.Text(null);
-            Structures.Limits(w, ImageLimits.Current);
+            Structures.Limits(w, ImageLimits.Plenty);
             w.Text("a field of the head that this release does not know");
         });
         writer.Struct(0, static (w, _) =>
@@ -122,7 +122,7 @@ public sealed class EncodingTests
             w.Int(7);
             w.Map([KeyValuePair.Create("unknown", "field")]);
         });
-        Assert.Equal(new UnregisterBroker(A, 7) { Limits = ImageLimits.Current }, CommandCodec.Decode(writer.Written));
+        Assert.Equal(new UnregisterBroker(A, 7) { Limits = ImageLimits.Plenty }, CommandCodec.Decode(writer.Written));
 
         var shorter = new MetadataWriter();
         shorter.Byte(1);

@@ -56,7 +56,16 @@ internal static class ConfigurationPage
 
             | limit | with {{MemoryDefaults.SmallestBytes >> 20}} MiB | with 4 GiB |
             |---|---|---|
-            {{Row("elements in all arrays of a request", limits => limits.RequestElements)}}
+            {{Row("partitions", memory => new StateLimits(memory).Image.Partitions)}}
+            {{Row("MiB of configurations, users and quotas", memory => new StateLimits(memory).Image.ConfigBytes >> 20)}}
+            {{Row("idempotent producers before new ones are rationed, counted once in each partition that they write to", memory => new StateLimits(memory).ProducersOfNode)}}
+            {{Row("elements in all arrays of a request", memory => new WorkLimits(memory, Cores: 2).RequestElements)}}
+            {{Row("MiB of a batch after the broker has changed its compression", memory => new WorkLimits(memory, Cores: 2).RewrittenBytes >> 20)}}
+
+            Each limit fits the memory, but all of them together do not. A broker that is at many of them at once needs more memory or lower values.
+
+            A start loads all partitions and committed offsets, whatever the limits are. So a data folder that was filled on a large machine may not open on a small one. Nothing is lost:
+            start the broker again with more memory.
 
             ## Ports
 
@@ -91,8 +100,8 @@ internal static class ConfigurationPage
         return text.ToString();
     }
 
-    private static string Row(string name, Func<WorkLimits, long> limit) =>
-        string.Create(CultureInfo.InvariantCulture, $"| {name} | {limit(new WorkLimits(MemoryDefaults.SmallestBytes, Cores: 2)):N0} | {limit(new WorkLimits(4L << 30, Cores: 2)):N0} |");
+    private static string Row(string name, Func<long, long> limit) =>
+        string.Create(CultureInfo.InvariantCulture, $"| {name} | {limit(MemoryDefaults.SmallestBytes):N0} | {limit(4L << 30):N0} |");
 
     private static string Code(string value) => value.Length == 0 ? "" : $"`{value}`";
 }

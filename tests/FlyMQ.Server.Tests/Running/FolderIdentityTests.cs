@@ -121,6 +121,8 @@ public sealed class FolderIdentityTests : IDisposable
 
         public ClusterImage Image => image;
 
+        public ImageLimits Limits => ImageLimits.Plenty;
+
         public long Term => 1;
 
         public long CommitIndex => 0;

@@ -151,14 +151,14 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
         }
 
         var after = change.ApplyTo(image.ConfigsOf(resource));
-        if (ImageLimits.Current.RefusalOfConfigs(image, resource, after) is { } refusal)
+        if (metadata.Limits.RefusalOfConfigs(image, resource, after) is { } refusal)
         {
             return refusal;
         }
 
         // The state machine enforces this bound. It is checked here too, because patterns are costly to parse, and a request may only ask whether they would do.
         var then = subscriptions.With(resource, image.ConfigsOf(resource), after);
-        if (ImageLimits.Current.RefusalOfSubscriptions(subscriptions, then) is { } tooMany)
+        if (metadata.Limits.RefusalOfSubscriptions(subscriptions, then) is { } tooMany)
         {
             return tooMany;
         }

@@ -72,7 +72,7 @@ internal sealed class CreatePartitionsHandler(IMetadataQuorum metadata, AuditedC
 
     private async ValueTask AddAsync(List<(NewPartitions Partitions, TopicResult Result)> wanted, AuditOrigin by, CancellationToken cancellation)
     {
-        if (local.RefusalOf(wanted.Sum(w => w.Partitions.Assignments.Length), ImageLimits.Current) is var (error, message))
+        if (local.RefusalOf(wanted.Sum(w => w.Partitions.Assignments.Length), metadata.Limits) is var (error, message))
         {
             Answer(wanted, error, message);
             return;

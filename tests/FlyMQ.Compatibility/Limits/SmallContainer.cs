@@ -1,0 +1,128 @@
+using System.Net;
+using FlyMQ.Compatibility.Brokers;
+using FlyMQ.Compatibility.Hostile;
+using FlyMQ.Compatibility.Wire;
+
+namespace FlyMQ.Compatibility.Limits;
+
+/// <summary>A broker with its default configuration in 512 MiB. Tests cannot make a container, so the broker gets the heap limit that the runtime chooses in one.</summary>
+public sealed class SmallContainer
+{
+    private const string Topic = "large";
+    private const short CreateTopics = 19, Produce = 0, MessageTooLarge = 10, PolicyViolation = 44;
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_client_that_asks_for_too_many_partitions_is_told_the_limit()
+    {
+        await using var broker = await StartAsync();
+        using var client = await RawConnection.OpenAsync(broker.Port, Cancel);
+        Assert.Equal(0, (await CreateAsync(client, "first", 3200)).Int16());
+
+        var refused = await CreateAsync(client, "second", 10_000);
+
+        Assert.Equal(PolicyViolation, refused.Int16());
+        Assert.Equal("There are 3200 partitions, and 10000 more are asked for; accepted: at most 13107 in all. A broker with more memory accepts more.", refused.String());
+    }
+
+    [Fact]
+    public async Task A_flood_of_producer_ids_is_refused_before_it_fills_the_heap_and_the_broker_starts_again()
+    {
+        const int partitions = 500, tooMany = 200_000;
+        await using var broker = await StartAsync();
+        using (var flooding = await RawConnection.OpenAsync(broker.Port, IPAddress.Parse("127.0.0.2"), Cancel))
+        {
+            Assert.Equal(0, (await CreateAsync(flooding, Topic, partitions)).Int16());
+            var producers = 0;
+            await Assert.ThrowsAnyAsync<IOException>(async () =>
+            {
+                for (; producers < tooMany; producers += partitions)
+                {
+                    await flooding.SendAsync(FromNewProducers(producers, partitions), Cancel);
+                    await flooding.ReceiveAsync(Cancel);
+                }
+            });
+            Assert.InRange(producers, 80_000, 100_000);
+        }
+
+        await broker.KillAsync();
+        await broker.StartAgainAsync();
+
+        using var honest = await RawConnection.OpenAsync(broker.Port, Cancel);
+        Assert.Equal(0, await ProduceAsync(honest, Frames.IdempotentBatch(tooMany, 0, 0, [1])));
+    }
+
+    [Theory]
+    [InlineData("snappy")]
+    [InlineData("zstd")]
+    public async Task Batches_whose_codec_needs_much_memory_take_turns(string codec)
+    {
+        const int clients = 24;
+        await using var broker = await StartAsync();
+        using var healthy = await HealthyClient.ConnectAsync(broker.Port);
+        using var admin = await RawConnection.OpenAsync(broker.Port, Cancel);
+        Assert.Equal(0, (await CreateAsync(admin, Topic, clients)).Int16());
+        var batch = codec == "snappy" ? Bombs.OfOneSnappyBlock() : Bombs.OfZstd(mebibytes: 50, windowLog: 26, paddingBytes: 1_000_000);
+        var before = ProcessFacts.ResidentBytes(broker.Pid);
+
+        var attack = Task.WhenAll(Enumerable.Range(0, clients).Select(async partition =>
+        {
+            using var client = await RawConnection.OpenAsync(broker.Port, IPAddress.Parse($"127.0.1.{partition + 1}"), Cancel);
+            for (var i = 0; i < 3; i++)
+            {
+                Assert.Equal(0, await ProduceAsync(client, batch, partition));
+            }
+        }));
+        await healthy.WorkWhileAsync(attack);
+        await attack;
+
+        var grown = (ProcessFacts.PeakResidentBytes(broker.Pid) - before) >> 20;
+        TestContext.Current.TestOutputHelper?.WriteLine($"{grown} MiB more");
+        Assert.InRange(grown, 0, 200);
+    }
+
+    [Fact]
+    public async Task A_batch_does_not_grow_beyond_what_the_memory_allows_when_its_topic_decompresses_it()
+    {
+        await using var broker = await StartAsync();
+        using var client = await RawConnection.OpenAsync(broker.Port, Cancel);
+        Assert.Equal(0, (await CreateAsync(client, Topic, 1, ("compression.type", "uncompressed"), ("max.message.bytes", "104857600"))).Int16());
+
+        Assert.Equal(MessageTooLarge, await ProduceAsync(client, Bombs.OfZstd(mebibytes: 99)));
+        Assert.Equal(0, await ProduceAsync(client, Bombs.OfZstd(mebibytes: 15)));
+    }
+
+    private static Task<BrokerProcess> StartAsync()
+    {
+        SuiteEnvironment.OnlyFlyMQ();
+        return BrokerProcess.StartAsync(new BrokerSettings { Wrapper = ["env", $"DOTNET_GCHeapHardLimit={384 << 20:X}"] });
+    }
+
+    /// <returns>The answer, from its error on.</returns>
+    private static async Task<FrameReader> CreateAsync(RawConnection client, string topic, int partitions, params (string Key, string Value)[] configs)
+    {
+        await client.SendAsync(
+            Frames.Header(CreateTopics, 2, 1).Int32(1).String(topic).Int32(partitions).Int16(1).Int32(0)
+                .Int32(configs.Length).Each(configs.Length, (frame, i) => frame.String(configs[i].Key).String(configs[i].Value)).Int32(120_000).Int8(0).ToFrame(),
+            Cancel);
+        // After correlation id, pause and topic.
+        return new FrameReader(await client.ReceiveAsync(Cancel)).Skip(4 + 4 + 4).SkipString();
+    }
+
+    private static async Task<short> ProduceAsync(RawConnection client, byte[] batch, int partition = 0)
+    {
+        await client.SendAsync(ProduceTo(1).Int32(partition).Int32(batch.Length).Raw(batch).ToFrame(), Cancel);
+        // After correlation id, topic and partition.
+        return new FrameReader(await client.ReceiveAsync(Cancel)).Skip(4 + 4).SkipString().Skip(4 + 4).Int16();
+    }
+
+    private static byte[] FromNewProducers(int firstId, int partitions) => ProduceTo(partitions).Each(partitions, (frame, i) =>
+    {
+        var batch = Frames.IdempotentBatch(firstId + i, 0, 0, [1]);
+        frame.Int32(i).Int32(batch.Length).Raw(batch);
+    }).ToFrame();
+
+    // Version 7 is the first that allows zstd.
+    private static FrameWriter ProduceTo(int partitions) => Frames.Header(Produce, 7, 1).String(null).Int16(Frames.AcksAll).Int32(120_000).Int32(1).String(Topic).Int32(partitions);
+}
