@@ -63,7 +63,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
                 return sessions.AnswerWithoutRecords(fetch);
             }
 
-            // Wait for min_bytes. TryWaitAsync returns false without waiting if, for example, too many other fetches are already waiting.
+            // Wait for min_bytes. The broker may refuse the wait, for example when too many fetches are pending. TryWaitAsync then returns false at once.
             var isWaitRefused = round.ShouldWait && !await round.TryWaitAsync().ConfigureAwait(false);
             if (isWaitRefused)
             {
