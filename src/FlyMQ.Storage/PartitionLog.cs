@@ -389,6 +389,7 @@ internal sealed class PartitionLog : IPartitionLog
     /// <summary>Start. A batch from the journal that is not in the segments; in memory until settled.</summary>
     internal void Replay(Chunk chunk, int position, in RecordBatchHeader header, long appendedMs)
     {
+        State.MakeRoomInTail();
         // Journals of older versions do not tell the time of an append. Taking it for new keeps records too long, and never too short.
         State.Append(chunk, position, header, header.BaseOffset, header.NextOffset, header.LeaderEpoch, appendedMs >= 0 ? appendedMs : NowMs(), Config);
         State.FlushedOffset = EndOffset;

@@ -49,9 +49,14 @@ internal sealed class Tail(SmallSegments smallSegments)
         }
     }
 
+    /// <summary>Allocates nothing, because the batch is in the journal by now. The caller has used <see cref="MakeRoom"/> before.</summary>
     public void Add(in TailBatch batch)
     {
-        MakeRoom();
+        if (IsFull)
+        {
+            throw new InvalidOperationException("No room was made in the tail.");
+        }
+
         _ring[(_head + Count) & (_ring.Length - 1)] = batch;
         Count++;
         if (batch.StartsSegment)

@@ -143,6 +143,34 @@ public class RecordCompressionTests
         Assert.True(piece.SequenceEqual(bytes));
     }
 
+    /// <summary>A streaming compressor names its whole window, however little it then writes. Such honest batches must not wait for a turn.</summary>
+    [Theory]
+    [InlineData(27, 4 << 20, RecordBatchFault.None)]
+    [InlineData(22, 20 << 20, RecordBatchFault.None)]
+    [InlineData(23, (4 << 20) + 1, RecordBatchFault.DecompressionLimitExceeded)]
+    public void Zstd_passes_the_bound_on_memory_only_when_it_fills_a_large_window(int windowLog, int length, RecordBatchFault expected)
+    {
+        using var compressed = new MemoryStream();
+        using (var zstd = new ZstdSharp.CompressionStream(compressed))
+        {
+            zstd.SetParameter(ZstdSharp.Unsafe.ZSTD_cParameter.ZSTD_c_windowLog, windowLog);
+            zstd.Write(new byte[length]);
+        }
+
+        Assert.Equal(expected, ReadAll(CompressionType.Zstd, compressed.ToArray(), boundsMemory: true));
+        Assert.Equal(RecordBatchFault.None, ReadAll(CompressionType.Zstd, compressed.ToArray(), boundsMemory: false));
+    }
+
+    [Theory]
+    [InlineData(4 << 20, RecordBatchFault.None)]
+    [InlineData((4 << 20) + 1, RecordBatchFault.DecompressionLimitExceeded)]
+    public void Snappy_passes_the_bound_on_memory_with_a_large_block(int length, RecordBatchFault expected)
+    {
+        var block = Snappier.Snappy.CompressToArray(new byte[length]);
+        Assert.Equal(expected, ReadAll(CompressionType.Snappy, block, boundsMemory: true));
+        Assert.Equal(RecordBatchFault.None, ReadAll(CompressionType.Snappy, block, boundsMemory: false));
+    }
+
     [Fact]
     public void Large_snappy_blocks_are_judged_as_the_library_judges_small_ones()
     {
@@ -365,5 +393,17 @@ public class RecordCompressionTests
         using var destination = new PooledBuffer(limit);
         Assert.Equal(RecordBatchFault.None, RecordCompression.TryDecompress(codec, source, destination));
         return destination.WrittenSpan.ToArray();
+    }
+
+    private static RecordBatchFault ReadAll(CompressionType codec, byte[] compressed, bool boundsMemory)
+    {
+        using var reader = PieceReader.Open(codec, long.MaxValue)!;
+        reader.BoundsMemory = boundsMemory;
+        RecordBatchFault fault;
+        while ((fault = reader.TryRead(compressed, out var piece)) == RecordBatchFault.None && !piece.IsEmpty)
+        {
+        }
+
+        return fault;
     }
 }
