@@ -13,7 +13,8 @@ internal sealed class TailRoom
     private readonly ChunkPool _chunks;
     private readonly long _limitBytes;
     private readonly Lock _lock = new();
-    private TaskCompletionSource? _room;
+    // Its result is true if the waits ended because there was room.
+    private TaskCompletionSource<bool>? _room;
     private bool _isOver;
     private long _gatheredBytes;
 
@@ -51,24 +52,12 @@ internal sealed class TailRoom
     /// <summary>Completes when there is room, or when nobody will make any (<see cref="EndWaits"/>).</summary>
     /// <param name="wakeSettler">Called once the wait has begun.</param>
     /// <param name="cancellation">Ends the wait.</param>
-    public ValueTask WaitAsync(Action wakeSettler, CancellationToken cancellation)
+    public async ValueTask WaitAsync(Action wakeSettler, CancellationToken cancellation)
     {
-        Task room;
-        lock (_lock)
+        // One returned chunk wakes all producers. They may pass the limit by a quarter, which those that come later may not. So nobody waits for ever.
+        while (await NextWakeAsync(wakeSettler).WaitAsync(cancellation).ConfigureAwait(false) && _chunks.BytesOut > _limitBytes + (_limitBytes / 4))
         {
-            if (_isOver)
-            {
-                return ValueTask.CompletedTask;
-            }
-
-            _room ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            room = _room.Task;
         }
-
-        wakeSettler();
-        // A chunk may have come back between the two looks.
-        OnChunkReturned();
-        return new ValueTask(room.WaitAsync(cancellation));
     }
 
     /// <summary>The store has failed or closes: it ends the waits that it finds, and there are no later ones.</summary>
@@ -77,28 +66,50 @@ internal sealed class TailRoom
         lock (_lock)
         {
             _isOver = true;
-            _room?.TrySetResult();
+            _room?.TrySetResult(false);
         }
+    }
+
+    /// <summary>Ends the waits that there are now, whether there is room or not.</summary>
+    public void WakeAll() => Wake(hasRoom: false);
+
+    private Task<bool> NextWakeAsync(Action wakeSettler)
+    {
+        Task<bool> room;
+        lock (_lock)
+        {
+            if (_isOver)
+            {
+                return Task.FromResult(false);
+            }
+
+            _room ??= new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+            room = _room.Task;
+        }
+
+        wakeSettler();
+        // A chunk may have come back between the two looks.
+        OnChunkReturned();
+        return room;
     }
 
     private void OnChunkReturned()
     {
         if (!IsTaken)
         {
-            WakeAll();
+            Wake(hasRoom: true);
         }
     }
 
-    /// <summary>Ends the waits that there are now, whether there is room or not.</summary>
-    public void WakeAll()
+    private void Wake(bool hasRoom)
     {
-        TaskCompletionSource? room;
+        TaskCompletionSource<bool>? room;
         lock (_lock)
         {
             room = _room;
             _room = null;
         }
 
-        room?.TrySetResult();
+        room?.TrySetResult(hasRoom);
     }
 }

@@ -106,6 +106,44 @@ public sealed class TailRoomTests : IDisposable
         }
     }
 
+    [Fact]
+    public async Task Producers_that_are_woken_together_stop_soon_after_the_limit()
+    {
+        const int limit = 16, producers = 200;
+        var chunks = new ChunkPool(Mebi, maxKeptBytes: 0);
+        var room = new TailRoom(chunks, limit * Mebi);
+        var rented = new System.Collections.Concurrent.ConcurrentQueue<Chunk>(Enumerable.Range(0, limit + 1).Select(_ => chunks.Rent(1)));
+        var waits = 0;
+        var all = Task.WhenAll(Enumerable.Range(0, producers).Select(async _ =>
+        {
+            await room.WaitAsync(() => Interlocked.Increment(ref waits), CancellationToken.None).ConfigureAwait(false);
+            rented.Enqueue(chunks.Rent(1));
+        }));
+
+        Release();
+        // Each producer has either appended or begun a second wait.
+        while (Volatile.Read(ref waits) + rented.Count < (2 * producers) + limit)
+        {
+            await Task.Delay(1, TestContext.Current.CancellationToken);
+        }
+
+        // Threads may look at the same moment.
+        Assert.InRange(rented.Count, limit + 1, limit + 5 + ThreadPool.ThreadCount);
+        while (!all.IsCompleted || !rented.IsEmpty)
+        {
+            Release();
+            await Task.Yield();
+        }
+
+        void Release()
+        {
+            if (rented.TryDequeue(out var chunk))
+            {
+                chunk.Release();
+            }
+        }
+    }
+
     private static LogFault Append(IPartitionLog log) => log.Append(TestBatches.Batch(1, valueBytes: Mebi / 2, fill: (byte)log.EndOffset.Value), new LeaderEpoch(1)).Fault;
 
     private LogStore Open(IFiles files, int tailBytes, bool threads) => LogStore.Open(
