@@ -14,7 +14,10 @@ internal sealed class BlockPool(ConnectionMemory memory) : MemoryPool<byte>
 
     public const int SmallBytes = 8 * 1024;
 
-    private const int Kept = 256;
+    private const int MinKept = 256, MaxKept = 1024;
+
+    // The blocks of large requests come and go all the time. Each one that is not kept is pinned garbage until the next full collection.
+    private readonly long _keptLarge = Math.Clamp(memory.Requests.Limit / BlockBytes, MinKept, MaxKept);
 
     private readonly ConcurrentQueue<Block> _free = new(), _freeSmall = new();
 
@@ -45,8 +48,8 @@ internal sealed class BlockPool(ConnectionMemory memory) : MemoryPool<byte>
     private void Return(Block block)
     {
         memory.AddBlock(-block.Memory.Length);
-        var free = block.Memory.Length == SmallBytes ? _freeSmall : _free;
-        if (free.Count < Kept)
+        var (free, kept) = block.Memory.Length == SmallBytes ? (_freeSmall, MinKept) : (_free, _keptLarge);
+        if (free.Count < kept)
         {
             free.Enqueue(block);
         }

@@ -32,4 +32,17 @@ public sealed class SocketBlocksTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => flushing);
         Assert.Equal(0, memory.Used);
     }
+
+    [Fact]
+    public void The_blocks_of_as_many_requests_as_there_is_memory_for_are_used_again()
+    {
+        const int requestBytes = 64 << 20;
+        using var blocks = new BlockPool(new ConnectionMemory(1 << 30, new RequestMemory(requestBytes)));
+        var first = RentAll();
+        first.ForEach(block => block.Dispose());
+
+        Assert.Empty(RentAll().Except(first));
+
+        List<System.Buffers.IMemoryOwner<byte>> RentAll() => [.. Enumerable.Range(0, requestBytes / BlockPool.BlockBytes).Select(_ => blocks.Rent())];
+    }
 }
