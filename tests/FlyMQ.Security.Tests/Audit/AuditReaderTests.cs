@@ -86,7 +86,7 @@ public sealed class AuditReaderTests : IDisposable
         do
         {
             var page = AuditReader.Page(OsFiles.Instance, _folder.Options.Folder, new AuditQuery { User = "carol" }, AuditReader.MaxPerPage, cursor, oldestFirst);
-            Assert.InRange(page.Records.Sum(r => r.Line.Length), 1, 4 * 1024 * 1024);
+            Assert.InRange(page.Records.Sum(r => r.Line.Length), 1, 1200 * 1024);
             all.AddRange(page.Records.Select(r => r.Resource));
             cursor = page.Next;
         }

@@ -55,7 +55,7 @@ public static class AuditExport
         {
             string?[] fields =
             [
-                r.Id, r.Timestamp, r.Type, r.User, r.ClientIp, r.Resource, r.Action, r.Result, r.Details, r.NodeId.ToString(CultureInfo.InvariantCulture),
+                r.Id, r.Timestamp, r.Type, r.User, r.ClientIp, r.Resource, r.Action, r.Result, Encoding.UTF8.GetString(r.Details.Span), r.NodeId.ToString(CultureInfo.InvariantCulture),
                 r.Seq.ToString(CultureInfo.InvariantCulture), r.Previous, r.Hash,
             ];
             output.Write(Encoding.UTF8.GetBytes(string.Join(',', fields.Select(Field)) + "\r\n"));

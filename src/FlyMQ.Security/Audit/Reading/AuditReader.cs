@@ -8,8 +8,8 @@ public static class AuditReader
     /// <summary>The most events of one page.</summary>
     public const int MaxPerPage = 1000;
 
-    /// <summary>A page ends earlier when its lines have more bytes than this.</summary>
-    private const int MaxBytesPerPage = 4 * 1024 * 1024;
+    /// <summary>A page ends earlier when its events take more memory than this. Each connection to the admin API can hold a page.</summary>
+    private const int MaxBytesPerPage = 1200 * 1024;
 
     private const int LinesBetweenPauses = 1000;
 
@@ -50,7 +50,7 @@ public static class AuditReader
         var bytes = 0;
         foreach (var record in scan.All())
         {
-            bytes += record.Line.Length;
+            bytes += record.Bytes;
             if (found.Count == limit || (found.Count > 0 && bytes > MaxBytesPerPage))
             {
                 return new AuditPage(found, found[^1].Seq);
@@ -74,10 +74,10 @@ public static class AuditReader
             foreach (var record in scan.Of(path))
             {
                 last.Enqueue(record);
-                bytes += record.Line.Length;
+                bytes += record.Bytes;
                 while (found.Count + last.Count > limit || (found.Count + last.Count > 1 && bytes > MaxBytesPerPage))
                 {
-                    bytes -= last.Dequeue().Line.Length;
+                    bytes -= last.Dequeue().Bytes;
                     hasMore = true;
                 }
             }
