@@ -83,11 +83,11 @@ public sealed class KafkaBroker : IAsyncDisposable
         _local.LeadershipChanged += _groups.OnLeadershipChanged;
         _local.TopicDeleted += _groups.OnTopicDeleted;
         Telemetry = new ClientTelemetry(parts.Metadata, parts.Telemetry, parts.NodeId, parts.ClientMetrics, _heavy, parts.Time, Guid.NewGuid, parts.Loggers);
-        _memory = new ConnectionMemory(parts.Network);
+        _memory = new ConnectionMemory(parts.Network, parts.Work.AnswerBytes);
         var lookup = new PartitionLookup(_partitions, parts.Metadata);
         _producing = new ProduceServices(lookup, parts.Logs, _heavy, parts.Time, parts.Tracing) { Codecs = new CodecWork(parts.Time, parts.Work), MaxRewrittenBytes = parts.Work.RewrittenBytes };
         _fetching = new FetchServices(lookup, _groups.Metrics.Owners, parts.Fetch, new WaitingPartitions(_memory), parts.Time);
-        _sessions = new FetchSessions(parts.Fetch.MaxSessions, parts.Time, Random.Shared);
+        _sessions = new FetchSessions(parts.Fetch.MaxSessions, parts.Time, Random.Shared) { MaxPartitions = parts.Work.SessionPartitions };
         _apis = Apis(parts);
         SlowRequests = new SlowRequests(parts.Time);
         Quotas = new ClientQuotas(() => parts.Metadata.Image, parts.Quotas, parts.Time);
@@ -327,10 +327,10 @@ public sealed class KafkaBroker : IAsyncDisposable
             .Add(new DescribeGroupsHandler(_groups))
             .Add(new ListGroupsHandler(_groups))
             .Add(new DeleteGroupsHandler(_groups))
-            .Add(Traced(new CreateTopicsHandler(parts.Metadata, proposals, parts.Configs, parts.Topics, Guid.NewGuid)))
+            .Add(Traced(new CreateTopicsHandler(parts.Metadata, proposals, parts.Configs, parts.Topics, parts.Work, Guid.NewGuid)))
             .Add(Traced(new DeleteTopicsHandler(parts.Metadata, changes, _local, parts.Topics, Guid.NewGuid)))
             .Add(Traced(new CreatePartitionsHandler(parts.Metadata, changes, _local, Guid.NewGuid)))
-            .Add(new DescribeConfigsHandler(parts.Metadata, parts.Configs, logLevels))
+            .Add(new DescribeConfigsHandler(parts.Metadata, parts.Configs, logLevels, parts.Work))
             .Add(Traced(new AlterConfigsHandler(alteration)))
             .Add(Traced(new IncrementalAlterConfigsHandler(alteration)))
             .Add(new ListConfigResourcesHandler(parts.Metadata))
@@ -345,7 +345,7 @@ public sealed class KafkaBroker : IAsyncDisposable
             .Add(new DescribeProducersHandler(_partitions))
             .Add(new DescribeAclsHandler(parts.Metadata, parts.Authorizer is not null))
             .Add(Traced(new CreateAclsHandler(parts.Metadata, aclChanges, parts.Authorizer, Guid.NewGuid)))
-            .Add(Traced(new DeleteAclsHandler(parts.Metadata, aclChanges, parts.Authorizer, Guid.NewGuid)))
+            .Add(Traced(new DeleteAclsHandler(parts.Metadata, aclChanges, parts.Authorizer, parts.Work, Guid.NewGuid)))
             .Add(new SaslHandshakeHandler())
             .Add(new SaslAuthenticateHandler())
             .Add(new CreateDelegationTokenHandler())

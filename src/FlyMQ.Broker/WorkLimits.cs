@@ -27,6 +27,17 @@ public sealed record WorkLimits(long MemoryBytes, int Cores)
     /// <inheritdoc cref="AppendOptions.MaxRewrittenBytes"/>
     public int RewrittenBytes => (int)Math.Clamp(MemoryBytes / 32, 8 << 20, AppendOptions.LargestRewrittenBytes);
 
+    /// <summary>
+    /// The largest answer, without its records. An answer is encoded as a whole. The connection is closed instead of sending a larger one. Handlers that can tell their client have lower limits of their own.
+    /// </summary>
+    public int AnswerBytes => (int)Math.Clamp(MemoryBytes / 8, 64 << 20, 512 << 20);
+
+    /// <summary>The characters of stored text, such as configurations and access rules, that one answer repeats. A few bytes of a request can ask for the same text again.</summary>
+    public long AnswerTextLength => Math.Clamp(MemoryBytes / 16, 32 << 20, 64 << 20);
+
+    /// <inheritdoc cref="Fetching.FetchSessions.MaxPartitions"/>
+    public int SessionPartitions => (int)Math.Clamp(MemoryBytes / (16 << 10), 10_000, 200_000);
+
     /// <summary>The memory that the requests of one address may take while they wait for the group coordinator.</summary>
     public long GroupBacklogBytes => Math.Clamp(MemoryBytes / 64, 4 << 20, ShardBacklogMemory.MaxLimit);
 }

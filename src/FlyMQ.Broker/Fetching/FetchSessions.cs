@@ -11,12 +11,6 @@ internal sealed class FetchSessions(int maxSessions, TimeProvider time, Random i
 {
     private const int FinalEpoch = -1, InitialEpoch = 0;
 
-    /// <summary>
-    /// The most partitions that all sessions remember together, some hundred bytes each. Sessions outlive their connections, and a client may name partitions that do not
-    /// exist. A partition with an impossibly long name counts as several.
-    /// </summary>
-    internal const int MaxPartitions = 200_000;
-
     /// <summary>About as many partitions as a fetch without a turn can name. A fetch of a few bytes reads all that its session has.</summary>
     internal const int SmallSession = 1024;
 
@@ -24,6 +18,12 @@ internal sealed class FetchSessions(int maxSessions, TimeProvider time, Random i
 
     private readonly Lock _lock = new();
     private readonly Dictionary<int, FetchSession> _sessions = [];
+
+    /// <summary>
+    /// The most partitions that all sessions remember together, some hundred bytes each. Sessions outlive their connections, and a client may name partitions that do not
+    /// exist. A partition with an impossibly long name counts as several.
+    /// </summary>
+    public int MaxPartitions { get; init; } = WorkLimits.Plenty.SessionPartitions;
 
     public int Count
     {

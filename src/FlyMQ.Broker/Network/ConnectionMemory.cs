@@ -24,11 +24,11 @@ internal sealed class ConnectionMemory(long limit, RequestMemory requests)
     private long _others;
     private long _reserved;
 
-    public ConnectionMemory(NetworkLimits limits)
+    public ConnectionMemory(NetworkLimits limits, int maxResponseBytes = int.MaxValue)
         : this(
             // In a container this is what the container may have.
             limits.ConnectionMemoryBytes > 0 ? limits.ConnectionMemoryBytes : GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4,
-            new RequestMemory(limits.RequestMemoryBytes))
+            new RequestMemory(limits.RequestMemoryBytes) { MaxResponseBytes = maxResponseBytes })
     {
     }
 

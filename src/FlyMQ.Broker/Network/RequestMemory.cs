@@ -10,6 +10,9 @@ namespace FlyMQ.Broker.Network;
 /// <remarks>
 /// The requests of one address get only as much as remains free for others, which is half of the limit at most. They wait in a line of their own.
 /// <para>
+/// An ordinary request that had to wait gets room for all of its missing bytes at once. Room in pieces would be spread over all waiting requests, and none of them would finish.
+/// </para>
+/// <para>
 /// One unfinished request at a time may pass these bounds, otherwise half-received requests could wait for one another for ever. The broker picks the first waiting request whose address has no fully received one. It
 /// waits only while complete requests take more than the limit by themselves. While others wait, its client has one period for the rest of it (<see cref="TransferProgress"/>). A slow
 /// client is disconnected then. If its request went to the end of the line, it would keep what it has taken past the limit, and the next one would take more.
@@ -34,6 +37,9 @@ internal sealed class RequestMemory(long limit)
     /// <summary>An ordinary request or response has this part of the limit at most. No larger response uses a reserve.</summary>
     private const int OrdinaryPart = 64;
 
+    /// <summary>A waiting request of up to this part of the limit gets all of its room at once. A larger one would hold up its line for too long.</summary>
+    private const int WholePart = 32;
+
     private readonly Lock _lock = new();
     private readonly MemoryBudget _requestReserve = new(limit / ReservePart, takesLargerAlone: false), _responseReserve = new(limit / ReservePart, takesLargerAlone: false);
     private readonly Dictionary<IPAddress, Account> _accounts = [];
@@ -51,6 +57,9 @@ internal sealed class RequestMemory(long limit)
     public long Used => Volatile.Read(ref _requests) + Volatile.Read(ref _responses) + _requestReserve.Held + _responseReserve.Held;
 
     public long Limit => limit;
+
+    /// <inheritdoc cref="WorkLimits.AnswerBytes"/>
+    public int MaxResponseBytes { get; init; } = int.MaxValue;
 
     /// <summary>Has the objects of large requests collected once they are answered.</summary>
     public Leftovers Leftovers { get; } = new();
@@ -92,9 +101,14 @@ internal sealed class RequestMemory(long limit)
 
     /// <summary>Waits until there is room for a large response. Dispose the share when the client has read the response.</summary>
     /// <param name="client">The client's network. Without it the response does not use the reserve.</param>
-    /// <exception cref="CloseConnectionException">Too many other responses are waiting already.</exception>
+    /// <exception cref="CloseConnectionException">The response is too large, or too many others are waiting already.</exception>
     public async ValueTask<Share> HoldAsync(int bytes, IPAddress? client, CancellationToken cancellation)
     {
+        if (bytes > MaxResponseBytes)
+        {
+            throw new CloseConnectionException($"The response would have {bytes} bytes; the broker's memory allows {MaxResponseBytes}. Ask for less in one request.");
+        }
+
         var share = new Share(this, account: null);
         try
         {
@@ -125,7 +139,7 @@ internal sealed class RequestMemory(long limit)
 
             return _waitingToAnswer == 0 || _waitingToAnswer + bytes <= limit / WaitingPart
                 ? BeginWaiting(response, bytes)
-                : throw new CloseConnectionException($"No memory for a response of {bytes} bytes: too many clients do not read theirs (network.request_memory_bytes).");
+                : throw new CloseConnectionException($"No memory for a response of {bytes} bytes: too many large responses wait for their clients (network.request_memory_bytes).");
         }
     }
 
@@ -133,7 +147,7 @@ internal sealed class RequestMemory(long limit)
     {
         lock (_lock)
         {
-            if (request.Reserved is not null)
+            if (request.HasAllRoom)
             {
                 return ValueTask.CompletedTask;
             }
@@ -230,7 +244,7 @@ internal sealed class RequestMemory(long limit)
         for (var place = _waitingAccounts.First; place is not null;)
         {
             var (account, next) = (place.Value, place.Next);
-            if (account.Waiting.First!.Value is var first && (HasRoomFor(first, first.Wanted) || TryReserve(first)))
+            if (account.Waiting.First!.Value is var first && (TryMakeRoom(first) || TryReserve(first)))
             {
                 Grant(first);
                 next ??= account.Waiting.Count > 0 ? place : null;
@@ -259,6 +273,19 @@ internal sealed class RequestMemory(long limit)
             // Its bytes take no room from other addresses any more.
             GrantWaitingRequests();
         }
+    }
+
+    private bool TryMakeRoom(Share waiting)
+    {
+        var isWhole = waiting.Size <= limit / WholePart;
+        var wanted = isWhole ? Math.Max(waiting.Wanted, waiting.Size - waiting.Bytes) : waiting.Wanted;
+        if (!HasRoomFor(waiting, wanted))
+        {
+            return false;
+        }
+
+        (waiting.Wanted, waiting.IsChargedInFull) = (wanted, isWhole);
+        return true;
     }
 
     private bool TryReserve(Share request) =>
@@ -374,6 +401,12 @@ internal sealed class RequestMemory(long limit)
 
         /// <summary>The room in a reserve, for all that is not among the <see cref="Bytes"/>.</summary>
         public MemoryBudget.Share? Reserved { get; set; }
+
+        /// <summary>The <see cref="Bytes"/> include those that have not arrived yet.</summary>
+        public bool IsChargedInFull { get; set; }
+
+        /// <summary>The request will not wait for room again.</summary>
+        public bool HasAllRoom => IsChargedInFull || Reserved is not null;
 
         /// <summary>The request has arrived. It is being handled, or waits until its client has read earlier answers.</summary>
         public bool IsComplete { get; set; }

@@ -17,7 +17,7 @@ internal static class MemoryDefaults
     public static IReadOnlyList<(OptionKey Key, int Part)> Shares { get; } =
     [
         (StorageKeys.TailMemoryBytes, 8),
-        (NetworkKeys.RequestMemoryBytes, 16),
+        (NetworkKeys.RequestMemoryBytes, 8),
         (NetworkKeys.SocketRequestMaxBytes, 32),
         (FetchKeys.MaxBytes, 32),
         (GroupKeys.MemberMemoryBytes, 16),

@@ -42,17 +42,31 @@ public sealed class DescriptionSizeTests
         Assert.Equal(("topic-" + described, ErrorCode.None), (await DescribeAsync(described))[0] is var next ? (next.ResourceName, next.ErrorCode) : default);
     }
 
-    private async Task CreateAsync()
+    /// <summary>The objects of 12,000 such topics took 100 MiB, and a few answers ended a small broker.</summary>
+    [Fact]
+    public async Task Topics_with_settings_of_their_own_share_the_objects_of_all_other_keys()
+    {
+        await CreateAsync(retentionMsOf: topic => 1000 + topic);
+
+        var results = await DescribeAsync(0);
+
+        Assert.Equal(Enumerable.Range(1000, Topics).Select(ms => $"{ms}"), results.Select(r => r.Configs.Single(c => c.Name == "retention.ms").Value));
+        Assert.Equal(Topics + TopicConfigs.Table.Keys.Count - 1, results.SelectMany(r => r.Configs).Distinct(ReferenceEqualityComparer.Instance).Count());
+    }
+
+    private async Task CreateAsync(Func<int, int>? retentionMsOf = null)
     {
         await _metadata.ProposeAsync(new RegisterBroker(Guid.NewGuid(), 7, Guid.NewGuid(), [], null, StartFenced: false));
         var none = ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
-        var created = await _metadata.ProposeAsync(new CreateTopics(Guid.NewGuid(), [.. Enumerable.Range(0, Topics).Select(i => new NewTopic(Guid.NewGuid(), $"topic-{i}", IsInternal: false, [[7]], none))]));
+        var created = await _metadata.ProposeAsync(new CreateTopics(Guid.NewGuid(), [.. Enumerable.Range(0, Topics).Select(TopicOf)]));
         Assert.All(created.Items, topic => Assert.Equal(ErrorCode.None, topic.Error));
+
+        NewTopic TopicOf(int i) => new(Guid.NewGuid(), $"topic-{i}", IsInternal: false, [[7]], retentionMsOf is null ? none : none.Add("retention.ms", $"{retentionMsOf(i)}"));
     }
 
     private async Task<List<DescribeConfigsResponse.DescribeConfigsResult>> DescribeAsync(int first)
     {
-        var handler = new DescribeConfigsHandler(_metadata, new ConfigResolver(7, new Dictionary<string, string>()), new LoggerConfigs(new LogLevels(LogLevel.Information)));
+        var handler = new DescribeConfigsHandler(_metadata, new ConfigResolver(7, new Dictionary<string, string>()), new LoggerConfigs(new LogLevels(LogLevel.Information)), WorkLimits.Plenty);
         var request = new DescribeConfigsRequest
         {
             Resources = [.. Enumerable.Range(first, Topics - first).Select(i => new DescribeConfigsRequest.DescribeConfigsResource { ResourceType = 2, ResourceName = $"topic-{i}" })],

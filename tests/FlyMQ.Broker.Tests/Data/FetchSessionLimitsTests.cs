@@ -28,7 +28,7 @@ public sealed class FetchSessionLimitsTests
     [Fact]
     public void All_sessions_together_remember_a_bounded_number_of_partitions()
     {
-        int[] max = [.. Enumerable.Range(0, FetchSessions.MaxPartitions - 1)];
+        int[] max = [.. Enumerable.Range(0, _sessions.MaxPartitions - 1)];
         Assert.NotNull(Enter(0, 0, max).Session);
 
         var small = Enter(0, 0, 1).Session;
@@ -78,7 +78,7 @@ public sealed class FetchSessionLimitsTests
     public void A_request_that_names_more_partitions_than_any_session_has_ends_its_session_without_an_update()
     {
         var session = Enter(0, 0, 0).Session!;
-        Assert.Equal(ErrorCode.FetchSessionIdNotFound, Enter(session.Id, 1, new int[FetchSessions.MaxPartitions + 1]).Error);
+        Assert.Equal(ErrorCode.FetchSessionIdNotFound, Enter(session.Id, 1, new int[_sessions.MaxPartitions + 1]).Error);
         Assert.Equal((1, 0), (session.Epoch, _sessions.Count));
     }
 
@@ -90,11 +90,11 @@ public sealed class FetchSessionLimitsTests
     public void A_session_that_is_no_longer_counted_keeps_no_partitions(string how)
     {
         var held = Enter(0, 0, 0).Session!;
-        Assert.Equal(ErrorCode.None, Enter(held.Id, 1, [.. Enumerable.Range(0, FetchSessions.MaxPartitions)]).Error);
+        Assert.Equal(ErrorCode.None, Enter(held.Id, 1, [.. Enumerable.Range(0, _sessions.MaxPartitions)]).Error);
         _time.Advance(TimeSpan.FromMinutes(3));
         _ = how switch
         {
-            "grows too large" => Enter(held.Id, 2, FetchSessions.MaxPartitions),
+            "grows too large" => Enter(held.Id, 2, _sessions.MaxPartitions),
             "is closed" => Enter(held.Id, Final),
             _ => Enter(0, 0, 0),
         };

@@ -25,6 +25,49 @@ public class SharedMemoryTests
         Assert.Equal((0, 0), (_memory.Used, _memory.Waiting));
     }
 
+    [Fact]
+    public async Task A_response_above_the_ceiling_is_refused_even_when_it_is_alone()
+    {
+        var memory = new RequestMemory(limit: 1000) { MaxResponseBytes = 5000 };
+        (await memory.HoldAsync(5000, client: null, CancellationToken.None)).Dispose();
+
+        var refusal = await Assert.ThrowsAsync<CloseConnectionException>(async () => await memory.HoldAsync(5001, client: null, CancellationToken.None));
+        Assert.Equal("The response would have 5001 bytes; the broker's memory allows 5000. Ask for less in one request.", refusal.Message);
+    }
+
+    /// <summary>A hundred producers on slow links each got a third of their request in. Then they finished one at a time, and most of them timed out.</summary>
+    [Fact]
+    public void Slow_clients_that_want_more_memory_than_there_is_still_send_side_by_side()
+    {
+        const int clients = 100, requestsOfClient = 3, pieces = 30;
+        var all = Enumerable.Range(0, clients).Select(_ => (Share: _memory.Begin(IPAddress.Loopback, pieces), Room: Task.CompletedTask, Sent: 0)).ToArray();
+        var ticks = 0;
+        for (; all.Any(client => client.Sent < requestsOfClient * pieces); ticks++)
+        {
+            // In a tick, each client that the broker reads from sends a byte.
+            foreach (ref var client in all.AsSpan())
+            {
+                if (client.Sent == requestsOfClient * pieces || !client.Room.IsCompleted)
+                {
+                    continue;
+                }
+
+                if (++client.Sent % pieces != 0)
+                {
+                    client.Room = client.Share.GrowAsync(1, CancellationToken.None).AsTask();
+                    continue;
+                }
+
+                client.Share.Complete();
+                client.Share.Dispose();
+                client.Share = _memory.Begin(IPAddress.Loopback, pieces);
+            }
+        }
+
+        // The address has room for 16 whole requests.
+        Assert.InRange(ticks, 0, 3 * clients * requestsOfClient * pieces / 16 / 2);
+    }
+
     /// <summary>Two slow readers of 68 MB each closed the connection of every wide fetch and of every leader of a large group.</summary>
     [Fact]
     public async Task Slow_readers_leave_room_for_ordinary_responses_to_other_addresses()

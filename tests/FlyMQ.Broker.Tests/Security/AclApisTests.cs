@@ -41,6 +41,22 @@ public sealed class AclApisTests(GuardedBroker broker) : IClassFixture<GuardedBr
         Assert.DoesNotContain(broker.Metadata.Image.Acls, a => a.ResourceName == "orders");
     }
 
+    /// <summary>Ten rules and a request of 10 KB made an answer of 960 MB.</summary>
+    [Fact]
+    public async Task Filters_that_select_too_much_text_delete_nothing()
+    {
+        await using var client = await broker.ConnectAsync();
+        await client.AskAsync(new CreateAclsRequest { Creations = [.. Enumerable.Range(0, 10).Select(i => Rule($"User:{i}{new string('x', 30_000)}", "long"))] });
+
+        Assert.All((await DeleteAsync(filters: 300)).FilterResults, result => Assert.Equal((ErrorCode.InvalidRequest, 0), (result.ErrorCode, result.MatchingAcls.Count)));
+        Assert.Equal(10, Assert.Single((await DeleteAsync(filters: 1)).FilterResults).MatchingAcls.Count);
+
+        Task<DeleteAclsResponse> DeleteAsync(int filters) => client.AskAsync(new DeleteAclsRequest
+        {
+            Filters = [.. Enumerable.Repeat(new DeleteAclsRequest.DeleteAclsFilter { ResourceTypeFilter = 2, ResourceNameFilter = "long", Operation = 1, PermissionType = 1 }, filters)],
+        });
+    }
+
     [Fact]
     public async Task A_change_is_in_force_when_it_is_answered_also_among_many_rules()
     {

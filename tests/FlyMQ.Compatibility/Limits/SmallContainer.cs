@@ -9,7 +9,7 @@ namespace FlyMQ.Compatibility.Limits;
 public sealed class SmallContainer
 {
     private const string Topic = "large";
-    private const short CreateTopics = 19, Produce = 0, MessageTooLarge = 10, PolicyViolation = 44;
+    private const short CreateTopics = 19, Produce = 0, Fetch = 1, MessageTooLarge = 10, PolicyViolation = 44;
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -91,6 +91,50 @@ public sealed class SmallContainer
 
         Assert.Equal(MessageTooLarge, await ProduceAsync(client, Bombs.OfZstd(mebibytes: 99)));
         Assert.Equal(0, await ProduceAsync(client, Bombs.OfZstd(mebibytes: 15)));
+    }
+
+    [Fact]
+    public async Task New_topics_that_inherit_a_long_value_are_accepted_and_the_answer_stops_repeating_it()
+    {
+        const int topics = 10_000;
+        await using var broker = await StartAsync();
+        using var client = await RawConnection.OpenAsync(broker.Port, Cancel);
+        const sbyte brokers = 4, set = 0, validateOnly = 1;
+        var longest = string.Join(',', Enumerable.Repeat("delete", 4600));
+        await client.SendAsync(
+            Frames.Header(Frames.IncrementalAlterConfigs, 0, 1).Int32(1).Int8(brokers).String("").Int32(1).String("log.cleanup.policy").Int8(set).String(longest).Int8(0).ToFrame(), Cancel);
+        await client.ReceiveAsync(Cancel);
+
+        await client.SendAsync(
+            Frames.FlexibleHeader(CreateTopics, 5, 2).CompactCount(topics).Each(topics, (frame, i) => frame.Compact($"t{i}").Int32(1).Int16(1).CompactCount(0).CompactCount(0).Int8(0))
+                .Int32(30_000).Int8(validateOnly).Int8(0).ToFrame(),
+            Cancel);
+        var answer = await client.ReceiveAsync(Cancel);
+
+        Assert.InRange(answer.Length, 32 << 20, 36 << 20);
+        // The last topic's name is followed by its error.
+        Assert.Equal([0, 0], answer.AsSpan(answer.AsSpan().LastIndexOf("t9999"u8) + 5, 2).ToArray());
+    }
+
+    [Fact]
+    public async Task A_fetch_with_more_partitions_than_sessions_have_memory_for_is_answered_without_a_session()
+    {
+        await using var broker = await StartAsync();
+        using var client = await RawConnection.OpenAsync(broker.Port, Cancel);
+
+        Assert.Equal(0, await SessionOfAsync(partitions: 33_000));
+        Assert.NotEqual(0, await SessionOfAsync(partitions: 32_000));
+
+        async Task<int> SessionOfAsync(int partitions)
+        {
+            // No replica, no wait, 1 MiB at most, a new session.
+            await client.SendAsync(
+                Frames.Header(Fetch, 7, 1).Int32(-1).Int32(0).Int32(0).Int32(1 << 20).Int8(0).Int32(0).Int32(0)
+                    .Int32(1).String(Topic).Int32(partitions).Each(partitions, (frame, i) => frame.Int32(i).Int64(0).Int64(0).Int32(1 << 20)).Int32(0).ToFrame(),
+                Cancel);
+            // After correlation id, pause and error.
+            return new FrameReader(await client.ReceiveAsync(Cancel)).Skip(4 + 4 + 2).Int32();
+        }
     }
 
     private static Task<BrokerProcess> StartAsync()

@@ -59,6 +59,8 @@ internal static class ConfigurationPage
             {{Row("partitions", memory => new StateLimits(memory).Image.Partitions)}}
             {{Row("MiB of configurations, users and quotas", memory => new StateLimits(memory).Image.ConfigBytes >> 20)}}
             {{Row("idempotent producers before new ones are rationed, counted once in each partition that they write to", memory => new StateLimits(memory).ProducersOfNode)}}
+            {{Row("partitions in all fetch sessions", memory => new WorkLimits(memory, Cores: 2).SessionPartitions)}}
+            {{Row("MiB of one answer, without its records", memory => new WorkLimits(memory, Cores: 2).AnswerBytes >> 20)}}
             {{Row("elements in all arrays of a request", memory => new WorkLimits(memory, Cores: 2).RequestElements)}}
             {{Row("MiB of a batch after the broker has changed its compression", memory => new WorkLimits(memory, Cores: 2).RewrittenBytes >> 20)}}
 

@@ -11,7 +11,7 @@ public sealed class MemoryDefaultsTests
     {
         var loaded = Load(512 * Mebi);
 
-        Assert.Equal((64 * Mebi, 32 * Mebi, 32 * Mebi), (loaded.Options!.Storage.TailMemoryBytes, loaded.Options.Network.RequestMemoryBytes, loaded.Options.Groups.OffsetMemoryBytes));
+        Assert.Equal((64 * Mebi, 64 * Mebi, 32 * Mebi), (loaded.Options!.Storage.TailMemoryBytes, loaded.Options.Network.RequestMemoryBytes, loaded.Options.Groups.OffsetMemoryBytes));
         Assert.Equal(MemoryDefaults.Shares.Select(share => share.Key).ToHashSet(), [.. loaded.Entries.Where(entry => entry.Source == "default for 512 MiB of memory").Select(entry => entry.Key)]);
         Assert.Empty(loaded.Warnings);
     }
@@ -24,7 +24,7 @@ public sealed class MemoryDefaultsTests
 
     [Fact]
     public void The_memory_for_requests_holds_the_largest_request_that_the_operator_allows() =>
-        Assert.Equal(50 * Mebi, Load(512 * Mebi, ("network.socket_request_max_bytes", 50 * Mebi)).Options!.Network.RequestMemoryBytes);
+        Assert.Equal(90 * Mebi, Load(512 * Mebi, ("network.socket_request_max_bytes", 90 * Mebi)).Options!.Network.RequestMemoryBytes);
 
     [Theory]
     [InlineData(1)]

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Topics;
@@ -14,16 +15,14 @@ namespace FlyMQ.Broker.Apis.Configs;
 /// <summary>
 /// Handles DescribeConfigs (KIP-133) for topics, brokers, broker loggers, groups and client metrics. Supports synonyms (KIP-226), and types and documentation (KIP-569).
 /// </summary>
-internal sealed class DescribeConfigsHandler(IMetadataQuorum metadata, ConfigResolver configs, LoggerConfigs logLevels) : IApiHandler<DescribeConfigsRequest, DescribeConfigsResponse>
+internal sealed class DescribeConfigsHandler(IMetadataQuorum metadata, ConfigResolver configs, LoggerConfigs logLevels, WorkLimits limits)
+    : IApiHandler<DescribeConfigsRequest, DescribeConfigsResponse>
 {
     /// <summary>
     /// A client may ask about any group or client-metrics subscription, even one that does not exist. The answer then holds kilobytes of default values.
     /// So one answer describes at most this many groups and subscriptions that have no settings of their own.
     /// </summary>
     internal const int MaxDefaults = 1000;
-
-    /// <summary>Once an answer exceeds this many characters, the remaining resources of the request get an error. A topic needs about 2,000, or 10,000 with synonyms and documentation.</summary>
-    private const long MaxTextLength = 64 << 20;
 
     public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.DescribeConfigs, AclResourceType.Topic), (AclOperation.DescribeConfigs, AclResourceType.Group), (AclOperation.DescribeConfigs, AclResourceType.Cluster));
 
@@ -33,7 +32,7 @@ internal sealed class DescribeConfigsHandler(IMetadataQuorum metadata, ConfigRes
         var response = new DescribeConfigsResponse();
         var ofDefaults = 0;
         var text = 0L;
-        List<ConfigResult>? ofDefaultTopics = null;
+        var shared = new SharedResults();
         foreach (var resource in request.Resources.DistinctBy(r => (r.ResourceType, r.ResourceName)))
         {
             var asked = new ConfigResource((ConfigResourceType)resource.ResourceType, resource.ResourceName);
@@ -43,10 +42,11 @@ internal sealed class DescribeConfigsHandler(IMetadataQuorum metadata, ConfigRes
                 continue;
             }
 
-            var refusal = text > MaxTextLength ? "The answer is full. Ask for this resource in another request."
+            // A topic needs about 2,000 characters, or 10,000 with synonyms and documentation.
+            var refusal = text > limits.AnswerTextLength ? "The answer is full. Ask for this resource in another request."
                 : HasOnlyDefaults(image, resource) && ++ofDefaults > MaxDefaults ? $"More than {MaxDefaults} resources without settings of their own in one request."
                 : null;
-            var result = refusal is null ? Describe(image, request, resource, ref ofDefaultTopics) : Refused(resource, refusal);
+            var result = refusal is null ? Describe(image, request, resource, shared) : Refused(resource, refusal);
             response.Results.Add(result);
             text += result.Configs.Sum(TextOf);
         }
@@ -66,9 +66,7 @@ internal sealed class DescribeConfigsHandler(IMetadataQuorum metadata, ConfigRes
     private static long TextOf(ConfigResult config)
         => config.Name.Length + (config.Value?.Length ?? 0) + (config.Documentation?.Length ?? 0) + config.Synonyms.Sum(s => (long)s.Name.Length + (s.Value?.Length ?? 0));
 
-    /// <param name="ofDefaultTopics">The list of defaults that all topics without settings share. It is null until the first such topic is described.</param>
-    private ResourceResult Describe(
-        ClusterImage image, DescribeConfigsRequest request, DescribeConfigsRequest.DescribeConfigsResource resource, ref List<ConfigResult>? ofDefaultTopics)
+    private ResourceResult Describe(ClusterImage image, DescribeConfigsRequest request, DescribeConfigsRequest.DescribeConfigsResource resource, SharedResults shared)
     {
         var result = new ResourceResult { ResourceType = resource.ResourceType, ResourceName = resource.ResourceName };
         (result.ErrorCode, result.ErrorMessage) = (ConfigResourceType)resource.ResourceType == ConfigResourceType.Topic && !TopicNames.IsValid(resource.ResourceName)
@@ -81,12 +79,20 @@ internal sealed class DescribeConfigsHandler(IMetadataQuorum metadata, ConfigRes
 
         var keys = resource.ConfigurationKeys is { Count: > 0 } some ? some.ToHashSet(StringComparer.Ordinal) : null;
         var isDefaultTopic = keys is null && (ConfigResourceType)resource.ResourceType == ConfigResourceType.Topic && image.TopicOrNull(resource.ResourceName)!.Configs.IsEmpty;
-        result.Configs = isDefaultTopic && ofDefaultTopics is not null
-            ? ofDefaultTopics
-            : [.. Entries(image, resource).Where(e => keys is null || keys.Contains(e.Name)).Select(e => Show(e, request, resource))];
-        ofDefaultTopics = isDefaultTopic ? result.Configs : ofDefaultTopics;
+        result.Configs = isDefaultTopic && shared.OfDefaultTopics is not null
+            ? shared.OfDefaultTopics
+            : [.. Entries(image, resource).Where(e => keys is null || keys.Contains(e.Name)).Select(ShowOnce)];
+        shared.OfDefaultTopics = isDefaultTopic ? result.Configs : shared.OfDefaultTopics;
         return result;
+
+        ConfigResult ShowOnce(ConfigEntry entry) => IsInherited(entry, resource)
+            ? CollectionsMarshal.GetValueRefOrAddDefault(shared.Inherited, (resource.ResourceType, entry.Name), out _) ??= Show(entry, request, resource)
+            : Show(entry, request, resource);
     }
+
+    private static bool IsInherited(ConfigEntry entry, DescribeConfigsRequest.DescribeConfigsResource resource) =>
+        (ConfigResourceType)resource.ResourceType is ConfigResourceType.Topic or ConfigResourceType.Group or ConfigResourceType.ClientMetrics
+        && entry.Source is not (ConfigSource.Topic or ConfigSource.Group or ConfigSource.ClientMetrics);
 
     private IEnumerable<ConfigEntry> Entries(ClusterImage image, DescribeConfigsRequest.DescribeConfigsResource resource) => (ConfigResourceType)resource.ResourceType switch
     {
@@ -113,4 +119,14 @@ internal sealed class DescribeConfigsHandler(IMetadataQuorum metadata, ConfigRes
             ? [.. entry.Synonyms.Select(s => new DescribeConfigsResponse.DescribeConfigsSynonym { Name = s.Name, Value = entry.Key.Sensitive ? null : s.Value, Source = (sbyte)s.Source })]
             : [],
     };
+
+    /// <summary>The objects that the resources of one answer share. Otherwise each topic would take 8 KiB.</summary>
+    private sealed class SharedResults
+    {
+        /// <summary>The list of all topics without settings. It is null until the first such topic is described.</summary>
+        public List<ConfigResult>? OfDefaultTopics { get; set; }
+
+        /// <summary>The keys that a resource has not set itself. They are alike for all resources of a type.</summary>
+        public Dictionary<(sbyte Type, string Key), ConfigResult?> Inherited { get; } = [];
+    }
 }

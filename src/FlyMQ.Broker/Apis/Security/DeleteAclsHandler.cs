@@ -12,7 +12,8 @@ namespace FlyMQ.Broker.Apis.Security;
 
 /// <summary>Handles DeleteAcls (KIP-140): deletes the rules that match each filter, and lists them in the answer.</summary>
 /// <param name="authorizer">Applies the rules. Null if there is none.</param>
-internal sealed class DeleteAclsHandler(IMetadataQuorum metadata, AclChanges changes, Authorizer? authorizer, Func<Guid> newId) : IApiHandler<DeleteAclsRequest, DeleteAclsResponse>
+internal sealed class DeleteAclsHandler(IMetadataQuorum metadata, AclChanges changes, Authorizer? authorizer, WorkLimits limits, Func<Guid> newId)
+    : IApiHandler<DeleteAclsRequest, DeleteAclsResponse>
 {
     public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Alter, AclResourceType.Cluster));
 
@@ -40,7 +41,7 @@ internal sealed class DeleteAclsHandler(IMetadataQuorum metadata, AclChanges cha
         var image = metadata.Image;
         var results = new List<FilterResult>();
         var deleted = new HashSet<AclRule>();
-        var selected = 0;
+        var (selected, text) = (0, 0L);
         foreach (var filter in filters)
         {
             List<AclRule> rules = [.. image.Acls.Where(filter.Selects).Take(AclLimits.RulesOfRequest + 1 - selected)];
@@ -48,6 +49,13 @@ internal sealed class DeleteAclsHandler(IMetadataQuorum metadata, AclChanges cha
             if (selected > AclLimits.RulesOfRequest)
             {
                 return All(ErrorCode.InvalidRequest, $"Cannot remove more than {AclLimits.RulesOfRequest} acls in a single delete operation.");
+            }
+
+            // The answer lists a rule again for each filter that selects it.
+            text += rules.Sum(rule => (long)rule.ResourceName.Length + rule.Principal.Length + rule.Host.Length);
+            if (text > limits.AnswerTextLength)
+            {
+                return All(ErrorCode.InvalidRequest, $"The filters select rules with more than {limits.AnswerTextLength} characters in all. Send fewer filters in one request.");
             }
 
             deleted.UnionWith(rules);

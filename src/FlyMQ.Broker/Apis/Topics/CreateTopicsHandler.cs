@@ -21,7 +21,8 @@ namespace FlyMQ.Broker.Apis.Topics;
 /// The answer includes each topic's configuration if the client may describe it (KIP-525).
 /// </summary>
 internal sealed class CreateTopicsHandler(
-    IMetadataQuorum metadata, TopicProposals proposals, ConfigResolver configs, TopicDefaults defaults, Func<Guid> newId) : IApiHandler<CreateTopicsRequest, CreateTopicsResponse>
+    IMetadataQuorum metadata, TopicProposals proposals, ConfigResolver configs, TopicDefaults defaults, WorkLimits limits, Func<Guid> newId)
+    : IApiHandler<CreateTopicsRequest, CreateTopicsResponse>
 {
     internal const int MaxPartitions = 10_000;
 
@@ -53,6 +54,7 @@ internal sealed class CreateTopicsHandler(
         // The answer lists each topic's configuration, which takes kilobytes. To save memory, topics with the default configuration share one list.
         List<CreateTopicsResponse.CreatableTopicConfigs>? defaultConfigs = null;
         List<CreateTopicsResponse.CreatableTopicConfigs> ConfigsOf(NewTopic topic) => topic.Configs.IsEmpty ? defaultConfigs ??= Describe(image, topic) : Describe(image, topic);
+        var text = 0L;
         var mayCreateAll = context.IsAllowedWithoutAudit(AclOperation.Create, Resource.Cluster);
         foreach (var topic in request.Topics)
         {
@@ -74,7 +76,11 @@ internal sealed class CreateTopicsHandler(
                 (planned, refusal) = (null, Refused(topic.Name, ErrorCode.ThrottlingQuotaExceeded, ClientQuotas.Exceeded));
             }
 
-            results[topic.Name] = refusal ?? Accepted(planned!, context.IsAllowedWithoutAudit(AclOperation.DescribeConfigs, Resource.Topic(topic.Name)) ? ConfigsOf(planned!) : null);
+            var result = results[topic.Name] = refusal
+                ?? (!context.IsAllowedWithoutAudit(AclOperation.DescribeConfigs, Resource.Topic(topic.Name)) ? AcceptedWithoutConfigs(planned!, ErrorCode.TopicAuthorizationFailed)
+                    : text > limits.AnswerTextLength ? AcceptedWithoutConfigs(planned!, ErrorCode.InvalidRequest)
+                    : Accepted(planned!, ConfigsOf(planned!)));
+            text += result.Configs?.Sum(config => (long)config.Name.Length + (config.Value?.Length ?? 0)) ?? 0;
             if (planned is not null)
             {
                 wanted.Add(planned);
@@ -230,11 +236,11 @@ internal sealed class CreateTopicsHandler(
         return ([.. byIndex.Select(a => a.BrokerIds.ToImmutableArray())], ErrorCode.None, "");
     }
 
-    /// <param name="topic">The topic.</param>
-    /// <param name="described">Its configuration; null if the client may not describe it.</param>
-    private static CreatableTopicResult Accepted(NewTopic topic, List<CreateTopicsResponse.CreatableTopicConfigs>? described) => described is null
-        ? new() { Name = topic.Name, TopicId = topic.TopicId, TopicConfigErrorCode = ErrorCode.TopicAuthorizationFailed, Configs = [] }
-        : new() { Name = topic.Name, TopicId = topic.TopicId, NumPartitions = topic.Assignments.Length, ReplicationFactor = (short)topic.Assignments[0].Length, Configs = described };
+    /// <param name="why">The client may not describe the configuration, or the answer is full.</param>
+    private static CreatableTopicResult AcceptedWithoutConfigs(NewTopic topic, ErrorCode why) => new() { Name = topic.Name, TopicId = topic.TopicId, TopicConfigErrorCode = why, Configs = [] };
+
+    private static CreatableTopicResult Accepted(NewTopic topic, List<CreateTopicsResponse.CreatableTopicConfigs> described) =>
+        new() { Name = topic.Name, TopicId = topic.TopicId, NumPartitions = topic.Assignments.Length, ReplicationFactor = (short)topic.Assignments[0].Length, Configs = described };
 
     private List<CreateTopicsResponse.CreatableTopicConfigs> Describe(ClusterImage image, NewTopic topic) =>
     [
