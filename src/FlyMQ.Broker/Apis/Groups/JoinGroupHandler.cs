@@ -11,7 +11,7 @@ namespace FlyMQ.Broker.Apis.Groups;
 /// <summary>
 /// Handles JoinGroup, and answers when all members of the group have joined.
 /// From JoinGroup v4 on, a new member's first request is answered at once, with only a member id. The member then sends a second JoinGroup with that id (KIP-394).
-/// A static member skips that step, and can restart without causing a rebalance (KIP-345, KIP-814).
+/// A static member needs only one JoinGroup request, and can restart without causing a rebalance (KIP-345, KIP-814).
 /// </summary>
 internal sealed class JoinGroupHandler(GroupCoordinator groups) : IApiHandler<JoinGroupRequest, JoinGroupResponse>
 {
