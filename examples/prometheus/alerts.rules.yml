@@ -105,6 +105,16 @@ groups:
           description: "It has given back what it could. At the limit the kernel ends it. Runbook: compare flymq_connection_memory_bytes, flymq_request_memory_bytes and flymq_storage_tail_memory_bytes with their limits; lower those, or give the broker more."
           runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqmemoryhigh"
 
+      - alert: FlyMQGroupMemoryHigh
+        expr: max by (job, instance) (flymq_health_problem{job="flymq", reason="group_memory_high"}) == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The groups of FlyMQ at {{ $labels.instance }} use over 90 % of their memory"
+          description: "At the limit new groups cannot commit or join, and their consumers may skip records after a restart. Runbook: GET /health on the port of the health checks names the setting. Delete groups that are not needed, or raise it."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqgroupmemoryhigh"
+
       - alert: FlyMQCanarySlow
         expr: |
           min_over_time(flymq_canary_seconds{job="flymq"}[5m]) > 1

@@ -245,6 +245,26 @@ tests:
               description: "It has given back what it could. At the limit the kernel ends it. Runbook: compare flymq_connection_memory_bytes, flymq_request_memory_bytes and flymq_storage_tail_memory_bytes with their limits; lower those, or give the broker more."
               runbook_url: "/user/runbooks.md#flymqmemoryhigh"
 
+  # FlyMQGroupMemoryHigh: offsets that stay; members that leave again.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_health_problem{job="flymq", instance="a:9094", check="groups", reason="group_memory_high"}'
+        values: '0x5 1x10'
+      - series: 'flymq_health_problem{job="flymq", instance="b:9094", check="groups", reason="group_memory_high"}'
+        values: '0x8 1 0x6'
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: FlyMQGroupMemoryHigh
+        exp_alerts: []
+      - eval_time: 9m
+        alertname: FlyMQGroupMemoryHigh
+        exp_alerts:
+          - exp_labels: { severity: warning, job: flymq, instance: "a:9094" }
+            exp_annotations:
+              summary: "The groups of FlyMQ at a:9094 use over 90 % of their memory"
+              description: "At the limit new groups cannot commit or join, and their consumers may skip records after a restart. Runbook: GET /health on the port of the health checks names the setting. Delete groups that are not needed, or raise it."
+              runbook_url: "/user/runbooks.md#flymqgroupmemoryhigh"
+
   # FlyMQCanarySlow: every round is slow; one round now and then is.
   - interval: 1m
     input_series:

@@ -117,6 +117,9 @@ public sealed class KafkaBroker : IAsyncDisposable
     /// <summary>Partitions of <c>__consumer_offsets</c> whose groups are unavailable because they cannot be loaded or written.</summary>
     public int FailedGroupShards => _groups.FailedShards;
 
+    /// <inheritdoc cref="GroupCoordinator.NearlyFullMemory"/>
+    public string? NearlyFullGroupMemory => _groups.NearlyFullMemory;
+
     /// <summary>The state of the broker's writes to itself; null when they are turned off. No lock.</summary>
     public CanaryFacts? Canary => _canary?.Facts;
 

@@ -39,5 +39,5 @@ public sealed record WorkLimits(long MemoryBytes, int Cores)
     public int SessionPartitions => (int)Math.Clamp(MemoryBytes / (16 << 10), 10_000, 200_000);
 
     /// <summary>The memory that the requests of one address may take while they wait for the group coordinator.</summary>
-    public long GroupBacklogBytes => Math.Clamp(MemoryBytes / 64, 4 << 20, ShardBacklogMemory.MaxLimit);
+    public long GroupBacklogBytes => Math.Clamp(MemoryBytes / 32, 4 << 20, ShardBacklogMemory.MaxLimit);
 }

@@ -39,6 +39,9 @@ internal sealed partial class CoordinatorEvents(ILogger logger)
     [LoggerMessage(6008, LogLevel.Warning, "{Topic}-{Partition} could not be compacted: {Error}. It keeps all its records, and is compacted when it has grown.")]
     public partial void NotCompacted(string topic, int partition, ErrorCode error);
 
+    [LoggerMessage(6009, LogLevel.Warning, "A group's request does not fit into {Key} ({Limit} bytes), and is refused. Delete groups that are not needed, or raise that setting.")]
+    public partial void MemoryFull(string key, long limit);
+
     // Clients choose these names, and some are longer than a log line should be.
     private static string? Short(string? entry) => entry is { Length: > 100 } ? $"{entry[..100]}…" : entry;
 }

@@ -44,6 +44,8 @@ internal sealed class GroupCoordinator : IAsyncDisposable
     /// <summary>About the memory that any request takes in a shard's queue.</summary>
     private const int WorkBytes = 1024;
 
+    private const string MemberMemoryKey = "groups.member_memory_bytes", OffsetMemoryKey = "offsets.memory_bytes";
+
     private readonly IMetadataQuorum _metadata;
     private readonly ITailMemory _tails;
     private readonly ShardBacklogMemory _backlogs;
@@ -72,11 +74,11 @@ internal sealed class GroupCoordinator : IAsyncDisposable
         _tails = tails;
         _topics = new ImageTopics(metadata);
         _options = options;
-        _members = new GroupMemory(options.MemberMemoryBytes);
-        _offsets = new GroupMemory(options.OffsetMemoryBytes);
         (_backlogs, _asked) = (new ShardBacklogMemory(work.GroupBacklogBytes), new ShardBacklogMemory(work.GroupBacklogBytes));
         _time = time;
         _events = new CoordinatorEvents(loggers.CreateLogger("FlyMQ.Groups"));
+        _members = new GroupMemory(options.MemberMemoryBytes, new FullMemoryWarning(MemberMemoryKey, options.MemberMemoryBytes, _events, time).Refused);
+        _offsets = new GroupMemory(options.OffsetMemoryBytes, new FullMemoryWarning(OffsetMemoryKey, options.OffsetMemoryBytes, _events, time).Refused);
         var interval = TimeSpan.FromMilliseconds(Math.Min(options.ExpirationCheckIntervalMs, int.MaxValue));
         _upkeep = time.CreateTimer(static state => ((GroupCoordinator)state!).AskForUpkeep(), this, interval, interval);
     }
@@ -88,6 +90,9 @@ internal sealed class GroupCoordinator : IAsyncDisposable
 
     /// <summary>Shards whose groups are unavailable because they could not be loaded or written.</summary>
     public int FailedShards => _shards.Values.Count(s => s.HasFailed);
+
+    /// <summary>The configuration key of a limit on the groups' memory that is nearly reached; null if there is none. No lock.</summary>
+    public string? NearlyFullMemory => _offsets.IsNearlyFull ? OffsetMemoryKey : _members.IsNearlyFull ? MemberMemoryKey : null;
 
     /// <summary>Called by <see cref="Topics.LocalPartitions"/>: this node leads a partition under a new epoch, or no longer.</summary>
     public void OnLeadershipChanged(Partition partition, bool leads)

@@ -10,7 +10,9 @@ namespace FlyMQ.Coordination.Groups;
 /// <remarks>
 /// One client can fill the memory for a long time. So each group is charged to a payer, the host that began it, and payers that hold little share a reserve above the limit.
 /// </remarks>
-public sealed class GroupMemory(long limit)
+/// <param name="limit">The bytes of all groups together.</param>
+/// <param name="refused">Is told whenever there is no room. Clients only get an error that they retry, so somebody has to tell the operator.</param>
+public sealed class GroupMemory(long limit, Action? refused = null)
 {
     /// <summary>The reserve is this part of the limit.</summary>
     private const int ReservePart = 4;
@@ -27,6 +29,9 @@ public sealed class GroupMemory(long limit)
 
     public long Used => Volatile.Read(ref _used);
 
+    /// <summary>Nine tenths of the limit are taken, or more.</summary>
+    public bool IsNearlyFull => Used >= limit - (limit / 10);
+
     /// <summary>The payer for a client's host, which is written as in Kafka: a slash and the address. A machine with IPv6 can choose among the addresses of its /64.</summary>
     public static string PayerOf(string host) =>
         IPAddress.TryParse(host.AsSpan().TrimStart('/'), out var address) && address.AddressFamily == AddressFamily.InterNetworkV6 ? Convert.ToHexString(address.GetAddressBytes(), 0, 8) : host;
@@ -39,16 +44,13 @@ public sealed class GroupMemory(long limit)
     /// <param name="payer">The host that the group is charged to.</param>
     public bool HasRoomFor(long added, bool isKnown, string payer)
     {
-        if (added <= 0 || (Used + added) / (isKnown ? 2 : 1) <= limit)
+        if (added <= 0 || (Used + added) / (isKnown ? 2 : 1) <= limit || HasReserveFor(added, payer))
         {
             return true;
         }
 
-        lock (_lock)
-        {
-            var reserve = limit / ReservePart;
-            return IsLittle(_ofPayer.GetValueOrDefault(payer) + added) && _ofSmallPayers + added <= reserve && (_used + added - reserve) / 2 <= limit;
-        }
+        refused?.Invoke();
+        return false;
     }
 
     internal void Change(long bytes, string payer)
@@ -64,6 +66,15 @@ public sealed class GroupMemory(long limit)
             var before = after - bytes;
             _used += bytes;
             _ofSmallPayers += (IsLittle(after) ? after : 0) - (IsLittle(before) ? before : 0);
+        }
+    }
+
+    private bool HasReserveFor(long added, string payer)
+    {
+        lock (_lock)
+        {
+            var reserve = limit / ReservePart;
+            return IsLittle(_ofPayer.GetValueOrDefault(payer) + added) && _ofSmallPayers + added <= reserve && (_used + added - reserve) / 2 <= limit;
         }
     }
 

@@ -98,6 +98,7 @@ internal sealed class BrokerHost : IRunningBroker
             FencedLogs = _logs.FencedLogs,
             GroupShards = _broker.GroupShards,
             FailedGroupShards = _broker.FailedGroupShards,
+            NearlyFullGroupMemory = _broker.NearlyFullGroupMemory,
             Canary = _broker.Canary,
             Storage = _logs.Progress,
             Metadata = _metadata.Progress,

@@ -141,15 +141,19 @@ internal static class HealthRules
         _ => null,
     };
 
-    private static Problem? GroupsProblem(HealthFacts facts) => facts.Serving is { FailedGroupShards: > 0 and var failed }
-        ? new Problem(
+    private static Problem? GroupsProblem(HealthFacts facts) => facts.Serving switch
+    {
+        { FailedGroupShards: > 0 and var failed } => new Problem(
             "groups_unavailable",
-            string.Create(CultureInfo.InvariantCulture, $"The groups of {failed} partition(s) of __consumer_offsets cannot be loaded or written; the broker's log says why."))
-        : null;
+            string.Create(CultureInfo.InvariantCulture, $"The groups of {failed} partition(s) of __consumer_offsets cannot be loaded or written; the broker's log says why.")),
+        { NearlyFullGroupMemory: { } key } => new Problem(
+            "group_memory_high", $"Groups take over 90 % of {key}. At the limit new groups are refused. Delete groups that are not needed, or raise that setting.", Severe: false),
+        _ => null,
+    };
 
     // While one partition of __consumer_offsets works, its groups need the broker. A full disk may be why none does.
     private static Problem? OfAllGroups(Problem? groups, HealthFacts facts) =>
-        facts.Serving is { StorageFull: false } serving && serving.FailedGroupShards >= serving.GroupShards ? groups : null;
+        groups is { Severe: true } && facts.Serving is { StorageFull: false } serving && serving.FailedGroupShards >= serving.GroupShards ? groups : null;
 
     private static Problem? ConnectionsProblem(HealthFacts facts) => ConnectionLimitProblem(facts) switch
     {

@@ -18,11 +18,11 @@ internal static class MemoryDefaults
     [
         (StorageKeys.TailMemoryBytes, 8),
         (NetworkKeys.RequestMemoryBytes, 8),
-        (NetworkKeys.SocketRequestMaxBytes, 32),
+        (NetworkKeys.SocketRequestMaxBytes, 16),
         (FetchKeys.MaxBytes, 32),
         (GroupKeys.MemberMemoryBytes, 16),
         // Every start loads all offsets. Groups that have committed before may take twice the limit.
-        (OffsetKeys.MemoryBytes, 16),
+        (OffsetKeys.MemoryBytes, 8),
         (MetricsKeys.MaxBytes, 16),
     ];
 

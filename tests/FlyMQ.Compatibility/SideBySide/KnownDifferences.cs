@@ -199,6 +199,7 @@ internal static class KnownDifferences
         "A produce that names a partition twice appends and answers both batches. Kafka appends one of them.",
         "A fetch sees a record of `acks=1` only after its flush. So a reader that starts right after the acknowledgement and stops at the high watermark can miss it. ListOffsets waits for that flush.",
         "A batch may have 64 times `max.message.bytes` when it is decompressed (at least 64 MiB, at most 256 MiB). A larger one gets MESSAGE_TOO_LARGE. Kafka takes up to 2 GiB.",
+        "A broker with less than 4 GiB of memory accepts smaller requests and fewer partitions than Kafka ([the limits](configuration.md#memory)).",
         "A waiting JoinGroup is answered with an error when its member joins again or leaves. So is a waiting SyncGroup when its static member leaves. Kafka does not answer them then.",
         "A group that has joined but never synced is unknown after a clean restart. Kafka shows it as empty.",
         "LeaveGroup that names an instance id beside a member id that was only given out is refused. Kafka forgets that member id.",

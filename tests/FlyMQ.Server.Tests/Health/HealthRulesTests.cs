@@ -46,6 +46,7 @@ public sealed class HealthRulesTests
         new("fenced by the cluster", Well with { Serving = Serving with { Fenced = true } }, null, "fenced", "unhealthy"),
         new("one log fenced", Well with { Serving = Serving with { FencedLogs = 1 } }, null, null, "degraded"),
         new("some groups cannot be loaded", Well with { Serving = Serving with { GroupShards = 50, FailedGroupShards = 49 } }, null, null, "unhealthy"),
+        new("the offsets of groups nearly fill their memory", Well with { Serving = Serving with { NearlyFullGroupMemory = "offsets.memory_bytes" } }, null, null, "degraded"),
         new("no group can be loaded", Well with { Serving = Serving with { GroupShards = 50, FailedGroupShards = 50 } }, null, "groups_unavailable", "unhealthy"),
         new("no group can be written to a full disk", Well with { Serving = Serving with { GroupShards = 50, FailedGroupShards = 50, StorageFull = true } }, null, null, "unhealthy"),
 

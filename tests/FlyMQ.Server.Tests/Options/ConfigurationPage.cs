@@ -50,7 +50,8 @@ internal static class ConfigurationPage
             |---|---|---|
             {{string.Join('\n', MemoryDefaults.Shares.Select(s => $"| `{s.Key.Name}` | 1/{s.Part} | {MemoryDefaults.SmallestBytes / s.Part >> 20} MiB |"))}}
 
-            A producer's `max.request.size` should stay below `network.socket_request_max_bytes`. The broker closes a connection that sends a larger request, and logs why.
+            The broker closes a connection that sends a request larger than `network.socket_request_max_bytes`, and logs why. So keep a producer's `max.request.size` below it.
+            kafkajs has no such setting: keep each `send()` smaller.
 
             Some limits have no key, and follow the memory too:
 
@@ -61,6 +62,8 @@ internal static class ConfigurationPage
             {{Row("idempotent producers before new ones are rationed, counted once in each partition that they write to", memory => new StateLimits(memory).ProducersOfNode)}}
             {{Row("partitions in all fetch sessions", memory => new WorkLimits(memory, Cores: 2).SessionPartitions)}}
             {{Row("MiB of one answer, without its records", memory => new WorkLimits(memory, Cores: 2).AnswerBytes >> 20)}}
+            {{Row("MiB of text in an answer to DescribeConfigs, CreateTopics or DeleteAcls", memory => new WorkLimits(memory, Cores: 2).AnswerTextLength >> 20)}}
+            {{Row("MiB of one address's requests that wait for the group coordinator", memory => new WorkLimits(memory, Cores: 2).GroupBacklogBytes >> 20)}}
             {{Row("elements in all arrays of a request", memory => new WorkLimits(memory, Cores: 2).RequestElements)}}
             {{Row("MiB of a batch after the broker has changed its compression", memory => new WorkLimits(memory, Cores: 2).RewrittenBytes >> 20)}}
 

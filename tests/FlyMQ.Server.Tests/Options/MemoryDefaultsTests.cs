@@ -11,7 +11,7 @@ public sealed class MemoryDefaultsTests
     {
         var loaded = Load(512 * Mebi);
 
-        Assert.Equal((64 * Mebi, 64 * Mebi, 32 * Mebi), (loaded.Options!.Storage.TailMemoryBytes, loaded.Options.Network.RequestMemoryBytes, loaded.Options.Groups.OffsetMemoryBytes));
+        Assert.Equal((64 * Mebi, 64 * Mebi, 64 * Mebi), (loaded.Options!.Storage.TailMemoryBytes, loaded.Options.Network.RequestMemoryBytes, loaded.Options.Groups.OffsetMemoryBytes));
         Assert.Equal(MemoryDefaults.Shares.Select(share => share.Key).ToHashSet(), [.. loaded.Entries.Where(entry => entry.Source == "default for 512 MiB of memory").Select(entry => entry.Key)]);
         Assert.Empty(loaded.Warnings);
     }

@@ -20,7 +20,7 @@ internal sealed class HealthSection(BrokerWatch watch) : IMetricsSection
         ("settler", static c => c.Settler, ["settler_stuck"]),
         ("metadata", static c => c.Metadata, ["metadata_log_stuck"]),
         ("logs", static c => c.Logs, ["logs_fenced"]),
-        ("groups", static c => c.Groups, ["groups_unavailable"]),
+        ("groups", static c => c.Groups, ["groups_unavailable", "group_memory_high"]),
         ("memory", static c => c.Memory, ["memory_high"]),
         ("connections", static c => c.Connections, ["connections_at_limit"]),
         ("threadpool", static c => c.Threadpool, ["threadpool_starved"]),
