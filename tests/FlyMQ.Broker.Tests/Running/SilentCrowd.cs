@@ -34,6 +34,8 @@ internal sealed class SilentCrowd
         for (var attempt = 0; attempt < Attempts && each > SlackBytes; attempt++)
         {
             var (crowd, earlier, others) = (new SilentCrowd(), broker.Broker.TotalConnections, broker.Broker.ActiveConnections);
+            // The shared pool may drop some arrays of earlier tests at each collection. A heap that shrinks that way was even larger before the crowd came.
+            var before = attempt > 0 ? Uncounted(broker) : 0;
             long silent;
             try
             {
@@ -49,7 +51,7 @@ internal sealed class SilentCrowd
             }
 
             await Until.TrueAsync(() => Task.FromResult(broker.Broker.ActiveConnections <= others), "the end of the crowd's connections");
-            each = (silent - Uncounted(broker)) / Size;
+            each = (silent - Math.Max(before, Uncounted(broker))) / Size;
         }
 
         Assert.True(each <= SlackBytes, $"{what}: each connection keeps {each} bytes that are not counted.");
