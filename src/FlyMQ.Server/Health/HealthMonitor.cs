@@ -100,7 +100,7 @@ internal sealed class HealthMonitor : IDisposable
             Collects = collections != before,
             IsIdle = WasIdle(nowMs),
             SpareMb = (GC.GetGCMemoryInfo(GCKind.Any).TotalCommittedBytes - objects) >> 20,
-            LimitMb = (_memoryLimitBytes > 0 ? _memoryLimitBytes : MemoryLimit.Bytes(MemoryLimit.ReadFile)) >> 20,
+            LimitMb = (_memoryLimitBytes > 0 ? _memoryLimitBytes : MemoryLimit.OfProcess()) >> 20,
             Uptime = Stopwatch.GetElapsedTime(_startedAt),
             Version = ProductVersion.Text,
         };

@@ -12,7 +12,7 @@ internal static class MemoryLimit
     public static long OfProcess()
     {
         // In a container the runtime gives the heap three quarters. Elsewhere it reports all of the machine.
-        var byHeap = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 3 * 4;
+        var byHeap = (GC.GetGCMemoryInfo().TotalAvailableMemoryBytes + 2) / 3 * 4;
         return Bytes(ReadFile) is > 0 and var bytes ? Math.Min(bytes, byHeap) : byHeap;
     }
 
