@@ -27,6 +27,9 @@ public sealed record WorkLimits(long MemoryBytes, int Cores)
     /// <inheritdoc cref="AppendOptions.MaxRewrittenBytes"/>
     public int RewrittenBytes => (int)Math.Clamp(MemoryBytes / 32, 8 << 20, AppendOptions.LargestRewrittenBytes);
 
+    /// <summary>The most bytes of a decompressed batch, whatever its topic allows. The minimum is just above what a topic allows by default.</summary>
+    public int OpenedBytes => (int)Math.Clamp(MemoryBytes / 8, 65 << 20, 256 << 20);
+
     /// <summary>
     /// The largest answer, without its records. An answer is encoded as a whole. The connection is closed instead of sending a larger one. Handlers that can tell their client have lower limits of their own.
     /// </summary>

@@ -33,6 +33,9 @@ public readonly record struct AppendOptions(
     /// <summary>The most bytes that the batch may grow to when it is compressed anew, whatever <c>max.message.bytes</c> is. A batch is in memory as a whole.</summary>
     public int MaxRewrittenBytes { get; init; } = LargestRewrittenBytes;
 
+    /// <summary>Lowers <see cref="PartitionRules.MaxOpenedBytes"/>. A codec may keep all decompressed bytes of a batch in memory.</summary>
+    public int MaxOpenedBytes { get; init; } = int.MaxValue;
+
     /// <summary>As many as a request may have by default.</summary>
     public const int LargestRewrittenBytes = 104_857_600;
 

@@ -14,10 +14,11 @@ internal sealed class BlockPool(ConnectionMemory memory) : MemoryPool<byte>
 
     public const int SmallBytes = 8 * 1024;
 
-    private const int MinKept = 256, MaxKept = 1024;
+    private const int MinKept = 256, MaxKept = 2048;
 
-    // The blocks of large requests come and go all the time. Each one that is not kept is pinned garbage until the next full collection.
-    private readonly long _keptLarge = Math.Clamp(memory.Requests.Limit / BlockBytes, MinKept, MaxKept);
+    // Under load blocks come and go all the time, and each one that is not kept is pinned garbage until the next full collection. So the pool keeps as many as may be in use, up to 128 + 32 MiB.
+    private readonly long _keptLarge = Math.Clamp(2 * (memory.Requests.Limit / BlockBytes), MinKept, MaxKept);
+    private readonly long _keptSmall = Math.Clamp(memory.Limit / 2 / SmallBytes, MinKept, 2 * MaxKept);
 
     private readonly ConcurrentQueue<Block> _free = new(), _freeSmall = new();
 
@@ -48,10 +49,15 @@ internal sealed class BlockPool(ConnectionMemory memory) : MemoryPool<byte>
     private void Return(Block block)
     {
         memory.AddBlock(-block.Memory.Length);
-        var (free, kept) = block.Memory.Length == SmallBytes ? (_freeSmall, MinKept) : (_free, _keptLarge);
+        var (free, kept) = block.Memory.Length == SmallBytes ? (_freeSmall, _keptSmall) : (_free, _keptLarge);
         if (free.Count < kept)
         {
             free.Enqueue(block);
+        }
+        else
+        {
+            // Ordinary produces leave nothing else behind, so nobody else asks for a collection.
+            memory.Requests.Leftovers.Look();
         }
     }
 

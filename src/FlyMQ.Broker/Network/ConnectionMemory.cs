@@ -14,8 +14,8 @@ internal sealed class ConnectionMemory(long limit, RequestMemory requests)
     /// <summary>About what a connection takes while its client does nothing.</summary>
     public const int BytesOfConnection = 16 << 10;
 
-    /// <summary>About what its encryption takes in addition.</summary>
-    public const int BytesOfEncryption = 32 << 10;
+    /// <summary>About what its encryption takes in addition while it is busy. Most of that is buffers of OpenSSL.</summary>
+    public const int BytesOfEncryption = 96 << 10;
 
     /// <summary>About the most that its TLS handshake takes on top, until it is over. OpenSSL reserves what a message announces, before its bytes have arrived.</summary>
     public const int BytesOfHandshake = 256 << 10;

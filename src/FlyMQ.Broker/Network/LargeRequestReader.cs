@@ -88,12 +88,14 @@ internal sealed class LargeRequestReader(
                     throw new CloseConnectionException($"The connection ended after {received} of the {Frame.SizePrefix + size} bytes of a request.");
                 }
 
-                progress.Moved(received - charged, received);
+                progress.Moved(received - charged, Math.Max(received, share.Bytes));
                 var room = share.GrowAsync(received - charged, CancellationToken.None);
                 charged = received;
                 if (!room.IsCompletedSuccessfully)
                 {
                     await WaitForMemoryAsync(room.AsTask(), received, Frame.SizePrefix + size).ConfigureAwait(false);
+                    // The request may hold room for all of its bytes now.
+                    progress.Moved(0, Math.Max(received, share.Bytes));
                 }
             }
         }

@@ -11,6 +11,7 @@ namespace FlyMQ.Broker.Network;
 /// The requests of one address get only as much as remains free for others, which is half of the limit at most. They wait in a line of their own.
 /// <para>
 /// An ordinary request that had to wait gets room for all of its missing bytes at once. Room in pieces would be spread over all waiting requests, and none of them would finish.
+/// This is the exception to charging only what has arrived, so the client must have sent a part of the request first.
 /// </para>
 /// <para>
 /// One unfinished request at a time may pass these bounds, otherwise half-received requests could wait for one another for ever. The broker picks the first waiting request whose address has no fully received one. It
@@ -39,6 +40,9 @@ internal sealed class RequestMemory(long limit)
 
     /// <summary>A waiting request of up to this part of the limit gets all of its room at once. A larger one would hold up its line for too long.</summary>
     private const int WholePart = 32;
+
+    /// <summary>It must have sent this part of its bytes. Otherwise a few bytes would hold megabytes.</summary>
+    private const int SentPart = 16;
 
     private readonly Lock _lock = new();
     private readonly MemoryBudget _requestReserve = new(limit / ReservePart, takesLargerAlone: false), _responseReserve = new(limit / ReservePart, takesLargerAlone: false);
@@ -277,7 +281,7 @@ internal sealed class RequestMemory(long limit)
 
     private bool TryMakeRoom(Share waiting)
     {
-        var isWhole = waiting.Size <= limit / WholePart;
+        var isWhole = waiting.Size <= limit / WholePart && waiting.Bytes + waiting.Wanted >= waiting.Size / SentPart;
         var wanted = isWhole ? Math.Max(waiting.Wanted, waiting.Size - waiting.Bytes) : waiting.Wanted;
         if (!HasRoomFor(waiting, wanted))
         {

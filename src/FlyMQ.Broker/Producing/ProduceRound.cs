@@ -267,7 +267,8 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         var options = new AppendOptions(request.Acks, context.Version >= ZstdSince, MaxExcessBytes: maxExcessBytes, SparesWork: sparesWork)
         {
             Network = context.Client.Network,
-            MaxRewrittenBytes = services.MaxRewrittenBytes,
+            MaxRewrittenBytes = services.Limits.RewrittenBytes,
+            MaxOpenedBytes = services.Limits.OpenedBytes,
         };
         var outcome = partition.Append(batch, options, _tracing);
         NoteOrder(partition, outcome);

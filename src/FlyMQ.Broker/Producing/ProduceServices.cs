@@ -10,5 +10,5 @@ internal sealed record ProduceServices(PartitionLookup Lookup, ILogStore Logs, H
 {
     public CodecWork Codecs { get; init; } = new(Time, WorkLimits.Plenty);
 
-    public int MaxRewrittenBytes { get; init; } = WorkLimits.Plenty.RewrittenBytes;
+    public WorkLimits Limits { get; init; } = WorkLimits.Plenty;
 }

@@ -58,6 +58,7 @@ internal static class AppendRules
         }
 
         rules = options.SparesWork && rules.CompressionLevel is not null ? rules with { CompressionLevel = null } : rules;
+        rules = header.Compression != CompressionType.None && options.MaxOpenedBytes < rules.MaxOpenedBytes ? rules with { MaxOpenedBytes = options.MaxOpenedBytes } : rules;
         var codec = CodecOf(header, rules);
         var ordinary = OrdinaryWork.Of(header, codec, rules.CompressionLevel);
         // Only compressing can be spared, not decompressing.

@@ -13,7 +13,7 @@ public sealed class GrownConnectionsTests(GrownConnectionsTests.SmallBroker brok
     private const int MemoryBytes = 4 << 20, Partitions = 50;
 
     // A sixteenth of the memory, in connections with TLS.
-    private const int SharedConnections = 4;
+    private const int SharedConnections = 2;
 
     // None of its connections is provisional, so none can be displaced.
     [Fact]

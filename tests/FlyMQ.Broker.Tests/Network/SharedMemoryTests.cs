@@ -68,6 +68,28 @@ public class SharedMemoryTests
         Assert.InRange(ticks, 0, 3 * clients * requestsOfClient * pieces / 16 / 2);
     }
 
+    [Theory]
+    [InlineData(12, 12)]
+    [InlineData(125, 2000)]
+    public async Task A_request_that_waited_holds_room_for_its_missing_bytes_only_if_it_has_sent_a_part_of_them(int sent, int held)
+    {
+        var memory = new RequestMemory(limit: 64_000);
+        List<RequestMemory.Share> burst = [];
+        for (var room = Task.CompletedTask; room.IsCompleted; room = burst[^1].GrowAsync(8000, CancellationToken.None).AsTask())
+        {
+            burst.Add(memory.Begin(IPAddress.Loopback, 100_000));
+        }
+
+        using var request = memory.Begin(IPAddress.Loopback, 2000);
+        var waiting = request.GrowAsync(sent, CancellationToken.None);
+        Assert.False(waiting.IsCompleted);
+        // The passing request stays, or this one would pass in its place.
+        burst.Where(share => !share.HoldsUpAll).Reverse().ToList().ForEach(share => share.Dispose());
+
+        await waiting;
+        Assert.Equal(held, request.Bytes);
+    }
+
     /// <summary>Two slow readers of 68 MB each closed the connection of every wide fetch and of every leader of a large group.</summary>
     [Fact]
     public async Task Slow_readers_leave_room_for_ordinary_responses_to_other_addresses()

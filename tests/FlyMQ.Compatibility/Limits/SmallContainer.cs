@@ -89,8 +89,28 @@ public sealed class SmallContainer
         using var client = await RawConnection.OpenAsync(broker.Port, Cancel);
         Assert.Equal(0, (await CreateAsync(client, Topic, 1, ("compression.type", "uncompressed"), ("max.message.bytes", "104857600"))).Int16());
 
-        Assert.Equal(MessageTooLarge, await ProduceAsync(client, Bombs.OfZstd(mebibytes: 99)));
+        Assert.Equal(MessageTooLarge, await ProduceAsync(client, Bombs.OfZstd(mebibytes: 60)));
         Assert.Equal(0, await ProduceAsync(client, Bombs.OfZstd(mebibytes: 15)));
+    }
+
+    [Fact]
+    public async Task A_topic_for_large_batches_takes_none_whose_codec_could_fill_the_memory()
+    {
+        await using var broker = await StartAsync();
+        using var client = await RawConnection.OpenAsync(broker.Port, Cancel);
+        Assert.Equal(0, (await CreateAsync(client, Topic, 1, ("max.message.bytes", "16777216"))).Int16());
+
+        Assert.Equal(MessageTooLarge, await ProduceAsync(client, Bombs.OfZstd(mebibytes: 128, windowLog: 27)));
+        Assert.Equal(0, await ProduceAsync(client, Bombs.OfZstd(mebibytes: 64, windowLog: 27)));
+    }
+
+    [Fact]
+    public async Task The_health_check_goes_by_the_same_memory_as_the_limits()
+    {
+        await using var broker = await StartAsync();
+        using var http = new HttpClient();
+        using var health = System.Text.Json.JsonDocument.Parse(await (await http.GetAsync($"http://127.0.0.1:{broker.HealthPort}/health", Cancel)).Content.ReadAsStringAsync(Cancel));
+        Assert.Equal(512, health.RootElement.GetProperty("checks").GetProperty("memory").GetProperty("limit_mb").GetInt32());
     }
 
     [Fact]

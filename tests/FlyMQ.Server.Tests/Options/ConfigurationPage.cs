@@ -65,6 +65,7 @@ internal static class ConfigurationPage
             {{Row("MiB of text in an answer to DescribeConfigs, CreateTopics or DeleteAcls", memory => new WorkLimits(memory, Cores: 2).AnswerTextLength >> 20)}}
             {{Row("MiB of one address's requests that wait for the group coordinator", memory => new WorkLimits(memory, Cores: 2).GroupBacklogBytes >> 20)}}
             {{Row("elements in all arrays of a request", memory => new WorkLimits(memory, Cores: 2).RequestElements)}}
+            {{Row("MiB of a decompressed batch", memory => new WorkLimits(memory, Cores: 2).OpenedBytes >> 20)}}
             {{Row("MiB of a batch after the broker has changed its compression", memory => new WorkLimits(memory, Cores: 2).RewrittenBytes >> 20)}}
 
             Each limit fits the memory, but all of them together do not. A broker that is at many of them at once needs more memory or lower values.
