@@ -102,7 +102,7 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
         return await ExitedAsync();
     }
 
-    /// <summary>Waits until it has ended, of itself or for a signal.</summary>
+    /// <summary>Waits until the process has ended and its last line is in the log.</summary>
     /// <returns>The exit code.</returns>
     public async Task<int> ExitedAsync()
     {
@@ -131,7 +131,12 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
             }
 
             process.Kill(entireProcessTree: true);
-            await process.WaitForExitAsync();
+        }
+
+        if (_process is not null)
+        {
+            // A process that has ended by itself may have left lines in its pipes.
+            await ExitedAsync();
         }
 
         _log.Dispose();

@@ -24,6 +24,7 @@ internal static class ReadyProbe
             {
                 if (!broker.IsRunning)
                 {
+                    await broker.ExitedAsync();
                     throw new InvalidOperationException($"the broker ended before it served\n{broker.LogTail}");
                 }
 

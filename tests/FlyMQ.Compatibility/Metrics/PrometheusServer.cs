@@ -108,9 +108,10 @@ internal sealed class PrometheusServer : IAsyncDisposable
         if (!_process.HasExited)
         {
             _process.Kill();
-            await _process.WaitForExitAsync();
         }
 
+        // The wait ends when the last line is in the log.
+        await _process.WaitForExitAsync();
         _process.Dispose();
         _http.Dispose();
         _log.Dispose();
