@@ -62,7 +62,7 @@ internal static class ConfigurationPage
             {{Row("idempotent producers before new ones are rationed, counted once in each partition that they write to", memory => new StateLimits(memory).ProducersOfNode)}}
             {{Row("partitions in all fetch sessions", memory => new WorkLimits(memory, Cores: 2).SessionPartitions)}}
             {{Row("MiB of one answer, without its records", memory => new WorkLimits(memory, Cores: 2).AnswerBytes >> 20)}}
-            {{Row("MiB of text in an answer to DescribeConfigs, CreateTopics or DeleteAcls", memory => new WorkLimits(memory, Cores: 2).AnswerTextLength >> 20)}}
+            {{Row("Mi characters of text in an answer to DescribeConfigs, CreateTopics or DeleteAcls", memory => new WorkLimits(memory, Cores: 2).AnswerTextLength >> 20)}}
             {{Row("MiB of one address's requests that wait for the group coordinator", memory => new WorkLimits(memory, Cores: 2).GroupBacklogBytes >> 20)}}
             {{Row("elements in all arrays of a request", memory => new WorkLimits(memory, Cores: 2).RequestElements)}}
             {{Row("MiB of a decompressed batch", memory => new WorkLimits(memory, Cores: 2).OpenedBytes >> 20)}}
