@@ -35,6 +35,9 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     /// <summary>A request may decompress so many bytes beyond ordinary data (<see cref="AppendOutcome.ExcessBytes"/>) before it has to wait for a place among the <see cref="HeavyWork"/>. A client's batch of zeros stays about within it.</summary>
     private const long ExcessWithoutPlace = 1 << 20;
 
+    /// <summary>The same for a request that keeps its turn. It cannot wait for a place, so it gets more. Each line has only one such request at a time.</summary>
+    private const long ExcessInTurn = 32 << 20;
+
     /// <summary>
     /// The excess bytes that a request may have in all. Later batches are compressed at their codec's default level, and may have as many excess bytes again. Only then are they answered with
     /// REQUEST_TIMED_OUT. Most clients send those again, but kafkajs sends the whole request again.
@@ -189,8 +192,12 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         CancellationOf(request, context));
 
     // A request that can wait for no place gets a slow codec's default level instead of a refusal.
-    private PartitionProduceResponse AppendWithoutPlace(Partition partition, in ReadOnlySequence<byte> batch) =>
-        Append(partition, batch, Math.Max(0, ExcessWithoutPlace - _excessBytes - _sparedExcessBytes), sparesWork: partition.Rules.CompressionLevel is not null && KeepsTurn());
+    private PartitionProduceResponse AppendWithoutPlace(Partition partition, in ReadOnlySequence<byte> batch)
+    {
+        var keepsTurn = KeepsTurn();
+        var left = (keepsTurn ? ExcessInTurn : ExcessWithoutPlace) - _excessBytes - _sparedExcessBytes;
+        return Append(partition, batch, Math.Max(0, left), sparesWork: keepsTurn && partition.Rules.CompressionLevel is not null);
+    }
 
     /// <summary>Gives up the request's turn if it can. True if other requests still wait for it.</summary>
     private bool KeepsTurn() => !context.TryEndTurn();

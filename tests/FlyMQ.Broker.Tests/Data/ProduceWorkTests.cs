@@ -178,7 +178,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
     }
 
     [Fact]
-    public async Task A_request_that_has_to_keep_its_turn_waits_for_no_place_and_its_batch_is_taken_when_it_comes_alone()
+    public async Task A_request_that_has_to_keep_its_turn_waits_for_no_place_and_only_a_huge_batch_has_to_come_again()
     {
         var scene = new Scene();
         var all = new PartitionSet();
@@ -187,14 +187,15 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, heavy, TimeProvider.System, Tracing: null));
         using (await heavy.WaitToDecompressAsync(client, CancellationToken.None))
         {
-            Assert.Equal(ErrorCode.RequestTimedOut, await SendAsync(tookTurn: true).WaitAsync(TimeSpan.FromSeconds(10)));
+            Assert.Equal(ErrorCode.None, await SendAsync(20 << 20, tookTurn: true).WaitAsync(TimeSpan.FromSeconds(10)));
+            Assert.Equal(ErrorCode.RequestTimedOut, await SendAsync(40 << 20, tookTurn: true).WaitAsync(TimeSpan.FromSeconds(10)));
         }
 
-        Assert.Equal((ErrorCode.None, 1), (await SendAsync(tookTurn: false), scene.Log.EndOffset.Value));
+        Assert.Equal((ErrorCode.None, 2), (await SendAsync(40 << 20, tookTurn: false), scene.Log.EndOffset.Value));
 
-        async Task<ErrorCode> SendAsync(bool tookTurn)
+        async Task<ErrorCode> SendAsync(int zeros, bool tookTurn)
         {
-            var started = await handler.StartAsync(Produce(scene.Log.Topic, Zeros(2 << 20), scene.Log.Id.Partition, acks: 1), new RequestContext(client, 12, "client", CancellationToken.None) { Bytes = 1, Turn = tookTurn ? TurnThatCannotEnd() : null });
+            var started = await handler.StartAsync(Produce(scene.Log.Topic, Zeros(zeros), scene.Log.Id.Partition, acks: 1), new RequestContext(client, 12, "client", CancellationToken.None) { Bytes = 1, Turn = tookTurn ? TurnThatCannotEnd() : null });
             return Assert.IsType<ProduceResponse>(await started.Answer).Responses[0].PartitionResponses[0].ErrorCode;
         }
     }
