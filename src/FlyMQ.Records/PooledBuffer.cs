@@ -11,7 +11,7 @@ public sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
     private const int FirstSize = 4096;
 
     /// <summary>A larger array is not from the pool. The pool keeps one of each size for each thread, and up to 32 more for each core.</summary>
-    private const int MaxPooledBytes = 2 << 20;
+    internal const int MaxPooledBytes = 2 << 20;
 
     private readonly int _limit;
     private byte[] _array;

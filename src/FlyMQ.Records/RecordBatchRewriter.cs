@@ -91,11 +91,10 @@ public static class RecordBatchRewriter
             return RecordBatchFault.UnknownCompression;
         }
 
-        using var joined = records.IsSingleSegment ? null : PooledBuffer.Join(records);
-        var source = joined is null ? records.FirstSpan : joined.WrittenSpan;
+        using var source = new JoinedBytes(records);
         while (true)
         {
-            var fault = reader.TryRead(source, out var piece);
+            var fault = reader.TryRead(source.Span, out var piece);
             if (fault != RecordBatchFault.None || piece.IsEmpty)
             {
                 return fault;

@@ -15,10 +15,13 @@ public ref struct RecordWalker : IDisposable
     /// <summary>Stepping over a record, or over a header, can take as long as decompressing so many bytes. A few KiB may become millions of them.</summary>
     private const int WorkOfRecord = 64, WorkOfHeader = 32;
 
+    /// <summary>The largest copy of a compressed batch that counts as little memory.</summary>
+    private const int OrdinaryCopyBytes = 8 << 20;
+
     private readonly long _maxStepBytes;
     private readonly ReadOnlySequence<byte> _bytes;
     private readonly PieceReader? _decompressor;
-    private readonly PooledBuffer? _compressed;
+    private readonly JoinedBytes _compressed;
     private readonly int _count;
     private SequencePosition _nextPiece;
     private ReadOnlySpan<byte> _piece;
@@ -51,9 +54,13 @@ public ref struct RecordWalker : IDisposable
         {
             Fault = RecordBatchFault.UnknownCompression;
         }
-        else if (!_bytes.IsSingleSegment)
+        else if (boundsMemory && !_bytes.IsSingleSegment && _bytes.Length > OrdinaryCopyBytes)
         {
-            _compressed = PooledBuffer.Join(_bytes);
+            Fault = RecordBatchFault.DecompressionLimitExceeded;
+        }
+        else
+        {
+            _compressed = new JoinedBytes(_bytes);
         }
     }
 
@@ -119,7 +126,7 @@ public ref struct RecordWalker : IDisposable
     public readonly void Dispose()
     {
         _decompressor?.Dispose();
-        _compressed?.Dispose();
+        _compressed.Dispose();
     }
 
     /// <summary>Steps over an ordinary record: all of it is in this piece, and its numbers are short. Any other is left to <see cref="TryStep"/>, which alone finds faults.</summary>
@@ -278,7 +285,7 @@ public ref struct RecordWalker : IDisposable
         _piece = default;
         if (_decompressor is not null)
         {
-            Fault = StepBytes > _maxStepBytes ? RecordBatchFault.DecompressionLimitExceeded : _decompressor.TryRead(_compressed is null ? _bytes.FirstSpan : _compressed.WrittenSpan, out _piece);
+            Fault = StepBytes > _maxStepBytes ? RecordBatchFault.DecompressionLimitExceeded : _decompressor.TryRead(_compressed.Span, out _piece);
             return Fault == RecordBatchFault.None && !_piece.IsEmpty;
         }
 

@@ -45,6 +45,28 @@ public class RecordWalkerTests
         }
     }
 
+    /// <summary>A codec reads one block of memory. Twelve producers of 33 MB left more copies on the heap than a small container has room for.</summary>
+    [Fact]
+    public void The_copy_of_a_large_compressed_batch_stays_off_the_heap_and_counts_as_much_memory()
+    {
+        var value = new byte[9 << 20];
+        new Random(1).NextBytes(value);
+        using var builder = new RecordBatchBuilder { Compression = CompressionType.Lz4 };
+        var bytes = builder.Append(1, null, value).Build();
+        RecordBatchHeader.TryRead(bytes, out var header);
+        var batch = Pieces.Of(bytes, 64 << 10);
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        using (var walker = new RecordWalker(batch, header, long.MaxValue))
+        {
+            Assert.Equal((true, value.Length, false, RecordBatchFault.None), (walker.MoveNext(), walker.ValueLength, walker.MoveNext(), walker.Fault));
+        }
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 1 << 20);
+        using var bounded = new RecordWalker(batch, header, long.MaxValue, boundsMemory: true);
+        Assert.Equal((false, RecordBatchFault.DecompressionLimitExceeded), (bounded.MoveNext(), bounded.Fault));
+    }
+
     private static List<string> Walk(ReadOnlySequence<byte> bytes, int count)
     {
         List<string> seen = [];
