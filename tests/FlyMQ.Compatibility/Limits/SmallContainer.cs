@@ -1,6 +1,7 @@
 using System.Net;
 using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Hostile;
+using FlyMQ.Compatibility.Processes;
 using FlyMQ.Compatibility.Wire;
 
 namespace FlyMQ.Compatibility.Limits;
@@ -10,6 +11,7 @@ public sealed class SmallContainer
 {
     private const string Topic = "large";
     private const short CreateTopics = 19, Produce = 0, Fetch = 1, MessageTooLarge = 10, PolicyViolation = 44;
+    private static readonly string SmallHeap = $"DOTNET_GCHeapHardLimit={384 << 20:X}";
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -24,6 +26,32 @@ public sealed class SmallContainer
 
         Assert.Equal(PolicyViolation, refused.Int16());
         Assert.Equal("There are 3200 partitions, and 10000 more are asked for; accepted: at most 13107 in all. A broker with more memory accepts more.", refused.String());
+    }
+
+    [Fact]
+    public async Task A_folder_from_a_larger_machine_is_opened_with_a_warning_and_keeps_its_records()
+    {
+        SuiteEnvironment.OnlyFlyMQ();
+        KcatProgram.Require();
+        List<string> wrapper = ["env", $"DOTNET_GCHeapHardLimit={3L << 30:X}"];
+        await using var broker = await BrokerProcess.StartAsync(new BrokerSettings { Wrapper = wrapper });
+        using (var client = await RawConnection.OpenAsync(broker.Port, Cancel))
+        {
+            foreach (var topic in (string[])[Topic, "second", "third"])
+            {
+                Assert.Equal(0, (await CreateAsync(client, topic, 8000)).Int16());
+            }
+
+            Assert.Equal(0, await ProduceAsync(client, Frames.IdempotentBatch(1, 0, 0, "from before the move"u8.ToArray())));
+        }
+
+        await broker.KillAsync();
+        wrapper[1] = SmallHeap;
+        await broker.StartAgainAsync();
+
+        Assert.Equal(["from before the move"], await new KcatProgram(broker).ReadAsync(Topic, "%s", "-p", "0"));
+        Assert.Equal(0, await broker.StopAsync());
+        Assert.Contains("There are 24000 partitions, but the memory of 512 MiB is meant for 13107.", await File.ReadAllTextAsync(broker.LogFile, Cancel), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -160,7 +188,7 @@ public sealed class SmallContainer
     private static Task<BrokerProcess> StartAsync()
     {
         SuiteEnvironment.OnlyFlyMQ();
-        return BrokerProcess.StartAsync(new BrokerSettings { Wrapper = ["env", $"DOTNET_GCHeapHardLimit={384 << 20:X}"] });
+        return BrokerProcess.StartAsync(new BrokerSettings { Wrapper = ["env", SmallHeap] });
     }
 
     /// <returns>The answer, from its error on.</returns>
