@@ -43,4 +43,8 @@ public sealed record WorkLimits(long MemoryBytes, int Cores)
 
     /// <summary>The memory that the requests of one address may take while they wait for the group coordinator.</summary>
     public long GroupBacklogBytes => Math.Clamp(MemoryBytes / 32, 4 << 20, ShardBacklogMemory.MaxLimit);
+
+    /// <summary>The shards of groups that load at a time. A load passes through its shard's history, and the shard may once have had all the memory of groups. Loads get half of the memory.</summary>
+    internal int LoadingShards(CoordinatorOptions groups) =>
+        (int)Math.Clamp(MemoryBytes / 2.0 / ((double)groups.OffsetMemoryBytes + groups.MemberMemoryBytes), 2, Math.Max(2, Cores));
 }

@@ -239,6 +239,65 @@ public class BoundsTests
         Assert.InRange(scene.Shard.CommittedBy("g")!.All.Capacity, 1, 16);
     }
 
+    /// <summary>A log may tell of a million groups that are gone. A broker that kept them until the end of the load could not start.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_load_keeps_nothing_of_a_group_that_is_gone(bool wasRecorded)
+    {
+        var scene = new Scene();
+        var shard = new GroupShard(new GroupOptions(), Guid.NewGuid);
+        shard.Apply(new OffsetRecord("stays", "t", 0, new OffsetCommitValue { Offset = 7 }), scene.Context, effects: null);
+
+        var id = LoadGroupThatGoes();
+
+        GC.Collect();
+        Assert.False(id.IsAlive);
+        shard.Loaded(scene.Context);
+        Assert.Equal(["stays"], shard.Entries);
+        Assert.Equal(7, Assert.Single(shard.Offsets.Of("stays")).Value.Offset);
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        WeakReference LoadGroupThatGoes()
+        {
+            var group = new string('g', 10);
+            shard.Apply(wasRecorded ? new GroupRecord(group, new GroupMetadataValue()) : new OffsetRecord(group, "t", 0, new OffsetCommitValue()), scene.Context, effects: null);
+            shard.Apply(wasRecorded ? new GroupRecord(group, null) : new OffsetRecord(group, "t", 0, null), scene.Context, effects: null);
+            return new WeakReference(group);
+        }
+    }
+
+    /// <summary>A load may fail because the heap is full. If the shard then kept its groups, the heap would stay full.</summary>
+    [Fact]
+    public void A_shard_needs_no_memory_for_each_group_to_give_them_up()
+    {
+        var scene = new Scene();
+        var shard = new GroupShard(new GroupOptions(), Guid.NewGuid, offsetMemory: scene.OffsetMemory);
+        for (var i = 0; i < 50_000; i++)
+        {
+            shard.Apply(new OffsetRecord($"g{i}", "t", 0, new OffsetCommitValue()), scene.Context, effects: null);
+        }
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        shard.Abandon(ErrorCode.NotCoordinator, new Effects());
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 50_000);
+        Assert.Equal((0, 0), (shard.Entries.Count, scene.OffsetMemory.Used));
+    }
+
+    /// <summary>An answer repeats the metadata in UTF-8. A group that was charged less could commit more than OffsetFetch can send.</summary>
+    [Fact]
+    public void Metadata_counts_with_its_bytes_on_the_wire_when_those_are_more()
+    {
+        var scene = new Scene();
+        scene.Commit("g", "t", 0, 1);
+        var without = scene.OffsetMemory.Used;
+
+        scene.Commit("g", "t", 0, 2, new string('€', 1000));
+
+        Assert.Equal(3000, scene.OffsetMemory.Used - without);
+    }
+
     [Fact]
     public void A_group_keeps_no_room_for_members_that_have_left()
     {

@@ -55,7 +55,7 @@ internal sealed class GroupCoordinator : IAsyncDisposable
     private readonly ConcurrentDictionary<int, ShardRunner<GroupShard>> _shards = new();
 
     private readonly ShardBacklogMemory _asked;
-    private readonly ShardLoads _loads = new(Math.Max(2, Environment.ProcessorCount));
+    private readonly ShardLoads _loads;
 
     /// <summary>The last owner of each partition, ended or about to. Under the lock.</summary>
     private readonly Dictionary<int, Task> _ended = [];
@@ -75,6 +75,7 @@ internal sealed class GroupCoordinator : IAsyncDisposable
         _topics = new ImageTopics(metadata);
         _options = options;
         (_backlogs, _asked) = (new ShardBacklogMemory(work.GroupBacklogBytes), new ShardBacklogMemory(work.GroupBacklogBytes));
+        _loads = new ShardLoads(work.LoadingShards(options));
         _time = time;
         _events = new CoordinatorEvents(loggers.CreateLogger("FlyMQ.Groups"));
         _members = new GroupMemory(options.MemberMemoryBytes, new FullMemoryWarning(MemberMemoryKey, options.MemberMemoryBytes, _events, time).Refused);

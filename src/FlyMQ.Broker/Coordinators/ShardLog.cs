@@ -15,6 +15,9 @@ internal sealed class ShardLog(Partition partition, LeaderEpoch epoch, TimeProvi
     // Ten thousand commits, about, which take some milliseconds to apply.
     private const int LoadBytes = 1 << 20;
 
+    /// <summary>A decision with this many tombstones is compressed. Each repeats its group's id, so they may take five times the memory of the offsets that they delete.</summary>
+    private const int CompressedTombstones = 100;
+
     /// <summary>No less than what is appended and in no segment yet.</summary>
     private long _unsettledBytes;
 
@@ -97,7 +100,8 @@ internal sealed class ShardLog(Partition partition, LeaderEpoch epoch, TimeProvi
         var limit = maySplit ? MaxRecordBytes : int.MaxValue;
         var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         var batches = new List<EncodedBatch>(1);
-        var builder = new RecordBatchBuilder();
+        var codec = records.Count >= CompressedTombstones && records.TrueForAll(static record => record.IsTombstone) ? CompressionType.Lz4 : CompressionType.None;
+        var builder = new RecordBatchBuilder { Compression = codec };
         try
         {
             var first = 0;
@@ -110,7 +114,7 @@ internal sealed class ShardLog(Partition partition, LeaderEpoch epoch, TimeProvi
                 {
                     batches.Add(new EncodedBatch(builder.Build(), first, i - first));
                     builder.Dispose();
-                    (builder, first) = (new RecordBatchBuilder(), i);
+                    (builder, first) = (new RecordBatchBuilder { Compression = codec }, i);
                 }
 
                 builder.Append(nowMs, key, value);

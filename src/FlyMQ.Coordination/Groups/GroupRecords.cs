@@ -43,6 +43,8 @@ public sealed record GroupRecord(string Group, GroupMetadataValue? Value) : Coor
 
     public override long Bytes => MinBytes + Group.Length + (Value is null ? 0 : BytesOf(Value));
 
+    public override bool IsTombstone => Value is null;
+
     public override (byte[] Key, byte[]? Value) Encode() => (
         VersionPrefixed.Encode(new GroupMetadataKey { Group = Group }, KeyVersion), Value is null ? null : VersionPrefixed.Encode(Value, ValueVersion));
 

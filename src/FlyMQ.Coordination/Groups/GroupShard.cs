@@ -252,29 +252,30 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
 
     public CoordinatorRecord? Decode(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? value) => GroupRecords.Decode(key, value);
 
+    /// <remarks>A load keeps nothing of a group that is gone. A log may tell of more such groups than the memory holds.</remarks>
     public void Apply(CoordinatorRecord record, ShardContext context, Effects? effects)
     {
         switch (record)
         {
             case GroupRecord { Value: null } deleted:
-                _changed.Add(deleted.Group);
                 _groupRecordBytes -= _groups.GetValueOrDefault(deleted.Group)?.RecordBytes ?? 0;
                 _groups.Remove(deleted.Group);
                 _offsets.Forget(deleted.Group);
                 if (effects is not null)
                 {
+                    _changed.Add(deleted.Group);
                     _listener.Gone(deleted.Group);
                 }
 
                 break;
             case GroupRecord { Value: { } value } changed:
-                _changed.Add(changed.Group);
                 var group = GroupOf(changed.Group, context);
                 _groupRecordBytes -= group.RecordBytes;
                 var reassigned = group.Apply(value, context);
                 _groupRecordBytes += group.RecordBytes;
                 if (effects is not null)
                 {
+                    _changed.Add(changed.Group);
                     _classic.AfterApply(group, effects, context);
                     if (reassigned)
                     {
@@ -293,9 +294,17 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
                         _listener.Committed(offset.Group);
                     }
                 }
-                else if (effects is not null && _groups.TryGetValue(offset.Group, out var left))
+                else if (_groups.TryGetValue(offset.Group, out var left))
                 {
-                    NoteIfUnused(left);
+                    if (effects is not null)
+                    {
+                        NoteIfUnused(left);
+                    }
+                    else if (left.Recorded is null && _offsets.Of(left.Id).Count == 0)
+                    {
+                        // The log may have no tombstone for this group.
+                        _groups.Remove(left.Id);
+                    }
                 }
 
                 break;
@@ -315,12 +324,6 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
     public void Loaded(ShardContext context)
     {
         _expirationBeginsMs = context.NowMs + options.ExpirationDelayMs;
-        // A log may tell of a group's offsets and of their deletion, and of nothing else.
-        foreach (var empty in _groups.Values.Where(g => g.Recorded is null && _offsets.Of(g.Id).Count == 0).ToList())
-        {
-            _groups.Remove(empty.Id);
-        }
-
         foreach (var group in _groups.Values)
         {
             group.BeginSessions(context);
@@ -429,9 +432,11 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
         {
             ClassicProtocol.Abandon(group, error, effects);
             _listener.Gone(group.Id);
+            // Not by way of TakeStock, whose list takes memory. The heap may be full.
+            _deadlines.Set(group.Id, long.MaxValue);
+            NoteMembers(group.Id, 0, "");
         }
 
-        _changed.UnionWith(_groups.Keys);
         _groups.Clear();
         _groupRecordBytes = 0;
         _offsets.Clear();

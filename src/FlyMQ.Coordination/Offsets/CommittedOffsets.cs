@@ -1,3 +1,4 @@
+using System.Text;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Coordinator;
@@ -236,10 +237,14 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
     /// <summary>The shard ends here.</summary>
     public void Clear()
     {
-        foreach (var group in _byGroup.Keys)
+        foreach (var group in _byGroup.Values)
         {
-            Forget(group);
+            Charge(group, -group.Bytes);
         }
+
+        _byGroup.Clear();
+        _groupsOf.Clear();
+        RecordBytes = 0;
     }
 
     private long ExpiryOf(OffsetCommitValue value, long emptySinceMs) =>
@@ -257,7 +262,9 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
         memory.Change(bytes, group.Payer);
     }
 
-    private static long SizeOf(OffsetCommitValue? value) => value is null ? 0 : OffsetBytes + (sizeof(char) * (long)value.Metadata.Length);
+    // An answer to OffsetFetch repeats the metadata in UTF-8, which may take more than the string.
+    private static long SizeOf(OffsetCommitValue? value) =>
+        value is null ? 0 : OffsetBytes + Math.Max(sizeof(char) * (long)value.Metadata.Length, Encoding.UTF8.GetByteCount(value.Metadata));
 
     private static long SizeOf(string group) => GroupBytes + (sizeof(char) * (long)group.Length);
 

@@ -21,6 +21,8 @@ public sealed record OffsetRecord(string Group, string Topic, int Partition, Off
 
     internal static long SizeOf(string group, string topic, OffsetCommitValue? value) => MinBytes + group.Length + topic.Length + (value?.Metadata.Length ?? 0);
 
+    public override bool IsTombstone => Value is null;
+
     public override (byte[] Key, byte[]? Value) Encode() => (
         VersionPrefixed.Encode(new OffsetCommitKey { Group = Group, Topic = Topic, Partition = Partition }, KeyVersion),
         Value is null ? null : VersionPrefixed.Encode(Value, ValueVersion));

@@ -102,6 +102,8 @@ public class ShardCompactionTests
     {
         public override long Bytes => 10;
 
+        public override bool IsTombstone => false;
+
         public override (byte[] Key, byte[]? Value) Encode() => ([0, 99], [1]);
     }
 

@@ -16,6 +16,37 @@ namespace FlyMQ.Broker.Tests.Groups;
 
 public class ShardRunnerTests
 {
+    /// <summary>Sixteen loads at a time ended a broker with 512 MiB at its start.</summary>
+    [Theory]
+    [InlineData(512, 16, 2)]
+    [InlineData(1024, 16, 5)]
+    [InlineData(65536, 16, 16)]
+    [InlineData(65536, 1, 2)]
+    public void No_more_shards_load_at_a_time_than_the_memory_allows(long mebibytes, int cores, int expected) =>
+        Assert.Equal(expected, new WorkLimits(mebibytes << 20, cores).LoadingShards(new CoordinatorOptions { OffsetMemoryBytes = 64 << 20, MemberMemoryBytes = 32 << 20 }));
+
+    /// <summary>Each tombstone repeats the group's id. The deletion of fifty such groups put 350 MB into the tails at once.</summary>
+    [Fact]
+    public async Task The_deletion_of_a_group_with_a_long_id_appends_less_than_its_offsets_took_and_outlives_the_owner()
+    {
+        const int offsets = 3000;
+        var group = new string('g', 255);
+        await using var scene = new ShardScene();
+        scene.Lead();
+        await scene.LoadedAsync();
+        Assert.Equal(ErrorCode.None, await scene.CommitAsync(group, 7, partitions: offsets));
+        Assert.Equal(ErrorCode.None, await scene.CommitAsync("neighbour", 8));
+        var before = scene.Log.SizeInBytes;
+
+        Assert.Equal(ErrorCode.None, await scene.AskAsync(group, (shard, effects, _) => shard.DeleteGroup(group, effects)));
+
+        Assert.InRange(scene.Log.SizeInBytes - before, 1, 30 * offsets);
+        Assert.Equal((2 * offsets) + 2, scene.Log.EndOffset.Value);
+        scene.Lead();
+        await scene.LoadedAsync();
+        Assert.Equal((-1, 8), (await scene.CommittedAsync(group), await scene.CommittedAsync("neighbour")));
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

@@ -15,6 +15,8 @@ internal sealed record Register(string Name, long Value) : CoordinatorRecord
 
     public override long Bytes => Name.Length + sizeof(long);
 
+    public override bool IsTombstone => false;
+
     public override (byte[] Key, byte[]? Value) Encode()
         => Name == TooLong ? throw new ArgumentException("planted") : (Encoding.UTF8.GetBytes(Name), Encoding.UTF8.GetBytes(Value.ToString(CultureInfo.InvariantCulture)));
 

@@ -179,7 +179,7 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
     };
 
     /// <summary>
-    /// Limits the size of the answer when a request names several groups. The first group is always answered, however large it is.
+    /// Limits the size of the answer when a request names several groups. The first group is answered in any case, up to <see cref="WorkLimits.AnswerBytes"/>.
     /// So a client that asks again for the refused groups gets them all in the end. Several shards may use this object at once.
     /// </summary>
     private sealed class AnswerRoom

@@ -251,7 +251,7 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
     /// <summary>The shard ends: waiting members are told to look for the coordinator again.</summary>
     public static void Abandon(ClassicGroup group, ErrorCode error, Effects effects)
     {
-        foreach (var member in group.Members.Values)
+        foreach (var (_, member) in group.Members)
         {
             EndJoin(member, error, effects);
             EndSync(member, error, effects);
