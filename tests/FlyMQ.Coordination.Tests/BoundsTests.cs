@@ -489,7 +489,7 @@ public class BoundsTests
         var scene = new Scene(new GroupOptions());
         var errors = new List<ErrorCode>();
         var clients = Enumerable.Range(0, 20).Select(i => scene.Client("client", $"{i}")).ToList();
-        clients.ForEach(client => Assign(client, 100_000));
+        clients.ForEach(client => Assign(client, 98_000));
         Assert.Equal([.. Enumerable.Repeat(ErrorCode.None, 10), .. Enumerable.Repeat(ErrorCode.CoordinatorNotAvailable, 10)], errors);
         Assert.InRange(scene.Memory.Used, 1_000_000, scene.Memory.Limit);
         // A group that has assignments can go on: a member may have to take what another one had.
@@ -575,7 +575,7 @@ public class BoundsTests
             accepted++;
         }
 
-        Assert.InRange(accepted, 110, 130);
+        Assert.InRange(accepted, 85, 100);
         Assert.Equal(ErrorCode.CoordinatorNotAvailable, scene.Commit("late", "orders", 0, 1, text));
         Assert.Equal(ErrorCode.None, scene.Commit("0", "orders", 0, 2, text));
         while (scene.Commit("short", "orders", accepted, 1) == ErrorCode.None)

@@ -1,3 +1,5 @@
+using FlyMQ.Coordination.Groups;
+
 namespace FlyMQ.Broker.Coordinators;
 
 /// <summary>
@@ -5,12 +7,21 @@ namespace FlyMQ.Broker.Coordinators;
 /// that the groups of small ones do not wait for minutes.
 /// </summary>
 /// <param name="places">The number of shards that may load at a time; 2 at least.</param>
-internal sealed class ShardLoads(int places)
+/// <param name="memory">The memory that loads fill; null if nobody counts it.</param>
+internal sealed class ShardLoads(int places, GroupMemory? memory = null)
 {
     /// <summary>A log of this size loads in about a second.</summary>
     public const long LargeBytes = 32 << 20;
 
-    private readonly SemaphoreSlim _all = new(places), _large = new(places - 1);
+    private readonly SemaphoreSlim _all = new(places), _large = new(places - 1), _overdraft = new(1);
+
+    /// <summary>True while the shards hold more than their limit. A load then needs the overdraft to go on.</summary>
+    public bool IsMemoryFull => memory is not null && memory.Used > memory.Limit;
+
+    /// <summary>Waits until no other load goes beyond the limit. The size of a log does not tell how much memory its history takes, so places are not enough.</summary>
+    public Task TakeOverdraftAsync(CancellationToken cancellation) => _overdraft.WaitAsync(cancellation);
+
+    public void GiveBackOverdraft() => _overdraft.Release();
 
     /// <summary>Waits for a place. <see cref="GiveBack"/> follows.</summary>
     /// <param name="logBytes">The size of the shard's log.</param>

@@ -61,20 +61,23 @@ internal sealed class ShardLog(Partition partition, LeaderEpoch epoch, TimeProvi
                 throw new IOException($"No records could be read at offset {next}, before the log's end at {end}.");
             }
 
+            ArrayBufferWriter<byte> bytes;
             using (read.Records)
             {
-                var bytes = new ArrayBufferWriter<byte>(read.Records.Length);
+                bytes = new ArrayBufferWriter<byte>(read.Records.Length);
                 read.Records.CopyTo(bytes);
-                Bytes += read.Records.Length;
-                foreach (var batch in new RecordBatchReader(bytes.WrittenMemory))
-                {
-                    RecordBatchHeader.TryRead(batch.Span, out var header);
-                    records += Apply(shard, batch, header, context);
-                }
+            }
+
+            Bytes += bytes.WrittenCount;
+            foreach (var batch in new RecordBatchReader(bytes.WrittenMemory))
+            {
+                RecordBatchHeader.TryRead(batch.Span, out var header);
+                records += Apply(shard, batch, header, context);
+                // After each batch, because a MiB of compressed ones may hold a hundred times as much.
+                await giveWay().ConfigureAwait(false);
             }
 
             next = read.NextOffset;
-            await giveWay().ConfigureAwait(false);
         }
 
         return records;
@@ -100,7 +103,9 @@ internal sealed class ShardLog(Partition partition, LeaderEpoch epoch, TimeProvi
         var limit = maySplit ? MaxRecordBytes : int.MaxValue;
         var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         var batches = new List<EncodedBatch>(1);
-        var codec = records.Count >= CompressedTombstones && records.TrueForAll(static record => record.IsTombstone) ? CompressionType.Lz4 : CompressionType.None;
+        // A topic with a codec of its own would rewrite the batch, and might store far more bytes than the owner counts.
+        var compresses = partition.Rules.Compression is null && records.Count >= CompressedTombstones && records.TrueForAll(static record => record.IsTombstone);
+        var codec = compresses ? CompressionType.Lz4 : CompressionType.None;
         var builder = new RecordBatchBuilder { Compression = codec };
         try
         {

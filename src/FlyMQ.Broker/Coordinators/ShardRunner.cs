@@ -346,9 +346,10 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
             await Loads.TakeAsync(logBytes, _stopping.Token).ConfigureAwait(false);
         }
 
+        var hasOverdraft = false;
         try
         {
-            var records = await _log.LoadAsync(_shard, Now(), GiveWayAsync, _stopping.Token).ConfigureAwait(false);
+            var records = await _log.LoadAsync(_shard, Now(), AfterBatchAsync, _stopping.Token).ConfigureAwait(false);
             foreach (var entry in _shard.Entries)
             {
                 _stopping.Token.ThrowIfCancellationRequested();
@@ -362,6 +363,21 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
         finally
         {
             Loads?.GiveBack(logBytes);
+            if (hasOverdraft)
+            {
+                Loads!.GiveBackOverdraft();
+            }
+        }
+
+        async ValueTask AfterBatchAsync()
+        {
+            if (!hasOverdraft && Loads is { IsMemoryFull: true })
+            {
+                await Loads.TakeOverdraftAsync(_stopping.Token).ConfigureAwait(false);
+                hasOverdraft = true;
+            }
+
+            await GiveWayAsync().ConfigureAwait(false);
         }
     }
 

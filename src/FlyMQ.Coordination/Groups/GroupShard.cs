@@ -252,7 +252,7 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
 
     public CoordinatorRecord? Decode(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? value) => GroupRecords.Decode(key, value);
 
-    /// <remarks>A load keeps nothing of a group that is gone. A log may tell of more such groups than the memory holds.</remarks>
+    /// <remarks>A load drops a group as soon as nothing is left of it. A log may tell of more such groups than the memory holds.</remarks>
     public void Apply(CoordinatorRecord record, ShardContext context, Effects? effects)
     {
         switch (record)

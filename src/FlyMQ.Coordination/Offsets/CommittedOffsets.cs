@@ -14,8 +14,8 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
     /// <summary>The numbers of a committed offset, in its key and its value.</summary>
     private const int MinRecordBytes = 40;
 
-    /// <summary>The memory of an offset without its text, and that of a group that has some.</summary>
-    private const int OffsetBytes = 200, GroupBytes = 500;
+    /// <summary>The memory of an offset without its text, and that of a group that has some. Offsets keep a whole group in memory, with its tables and its last record.</summary>
+    private const int OffsetBytes = 200, GroupBytes = 3000;
 
     private static readonly Dictionary<(string Topic, int Partition), OffsetCommitValue> None = [];
 

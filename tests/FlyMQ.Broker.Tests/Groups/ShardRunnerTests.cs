@@ -695,7 +695,6 @@ public class ShardRunnerTests
         Assert.Equal(1, await scene.CommittedAsync("g"));
     }
 
-    // A load has in memory what the log had in the past, so not all shards may load at once.
     [Fact]
     public async Task Sessions_begin_after_the_assignments_of_a_loaded_shard_are_decoded()
     {
@@ -713,6 +712,50 @@ public class ShardRunnerTests
         Assert.Equal(ErrorCode.None, await scene.HeartbeatAsync(member));
     }
 
+    /// <summary>The size of a log does not tell how much memory its history takes. Two logs of 23 MiB ended a broker with 512 MiB at its start.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Only_one_load_goes_on_while_the_memory_of_offsets_is_full(bool isFull)
+    {
+        await using var scene = new ShardScene();
+        scene.Lead();
+        Assert.Equal(ErrorCode.None, await (await scene.LoadedAsync()).CommitAsync("g", 7));
+        var memory = new GroupMemory(isFull ? 100 : 100_000);
+        var places = new ShardLoads(2, memory);
+        await places.TakeOverdraftAsync(CancellationToken.None);
+
+        scene.Lead(places, () => new GroupShard(new GroupOptions(), Guid.NewGuid, offsetMemory: memory));
+
+        if (isFull)
+        {
+            await Until.TrueAsync(() => Task.FromResult(memory.Used > 0), "the first batch");
+            Assert.Equal(ErrorCode.CoordinatorLoadInProgress, await scene.CommitAsync("g", 8));
+            places.GiveBackOverdraft();
+        }
+
+        Assert.Equal(7, await (await scene.LoadedAsync().WaitAsync(TimeSpan.FromSeconds(30))).CommittedAsync("g"));
+        if (isFull)
+        {
+            await places.TakeOverdraftAsync(CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(30));
+        }
+    }
+
+    /// <summary>The owner counts the bytes that it appends. A topic that decompressed them would hold many times more.</summary>
+    [Fact]
+    public async Task Tombstones_are_not_compressed_for_a_topic_that_has_a_codec_of_its_own()
+    {
+        await using var scene = new ShardScene(rules: new PartitionRules { Compression = CompressionType.None });
+        var log = new ShardLog(scene.Partition, new LeaderEpoch(1), TimeProvider.System, new CoordinatorEvents(NullLogger.Instance));
+        Assert.True(scene.Partition.Lead(new LeaderEpoch(1)));
+
+        var batch = Assert.Single(log.Encode([.. Enumerable.Range(0, 200).Select(p => new Coordination.Offsets.OffsetRecord("g", "orders", p, null))], maySplit: true));
+
+        Assert.Equal(ErrorCode.None, log.Append(batch));
+        Assert.Equal(scene.Log.SizeInBytes, log.Bytes);
+    }
+
+    // A load has in memory what the log had in the past, so not all shards may load at once.
     [Fact]
     public async Task A_shard_loads_when_it_has_a_place()
     {

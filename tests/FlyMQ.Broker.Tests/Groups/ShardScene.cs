@@ -74,11 +74,11 @@ internal sealed class ShardScene : ITopicLookup, ITailMemory, IAsyncDisposable
     }
 
     /// <summary>The node leads under the next epoch, as the image would say.</summary>
-    public void Lead()
+    public void Lead(ShardLoads? loads = null, Func<GroupShard>? newShard = null)
     {
         _partition.Lead(new LeaderEpoch(++_epoch));
         End();
-        var next = OwnerOf(_partition, _epoch, _time);
+        var next = OwnerOf(_partition, _epoch, _time, newShard, loads);
         next.Start(_ended);
         _owner = next;
     }

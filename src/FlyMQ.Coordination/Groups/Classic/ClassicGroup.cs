@@ -37,7 +37,8 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
     /// </summary>
     public const int MaxAttributed = 10_000;
 
-    private const int OverheadBytes = 500;
+    /// <summary>The memory of a group with its tables, without its members.</summary>
+    public const int OverheadBytes = 2000;
 
     public string Id => id;
 

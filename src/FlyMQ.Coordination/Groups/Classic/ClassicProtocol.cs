@@ -310,8 +310,9 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
         var member = NewMember(told, before?.Id ?? request.MemberId);
         member.Assignment = before?.Assignment ?? [];
         var others = group.MinRecordBytes - (before?.MinRecordBytes ?? 0);
+        var (bytesOfGroup, payer) = group.Members.Count == 0 ? (ClassicGroup.OverheadBytes, GroupMemory.PayerOf(request.ClientHost)) : (0, group.Payer);
         return others + member.MinRecordBytes > context.MaxRecordBytes ? ErrorCode.GroupMaxSizeReached
-            : !memory.HasRoomFor(member.Bytes - (before?.Bytes ?? 0), isKnown: before is not null, group.Members.Count == 0 ? GroupMemory.PayerOf(request.ClientHost) : group.Payer) ? ErrorCode.CoordinatorNotAvailable
+            : !memory.HasRoomFor(bytesOfGroup + member.Bytes - (before?.Bytes ?? 0), isKnown: before is not null, payer) ? ErrorCode.CoordinatorNotAvailable
             : ErrorCode.None;
     }
 
