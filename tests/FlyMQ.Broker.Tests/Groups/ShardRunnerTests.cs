@@ -41,6 +41,8 @@ public class ShardRunnerTests
         Assert.Equal(ErrorCode.None, await scene.AskAsync(group, (shard, effects, _) => shard.DeleteGroup(group, effects)));
 
         Assert.InRange(scene.Log.SizeInBytes - before, 1, 30 * offsets);
+        // A consumer of all topics reads this one too. Some clients, such as kafkajs, have no other codec.
+        Assert.Equal(CompressionType.Gzip, scene.Log.Headers[^1].Compression);
         Assert.Equal((2 * offsets) + 2, scene.Log.EndOffset.Value);
         scene.Lead();
         await scene.LoadedAsync();

@@ -201,6 +201,8 @@ internal static class KnownDifferences
         "A batch may have 64 times `max.message.bytes` when it is decompressed (at least 64 MiB, at most 256 MiB). One snappy block may have 128 MiB. A larger one gets MESSAGE_TOO_LARGE. Kafka takes up to 2 GiB.",
         "When one address sends many produces to thousands of partitions at once, each may get only one second and 32 MiB of [unusual decompression](internals/partitions.md). Its other batches get REQUEST_TIMED_OUT. With `acks=0` they are lost, and the connection is closed. Kafka takes them all.",
         "A broker with less than 4 GiB of memory accepts smaller requests and fewer partitions than Kafka ([the limits](configuration.md#memory)).",
+        "Committed offsets have a limit, `offsets.memory_bytes`. By default that is about 20,000 groups with 512 MiB, and 330,000 with 8 GiB. Above it, commits of new groups get COORDINATOR_NOT_AVAILABLE, so those groups read their records again after a restart. Kafka has no such limit.",
+        "A deletion of 100 or more offsets is written to `__consumer_offsets` with gzip. Kafka does not compress it by default.",
         "A waiting JoinGroup is answered with an error when its member joins again or leaves. So is a waiting SyncGroup when its static member leaves. Kafka does not answer them then.",
         "A group that has joined but never synced is unknown after a clean restart. Kafka shows it as empty.",
         "LeaveGroup that names an instance id beside a member id that was only given out is refused. Kafka forgets that member id.",
