@@ -45,7 +45,7 @@ internal sealed class BrokerLogs : ILoggerFactory
     /// <summary>The level of each category, which can be changed at any time.</summary>
     public LogLevels Levels { get; }
 
-    /// <summary>Entries that were dropped because the stream took nothing.</summary>
+    /// <summary>Entries that were dropped because the stream took nothing, or the heap was full.</summary>
     public long Dropped => Interlocked.Read(ref _dropped);
 
     public ILogger CreateLogger(string categoryName) => _loggers.GetOrAdd(categoryName, static (name, logs) => new CategoryLogger(logs, logs.Levels.Of(name)), this);
@@ -157,10 +157,30 @@ internal sealed class BrokerLogs : ILoggerFactory
                 return;
             }
 
-            var fields = logs._formatter is JsonLogFormatter && state is IReadOnlyList<KeyValuePair<string, object?>> pairs
-                ? pairs.Where(p => p.Key != Template).Select(p => p.Value is string text ? new(p.Key, Short(text)) : p).ToArray()
-                : [];
-            logs.Add(new LogEntry(logs._time.GetUtcNow(), logLevel, category.Name, eventId, Short(formatter(state, exception)), fields, exception?.ToString()));
+            try
+            {
+                var fields = logs._formatter is JsonLogFormatter && state is IReadOnlyList<KeyValuePair<string, object?>> pairs
+                    ? pairs.Where(p => p.Key != Template).Select(p => p.Value is string text ? new(p.Key, Short(text)) : p).ToArray()
+                    : [];
+                logs.Add(new LogEntry(logs._time.GetUtcNow(), logLevel, category.Name, eventId, Short(formatter(state, exception)), fields, TextOf(exception)));
+            }
+            catch (OutOfMemoryException)
+            {
+                // The caller may be handling a full heap. Another exception would end its thread, and with it the process.
+                Interlocked.Increment(ref logs._dropped);
+            }
+        }
+
+        private static string? TextOf(Exception? exception)
+        {
+            try
+            {
+                return exception?.ToString();
+            }
+            catch (OutOfMemoryException)
+            {
+                return "There was no memory for the stack trace.";
+            }
         }
     }
 }

@@ -15,6 +15,23 @@ public sealed partial class BrokerLogsTests
         Assert.Equal("2026-01-02T03:04:05.006Z warn  Journal: orders lost 3 records\n", text);
     }
 
+    /// <summary>A caller logs a full heap in its catch block. A second exception there ended the process.</summary>
+    [Fact]
+    public void A_line_goes_without_its_stack_trace_or_is_dropped_when_there_is_no_memory_for_it()
+    {
+        var text = Write(
+            new LoggingOptions(),
+            logger =>
+            {
+                logger.Log(LogLevel.Error, default, 0, new Unprintable(), static (_, _) => "the load failed");
+                logger.Log(LogLevel.Error, default, 0, null, static (_, _) => throw new InsufficientMemoryException());
+            },
+            terminal: false);
+
+        Assert.Contains("Journal: the load failed", text, StringComparison.Ordinal);
+        Assert.Contains("no memory for the stack trace", text, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void On_a_terminal_the_level_has_a_colour_and_elsewhere_nothing_has()
     {
@@ -198,5 +215,10 @@ public sealed partial class BrokerLogsTests
             _open.Set();
             base.Dispose(disposing);
         }
+    }
+
+    private sealed class Unprintable : Exception
+    {
+        public override string ToString() => throw new InsufficientMemoryException();
     }
 }
