@@ -15,6 +15,9 @@ public interface ICoordinatorShard
     /// <summary>The <see cref="CoordinatorRecord.Bytes"/> of all records that the shard holds: the size that its log would have without old records.</summary>
     long RecordBytes { get; }
 
+    /// <summary>The memory that the shard is charged for.</summary>
+    long MemoryBytes { get; }
+
     /// <summary>The records that say all that the log says of an entry.</summary>
     IEnumerable<CoordinatorRecord> RecordsOf(string entry);
 

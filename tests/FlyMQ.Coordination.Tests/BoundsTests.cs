@@ -35,6 +35,19 @@ public class BoundsTests
         Assert.Equal(1, late.Generation);
     }
 
+    /// <summary>Each keeps a whole group of over 2 KB in memory. All shards together held 115 MB of them.</summary>
+    [Fact]
+    public void A_shard_keeps_fewer_unused_member_ids_if_each_has_a_group_of_its_own()
+    {
+        var scene = new Scene();
+        for (var i = 0; i < 1000; i++)
+        {
+            AskForId(scene, $"group {i}");
+        }
+
+        Assert.InRange(scene.Shard.Groups.Count, 200, 250);
+    }
+
     // A group may have tens of thousands of members, and the list of them takes the shard some milliseconds.
     [Fact]
     public void Repeated_joins_and_descriptions_of_an_unchanged_group_share_the_list_of_its_members()
@@ -265,6 +278,20 @@ public class BoundsTests
             shard.Apply(wasRecorded ? new GroupRecord(group, null) : new OffsetRecord(group, "t", 0, null), scene.Context, effects: null);
             return new WeakReference(group);
         }
+    }
+
+    /// <summary>Other loads wait while the memory is full, so they have to see it at once.</summary>
+    [Fact]
+    public void Members_count_while_their_shard_loads()
+    {
+        var scene = new Scene();
+        var shard = new GroupShard(new GroupOptions(), Guid.NewGuid, scene.Memory);
+
+        shard.Apply(new GroupRecord("g", new GroupMetadataValue { Members = [new() { MemberId = "m", Subscription = new byte[100_000] }] }), scene.Context, effects: null);
+        Assert.InRange(scene.Memory.Used, 100_000, 110_000);
+
+        shard.Apply(new GroupRecord("g", null), scene.Context, effects: null);
+        Assert.Equal(0, scene.Memory.Used);
     }
 
     /// <summary>A load may fail because the heap is full. If the shard then kept its groups, the heap would stay full.</summary>

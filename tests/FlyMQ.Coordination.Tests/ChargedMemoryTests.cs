@@ -24,6 +24,20 @@ public sealed class ChargedMemoryTests
     public void A_group_whose_member_has_left_takes_no_more_than_it_is_charged() =>
         AssertCharged(id => [WithMember(id), new GroupRecord(id, new GroupMetadataValue { ProtocolType = new string('p', 255), Generation = 1 }), Offset(id)]);
 
+    [Fact]
+    public void Offsets_of_many_topics_take_no_more_than_they_are_charged() =>
+        AssertCharged(id => [.. Enumerable.Range(0, 5).Select(topic => Offset(id) with { Topic = $"{id}-{topic}".PadRight(249, 't') })]);
+
+    [Fact]
+    public void A_member_that_the_log_names_twice_takes_no_more_than_it_is_charged() => AssertCharged(id => [WithLargeMember(id), WithLargeMember(id)]);
+
+    private static GroupRecord WithLargeMember(string group) => new(group, new GroupMetadataValue
+    {
+        ProtocolType = "p",
+        Protocol = "r",
+        Members = [new() { MemberId = new string('m', 500), GroupInstanceId = new string('i', 500), ClientId = new string('c', 500), Subscription = new byte[1000] }],
+    });
+
     private static void AssertCharged(Func<string, CoordinatorRecord[]> recordsOf)
     {
         var context = new Scene().Context;

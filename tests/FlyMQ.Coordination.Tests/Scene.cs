@@ -247,7 +247,9 @@ internal sealed partial class Scene : ITopicLookup
 
     public static string Shorten(string text) => MemberId().Replace(text, static m => $"#{int.Parse(m.Groups[1].Value)}");
 
-    private GroupShard NewShard(GroupMemory? offsetMemory) => new(_options, () => new Guid($"00000000-0000-0000-0000-{++_ids:D12}"), Memory, listener: null, offsetMemory);
+    // A shard that is loaded only for a comparison counts in neither memory.
+    private GroupShard NewShard(GroupMemory? offsetMemory) =>
+        new(_options, () => new Guid($"00000000-0000-0000-0000-{++_ids:D12}"), offsetMemory is null ? null : Memory, listener: null, offsetMemory);
 
     [GeneratedRegex("-00000000-0000-0000-0000-([0-9]{12})")]
     private static partial Regex MemberId();

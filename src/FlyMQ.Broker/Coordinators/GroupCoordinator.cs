@@ -79,7 +79,7 @@ internal sealed class GroupCoordinator : IAsyncDisposable
         _events = new CoordinatorEvents(loggers.CreateLogger("FlyMQ.Groups"));
         _members = new GroupMemory(options.MemberMemoryBytes, new FullMemoryWarning(MemberMemoryKey, options.MemberMemoryBytes, _events, time).Refused);
         _offsets = new GroupMemory(options.OffsetMemoryBytes, new FullMemoryWarning(OffsetMemoryKey, options.OffsetMemoryBytes, _events, time).Refused);
-        _loads = new ShardLoads(work.LoadingShards(options), _offsets);
+        _loads = new ShardLoads(work.LoadingShards(options), _offsets, _members);
         var interval = TimeSpan.FromMilliseconds(Math.Min(options.ExpirationCheckIntervalMs, int.MaxValue));
         _upkeep = time.CreateTimer(static state => ((GroupCoordinator)state!).AskForUpkeep(), this, interval, interval);
     }

@@ -18,6 +18,9 @@ internal sealed class ShardCompaction(ShardLog log, CoordinatorEvents events)
     /// <summary>How many times larger than its shard's records a log may be, and how large at least. It is loaded in less than a second then.</summary>
     private const int Excess = 4, MinBytes = 32 << 20;
 
+    /// <summary>A shard that has given back this much memory, and a third of what it had, is compacted too. Other shards may take that memory, but a load would need it again.</summary>
+    private const int FreedBytes = 8 << 20;
+
     /// <summary>The bytes that are appended at once: half a millisecond's work, about.</summary>
     private const int PieceBytes = 64 << 10;
 
@@ -65,9 +68,12 @@ internal sealed class ShardCompaction(ShardLog log, CoordinatorEvents events)
     /// <summary>Begins a compaction if it is time for one, and does a small part of it.</summary>
     public Progress Step(ICoordinatorShard shard)
     {
+        log.PeakMemoryBytes = Math.Max(log.PeakMemoryBytes, shard.MemoryBytes);
         if (_state == State.Idle)
         {
-            if (log.Bytes < _nextAtBytes || log.Bytes < Excess * shard.RecordBytes || log.HasUnread)
+            var isLong = log.Bytes >= _nextAtBytes && log.Bytes >= Excess * shard.RecordBytes;
+            var hasShrunk = log.PeakMemoryBytes - shard.MemoryBytes > Math.Max(FreedBytes, shard.MemoryBytes / 2);
+            if (!(isLong || hasShrunk) || log.HasUnread)
             {
                 return Progress.None;
             }
@@ -101,6 +107,7 @@ internal sealed class ShardCompaction(ShardLog log, CoordinatorEvents events)
         _state = State.Appending;
         _old = (log.Required, log.Bytes);
         _unsettled = (log.Required, 0);
+        log.PeakMemoryBytes = shard.MemoryBytes;
         foreach (var entry in shard.Entries)
         {
             _entries.Enqueue(entry);

@@ -28,6 +28,9 @@ internal sealed class ShardLog(Partition partition, LeaderEpoch epoch, TimeProvi
     /// <summary>The size of all batches from the log's start on. <see cref="ShardCompaction"/> takes off what it has deleted.</summary>
     public long Bytes { get; set; }
 
+    /// <summary>The most memory that the shard had since the log's start. A load needs that much again.</summary>
+    public long PeakMemoryBytes { get; set; }
+
     /// <summary>Whether there are records that this release cannot read. Another one may.</summary>
     public bool HasUnread { get; private set; }
 
@@ -51,7 +54,7 @@ internal sealed class ShardLog(Partition partition, LeaderEpoch epoch, TimeProvi
         var end = partition.Log.EndOffset;
         var next = partition.View.LogStartOffset;
         Required = end;
-        (Bytes, HasUnread) = (0, false);
+        (Bytes, PeakMemoryBytes, HasUnread) = (0, 0, false);
         while (next < end)
         {
             stopping.ThrowIfCancellationRequested();
@@ -73,6 +76,7 @@ internal sealed class ShardLog(Partition partition, LeaderEpoch epoch, TimeProvi
             {
                 RecordBatchHeader.TryRead(batch.Span, out var header);
                 records += Apply(shard, batch, header, context);
+                PeakMemoryBytes = Math.Max(PeakMemoryBytes, shard.MemoryBytes);
                 // After each batch, because a MiB of compressed ones may hold a hundred times as much.
                 await giveWay().ConfigureAwait(false);
             }

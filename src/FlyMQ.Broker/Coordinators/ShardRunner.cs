@@ -311,9 +311,10 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
             // After any exception the state in memory may differ from the log, so the shard is loaded again.
             var retryAfter = _retryAfter;
             _retryAfter = retryAfter * 2 < LongestRetry ? retryAfter * 2 : LongestRetry;
-            _events.ShardFailed(e, _partition.Topic, _partition.Id.Partition, (int)retryAfter.TotalSeconds);
             _failed = true;
+            // Before the line in the log, because the shard may have filled the heap.
             Unload();
+            _events.ShardFailed(e, _partition.Topic, _partition.Id.Partition, (int)retryAfter.TotalSeconds);
             // A load asks for all duties when it is over. One that stayed here would keep the timer from waking the owner.
             Interlocked.Exchange(ref _duties, 0);
             _timer.Change(retryAfter, Timeout.InfiniteTimeSpan);

@@ -39,11 +39,14 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
 
     /// <summary>The <see cref="GroupRecord.Bytes"/> of the groups' records.</summary>
     private long _groupRecordBytes;
+    private long _bytesOfMembers;
     private long _expirationBeginsMs;
 
     public IReadOnlyCollection<string> Entries => _groups.Keys;
 
     public long RecordBytes => _groupRecordBytes + _offsets.RecordBytes;
+
+    public long MemoryBytes => _bytesOfMembers + _offsets.MemoryBytes;
 
     internal IReadOnlyCollection<ClassicGroup> Groups => _groups.Values;
 
@@ -266,6 +269,10 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
                     _changed.Add(deleted.Group);
                     _listener.Gone(deleted.Group);
                 }
+                else
+                {
+                    NoteMembers(deleted.Group, 0, "");
+                }
 
                 break;
             case GroupRecord { Value: { } value } changed:
@@ -281,6 +288,10 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
                     {
                         _listener.Changed(group.Id, group.Assigned);
                     }
+                }
+                else
+                {
+                    NoteMembers(group.Id, group.Bytes, group.Payer);
                 }
 
                 break;
@@ -484,7 +495,7 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
     {
         if (IsUnused(group))
         {
-            _unused.Add(group.Id, group.Id.Length + (group.ProtocolType?.Length ?? 0));
+            _unused.Add(group.Id, group.Id.Length + (group.ProtocolType?.Length ?? 0), keepsGroup: true);
         }
     }
 
@@ -496,6 +507,7 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
             _memory.Change(before.Payer == payer ? bytes - before.Bytes : -before.Bytes, before.Payer);
         }
 
+        _bytesOfMembers += bytes - before.Bytes;
         _memory.Change(before.Payer == payer ? 0 : bytes, payer);
         if (bytes > 0)
         {

@@ -10,8 +10,7 @@ internal sealed class Unused<T>
     /// <summary>Room for some five hundred ids of ordinary length. A broker has 50 shards, and a client may fill all of them.</summary>
     public const int MaxBytes = 512 << 10;
 
-    // A member's id may be the only one of its group, which then lives as long.
-    private const int OverheadBytes = 1000;
+    private const int OverheadBytes = 1000, OverheadBytesOfGroup = 2300;
 
     private readonly Queue<(T Item, int Bytes)> _items = new();
     private long _bytes;
@@ -20,9 +19,10 @@ internal sealed class Unused<T>
 
     /// <param name="item">May be used later, and added again.</param>
     /// <param name="textLength">The characters that are kept because of it.</param>
-    public void Add(T item, int textLength)
+    /// <param name="keepsGroup">True if a whole group stays in memory only because of it.</param>
+    public void Add(T item, int textLength, bool keepsGroup)
     {
-        var bytes = OverheadBytes + (sizeof(char) * textLength);
+        var bytes = (keepsGroup ? OverheadBytesOfGroup : OverheadBytes) + (sizeof(char) * textLength);
         _items.Enqueue((item, bytes));
         _bytes += bytes;
     }

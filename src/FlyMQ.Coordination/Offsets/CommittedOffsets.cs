@@ -15,7 +15,10 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
     private const int MinRecordBytes = 40;
 
     /// <summary>The memory of an offset without its text, and that of a group that has some. Offsets keep a whole group in memory, with its tables and its last record.</summary>
-    private const int OffsetBytes = 200, GroupBytes = 3000;
+    private const int OffsetBytes = 200, GroupBytes = 2600;
+
+    /// <summary>The memory of a topic that a group has offsets of, without its name. Each group pays, because it may be the only one of its shard with that topic.</summary>
+    private const int TopicBytes = 400;
 
     private static readonly Dictionary<(string Topic, int Partition), OffsetCommitValue> None = [];
 
@@ -29,6 +32,9 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
 
     /// <summary>The <see cref="OffsetRecord.Bytes"/> of all offsets.</summary>
     public long RecordBytes { get; private set; }
+
+    /// <summary>The memory that all groups are charged for.</summary>
+    public long MemoryBytes { get; private set; }
 
     public IReadOnlyDictionary<(string Topic, int Partition), OffsetCommitValue> Of(string group) => Find(group)?.All ?? None;
 
@@ -53,7 +59,8 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
     public ErrorCode Commit(string group, string clientHost, IReadOnlyList<OffsetToCommit> offsets, ErrorCode[] problems, Effects effects, ShardContext context)
     {
         var (bytes, added) = (0L, 0L);
-        var payer = Find(group) is { Payer: not "" and var known } ? known : GroupMemory.PayerOf(clientHost);
+        var ofGroup = Find(group);
+        var payer = ofGroup is { Payer: not "" and var known } ? known : GroupMemory.PayerOf(clientHost);
         var committed = Of(group);
         for (var i = 0; i < offsets.Count; i++)
         {
@@ -83,7 +90,9 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
                 ExpiresAtMs = offset.RetentionMs < 0 ? -1 : context.UnixMs + Math.Min(offset.RetentionMs, long.MaxValue - context.UnixMs),
             };
             var before = committed.GetValueOrDefault((offset.Topic, offset.Partition));
-            var more = SizeOf(value) - SizeOf(before);
+            // A request names the partitions of a topic in a row.
+            var isNewTopic = before is null && (i == 0 || offsets[i - 1].Topic != offset.Topic) && (ofGroup is null || !Has(ofGroup, offset.Topic, offset.TopicId));
+            var more = SizeOf(value) - SizeOf(before) + (isNewTopic ? SizeOfTopic(offset.Topic) : 0);
             if (more > 0 && !memory.HasRoomFor(added + more, isKnown: before is not null, payer))
             {
                 problems[i] = ErrorCode.CoordinatorNotAvailable;
@@ -259,6 +268,7 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
     private void Charge(GroupOffsets group, long bytes)
     {
         group.Bytes += bytes;
+        MemoryBytes += bytes;
         memory.Change(bytes, group.Payer);
     }
 
@@ -267,6 +277,8 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
         value is null ? 0 : OffsetBytes + Math.Max(sizeof(char) * (long)value.Metadata.Length, Encoding.UTF8.GetByteCount(value.Metadata));
 
     private static long SizeOf(string group) => GroupBytes + (sizeof(char) * (long)group.Length);
+
+    private static long SizeOfTopic(string topic) => TopicBytes + (sizeof(char) * (long)topic.Length);
 
     private bool IsCounted(GroupOffsets group, string topic, Guid topicId) => _groupsOf.TryGetValue((topic, topicId), out var known) && known.Groups.ContainsKey(group);
 
@@ -283,7 +295,9 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
         }
 
         var groups = known.Groups;
-        var count = groups.GetValueOrDefault(group) + change;
+        var before = groups.GetValueOrDefault(group);
+        var count = before + change;
+        Charge(group, (Math.Sign(count) - Math.Sign(before)) * SizeOfTopic(topic));
         if (count > 0)
         {
             groups[group] = count;

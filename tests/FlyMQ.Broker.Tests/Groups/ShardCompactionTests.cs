@@ -48,6 +48,47 @@ public class ShardCompactionTests
         Assert.Equal([$"AdvanceStartOffset {Scene.Commits * Partitions}"], scene.Log.Calls);
     }
 
+    /// <summary>A load passes through the shard's history, while other shards have taken the memory since. A broker that ran in 277 MB needed 700 MB to start.</summary>
+    [Theory]
+    [InlineData(10, 10, false, true)]
+    [InlineData(10, 10, true, true)]
+    [InlineData(3, 3, false, false)]
+    [InlineData(20, 5, false, false)]
+    public async Task A_small_log_is_compacted_when_its_shard_has_given_back_much_of_its_memory(int groups, int deleted, bool loadsAgain, bool isCompacted)
+    {
+        var scene = new Scene();
+        // Each takes 2 MB.
+        for (var i = 0; i < groups; i++)
+        {
+            scene.Commit(1, $"g{i}");
+            Assert.Equal(ShardCompaction.Progress.None, scene.Compaction.Step(scene.Shard));
+        }
+
+        for (var i = 0; i < deleted; i++)
+        {
+            var effects = new Effects();
+            Assert.Equal(ErrorCode.None, scene.Shard.DeleteGroup($"g{i}", effects));
+            scene.Store(effects);
+        }
+
+        var (compaction, shard) = (scene.Compaction, scene.Shard);
+        if (loadsAgain)
+        {
+            var events = new CoordinatorEvents(NullLogger.Instance);
+            var records = new ShardLog(scene.Partition, new LeaderEpoch(1), TimeProvider.System, events);
+            (compaction, shard) = (new ShardCompaction(records, events), new GroupShard(new GroupOptions(), Guid.NewGuid));
+            await records.LoadAsync(shard, scene.Context, () => ValueTask.CompletedTask, CancellationToken.None);
+        }
+
+        scene.Log.Flush();
+        scene.Log.SettledOffset = scene.Log.EndOffset;
+        while (compaction.Step(shard) == ShardCompaction.Progress.GoesOn)
+        {
+        }
+
+        Assert.Equal(isCompacted ? [$"AdvanceStartOffset {scene.Log.EndOffset.Value}"] : [], scene.Log.Calls);
+    }
+
     [Fact]
     public async Task A_log_with_records_of_another_release_keeps_them()
     {
@@ -146,11 +187,16 @@ public class ShardCompactionTests
             }
         }
 
-        public void Commit(long offset)
+        public void Commit(long offset, string group = "g")
         {
             var effects = new Effects();
             var offsets = Enumerable.Range(0, Partitions).Select(p => new OffsetToCommit("orders", p, offset, -1, new string('m', 4000), Guid.Empty)).ToList();
-            Assert.Equal(ErrorCode.None, Shard.CommitOffsets("g", -1, "", null, offsets, new ErrorCode[Partitions], effects, Context));
+            Assert.Equal(ErrorCode.None, Shard.CommitOffsets(group, -1, "", null, offsets, new ErrorCode[Partitions], effects, Context));
+            Store(effects);
+        }
+
+        public void Store(Effects effects)
+        {
             Append([.. effects.Records]);
             effects.Records.ForEach(record => Shard.Apply(record, Context, effects));
         }

@@ -22,6 +22,8 @@ internal sealed class Registers(Ownership ownership) : ICoordinatorShard
 
     public long RecordBytes => _values.Sum(value => new Register(value.Key, value.Value).Bytes);
 
+    public long MemoryBytes => RecordBytes;
+
     public IEnumerable<CoordinatorRecord> RecordsOf(string entry) => [new Register(entry, _values[entry])];
 
     public bool Holds(CoordinatorRecord record) => record is Register register && _values.TryGetValue(register.Name, out var value) && value == register.Value;

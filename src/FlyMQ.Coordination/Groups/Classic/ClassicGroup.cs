@@ -388,6 +388,11 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
             {
                 ChangeProtocols(known, [(protocol, member.Subscription)]);
             }
+
+            // A loaded record has its own copies of what the member knows from an earlier record. Only one copy is charged.
+            (member.MemberId, member.Subscription) = (known.Id, known.MetadataFor(protocol));
+            member.GroupInstanceId = member.GroupInstanceId == known.InstanceId ? known.InstanceId : member.GroupInstanceId;
+            member.ClientId = member.ClientId == known.ClientId ? known.ClientId : member.ClientId;
         }
 
         var named = value.Members.Select(m => m.MemberId).ToHashSet(StringComparer.Ordinal);

@@ -292,7 +292,7 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
         {
             // KIP-394: a client that gives up before it learns its id leaves nothing behind but this.
             group.Pending[memberId] = context.NowMs + request.SessionTimeoutMs;
-            Unused.Add((group.Id, memberId), group.Id.Length + memberId.Length);
+            Unused.Add((group.Id, memberId), group.Id.Length + memberId.Length, keepsGroup: group is { Members.Count: 0, Pending.Count: 1 });
             effects.Answer(reply, Refused(memberId, ErrorCode.MemberIdRequired));
         }
         else
