@@ -65,6 +65,9 @@ internal sealed class ShardCompaction(ShardLog log, CoordinatorEvents events)
         Waits,
     }
 
+    /// <summary>After <see cref="Progress.Waits"/>: true if the compaction waits for the settler, false if for the deletion.</summary>
+    public bool WaitsForSettler => _state != State.Deleting;
+
     /// <summary>Begins a compaction if it is time for one, and does a small part of it.</summary>
     public Progress Step(ICoordinatorShard shard)
     {

@@ -81,6 +81,7 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
     private TimeSpan _retryAfter = FirstRetry;
     private long _armedForMs = long.MaxValue;
     private long _looksForRoomAtMs;
+    private long _wakesSettlerAtMs;
     private int _duties;
     private volatile bool _loaded;
     private volatile bool _failed;
@@ -453,6 +454,13 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
 
         if (progress == ShardCompaction.Progress.Waits)
         {
+            // An idle settler sleeps for seconds. It is not woken for each request, because it would write all logs in small pieces.
+            if (_compaction.WaitsForSettler && NowMs >= _wakesSettlerAtMs)
+            {
+                _tails.SettleSoon();
+                _wakesSettlerAtMs = NowMs + StoragePauseMs;
+            }
+
             Arm(NowMs + StoragePauseMs);
         }
 

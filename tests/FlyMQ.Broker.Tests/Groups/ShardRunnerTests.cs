@@ -16,6 +16,30 @@ namespace FlyMQ.Broker.Tests.Groups;
 
 public class ShardRunnerTests
 {
+    /// <summary>An idle settler looks every five seconds. A compaction that waited for it moved one MiB each time.</summary>
+    [Fact]
+    public async Task A_compaction_wakes_the_settler()
+    {
+        await using var scene = new ShardScene { Settles = false, SettlesWhenAsked = true };
+        scene.Lead();
+        await scene.LoadedAsync();
+        // Each takes 2 MB, and the deletion of five frees enough.
+        for (var i = 0; i < 7; i++)
+        {
+            Assert.Equal(ErrorCode.None, await scene.CommitAsync($"g{i}", i, new string('m', 4000), partitions: 250));
+        }
+
+        for (var i = 0; i < 5; i++)
+        {
+            Assert.Equal(ErrorCode.None, await scene.AskAsync($"g{i}", (shard, effects, _) => shard.DeleteGroup($"g{i}", effects)));
+        }
+
+        await Until.TrueAsync(() => Task.FromResult(scene.Partition.View.LogStartOffset > Offset.Zero), "the compaction");
+        scene.Lead();
+        await scene.LoadedAsync();
+        Assert.Equal((-1, 5, 6), (await scene.CommittedAsync("g4"), await scene.CommittedAsync("g5"), await scene.CommittedAsync("g6")));
+    }
+
     /// <summary>Sixteen loads at a time ended a broker with 512 MiB at its start.</summary>
     [Theory]
     [InlineData(512, 16, 2)]

@@ -68,9 +68,15 @@ internal sealed class ShardScene : ITopicLookup, ITailMemory, IAsyncDisposable
         return int.MaxValue;
     }
 
-    // The scene settles all the time, or not at all.
+    /// <summary>Whether flushed records are moved into segments when the owner asks for it, although <see cref="Settles"/> is false.</summary>
+    public bool SettlesWhenAsked { get; init; }
+
     public void SettleSoon()
     {
+        if (SettlesWhenAsked)
+        {
+            Log.SettledOffset = Log.FlushedOffset;
+        }
     }
 
     /// <summary>The node leads under the next epoch, as the image would say.</summary>
@@ -201,7 +207,11 @@ internal sealed class ShardScene : ITopicLookup, ITailMemory, IAsyncDisposable
         while (!_closing.IsCancellationRequested)
         {
             Log.Flush();
-            Log.SettledOffset = Settles ? Log.FlushedOffset : Log.SettledOffset;
+            if (Settles)
+            {
+                Log.SettledOffset = Log.FlushedOffset;
+            }
+
             await Task.Delay(1);
         }
     }
