@@ -325,6 +325,26 @@ public class BoundsTests
         Assert.Equal(3000, scene.OffsetMemory.Used - without);
     }
 
+    /// <summary>A load brings them back. One client left 310,000 of them within a limit that holds 48,000.</summary>
+    [Fact]
+    public void Members_that_have_left_count_until_the_group_is_recorded_without_them()
+    {
+        var scene = new Scene();
+        var clients = Enumerable.Range(0, 200).Select(i => scene.Static($"c{i}")).ToList();
+        scene.Settle([.. clients]);
+        clients[1..].ForEach(client => Assert.Equal(ErrorCode.None, client.Leave()));
+        scene.Pass(1);
+        var charged = scene.Memory.Used;
+
+        scene.Reload();
+        scene.Pass(1);
+
+        Assert.Equal(200, scene.Shard.Describe("g")!.Members.Count);
+        Assert.InRange(scene.Memory.Used, 100_000, charged);
+        scene.Pass(1_000_000);
+        Assert.Equal(0, scene.Memory.Used);
+    }
+
     [Fact]
     public void A_group_keeps_no_room_for_members_that_have_left()
     {

@@ -16,6 +16,7 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
     private Assignments? _assignments;
     // The bytes of the assignments that were decoded last. The memory counts them until the shard takes stock.
     private long _decodedBytes;
+    private long _bytesOfRecordedMembers;
     private ITopicLookup? _topics;
     private long? _rebalanceBeganMs;
     private List<JoinGroupResponse.JoinGroupResponseMember>? _toldToLeader;
@@ -136,15 +137,18 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
     public long EmptySinceMs => IsEmpty && ProtocolType is not null ? StateSinceMs : 0;
 
     /// <summary>The memory that the group takes because it has members, or had some before a rebalance, about.</summary>
-    public long Bytes => OldRecordBytes + (_assignments?.Bytes ?? 0) + (Members.Count == 0
-        ? 0
-        : OverheadBytes + (sizeof(char) * ((long)id.Length + (ProtocolType?.Length ?? 0))) + _totals.Bytes);
+    /// <remarks>Members that have left count until the next record. A load or a failed append brings them back, and cannot ask for room.</remarks>
+    public long Bytes => (_assignments?.Bytes ?? 0) + Math.Max(OldRecordBytes + BytesOfMembers, IsRebalancing ? _bytesOfRecordedMembers : 0);
+
+    private long BytesOfMembers => Members.Count == 0 ? 0 : OverheadBytes + (sizeof(char) * ((long)id.Length + (ProtocolType?.Length ?? 0))) + _totals.Bytes;
+
+    private bool IsRebalancing => State is GroupState.PreparingRebalance or GroupState.CompletingRebalance;
 
     /// <summary>
     /// The memory that the last record takes during a rebalance, until the next record replaces it: members may have left since, or say something else. Those of a stable group share their
     /// subscriptions and assignments with the record.
     /// </summary>
-    private long OldRecordBytes => State is GroupState.PreparingRebalance or GroupState.CompletingRebalance ? RecordBytes : 0;
+    private long OldRecordBytes => IsRebalancing ? RecordBytes : 0;
 
     /// <summary>The least that all members add to the group's record.</summary>
     public long MinRecordBytes => _totals.MinRecordBytes;
@@ -409,6 +413,7 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
         }
 
         _rebalanceBeganMs = null;
+        _bytesOfRecordedMembers = BytesOfMembers;
         (_assignments, _topics) = (reassigns ? null : _assignments, context.Topics);
         State = Members.Count == 0 ? GroupState.Empty : GroupState.Stable;
         StateSinceMs = value.CurrentStateTimestamp < 0 ? context.UnixMs : value.CurrentStateTimestamp;
