@@ -141,5 +141,10 @@ internal sealed class BrokerProcess(BrokerOptions options, IReadOnlyList<string>
             _events.StoppedLate(options.Shutdown.TimeoutMs);
             return CommandLine.Failed;
         }
+        catch (Exception error)
+        {
+            _events.StopFailed(error);
+            return CommandLine.Failed;
+        }
     }
 }

@@ -48,6 +48,9 @@ internal sealed partial class ServerEvents(ILogger logger)
     [LoggerMessage(7013, LogLevel.Warning, "There are {Partitions} partitions, but the memory of {MemoryMiB} MiB is meant for {MaxPartitions}. The broker may run out of memory. Give it more.")]
     private static partial void TooManyPartitions(ILogger logger, long partitions, long memoryMiB, int maxPartitions);
 
+    [LoggerMessage(7014, LogLevel.Error, "The broker could not stop cleanly, and the next start recovers: {Reason}")]
+    private static partial void StopFailed(ILogger logger, string reason, Exception error);
+
     public void Starting(string version, int node, string dataDir, string sync) => Starting(logger, version, node, Environment.ProcessId, dataDir, sync);
 
     public void Ready(long elapsedMs, string addresses) => Ready(logger, elapsedMs, addresses);
@@ -57,6 +60,8 @@ internal sealed partial class ServerEvents(ILogger logger)
     public void Stopped(long elapsedMs) => Stopped(logger, elapsedMs);
 
     public void StoppedLate(int timeoutMs) => StoppedLate(logger, timeoutMs);
+
+    public void StopFailed(Exception error) => StopFailed(logger, error.Message, error);
 
     public void Failed(string reason) => Failed(logger, reason);
 

@@ -228,6 +228,19 @@ public sealed class BrokerProcessTests : IDisposable
     }
 
     [Fact]
+    public async Task A_stop_that_fails_is_not_called_a_start()
+    {
+        _asked.SetResult("SIGTERM");
+        var broker = new FakeBroker { OnStop = _ => throw new IOException("the disk is gone") };
+
+        var (code, log) = await Run(Options, (_, _, _, _, _) => Task.FromResult<IRunningBroker>(broker));
+
+        Assert.Equal(1, code);
+        Assert.Contains("The broker could not stop cleanly, and the next start recovers: the disk is gone", log, StringComparison.Ordinal);
+        Assert.DoesNotContain("cannot start", log, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_service_manager_is_told_ready_and_stopping()
     {
         var path = Path.Combine(_folder.Path, "notify");
