@@ -32,6 +32,7 @@ internal sealed class ShardCompaction(ShardLog log, CoordinatorEvents events)
     private Task<ErrorCode> _deletion = Task.FromResult(ErrorCode.None);
     private State _state;
     private long _nextAtBytes = MinBytes;
+    private bool _hasFailed;
 
     private enum State
     {
@@ -47,8 +48,8 @@ internal sealed class ShardCompaction(ShardLog log, CoordinatorEvents events)
         Deleting,
     }
 
-    /// <summary>The log's end and size when the compaction began. Everything before is deleted in the end.</summary>
-    private (Offset End, long Bytes) _old;
+    /// <summary>The log's end, size and peak of memory when the compaction began. Everything before that end is deleted.</summary>
+    private (Offset End, long Bytes, long PeakMemoryBytes) _old;
 
     /// <summary>The log's end after the last record that was appended again or left out, and the bytes that were appended again and may not be in a segment yet.</summary>
     private (Offset End, long Bytes) _unsettled;
@@ -75,7 +76,7 @@ internal sealed class ShardCompaction(ShardLog log, CoordinatorEvents events)
         if (_state == State.Idle)
         {
             var isLong = log.Bytes >= _nextAtBytes && log.Bytes >= Excess * shard.RecordBytes;
-            var hasShrunk = log.PeakMemoryBytes - shard.MemoryBytes > Math.Max(FreedBytes, shard.MemoryBytes / 2);
+            var hasShrunk = !_hasFailed && log.PeakMemoryBytes - shard.MemoryBytes > Math.Max(FreedBytes, shard.MemoryBytes / 2);
             if (!(isLong || hasShrunk) || log.HasUnread)
             {
                 return Progress.None;
@@ -92,6 +93,9 @@ internal sealed class ShardCompaction(ShardLog log, CoordinatorEvents events)
         };
     }
 
+    /// <summary>Lets a shard that has shrunk try again after a failed compaction. Its log may never grow enough for the next one.</summary>
+    public void AllowRetry() => _hasFailed = false;
+
     /// <summary>Gives up what is under way. The log's start does not move any more when this returns, so the log can be loaded.</summary>
     /// <param name="closing">Cancelled when nobody will load the log. On a full disk the deletion may take hours, and goes on by itself.</param>
     public async ValueTask StopAsync(CancellationToken closing)
@@ -102,13 +106,13 @@ internal sealed class ShardCompaction(ShardLog log, CoordinatorEvents events)
         }
 
         Reset();
-        _nextAtBytes = MinBytes;
+        (_nextAtBytes, _hasFailed) = (MinBytes, false);
     }
 
     private void Begin(ICoordinatorShard shard)
     {
         _state = State.Appending;
-        _old = (log.Required, log.Bytes);
+        _old = (log.Required, log.Bytes, log.PeakMemoryBytes);
         _unsettled = (log.Required, 0);
         log.PeakMemoryBytes = shard.MemoryBytes;
         foreach (var entry in shard.Entries)
@@ -201,11 +205,12 @@ internal sealed class ShardCompaction(ShardLog log, CoordinatorEvents events)
         }
         else
         {
+            log.PeakMemoryBytes = Math.Max(log.PeakMemoryBytes, _old.PeakMemoryBytes);
             events.NotCompacted(log.Topic, log.Partition, error);
         }
 
         Reset();
-        // Whatever the reason was: not again before the log has grown.
+        _hasFailed = error != ErrorCode.None;
         _nextAtBytes = log.Bytes + MinBytes;
         return Progress.None;
     }

@@ -420,6 +420,7 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
         {
             _upkeep.Clear();
             _upkeep.Add(_shard.Entries);
+            _compaction.AllowRetry();
         }
         else if (duties.HasFlag(Duties.Orphans))
         {

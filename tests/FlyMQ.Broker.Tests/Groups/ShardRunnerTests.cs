@@ -23,7 +23,49 @@ public class ShardRunnerTests
         await using var scene = new ShardScene { Settles = false, SettlesWhenAsked = true };
         scene.Lead();
         await scene.LoadedAsync();
-        // Each takes 2 MB, and the deletion of five frees enough.
+
+        await ShrinkAsync(scene);
+
+        await Until.TrueAsync(() => Task.FromResult(scene.Partition.View.LogStartOffset > Offset.Zero), "the compaction");
+        scene.Lead();
+        await scene.LoadedAsync();
+        Assert.Equal((-1, 5, 6), (await scene.CommittedAsync("g4"), await scene.CommittedAsync("g5"), await scene.CommittedAsync("g6")));
+    }
+
+    /// <summary>The log of a quiet shard never grows enough for another compaction. Each start would need the memory of the deleted groups.</summary>
+    [Fact]
+    public async Task A_shard_that_has_shrunk_tries_a_failed_compaction_again_at_its_upkeep()
+    {
+        await using var scene = new ShardScene();
+        scene.Lead();
+        await scene.LoadedAsync();
+        scene.Log.Failure = new IOException("planted");
+        await ShrinkAsync(scene);
+        await Until.TrueAsync(() => Task.FromResult(scene.Log.Calls.Count > 0), "the attempt to move the start");
+        var end = scene.Log.EndOffset;
+        for (var i = 0; i < 300; i++)
+        {
+            Assert.Equal(6, await scene.CommittedAsync("g6"));
+        }
+
+        Assert.Equal((Offset.Zero, end), (scene.Log.StartOffset, scene.Log.EndOffset));
+        scene.Log.Failure = null;
+
+        await Until.TrueAsync(
+            () =>
+            {
+                scene.Owner.AskForUpkeep();
+                return Task.FromResult(scene.Log.StartOffset > Offset.Zero);
+            },
+            "the second compaction");
+        scene.Lead();
+        await scene.LoadedAsync();
+        Assert.Equal((-1, 5, 6), (await scene.CommittedAsync("g4"), await scene.CommittedAsync("g5"), await scene.CommittedAsync("g6")));
+    }
+
+    /// <summary>Seven groups take 2 MB each. The deletion of five frees enough for a compaction.</summary>
+    private static async Task ShrinkAsync(ShardScene scene)
+    {
         for (var i = 0; i < 7; i++)
         {
             Assert.Equal(ErrorCode.None, await scene.CommitAsync($"g{i}", i, new string('m', 4000), partitions: 250));
@@ -33,11 +75,6 @@ public class ShardRunnerTests
         {
             Assert.Equal(ErrorCode.None, await scene.AskAsync($"g{i}", (shard, effects, _) => shard.DeleteGroup($"g{i}", effects)));
         }
-
-        await Until.TrueAsync(() => Task.FromResult(scene.Partition.View.LogStartOffset > Offset.Zero), "the compaction");
-        scene.Lead();
-        await scene.LoadedAsync();
-        Assert.Equal((-1, 5, 6), (await scene.CommittedAsync("g4"), await scene.CommittedAsync("g5"), await scene.CommittedAsync("g6")));
     }
 
     /// <summary>Sixteen loads at a time ended a broker with 512 MiB at its start.</summary>
