@@ -58,7 +58,7 @@ internal static class AppendRules
         }
 
         rules = options.SparesWork && rules.CompressionLevel is not null ? rules with { CompressionLevel = null } : rules;
-        rules = header.Compression != CompressionType.None && options.MaxOpenedBytes < rules.MaxOpenedBytes ? rules with { MaxOpenedBytes = options.MaxOpenedBytes } : rules;
+        var maxOpened = header.Compression == CompressionType.None ? rules.MaxOpenedBytes : Math.Min(rules.MaxOpenedBytes, options.MaxOpenedBytes);
         var codec = CodecOf(header, rules);
         var ordinary = OrdinaryWork.Of(header, codec, rules.CompressionLevel);
         // Only compressing can be spared, not decompressing.
@@ -69,7 +69,7 @@ internal static class AppendRules
             return AppendVerdict.PutOff();
         }
 
-        if (RecordRules.Check(batch, header, rules, mayOpen, boundsMemory: options.MaxExcessBytes != long.MaxValue, nowMs, out var refused, out var maxTimestampMs, out var opened))
+        if (RecordRules.Check(batch, header, rules, maxOpened, mayOpen, boundsMemory: options.MaxExcessBytes != long.MaxValue, nowMs, out var refused, out var maxTimestampMs, out var opened))
         {
             // It was not compressed.
             return refused with { ExcessBytes = Math.Max(0, opened.WorkBytes - ordinary.Bytes) };

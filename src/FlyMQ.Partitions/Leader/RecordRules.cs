@@ -14,13 +14,14 @@ internal static class RecordRules
     // A batch may hold millions of records at fault. The first ones tell the client enough, and the answer stays small.
     private const int MaxRecordErrors = 100;
 
-    /// <param name="mayOpen">The decompressed bytes that may be read now. A batch that the topic allows to have more is refused for the time being.</param>
+    /// <param name="maxOpened">The most decompressed bytes that the topic and the broker allow.</param>
+    /// <param name="mayOpen">The decompressed bytes that may be read now. A batch that is allowed to have more is refused for the time being.</param>
     /// <param name="boundsMemory">True if a batch whose codec needs much memory is refused for the time being.</param>
     /// <param name="maxTimestampMs">The greatest timestamp of the records, −1 when none has one.</param>
     /// <param name="opened">The amount that was decompressed, also for a refused batch.</param>
     /// <returns>True when <paramref name="refusal"/> has a reason.</returns>
     public static bool Check(
-        in ReadOnlySequence<byte> batch, in RecordBatchHeader header, PartitionRules rules, long mayOpen, bool boundsMemory, long nowMs,
+        in ReadOnlySequence<byte> batch, in RecordBatchHeader header, PartitionRules rules, long maxOpened, long mayOpen, bool boundsMemory, long nowMs,
         out AppendVerdict refusal, out long maxTimestampMs, out Opened opened)
     {
         var bounds = Bounds.Of(rules, nowMs);
@@ -29,9 +30,9 @@ internal static class RecordRules
         string? untimely = null;
         var error = ErrorCode.InvalidRecord;
         maxTimestampMs = NoTimestamp;
-        var mayPutOff = mayOpen < rules.MaxOpenedBytes;
+        var mayPutOff = mayOpen < maxOpened;
         // Honest batches can have millions of headers. They wait for a place, but are not refused.
-        using var walker = new RecordWalker(batch, header, Math.Min(mayOpen, rules.MaxOpenedBytes), boundsWork: true, maxStepBytes: mayPutOff ? mayOpen : long.MaxValue, boundsMemory);
+        using var walker = new RecordWalker(batch, header, Math.Min(mayOpen, maxOpened), boundsWork: true, maxStepBytes: mayPutOff ? mayOpen : long.MaxValue, boundsMemory);
         while (walker.MoveNext())
         {
             if (walker.OffsetDelta != walker.Index)
@@ -55,7 +56,7 @@ internal static class RecordRules
         }
 
         opened = new Opened(walker.DecompressedBytes, walker.WorkBytes, walker.HasHeaders);
-        refusal = walker.Fault == RecordBatchFault.DecompressionLimitExceeded && (mayPutOff || (boundsMemory && walker.WorkBytes <= rules.MaxOpenedBytes))
+        refusal = walker.Fault == RecordBatchFault.DecompressionLimitExceeded && (mayPutOff || (boundsMemory && walker.WorkBytes <= maxOpened))
                 ? AppendVerdict.PutOff()
             : walker.Fault != RecordBatchFault.None ? AppendVerdict.Refuse(walker.Fault)
             : errors is null ? default
