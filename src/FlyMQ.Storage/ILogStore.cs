@@ -71,7 +71,7 @@ public interface ITailMemory
     /// <summary>True while records cannot leave it because the disk has no room for them, whatever <c>storage.min_free_bytes</c> is.</summary>
     bool LacksRoom { get; }
 
-    /// <summary>Has the settler take its next turn now, which is otherwise half a second away at most.</summary>
+    /// <summary>Has the settler take its next turn now. Otherwise that turn is up to half a second away, or five seconds in an idle store.</summary>
     void SettleSoon();
 }
 

@@ -103,7 +103,7 @@ internal sealed class BrokerLogs : ILoggerFactory
             {
                 var entry = new LogEntry(
                     _time.GetUtcNow(), LogLevel.Warning, nameof(BrokerLogs), new EventId(7090, "LinesDropped"),
-                    $"{dropped - told} log lines were dropped: the log could not be written as fast as it grew", [new("dropped", dropped - told)], null);
+                    $"{dropped - told} log lines were dropped: the log could not be written fast enough, or there was no memory for them", [new("dropped", dropped - told)], null);
                 _formatter.Write(entry, buffer);
             }
 
