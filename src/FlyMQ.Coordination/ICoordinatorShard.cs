@@ -28,11 +28,11 @@ public interface ICoordinatorShard
     /// <exception cref="Protocol.Wire.MalformedMessageException">The bytes are not what their version says.</exception>
     CoordinatorRecord? Decode(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? value);
 
-    /// <summary>Takes in a record that was appended, or loaded. Requests that waited for it are answered through <paramref name="effects"/>.</summary>
-    /// <param name="record">Comes in the log's order.</param>
-    /// <param name="context">The time.</param>
-    /// <param name="effects">Null while the partition is loaded.</param>
-    void Apply(CoordinatorRecord record, ShardContext context, Effects? effects);
+    /// <summary>Takes in a record that a load has read. Records come in the log's order.</summary>
+    void Load(CoordinatorRecord record, ShardContext context);
+
+    /// <summary>Takes in a record that was appended. Requests that waited for it are answered through <paramref name="effects"/>.</summary>
+    void Apply(CoordinatorRecord record, ShardContext context, Effects effects);
 
     /// <summary>Does the long work that <see cref="Loaded"/> needs for an entry. The owner gives way between entries, and no session runs meanwhile.</summary>
     void Prepare(string entry)

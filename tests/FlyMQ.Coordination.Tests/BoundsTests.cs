@@ -260,7 +260,7 @@ public class BoundsTests
     {
         var scene = new Scene();
         var shard = new GroupShard(new GroupOptions(), Guid.NewGuid);
-        shard.Apply(new OffsetRecord("stays", "t", 0, new OffsetCommitValue { Offset = 7 }), scene.Context, effects: null);
+        shard.Load(new OffsetRecord("stays", "t", 0, new OffsetCommitValue { Offset = 7 }), scene.Context);
 
         var id = LoadGroupThatGoes();
 
@@ -274,8 +274,8 @@ public class BoundsTests
         WeakReference LoadGroupThatGoes()
         {
             var group = new string('g', 10);
-            shard.Apply(wasRecorded ? new GroupRecord(group, new GroupMetadataValue()) : new OffsetRecord(group, "t", 0, new OffsetCommitValue()), scene.Context, effects: null);
-            shard.Apply(wasRecorded ? new GroupRecord(group, null) : new OffsetRecord(group, "t", 0, null), scene.Context, effects: null);
+            shard.Load(wasRecorded ? new GroupRecord(group, new GroupMetadataValue()) : new OffsetRecord(group, "t", 0, new OffsetCommitValue()), scene.Context);
+            shard.Load(wasRecorded ? new GroupRecord(group, null) : new OffsetRecord(group, "t", 0, null), scene.Context);
             return new WeakReference(group);
         }
     }
@@ -287,10 +287,10 @@ public class BoundsTests
         var scene = new Scene();
         var shard = new GroupShard(new GroupOptions(), Guid.NewGuid, scene.Memory);
 
-        shard.Apply(new GroupRecord("g", new GroupMetadataValue { Members = [new() { MemberId = "m", Subscription = new byte[100_000] }] }), scene.Context, effects: null);
+        shard.Load(new GroupRecord("g", new GroupMetadataValue { Members = [new() { MemberId = "m", Subscription = new byte[100_000] }] }), scene.Context);
         Assert.InRange(scene.Memory.Used, 100_000, 110_000);
 
-        shard.Apply(new GroupRecord("g", null), scene.Context, effects: null);
+        shard.Load(new GroupRecord("g", null), scene.Context);
         Assert.Equal(0, scene.Memory.Used);
     }
 
@@ -302,7 +302,7 @@ public class BoundsTests
         var shard = new GroupShard(new GroupOptions(), Guid.NewGuid, offsetMemory: scene.OffsetMemory);
         for (var i = 0; i < 50_000; i++)
         {
-            shard.Apply(new OffsetRecord($"g{i}", "t", 0, new OffsetCommitValue()), scene.Context, effects: null);
+            shard.Load(new OffsetRecord($"g{i}", "t", 0, new OffsetCommitValue()), scene.Context);
         }
 
         var before = GC.GetAllocatedBytesForCurrentThread();

@@ -47,7 +47,7 @@ public sealed class ChargedMemoryTests
 
         for (var i = 0; i < Groups; i++)
         {
-            Array.ForEach(recordsOf($"g{i}"), record => shard.Apply(record, context, effects: null));
+            Array.ForEach(recordsOf($"g{i}"), record => shard.Load(record, context));
         }
 
         shard.Loaded(context);

@@ -79,8 +79,15 @@ public class FiguresTests
         string[] groups = [.. Enumerable.Range(0, 200).Select(i => $"g{i}")];
         foreach (var group in groups)
         {
-            shard.Apply(Record(group, "consumer", Assignment(("orders", [.. Enumerable.Range(0, 100)]))), Now, isLoaded ? null : new Effects());
-            _ = isLoaded ? 0 : shard.NextDeadlineMs();
+            var record = Record(group, "consumer", Assignment(("orders", [.. Enumerable.Range(0, 100)])));
+            if (isLoaded)
+            {
+                shard.Load(record, Now);
+                continue;
+            }
+
+            shard.Apply(record, Now, new Effects());
+            shard.NextDeadlineMs();
         }
 
         if (isLoaded)
@@ -104,7 +111,7 @@ public class FiguresTests
         var shard = new GroupShard(new GroupOptions(), Guid.NewGuid, new GroupMemory(memoryBytes));
         var assignment = Assignment(("returns", []), ("refunds", [1, 2]), ("orders", [0]));
         assignment[1] = assignmentVersion;
-        shard.Apply(Record("g", "consumer", assignment, Scene.Subscription("payments")), Now, effects: null);
+        shard.Load(Record("g", "consumer", assignment, Scene.Subscription("payments")), Now);
         var problems = new ErrorCode[3];
         Assert.Equal(ErrorCode.None, shard.DeleteOffsets("g", [("orders", 0), ("payments", 0), ("returns", 0)], problems, new Effects(), Now));
         Assert.Equal([ErrorCode.GroupSubscribedToTopic, ErrorCode.GroupSubscribedToTopic, ErrorCode.None], problems);
@@ -127,10 +134,10 @@ public class FiguresTests
     public void Assignments_of_consumers_are_read_and_what_cannot_be_read_is_none()
     {
         var shard = new GroupShard(new GroupOptions(), Guid.NewGuid);
-        shard.Apply(Record("g", "consumer", Assignment(("orders", [0, 2]), ("payments", [1]))), Now, effects: null);
-        shard.Apply(Record("other", "connect", Assignment(("orders", [0]))), Now, effects: null);
-        shard.Apply(Record("odd", "consumer", [0, 1, 255, 255, 255]), Now, effects: null);
-        shard.Apply(Record("newer", "consumer", [127, 0, 0, 0]), Now, effects: null);
+        shard.Load(Record("g", "consumer", Assignment(("orders", [0, 2]), ("payments", [1]))), Now);
+        shard.Load(Record("other", "connect", Assignment(("orders", [0]))), Now);
+        shard.Load(Record("odd", "consumer", [0, 1, 255, 255, 255]), Now);
+        shard.Load(Record("newer", "consumer", [127, 0, 0, 0]), Now);
         Assert.Equal(
             [new("orders", 0, "client", "/10.0.0.1"), new("orders", 2, "client", "/10.0.0.1"), new("payments", 1, "client", "/10.0.0.1")],
             AssignedOf(shard, "g"));
@@ -231,9 +238,9 @@ public class FiguresTests
             asked.Add(group);
             return together;
         }));
-        shard.Apply(Record("g", "consumer", []), Now, effects: null);
-        shard.Apply(new GroupRecord("g", null), Now, effects: null);
-        shard.Apply(Record("h", "consumer", []), Now, effects: null);
+        shard.Load(Record("g", "consumer", []), Now);
+        shard.Load(new GroupRecord("g", null), Now);
+        shard.Load(Record("h", "consumer", []), Now);
         Assert.Empty(asked);
         Assert.Same(together, Assert.Single(shard.Figures()).Counters);
         Assert.Equal(["h"], asked);
@@ -244,7 +251,7 @@ public class FiguresTests
     {
         var scene = new Scene { Topics = { ["gone"] = null } };
         var shard = new GroupShard(new GroupOptions(), Guid.NewGuid);
-        shard.Apply(Record("g", "consumer", Assignment(("orders", [-1, 7, 7, Scene.Partitions, 200_000]), ("gone", [0]))), scene.Context, effects: null);
+        shard.Load(Record("g", "consumer", Assignment(("orders", [-1, 7, 7, Scene.Partitions, 200_000]), ("gone", [0]))), scene.Context);
         Assert.Equal([new("orders", 7, "client", "/10.0.0.1")], AssignedOf(shard, "g"));
     }
 
@@ -256,7 +263,7 @@ public class FiguresTests
         var record = Record("g", "consumer", Assignment(("orders", [7, 7]), ("payments", [1]), ("orders", [7, 8])));
         var clientId = new string('c', AssignedPartition.MaxClientIdLength);
         record.Value!.Members = [Member("a", clientId + "1"), Member("b", clientId + "2")];
-        shard.Apply(record, Now, effects: null);
+        shard.Load(record, Now);
         AssignedPartition[] ofEach = [new("orders", 7, clientId, "/h"), new("orders", 8, clientId, "/h"), new("payments", 1, clientId, "/h")];
         Assert.Equal([.. ofEach, .. ofEach], AssignedOf(shard, "g"));
         Assert.Equal([("orders", 7), ("orders", 8), ("payments", 1)], Assert.Single(shard.Figures()).Uncommitted);
@@ -309,8 +316,8 @@ public class FiguresTests
         const int topics = ClassicGroup.MaxAttributed / Scene.Partitions;
         var shard = new GroupShard(new GroupOptions(), Guid.NewGuid);
         (string, int[])[] assigned = [.. Enumerable.Range(0, topics + 1).Select(i => ($"{i}", Enumerable.Range(0, Scene.Partitions).ToArray()))];
-        shard.Apply(Record("most", "consumer", Assignment(assigned[..topics])), Now, effects: null);
-        shard.Apply(Record("more", "consumer", Assignment(assigned)), Now, effects: null);
+        shard.Load(Record("most", "consumer", Assignment(assigned[..topics])), Now);
+        shard.Load(Record("more", "consumer", Assignment(assigned)), Now);
         Assert.Equal(Partitions(topics), AssignedOf(shard, "most").Select(a => (a.Topic, a.Partition)));
         Assert.Empty(AssignedOf(shard, "more"));
         Assert.Equal(Partitions(topics + 1), shard.Figures().Single(f => f.GroupId == "more").Uncommitted);
@@ -351,7 +358,7 @@ public class FiguresTests
     public void Figures_have_the_partitions_without_a_commit_and_the_time_of_the_last_commit()
     {
         var shard = new GroupShard(new GroupOptions(), Guid.NewGuid);
-        shard.Apply(Record("g", "consumer", Assignment(("orders", [0, 2]), ("payments", [1]))), Now, effects: null);
+        shard.Load(Record("g", "consumer", Assignment(("orders", [0, 2]), ("payments", [1]))), Now);
         var before = Assert.Single(shard.Figures());
         Assert.Equal([("orders", 0), ("orders", 2), ("payments", 1)], before.Uncommitted);
         Assert.Null(before.LastCommitMs);
@@ -363,11 +370,11 @@ public class FiguresTests
         Assert.Equal(5000, after.LastCommitMs);
 
         // Another assignment, and nothing is uncommitted any more.
-        shard.Apply(Record("g", "consumer", Assignment(("payments", [0]))), Now, effects: null);
+        shard.Load(Record("g", "consumer", Assignment(("payments", [0]))), Now);
         Assert.Empty(Assert.Single(shard.Figures()).Uncommitted);
 
-        void Commit(string topic, int partition, long timestampMs) => shard.Apply(
-            new OffsetRecord("g", topic, partition, new Protocol.Messages.Coordinator.OffsetCommitValue { Offset = 1, CommitTimestamp = timestampMs }), Now, effects: null);
+        void Commit(string topic, int partition, long timestampMs) => shard.Load(
+            new OffsetRecord("g", topic, partition, new Protocol.Messages.Coordinator.OffsetCommitValue { Offset = 1, CommitTimestamp = timestampMs }), Now);
     }
 
     private static IReadOnlyList<AssignedPartition> AssignedOf(GroupShard shard, string group) => shard.Groups.Single(g => g.Id == group).Assigned;

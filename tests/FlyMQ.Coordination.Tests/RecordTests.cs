@@ -88,7 +88,7 @@ public class RecordTests
     {
         var scene = new Scene();
         var member = new GroupMetadataValue.MemberMetadata { MemberId = "m", ClientId = "a", ClientHost = "h", RebalanceTimeout = -1, SessionTimeout = 8000, Subscription = [8] };
-        scene.Shard.Apply(new GroupRecord("g", new GroupMetadataValue { ProtocolType = "c", Generation = 4, Protocol = "r", Leader = "m", Members = [member] }), scene.Context, effects: null);
+        scene.Shard.Load(new GroupRecord("g", new GroupMetadataValue { ProtocolType = "c", Generation = 4, Protocol = "r", Leader = "m", Members = [member] }), scene.Context);
         var group = Assert.Single(scene.Shard.Groups);
         Assert.Equal((8000, scene.Now), (group.Members["m"].RebalanceTimeoutMs, group.StateSinceMs));
     }

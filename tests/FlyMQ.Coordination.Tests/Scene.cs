@@ -168,7 +168,7 @@ internal sealed partial class Scene : ITopicLookup
         foreach (var (key, value) in records)
         {
             // Without the cast the absence of a value would become an empty value.
-            shard.Apply(shard.Decode(key, value is null ? (ReadOnlyMemory<byte>?)null : value)!, Context, effects: null);
+            shard.Load(shard.Decode(key, value is null ? (ReadOnlyMemory<byte>?)null : value)!, Context);
         }
 
         shard.Loaded(Context);

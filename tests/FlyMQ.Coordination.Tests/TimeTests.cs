@@ -525,7 +525,7 @@ public class TimeTests
         var loading = new GroupShard(new GroupOptions(), Guid.NewGuid);
         foreach (var (key, value) in scene.Log)
         {
-            loading.Apply(loading.Decode(key, value)!, scene.Context, effects: null);
+            loading.Load(loading.Decode(key, value)!, scene.Context);
         }
 
         scene.Pass(9000);

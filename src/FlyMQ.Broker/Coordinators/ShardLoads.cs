@@ -3,7 +3,7 @@ using FlyMQ.Coordination.Groups;
 namespace FlyMQ.Broker.Coordinators;
 
 /// <summary>
-/// Places for shards that load. A shard that loads has in memory what its log had in the past, too: if all loaded at once, that could be more than the machine has. Large logs never take the last place, so
+/// Limits the shards that load at a time. A load passes through the history of its log, and the histories of all shards may take more memory than the machine has. Large logs never take the last place, so
 /// that the groups of small ones do not wait for minutes. They do wait for a large log while the memory is full.
 /// </summary>
 /// <param name="places">The number of shards that may load at a time; 2 at least.</param>
@@ -13,22 +13,21 @@ internal sealed class ShardLoads(int places, params GroupMemory[] memories)
     /// <summary>A log of this size loads in about a second.</summary>
     public const long LargeBytes = 32 << 20;
 
-    private readonly SemaphoreSlim _all = new(places), _large = new(places - 1), _overdraft = new(1);
+    private readonly SemaphoreSlim _all = new(places), _large = new(places - 1);
 
-    /// <summary>True while the shards hold more than one of their limits. A load then needs the overdraft to go on.</summary>
-    public bool IsMemoryFull => Array.Exists(memories, static memory => memory.Used > memory.Limit);
+    /// <summary>The one load that holds this may go on while the memory is full.</summary>
+    private readonly SemaphoreSlim _overdraft = new(1);
 
-    /// <summary>Waits until no other load goes beyond the limit. The size of a log does not tell how much memory its history takes, so places are not enough.</summary>
-    public Task TakeOverdraftAsync(CancellationToken cancellation) => _overdraft.WaitAsync(cancellation);
+    private bool IsAnyMemoryFull => Array.Exists(memories, static memory => memory.Used > memory.Limit);
 
-    public void GiveBackOverdraft() => _overdraft.Release();
-
-    /// <summary>Waits for a place. <see cref="GiveBack"/> follows.</summary>
+    /// <summary>Waits for a place.</summary>
     /// <param name="logBytes">The size of the shard's log.</param>
     /// <param name="cancellation">Ends the wait.</param>
-    public async ValueTask TakeAsync(long logBytes, CancellationToken cancellation)
+    public async ValueTask<Place> TakeAsync(long logBytes, CancellationToken cancellation)
     {
-        if (logBytes >= LargeBytes)
+        var isLarge = logBytes >= LargeBytes;
+        var place = new Place(this, isLarge);
+        if (isLarge)
         {
             await _large.WaitAsync(cancellation).ConfigureAwait(false);
         }
@@ -37,20 +36,42 @@ internal sealed class ShardLoads(int places, params GroupMemory[] memories)
         {
             await _all.WaitAsync(cancellation).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (logBytes >= LargeBytes)
+        catch (OperationCanceledException) when (isLarge)
         {
             _large.Release();
             throw;
         }
+
+        return place;
     }
 
-    /// <param name="logBytes">The size that was given to <see cref="TakeAsync"/>.</param>
-    public void GiveBack(long logBytes)
+    /// <summary>The place of one load. Dispose it once, when the load has ended.</summary>
+    internal sealed class Place(ShardLoads loads, bool isLarge) : IDisposable
     {
-        _all.Release();
-        if (logBytes >= LargeBytes)
+        private bool _hasOverdraft;
+
+        /// <summary>Waits if the memory is full and another load already goes beyond it. The size of a log does not tell how much memory its history takes, so places are not enough.</summary>
+        public async ValueTask WaitForMemoryAsync(CancellationToken cancellation)
         {
-            _large.Release();
+            if (!_hasOverdraft && loads.IsAnyMemoryFull)
+            {
+                await loads._overdraft.WaitAsync(cancellation).ConfigureAwait(false);
+                _hasOverdraft = true;
+            }
+        }
+
+        public void Dispose()
+        {
+            if (_hasOverdraft)
+            {
+                loads._overdraft.Release();
+            }
+
+            loads._all.Release();
+            if (isLarge)
+            {
+                loads._large.Release();
+            }
         }
     }
 }

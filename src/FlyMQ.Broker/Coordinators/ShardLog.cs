@@ -186,7 +186,7 @@ internal sealed class ShardLog(Partition partition, LeaderEpoch epoch, TimeProvi
                 var value = record.IsValueNull ? (ReadOnlyMemory<byte>?)null : record.Value.ToArray();
                 if (shard.Decode(record.Key.ToArray(), value) is { } decoded)
                 {
-                    shard.Apply(decoded, context, effects: null);
+                    shard.Load(decoded, context);
                 }
                 else
                 {

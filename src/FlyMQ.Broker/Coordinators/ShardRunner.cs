@@ -125,8 +125,8 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
         Orphans = 8,
     }
 
-    /// <summary>Has a place for each shard that may load at this time. Null: all may.</summary>
-    public ShardLoads? Loads { get; init; }
+    /// <summary>Has a place for each shard that may load at this time.</summary>
+    public ShardLoads Loads { get; init; } = new(places: 2);
 
     /// <summary>The memory of requests that wait for their turn, of all shards together.</summary>
     public ShardBacklogMemory Asked { get; init; } = new();
@@ -342,43 +342,22 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
 
     private async ValueTask<long> LoadInTurnAsync()
     {
-        var logBytes = _partition.Log.SizeInBytes;
-        if (Loads is not null)
+        var stopping = _stopping.Token;
+        using var place = await Loads.TakeAsync(_partition.Log.SizeInBytes, stopping).ConfigureAwait(false);
+        var records = await _log.LoadAsync(_shard, Now(), AfterStepAsync, stopping).ConfigureAwait(false);
+        foreach (var entry in _shard.Entries)
         {
-            await Loads.TakeAsync(logBytes, _stopping.Token).ConfigureAwait(false);
+            stopping.ThrowIfCancellationRequested();
+            _shard.Prepare(entry);
+            await AfterStepAsync().ConfigureAwait(false);
         }
 
-        var hasOverdraft = false;
-        try
-        {
-            var records = await _log.LoadAsync(_shard, Now(), AfterBatchAsync, _stopping.Token).ConfigureAwait(false);
-            foreach (var entry in _shard.Entries)
-            {
-                _stopping.Token.ThrowIfCancellationRequested();
-                _shard.Prepare(entry);
-                await GiveWayAsync().ConfigureAwait(false);
-            }
+        _shard.Loaded(Now());
+        return records;
 
-            _shard.Loaded(Now());
-            return records;
-        }
-        finally
+        async ValueTask AfterStepAsync()
         {
-            Loads?.GiveBack(logBytes);
-            if (hasOverdraft)
-            {
-                Loads!.GiveBackOverdraft();
-            }
-        }
-
-        async ValueTask AfterBatchAsync()
-        {
-            if (!hasOverdraft && Loads is { IsMemoryFull: true })
-            {
-                await Loads.TakeOverdraftAsync(_stopping.Token).ConfigureAwait(false);
-                hasOverdraft = true;
-            }
-
+            await place.WaitForMemoryAsync(stopping).ConfigureAwait(false);
             await GiveWayAsync().ConfigureAwait(false);
         }
     }

@@ -256,68 +256,48 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
     public CoordinatorRecord? Decode(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? value) => GroupRecords.Decode(key, value);
 
     /// <remarks>A load drops a group as soon as nothing is left of it. A log may tell of more such groups than the memory holds.</remarks>
-    public void Apply(CoordinatorRecord record, ShardContext context, Effects? effects)
+    public void Load(CoordinatorRecord record, ShardContext context)
     {
+        Store(record, context);
         switch (record)
         {
-            case GroupRecord { Value: null } deleted:
-                _groupRecordBytes -= _groups.GetValueOrDefault(deleted.Group)?.RecordBytes ?? 0;
-                _groups.Remove(deleted.Group);
-                _offsets.Forget(deleted.Group);
-                if (effects is not null)
+            case GroupRecord { Group: var id }:
+                var group = _groups.GetValueOrDefault(id);
+                NoteMembers(group?.Id ?? id, group?.Bytes ?? 0, group?.Payer ?? "");
+                break;
+            case OffsetRecord { Value: null, Group: var id } when _groups.GetValueOrDefault(id) is { Recorded: null } && _offsets.Of(id).Count == 0:
+                // The log may have no tombstone for this group.
+                _groups.Remove(id);
+                break;
+            default:
+                break;
+        }
+    }
+
+    public void Apply(CoordinatorRecord record, ShardContext context, Effects effects)
+    {
+        var reassigned = Store(record, context);
+        switch (record)
+        {
+            case GroupRecord { Value: null, Group: var id }:
+                _changed.Add(id);
+                _listener.Gone(id);
+                break;
+            case GroupRecord { Group: var id }:
+                var group = _groups[id];
+                _changed.Add(id);
+                _classic.AfterApply(group, effects, context);
+                if (reassigned)
                 {
-                    _changed.Add(deleted.Group);
-                    _listener.Gone(deleted.Group);
-                }
-                else
-                {
-                    NoteMembers(deleted.Group, 0, "");
+                    _listener.Changed(group.Id, group.Assigned);
                 }
 
                 break;
-            case GroupRecord { Value: { } value } changed:
-                var group = GroupOf(changed.Group, context);
-                _groupRecordBytes -= group.RecordBytes;
-                var reassigned = group.Apply(value, context);
-                _groupRecordBytes += group.RecordBytes;
-                if (effects is not null)
-                {
-                    _changed.Add(changed.Group);
-                    _classic.AfterApply(group, effects, context);
-                    if (reassigned)
-                    {
-                        _listener.Changed(group.Id, group.Assigned);
-                    }
-                }
-                else
-                {
-                    NoteMembers(group.Id, group.Bytes, group.Payer);
-                }
-
+            case OffsetRecord { Value: not null, Group: var id }:
+                _listener.Committed(id);
                 break;
-            case OffsetRecord offset:
-                _offsets.Apply(offset);
-                if (offset.Value is not null)
-                {
-                    GroupOf(offset.Group, context);
-                    if (effects is not null)
-                    {
-                        _listener.Committed(offset.Group);
-                    }
-                }
-                else if (_groups.TryGetValue(offset.Group, out var left))
-                {
-                    if (effects is not null)
-                    {
-                        NoteIfUnused(left);
-                    }
-                    else if (left.Recorded is null && _offsets.Of(left.Id).Count == 0)
-                    {
-                        // The log may have no tombstone for this group.
-                        _groups.Remove(left.Id);
-                    }
-                }
-
+            case OffsetRecord { Group: var id } when _groups.TryGetValue(id, out var left):
+                NoteIfUnused(left);
                 break;
             default:
                 break;
@@ -452,6 +432,36 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
         _groupRecordBytes = 0;
         _offsets.Clear();
         TakeStock();
+    }
+
+    /// <summary>Stores what a record says.</summary>
+    /// <returns>True if the record changes the assignments of a group.</returns>
+    private bool Store(CoordinatorRecord record, ShardContext context)
+    {
+        switch (record)
+        {
+            case GroupRecord { Value: { } value, Group: var id }:
+                var group = GroupOf(id, context);
+                _groupRecordBytes -= group.RecordBytes;
+                var reassigned = group.Apply(value, context);
+                _groupRecordBytes += group.RecordBytes;
+                return reassigned;
+            case GroupRecord { Group: var id }:
+                _groupRecordBytes -= _groups.GetValueOrDefault(id)?.RecordBytes ?? 0;
+                _groups.Remove(id);
+                _offsets.Forget(id);
+                return false;
+            case OffsetRecord offset:
+                _offsets.Apply(offset);
+                if (offset.Value is not null)
+                {
+                    GroupOf(offset.Group, context);
+                }
+
+                return false;
+            default:
+                return false;
+        }
     }
 
     /// <summary>To be called before a decision changes a group's members or what they wait for.</summary>

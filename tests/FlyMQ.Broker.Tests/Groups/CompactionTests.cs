@@ -183,7 +183,7 @@ public class CompactionTests
         foreach (var record in opened.Records)
         {
             var value = record.IsValueNull ? (ReadOnlyMemory<byte>?)null : record.Value.ToArray();
-            shard.Apply(shard.Decode(record.Key.ToArray(), value)!, new ShardContext(0, 0, scene, int.MaxValue), effects: null);
+            shard.Load(shard.Decode(record.Key.ToArray(), value)!, new ShardContext(0, 0, scene, int.MaxValue));
         }
     }
 

@@ -1,5 +1,6 @@
 using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Tests.Running;
+using FlyMQ.Coordination;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Coordination.Groups.Classic;
 using FlyMQ.Partitions;
@@ -785,23 +786,25 @@ public class ShardRunnerTests
         scene.Lead();
         Assert.Equal(ErrorCode.None, await (await scene.LoadedAsync()).CommitAsync("g", 7));
         var memory = new GroupMemory(isFull ? 100 : 100_000);
-        var places = new ShardLoads(2, memory);
-        await places.TakeOverdraftAsync(CancellationToken.None);
+        var places = new ShardLoads(2, new GroupMemory(long.MaxValue), memory);
+        var neighbour = new GroupShard(new GroupOptions(), Guid.NewGuid, offsetMemory: memory);
+        neighbour.Load(new Coordination.Offsets.OffsetRecord("h", "orders", 0, new OffsetCommitValue()), new ShardContext(0, 0, scene, int.MaxValue));
+        var ofNeighbour = memory.Used;
+        var first = await places.TakeAsync(0, CancellationToken.None);
+        await first.WaitForMemoryAsync(CancellationToken.None);
 
         scene.Lead(places, () => new GroupShard(new GroupOptions(), Guid.NewGuid, offsetMemory: memory));
 
         if (isFull)
         {
-            await Until.TrueAsync(() => Task.FromResult(memory.Used > 0), "the first batch");
+            await Until.TrueAsync(() => Task.FromResult(memory.Used > ofNeighbour), "the first batch");
             Assert.Equal(ErrorCode.CoordinatorLoadInProgress, await scene.CommitAsync("g", 8));
-            places.GiveBackOverdraft();
+            first.Dispose();
         }
 
         Assert.Equal(7, await (await scene.LoadedAsync().WaitAsync(TimeSpan.FromSeconds(30))).CommittedAsync("g"));
-        if (isFull)
-        {
-            await places.TakeOverdraftAsync(CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(30));
-        }
+        using var next = await places.TakeAsync(0, CancellationToken.None).AsTask().WaitAsync(TimeSpan.FromSeconds(30));
+        await next.WaitForMemoryAsync(CancellationToken.None).AsTask().WaitAsync(TimeSpan.FromSeconds(30));
     }
 
     /// <summary>The owner counts the bytes that it appends. A topic that decompressed them would hold many times more.</summary>
@@ -826,13 +829,13 @@ public class ShardRunnerTests
         var partition = new Partition(new MemoryLog { Topic = "__consumer_offsets" }, new PartitionRules(), new ProducerOptions(), TimeProvider.System, NullLogger.Instance);
         Assert.True(partition.Lead(new LeaderEpoch(1)));
         var places = new ShardLoads(2);
-        await places.TakeAsync(0, CancellationToken.None);
+        var first = await places.TakeAsync(0, CancellationToken.None);
         await places.TakeAsync(0, CancellationToken.None);
         await using (var owner = scene.OwnerOf(partition, 1, TimeProvider.System, loads: places))
         {
             owner.Start(Task.CompletedTask);
             Assert.Equal(ErrorCode.CoordinatorLoadInProgress, await AskAsync(owner));
-            places.GiveBack(0);
+            first.Dispose();
             await Until.TrueAsync(async () => await AskAsync(owner) == ErrorCode.None, "the load");
             await places.TakeAsync(0, CancellationToken.None).AsTask().WaitAsync(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken);
         }
@@ -901,22 +904,22 @@ public class ShardRunnerTests
     {
         var places = new ShardLoads(3);
         using var stopped = new CancellationTokenSource();
-        await places.TakeAsync(ShardLoads.LargeBytes, CancellationToken.None);
-        await places.TakeAsync(ShardLoads.LargeBytes, CancellationToken.None);
+        var first = await places.TakeAsync(ShardLoads.LargeBytes, CancellationToken.None);
+        var second = await places.TakeAsync(ShardLoads.LargeBytes, CancellationToken.None);
         var third = places.TakeAsync(ShardLoads.LargeBytes, CancellationToken.None).AsTask();
         var small = places.TakeAsync(ShardLoads.LargeBytes - 1, CancellationToken.None);
         Assert.True(small.IsCompletedSuccessfully);
         Assert.False(third.IsCompleted);
 
         // One that stops waiting keeps no place.
-        places.GiveBack(ShardLoads.LargeBytes);
+        first.Dispose();
         await third.WaitAsync(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken);
-        places.GiveBack(ShardLoads.LargeBytes);
+        second.Dispose();
         await places.TakeAsync(0, CancellationToken.None);
         var waiting = places.TakeAsync(ShardLoads.LargeBytes, stopped.Token).AsTask();
         await stopped.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
-        places.GiveBack(0);
+        (await small).Dispose();
         await places.TakeAsync(ShardLoads.LargeBytes, CancellationToken.None).AsTask().WaitAsync(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken);
     }
 

@@ -97,7 +97,7 @@ internal sealed class ShardScene : ITopicLookup, ITailMemory, IAsyncDisposable
     /// <param name="loads">See <see cref="ShardRunner{TShard}.Loads"/>.</param>
     public ShardRunner<GroupShard> OwnerOf(Partition partition, int epoch, TimeProvider time, Func<GroupShard>? newShard = null, ShardLoads? loads = null) => new(
         partition, new LeaderEpoch(epoch), newShard ?? (() => new GroupShard(new GroupOptions { InitialRebalanceDelayMs = 0 }, Guid.NewGuid)), this, this, new ShardBacklogMemory(),
-        TimeSpan.FromSeconds(5), time, new CoordinatorEvents(NullLogger.Instance)) { Loads = loads };
+        TimeSpan.FromSeconds(5), time, new CoordinatorEvents(NullLogger.Instance)) { Loads = loads ?? new ShardLoads(2) };
 
     public void Resign()
     {

@@ -58,16 +58,16 @@ internal sealed class Registers(Ownership ownership) : ICoordinatorShard
 
     public CoordinatorRecord? Decode(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? value) => Register.Decode(key, value!.Value);
 
-    public void Apply(CoordinatorRecord record, ShardContext context, Effects? effects)
+    public void Load(CoordinatorRecord record, ShardContext context)
     {
         var register = (Register)record;
-        if (effects is null)
-        {
-            ownership.CheckFree();
-            _values[register.Name] = register.Value;
-            return;
-        }
+        ownership.CheckFree();
+        _values[register.Name] = register.Value;
+    }
 
+    public void Apply(CoordinatorRecord record, ShardContext context, Effects effects)
+    {
+        var register = (Register)record;
         Use();
         ownership.Appended(register);
         if (register.Name == Register.Fatal)
