@@ -255,8 +255,8 @@ public sealed class Partition : ILogListener
     }
 
     /// <summary>
-    /// Completes once everything that was appended before the call is committed, or when the time is over, which is after five seconds at the latest. With acks=1 a client is
-    /// answered before its records are flushed: what it asks about the log next waits here, and shows them.
+    /// Completes once everything that was appended before the call is committed, or when the time is over, which is after five seconds at the latest. With acks=0 a client does
+    /// not wait for the flush. Its next question about the log waits here, so that the answer shows its records.
     /// </summary>
     public async ValueTask WhenCommittedAsync(int timeoutMs, CancellationToken abandoned)
     {

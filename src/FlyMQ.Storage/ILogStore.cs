@@ -51,9 +51,6 @@ public interface ILogStore : ITailMemory, IAsyncDisposable
     /// </summary>
     ValueTask WaitForRoomAsync(CancellationToken cancellation);
 
-    /// <summary>True while records come faster than the journal or the settler takes them. Producers should be slowed down then, long before the tails are full.</summary>
-    bool IsBehind { get; }
-
     /// <summary>
     /// Ends the store cleanly: everything appended is settled, flushed and checkpointed, and a marker says so, which makes the next start
     /// independent of the size of the logs. After it only <see cref="IAsyncDisposable.DisposeAsync"/> may be called.

@@ -266,8 +266,6 @@ public sealed class LogStore : ILogStore
         return _room.WaitAsync(_settler.Wake, cancellation);
     }
 
-    public bool IsBehind => Journal.IsBehind || _room.IsBehind;
-
     public bool TailsAreFull => _room.IsTaken && Failure is null;
 
     public void SettleSoon() => _settler.WakeOnce();

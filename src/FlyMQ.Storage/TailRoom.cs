@@ -27,9 +27,6 @@ internal sealed class TailRoom
     /// <summary>True while producers have to wait.</summary>
     public bool IsTaken => _chunks.BytesOut > _limitBytes;
 
-    /// <summary>True when the settler does not keep up.</summary>
-    public bool IsBehind => SurplusBytes > _limitBytes / 4;
-
     /// <summary>0 until the tails are filling, and 1 when the settler is behind.</summary>
     public double Pressure => Math.Clamp(SurplusBytes * 4.0 / _limitBytes, 0, 1);
 

@@ -50,22 +50,6 @@ public sealed class TailRoomTests : IDisposable
         Assert.All(log.ReadAll(Offset.Zero), batch => Assert.Equal(batch.Header.BaseOffset.Value, batch.Bytes[1000]));
     }
 
-    [Fact]
-    public async Task The_store_is_behind_while_the_settler_is_although_the_journal_keeps_up()
-    {
-        await using var store = Open(OsFiles.Instance, tailBytes: 16 * Mebi, threads: false);
-        var log = await store.CreateAsync(Orders, "orders", LogConfig.Default);
-        while (!store.IsBehind && !store.TailsAreFull)
-        {
-            Append(log);
-            store.FlushOnce();
-        }
-
-        Assert.False(store.TailsAreFull);
-        store.SettleOnce();
-        Assert.False(store.IsBehind);
-    }
-
     /// <summary>The journal kept the large chunk to fill its end. It filled the tails by itself, so no producer ever came to do that.</summary>
     [Fact]
     public async Task The_tails_have_room_again_after_a_batch_that_is_larger_than_their_limit()
@@ -82,17 +66,17 @@ public sealed class TailRoomTests : IDisposable
     }
 
     [Theory]
-    [InlineData(1, 17, 33)]
-    [InlineData(192, 25, 41)]
-    [InlineData(10_000, 33, 49)]
-    public void The_settler_is_woken_before_producers_are_slowed_and_that_before_they_wait(int logs, int wokenAtMebi, int slowedAtMebi)
+    [InlineData(1, 17, 32)]
+    [InlineData(192, 25, 40)]
+    [InlineData(10_000, 33, 48)]
+    public void The_settler_is_woken_and_then_hurried_before_producers_wait(int logs, int wokenAtMebi, int hurriedAtMebi)
     {
         var chunks = new ChunkPool(Mebi, maxKeptBytes: 0);
         var room = new TailRoom(chunks, 64 * Mebi);
         room.NoteUnsettled(logs);
         var rented = new List<Chunk>();
 
-        Assert.Equal((wokenAtMebi, slowedAtMebi, 65), (RentUntil(() => room.IsFilling), RentUntil(() => room.IsBehind), RentUntil(() => room.IsTaken)));
+        Assert.Equal((wokenAtMebi, hurriedAtMebi, 65), (RentUntil(() => room.IsFilling), RentUntil(() => room.Pressure == 1), RentUntil(() => room.IsTaken)));
         rented.ForEach(chunk => chunk.Release());
 
         int RentUntil(Func<bool> condition)

@@ -23,9 +23,6 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     /// </summary>
     private const int MinFlushWaitMs = 5000;
 
-    /// <summary>The longest that the answer to acks=1 waits for a flush while the storage is behind. After it the records are acknowledged all the same.</summary>
-    private const int LongestPaceMs = 1000;
-
     /// <summary>
     /// At most so many refused batches of a request are answered with a reason. The others get only the error code, because reasons take more bytes than the smallest batches. After as many invalid
     /// records, a batch names only its first.
@@ -299,8 +296,8 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         }
 
         context.Latency.Add(partition.Traffic.ProduceLatency);
-        // With acks=1 the wait only slows the producer down, by as much as it sends. Otherwise producers would fill the tails, and then all wait for the settler at once.
-        if ((request.Acks == -1 || (request.Acks == 1 && services.Logs.IsBehind)) && partition.View.HighWatermark < outcome.Required)
+        // acks=1 waits like acks=all. Until the journal has written a batch, a killed process would lose it (docs/decisions/0034).
+        if (request.Acks != 0 && partition.View.HighWatermark < outcome.Required)
         {
             (_waits ??= []).Add(new Wait(partition, outcome.Required, answer, _tracing?.Trace));
         }
@@ -325,14 +322,13 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     {
         // All partitions share one timeout, for the client waits for their one answer.
         var began = services.Time.GetTimestamp();
-        var isPaced = request.Acks == 1;
-        var timeoutMs = isPaced ? LongestPaceMs : Math.Max(MinFlushWaitMs, request.TimeoutMs);
+        var timeoutMs = Math.Max(MinFlushWaitMs, request.TimeoutMs);
         foreach (var (partition, required, answer, trace) in waits)
         {
             var leftMs = timeoutMs - services.Time.GetElapsedTime(began).TotalMilliseconds;
             var error = await partition.WaitForAsync(required, (int)Math.Max(0, leftMs), context.Aborted).ConfigureAwait(false);
             trace?.Waited();
-            if (error != ErrorCode.None && !(isPaced && error == ErrorCode.RequestTimedOut))
+            if (error != ErrorCode.None)
             {
                 trace?.Error = error;
                 answer.ErrorCode = error;

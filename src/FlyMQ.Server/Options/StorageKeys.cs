@@ -13,8 +13,8 @@ internal static class StorageKeys
 
     public static readonly OptionKey<SyncMode> Sync = Section.Key(
         "sync", Choice(("commit", SyncMode.Commit), ("interval", SyncMode.Interval), ("none", SyncMode.None)), Defaults.Sync,
-        "When records are flushed to stable storage. commit: before a produce with acks=all is answered. interval: every sync_interval_ms. none: when the operating system likes. "
-        + "Records that were acknowledged to acks=all or read by a consumer survive a killed process in every mode. Only with commit do all of them survive a power failure.");
+        "When records are flushed to stable storage. commit: before a produce is answered. interval: every sync_interval_ms. none: when the operating system likes. "
+        + "Records that were acknowledged or read by a consumer survive a killed process in every mode. Only with commit do all of them survive a power failure.");
 
     public static readonly OptionKey<int> SyncIntervalMs = Section.Key(
         "sync_interval_ms", Whole(1, 3_600_000), Defaults.SyncIntervalMs, "With sync=interval: how often records are flushed.");

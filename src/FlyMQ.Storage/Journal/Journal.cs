@@ -15,8 +15,6 @@ namespace FlyMQ.Storage.Journal;
 /// </remarks>
 internal sealed class Journal : IDisposable
 {
-    private const int BehindBytes = 4 << 20;
-
     private readonly JournalFiles _files;
     private readonly LogStoreOptions _options;
     private readonly ChunkPool _chunks;
@@ -79,9 +77,6 @@ internal sealed class Journal : IDisposable
 
     /// <summary>True while a round waits for room on the disk: nothing of it is told to anybody, and it is written again until there is some.</summary>
     public bool LacksRoom => _lacksRoom;
-
-    /// <summary>True while more records wait for the writer than it writes in a few milliseconds. Takes no lock.</summary>
-    public bool IsBehind => Volatile.Read(ref _appendedBytes) - Volatile.Read(ref _writtenBytes) > BehindBytes;
 
     /// <summary>The bytes of all records that were written. Takes no lock.</summary>
     public long WrittenBytes => Volatile.Read(ref _writtenBytes);

@@ -32,14 +32,14 @@ public sealed class DeleteRecordsTests(TestBroker broker) : IClassFixture<TestBr
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task DeleteRecords_deletes_records_just_acknowledged_with_acks_1(bool byOffset)
+    public async Task DeleteRecords_deletes_records_just_sent_with_acks_0(bool byOffset)
     {
         await using var client = await broker.ConnectAsync();
         var topic = $"just-told{byOffset}";
         await client.CreateAsync(topic);
         for (var i = 0; i < 100; i++)
         {
-            await client.ProduceAsync(topic, Batches.Of("a"), acks: 1);
+            await client.SendAsync(Produce(topic, Batches.Of("a"), acks: 0), 12);
             Assert.Equal((ErrorCode.None, i + 1L), await DeleteAsync(client, topic, byOffset ? i + 1 : -1));
         }
     }

@@ -24,14 +24,14 @@ public sealed class ListOffsetsTests(TestBroker broker) : IClassFixture<TestBrok
     [InlineData(Latest)]
     [InlineData(MaxTimestamp)]
     [InlineData(T)]
-    public async Task ListOffsets_finds_a_record_just_acknowledged_with_acks_1(long timestamp)
+    public async Task ListOffsets_finds_a_record_just_sent_with_acks_0(long timestamp)
     {
         await using var client = await broker.ConnectAsync();
         var topic = $"just-told{timestamp}";
         await client.CreateAsync(topic);
         for (var i = 0; i < 300; i++)
         {
-            Assert.Equal((ErrorCode.None, i), (await client.ProduceAsync(topic, Batches.At(T + i), acks: 1)) is var told ? (told.ErrorCode, (int)told.BaseOffset) : default);
+            await client.SendAsync(Words.Produce(topic, Batches.At(T + i), acks: 0), 12);
             var wanted = timestamp == T ? T + i : timestamp;
             Assert.Equal((ErrorCode.None, timestamp == Latest ? i + 1L : i, 0), Facts(await client.ListOffsetAsync(topic, wanted)));
         }

@@ -49,7 +49,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         {
             var context = new RequestContext(new ClientInfo(partition, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), 12, "client", CancellationToken.None);
             var started = await handler.StartAsync(Produce("orders", batch, partition, acks: 1), context);
-            return Assert.IsType<ProduceResponse>(await started.Answer).Responses[0].PartitionResponses[0];
+            return Assert.IsType<ProduceResponse>(await AnswerOf(started, all)).Responses[0].PartitionResponses[0];
         }
 
         void Appending()
@@ -88,7 +88,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         // From the thread pool, because the case before may have ended on a codec's thread.
         var started = await Task.Run(() => handler.StartAsync(Produce(scene.Log.Topic, batch, scene.Log.Id.Partition, acks: 1), context).AsTask());
 
-        Assert.Equal((ErrorCode.None, isAside), (Assert.IsType<ProduceResponse>(await started.Answer).Responses[0].PartitionResponses[0].ErrorCode, wasAside));
+        Assert.Equal((ErrorCode.None, isAside), (Assert.IsType<ProduceResponse>(await AnswerOf(started, all)).Responses[0].PartitionResponses[0].ErrorCode, wasAside));
         Assert.Equal(batch[RecordBatchHeader.Size..], Assert.Single(scene.Log.Batches)[RecordBatchHeader.Size..]);
     }
 
@@ -117,7 +117,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         {
             var context = new RequestContext(new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), 12, "client", CancellationToken.None);
             var started = await handler.StartAsync(Produce(scene.Log.Topic, batch, scene.Log.Id.Partition, acks: 1), context);
-            return Assert.IsType<ProduceResponse>(await started.Answer).Responses[0].PartitionResponses[0].ErrorCode;
+            return Assert.IsType<ProduceResponse>(await AnswerOf(started, all)).Responses[0].PartitionResponses[0].ErrorCode;
         }
     }
 
@@ -154,7 +154,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         }
 
         room.SetResult();
-        Assert.Equal([0, 1, 2, 3, 4], Assert.IsType<ProduceResponse>(await (await starting).Answer).Responses[0].PartitionResponses.Select(p => p.BaseOffset));
+        Assert.Equal([0, 1, 2, 3, 4], Assert.IsType<ProduceResponse>(await AnswerOf(await starting, all)).Responses[0].PartitionResponses.Select(p => p.BaseOffset));
     }
 
     /// <summary>One request of 22 MB put a GB into the tails.</summary>
@@ -174,7 +174,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         Assert.Equal((false, 1), (starting.IsCompleted, scene.Log.EndOffset.Value));
         room.SetResult();
 
-        Assert.Equal([0, 1, 2], Assert.IsType<ProduceResponse>(await (await starting).Answer).Responses[0].PartitionResponses.Select(p => p.BaseOffset));
+        Assert.Equal([0, 1, 2], Assert.IsType<ProduceResponse>(await AnswerOf(await starting, all)).Responses[0].PartitionResponses.Select(p => p.BaseOffset));
     }
 
     [Fact]
@@ -196,7 +196,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         async Task<ErrorCode> SendAsync(int zeros, bool tookTurn)
         {
             var started = await handler.StartAsync(Produce(scene.Log.Topic, Zeros(zeros), scene.Log.Id.Partition, acks: 1), new RequestContext(client, 12, "client", CancellationToken.None) { Bytes = 1, Turn = tookTurn ? TurnThatCannotEnd() : null });
-            return Assert.IsType<ProduceResponse>(await started.Answer).Responses[0].PartitionResponses[0].ErrorCode;
+            return Assert.IsType<ProduceResponse>(await AnswerOf(started, all)).Responses[0].PartitionResponses[0].ErrorCode;
         }
     }
 
@@ -223,7 +223,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
 
         var started = await handler.StartAsync(request, new RequestContext(client, 12, "client", CancellationToken.None) { Bytes = 1, Turn = tookTurn ? TurnThatCannotEnd() : null });
 
-        var errors = Assert.IsType<ProduceResponse>(await started.Answer).Responses[0].PartitionResponses.Select(p => p.ErrorCode);
+        var errors = Assert.IsType<ProduceResponse>(await AnswerOf(started, all)).Responses[0].PartitionResponses.Select(p => p.ErrorCode);
         Assert.Equal(Enumerable.Range(0, 4).Select(i => i < appended ? ErrorCode.None : ErrorCode.RequestTimedOut), errors);
         Assert.Equal(appended, scene.Log.EndOffset.Value);
         // A new producer's second batch must not be written before the first one has come again.
@@ -242,7 +242,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
 
         var started = await handler.StartAsync(Produce(scene.Log.Topic, Zeros(20_000, CompressionType.None), scene.Log.Id.Partition, acks: 1), context);
 
-        Assert.Equal((ErrorCode.None, 1), (Assert.IsType<ProduceResponse>(await started.Answer).Responses[0].PartitionResponses[0].ErrorCode, scene.Log.EndOffset.Value));
+        Assert.Equal((ErrorCode.None, 1), (Assert.IsType<ProduceResponse>(await AnswerOf(started, all)).Responses[0].PartitionResponses[0].ErrorCode, scene.Log.EndOffset.Value));
     }
 
     /// <summary>Their batches were refused on an idle broker, which closed the connection of a producer without acks.</summary>
@@ -291,7 +291,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
 
         time.Advance(TimeSpan.FromSeconds(1));
         scene.Log.Flush();
-        Assert.Equal(ErrorCode.None, Assert.IsType<ProduceResponse>(await (await starting).Answer).Responses[0].PartitionResponses[0].ErrorCode);
+        Assert.Equal(ErrorCode.None, Assert.IsType<ProduceResponse>(await AnswerOf(await starting, all)).Responses[0].PartitionResponses[0].ErrorCode);
         // A wait within the start must not count as work, which quotas charge. The connection itself times a wait after the start.
         Assert.Equal(TimeSpan.FromSeconds(tookTurn ? 1 : 0), context.Times[RequestStage.FlushWait]);
     }
@@ -305,7 +305,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, new HeavyWork(), TimeProvider.System, Tracing: null));
         var gone = new RequestContext(new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), 12, "client", new CancellationToken(canceled: true));
         var started = await handler.StartAsync(Produce(scene.Log.Topic, Zeros(2 << 20), scene.Log.Id.Partition, acks: 0), gone);
-        Assert.Null(await started.Answer);
+        Assert.Null(await AnswerOf(started, all));
         Assert.Equal(1, scene.Log.EndOffset.Value);
     }
 
@@ -364,7 +364,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         {
             var context = new RequestContext(client, 12, "client", CancellationToken.None) { Bytes = requestBytes };
             var started = await handler.StartAsync(Produce(scene.Log.Topic, Zeros(2 << 20), scene.Log.Id.Partition, acks: 1), context);
-            return Assert.IsType<ProduceResponse>(await started.Answer).Responses[0].PartitionResponses[0].ErrorCode;
+            return Assert.IsType<ProduceResponse>(await AnswerOf(started, all)).Responses[0].PartitionResponses[0].ErrorCode;
         }
     }
 
@@ -393,7 +393,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         request.TopicData[0].PartitionData = [.. Enumerable.Repeat(request.TopicData[0].PartitionData[0], 150)];
 
         var started = await handler.StartAsync(request, new RequestContext(new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), 12, "client", CancellationToken.None));
-        var answers = Assert.IsType<ProduceResponse>(await started.Answer).Responses[0].PartitionResponses;
+        var answers = Assert.IsType<ProduceResponse>(await AnswerOf(started, all)).Responses[0].PartitionResponses;
         Assert.Equal([.. Enumerable.Repeat(100, 10), .. Enumerable.Repeat(1, 140)], answers.Select(answer => answer.RecordErrors.Count));
         Assert.InRange(started.ExtraBytes, 1140 * 64, 1 << 20);
     }
@@ -404,6 +404,17 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
     {
         using var builder = new RecordBatchBuilder { Compression = codec };
         return builder.Append(Batches.NowMs(), null, new byte[valueBytes]).Build();
+    }
+
+    /// <summary>Flushes the logs in memory, which nothing else does.</summary>
+    private static ValueTask<IResponseMessage?> AnswerOf(StartedRequest started, PartitionSet partitions)
+    {
+        foreach (var partition in partitions.All)
+        {
+            ((MemoryLog)partition.Log).Flush();
+        }
+
+        return started.Answer;
     }
 
     public sealed class StoredBroker : TestBroker

@@ -19,10 +19,15 @@ public sealed class TinyBatchesTests(ProduceTimeoutTests.StillBroker broker) : I
         fetch.Topics[0].Partitions = [.. Enumerable.Range(0, Partitions).Select(p => Fetch("tiny", 0, p).Topics[0].Partitions[0])];
         for (var partition = 0; partition < Partitions; partition++)
         {
-            var produce = Produce("tiny", [], acks: 1);
+            var produce = Produce("tiny", []);
             produce.TopicData[0].PartitionData = [.. values.Select(value => Produce("tiny", Batches.Of(value), partition).TopicData[0].PartitionData[0])];
-            Assert.All((await client.AskAsync(produce, 12)).Responses[0].PartitionResponses, answer => Assert.Equal(ErrorCode.None, answer.ErrorCode));
-            broker.Flush();
+            var producing = client.AskAsync(produce, 12);
+            while (await Task.WhenAny(producing, Task.Delay(10, TestContext.Current.CancellationToken)) != producing)
+            {
+                broker.Flush();
+            }
+
+            Assert.All((await producing).Responses[0].PartitionResponses, answer => Assert.Equal(ErrorCode.None, answer.ErrorCode));
         }
 
         // A full answer does not wait for more bytes.

@@ -44,8 +44,6 @@ internal sealed class HeldLogs(LogStore logs) : ILogStore
 
     public string? Failure => logs.Failure;
 
-    public bool IsBehind => logs.IsBehind;
-
     public bool TailsAreFull => Room is { Task.IsCompleted: false } || logs.TailsAreFull;
 
     /// <summary>The tails are full until it completes. The first that wait for room do not see that yet.</summary>

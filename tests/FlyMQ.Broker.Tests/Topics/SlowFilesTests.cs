@@ -97,7 +97,11 @@ public sealed class SlowFilesTests(SlowFilesTests.HoldingBroker broker) : IClass
         }
 
         await IsLedAsync("unreadable", 1);
-        Assert.Equal(0, (await client.ProduceAsync("unreadable", Batches.Of("a"), partition: 1, acks: 1)).BaseOffset);
+        var producing = client.ProduceAsync("unreadable", Batches.Of("a"), partition: 1);
+        var appended = broker.Logs.UnreadableLogs.Single(log => log.Id.Partition == 1);
+        await Until.TrueAsync(() => Task.FromResult(appended.EndOffset.Value == 1), "the append");
+        appended.Flush();
+        Assert.Equal(0, (await producing).BaseOffset);
     }
 
     [Fact]

@@ -7,7 +7,7 @@ using FlyMQ.Compatibility.Wire;
 namespace FlyMQ.Compatibility.Durability;
 
 /// <summary>
-/// The kernel's view of a flush: no answer to acks=all leaves before a write that holds the batch has completed on a file opened with O_DSYNC. The test knows the batch by a word
+/// The kernel's view of a flush: no answer to a produce leaves before a write that holds the batch has completed on a file opened with O_DSYNC. The test knows the batch by a word
 /// in it, the answer by its correlation id, which is four letters.
 /// </summary>
 public sealed partial class FlushBeforeAnswer
@@ -15,7 +15,7 @@ public sealed partial class FlushBeforeAnswer
     private const int Requests = 40;
 
     [Fact]
-    public async Task No_answer_to_acks_all_leaves_before_its_batch_is_on_stable_storage() => Assert.Empty(await UncoveredAsync("commit"));
+    public async Task No_answer_to_acks_all_or_1_leaves_before_its_batch_is_on_stable_storage() => Assert.Empty(await UncoveredAsync("commit"));
 
     [Fact]
     public async Task The_same_trace_shows_answers_that_leave_early_when_nothing_is_flushed() => Assert.Equal(Requests, (await UncoveredAsync("none")).Count);
@@ -39,7 +39,7 @@ public sealed partial class FlushBeforeAnswer
                 await connection.ReceiveAsync(cancel);
                 for (var i = 0; i < Requests; i++)
                 {
-                    await connection.SendAsync(Frames.ProduceTo(CorrelationId(i), "traced", 0, Frames.AcksAll, Frames.Batch(Encoding.ASCII.GetBytes(Word(i)))), cancel);
+                    await connection.SendAsync(Frames.ProduceTo(CorrelationId(i), "traced", 0, i % 2 == 0 ? Frames.AcksAll : (short)1, Frames.Batch(Encoding.ASCII.GetBytes(Word(i)))), cancel);
                     await connection.ReceiveAsync(cancel);
                 }
 

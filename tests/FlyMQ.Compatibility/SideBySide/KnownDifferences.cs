@@ -197,7 +197,7 @@ internal static class KnownDifferences
         "A broker's `log.retention.ms` below −1 is refused. Kafka takes it for −1. Both refuse 0.",
         "Empty elements of `cleanup.policy` are ignored, and a record may have the least possible timestamp. Kafka refuses both.",
         "A produce that names a partition twice appends and answers both batches. Kafka appends one of them.",
-        "A fetch sees a record of `acks=1` only after its flush. So a reader that starts right after the acknowledgement and stops at the high watermark can miss it. ListOffsets waits for that flush.",
+        "A produce with `acks=1` waits for the flush like one with `acks=all`, and can time out like it. Kafka answers once the operating system has the records. `storage.sync=interval` does that here.",
         "A batch may have 64 times `max.message.bytes` when it is decompressed (at least 64 MiB, at most 256 MiB). One snappy block may have 128 MiB. A larger one gets MESSAGE_TOO_LARGE. Kafka takes up to 2 GiB.",
         "When one address sends many produces to thousands of partitions at once, each may get only one second and 32 MiB of [unusual decompression](internals/partitions.md). Its other batches get REQUEST_TIMED_OUT. With `acks=0` they are lost, and the connection is closed. Kafka takes them all.",
         "A broker with less than 4 GiB of memory accepts smaller requests and fewer partitions than Kafka ([the limits](configuration.md#memory)).",

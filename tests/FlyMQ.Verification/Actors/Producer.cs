@@ -139,7 +139,7 @@ internal sealed class Producer(Load load, ProducerPlan plan, int number, Random 
 
     private async Task SendAsync(BrokerConnection connection, List<SentBatch> batches)
     {
-        var request = new ProduceRequest { Acks = (short)(plan.Promise switch { Promise.Nothing => 0, Promise.KeptUnlessKilled => 1, _ => -1 }), TimeoutMs = 60_000 };
+        var request = new ProduceRequest { Acks = (short)(plan.Promise switch { Promise.Nothing => 0, Promise.KeptByLeader => 1, _ => -1 }), TimeoutMs = 60_000 };
         var sent = new List<SentBatch>();
         foreach (var topic in batches.GroupBy(b => b.Lane.Ledger.Topic))
         {

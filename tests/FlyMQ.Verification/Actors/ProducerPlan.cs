@@ -17,7 +17,7 @@ internal sealed record ProducerPlan(Promise Promise, bool ByName, CompressionTyp
 {
     public static ProducerPlan Choose(Random random, Avoid avoid)
     {
-        var promise = random.Next(10) switch { < 5 => Promise.Once, < 8 => Promise.Kept, 8 => Promise.KeptUnlessKilled, _ => Promise.Nothing };
+        var promise = random.Next(10) switch { < 5 => Promise.Once, < 8 => Promise.Kept, 8 => Promise.KeptByLeader, _ => Promise.Nothing };
         return new ProducerPlan(
             promise,
             // A produce without an answer has no known end. Its topic's name may belong to the next incarnation by then.

@@ -111,7 +111,7 @@ internal sealed class Lane(PartitionLedger ledger, int producer, Promise promise
             if (batch.Life < life && batch.Outcome != Outcome.Open)
             {
                 _unsettled.RemoveAt(i);
-                JudgeMissing(batch, mayBeKilled: true, $"the end of the log at {end}");
+                JudgeMissing(batch, $"the end of the log at {end}");
             }
         }
     }
@@ -143,25 +143,17 @@ internal sealed class Lane(PartitionLedger ledger, int producer, Promise promise
             if (batch.FoundAt < 0 && (batch.Outcome == Outcome.Acknowledged || (batch.Outcome == Outcome.Unknown && isOver)))
             {
                 _unsettled.RemoveAt(i);
-                JudgeMissing(batch, mayBeKilled: batch.Life < by.Life, $"number {by.First} of the same producer, which was sent later");
+                JudgeMissing(batch, $"number {by.First} of the same producer, which was sent later");
             }
         }
     }
 
-    private void JudgeMissing(SentBatch batch, bool mayBeKilled, string found)
+    private void JudgeMissing(SentBatch batch, string found)
     {
-        if (batch.Outcome != Outcome.Acknowledged)
+        if (batch.Outcome == Outcome.Acknowledged)
         {
-            return;
+            ReportLost(batch, found);
         }
-
-        if (Promise == Promise.KeptUnlessKilled && mayBeKilled && Ledger.WasKilled(batch.Life))
-        {
-            Ledger.CountLostAsAllowed(batch.Count);
-            return;
-        }
-
-        ReportLost(batch, found);
     }
 
     private void ReportLost(SentBatch batch, string found) => Ledger.Report(Wrong.Lost, batch.Offset, $"{Name(batch)}, acknowledged in life {batch.Life} ({Promise})", found);

@@ -3,5 +3,4 @@ namespace FlyMQ.Verification.Model;
 /// <summary>The objects that all parts of the model share.</summary>
 /// <param name="Findings">Collects violations.</param>
 /// <param name="Tally">Counts the work done.</param>
-/// <param name="WasKilled">Whether this life of the broker ended with SIGKILL.</param>
-internal sealed record LoadContext(Findings Findings, Tally Tally, Func<int, bool> WasKilled);
+internal sealed record LoadContext(Findings Findings, Tally Tally);

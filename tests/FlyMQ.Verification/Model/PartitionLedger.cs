@@ -90,7 +90,7 @@ internal sealed class PartitionLedger(TopicModel topic, int index, LoadContext c
 
             Interlocked.Add(ref context.Tally.Acknowledged, batch.Count);
             batch.Lane.Acknowledge(batch, offset, _start, _next);
-            if (offset >= 0 && batch.Lane.Promise is Promise.Once or Promise.Kept)
+            if (offset >= 0)
             {
                 _end = Math.Max(_end, offset + batch.Count);
             }
@@ -298,10 +298,6 @@ internal sealed class PartitionLedger(TopicModel topic, int index, LoadContext c
             context.Findings.Add(new Finding(kind, Topic.Name, Index, offset, expected, found));
         }
     }
-
-    public bool WasKilled(int life) => context.WasKilled(life);
-
-    public void CountLostAsAllowed(int records) => Interlocked.Add(ref context.Tally.LostAsAllowed, records);
 
     private void FindAgain(in ReadBatch batch)
     {

@@ -7,8 +7,8 @@ internal enum Promise
     Once,
     /// <summary>acks=all: what was acknowledged stays. Without an answer a batch may be there once, or not at all.</summary>
     Kept,
-    /// <summary>acks=1: what was acknowledged stays, unless the process is killed right after.</summary>
-    KeptUnlessKilled,
+    /// <summary>acks=1: the same, as long as the leader stays the leader.</summary>
+    KeptByLeader,
     /// <summary>acks=0: no answers. What is there is there once and in order.</summary>
     Nothing,
 }

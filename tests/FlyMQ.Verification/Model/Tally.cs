@@ -9,8 +9,6 @@ internal sealed class Tally
     public long Verified;
     /// <summary>Records that were read again and were still the same.</summary>
     public long ReadAgain;
-    /// <summary>Records of acks=1 that a kill took, as it may.</summary>
-    public long LostAsAllowed;
     public long Kills;
     public long RecoveryKills;
     public long Stops;

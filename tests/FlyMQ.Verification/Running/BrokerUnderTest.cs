@@ -15,7 +15,6 @@ internal sealed partial class BrokerUnderTest : IAsyncDisposable
     private const int SigKill = 9, SigTerm = 15;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
 
-    private readonly HashSet<int> _killed = [];
     private readonly Lock _gate = new();
     private readonly string _binary;
     private TaskCompletionSource<int> _up = NewSignal();
@@ -51,14 +50,6 @@ internal sealed partial class BrokerUnderTest : IAsyncDisposable
         lock (_gate)
         {
             return _up.Task.WaitAsync(cancel);
-        }
-    }
-
-    public bool WasKilled(int life)
-    {
-        lock (_gate)
-        {
-            return _killed.Contains(life);
         }
     }
 
@@ -121,11 +112,6 @@ internal sealed partial class BrokerUnderTest : IAsyncDisposable
     /// <summary>SIGKILL: nothing is drained, nothing is written any more.</summary>
     public async Task KillAsync()
     {
-        lock (_gate)
-        {
-            _killed.Add(Life);
-        }
-
         GoDown();
         Signal(SigKill);
         await _process!.WaitForExitAsync();

@@ -23,7 +23,7 @@ internal sealed class Load : IAsyncDisposable
         _broker = new BrokerUnderTest(options.Binary);
         Topics = new Topics(options.Topics);
         Findings = new Findings(() => $"{DateTime.UtcNow:HH:mm:ss.fff} life {_broker.Life} sync={_broker.Sync}") { Found = found };
-        Context = new LoadContext(Findings, Tally, _broker.WasKilled);
+        Context = new LoadContext(Findings, Tally);
     }
 
     public bool TopicsMayExpire => !_options.Avoid.HasFlag(Avoid.Retention);

@@ -49,7 +49,7 @@ internal static class Soak
         List<(string What, long Count)> rows =
         [
             ("records acknowledged", tally.Acknowledged), ("records verified", tally.Verified), ("records read again", tally.ReadAgain),
-            ("records of acks=1 lost in a kill", tally.LostAsAllowed), ("records deleted", tally.RecordsDeleted), ("lookups by time", tally.TimeLookups),
+            ("records deleted", tally.RecordsDeleted), ("lookups by time", tally.TimeLookups),
             ("offsets committed by groups", tally.Commits),
             ("topics created", tally.TopicsCreated), ("connections", tally.Connections),
             ("kills", tally.Kills), ("of these during recovery", tally.RecoveryKills), ("stops", tally.Stops), ("full disks", tally.FullDisks), ("wrong", findings.Count),

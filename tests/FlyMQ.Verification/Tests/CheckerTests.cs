@@ -55,23 +55,14 @@ public sealed class CheckerTests
         _scene.Finds(Wrong.EndWentBack, Wrong.Lost);
     }
 
-    [Theory, InlineData(true), InlineData(false)]
-    public void Batch_of_acks_1_may_be_lost_in_a_kill_and_not_in_a_stop(bool isKilled)
+    [Fact]
+    public void Batch_of_acks_1_may_not_be_lost_in_a_kill()
     {
-        var (first, _) = SendTwo(Promise.KeptUnlessKilled);
+        var (first, _) = SendTwo(Promise.KeptByLeader);
         _scene.Partition.Acknowledge(first, 0);
-        if (isKilled)
-        {
-            _scene.Kill();
-        }
-        else
-        {
-            _scene.Stop();
-        }
-
+        _scene.Kill();
         _scene.Read(0, 0);
-        _scene.Finds(isKilled ? [] : [Wrong.Lost]);
-        Assert.Equal(isKilled ? 3 : 0, _scene.Tally.LostAsAllowed);
+        _scene.Finds(Wrong.EndWentBack, Wrong.Lost);
     }
 
     [Theory, InlineData(true), InlineData(false)]

@@ -7,14 +7,13 @@ namespace FlyMQ.Verification.Tests;
 /// <summary>One partition without a broker: a test writes its log by hand, right or wrong, and has it read.</summary>
 internal sealed class Scene
 {
-    private readonly HashSet<int> _killed = [];
     private readonly Random _random = new(1);
     private readonly TopicModel _topic;
 
     public Scene(TopicProfile? profile = null)
     {
         Findings = new Findings(() => "");
-        var context = new LoadContext(Findings, Tally, _killed.Contains);
+        var context = new LoadContext(Findings, Tally);
         _topic = new TopicModel(1, "orders", 1, Guid.NewGuid(), profile ?? new TopicProfile(2, -1, -1, 1000), context);
         Partition = _topic.Partitions[0];
         Other = _topic.Partitions[1];
@@ -27,14 +26,7 @@ internal sealed class Scene
     public int Life { get; private set; } = 1;
 
     /// <summary>The broker is killed and started again.</summary>
-    public void Kill()
-    {
-        _killed.Add(Life);
-        Life++;
-    }
-
-    /// <summary>The broker is stopped and started again.</summary>
-    public void Stop() => Life++;
+    public void Kill() => Life++;
 
     public SentBatch Send(Lane lane, int count = 3, long? sentMs = null)
     {

@@ -74,7 +74,7 @@ internal sealed class DeleteRecordsHandler(PartitionSet partitions, IMetadataQuo
 
     private static async Task DeleteAsync(Deletion deletion, int timeoutMs, RequestContext context)
     {
-        // A record that was acknowledged with acks=1 may not be committed yet. Wait for it, because the client may want to delete it.
+        // A record that the client has sent with acks=0 may not be committed yet. Wait for it, because the client may want to delete it.
         await deletion.Partition.WhenCommittedAsync(timeoutMs > 0 ? timeoutMs : int.MaxValue, context.Aborted).ConfigureAwait(false);
         var outcome = await deletion.Partition.DeleteRecordsAsync(deletion.Asked).ConfigureAwait(false);
         (deletion.Answer.ErrorCode, deletion.Answer.LowWatermark) = (outcome.Error, outcome.LowWatermark.Value);

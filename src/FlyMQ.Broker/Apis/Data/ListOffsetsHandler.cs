@@ -75,7 +75,7 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
     private static bool IsSearch(PartitionQuestion asked) => asked.Timestamp is >= 0 or ListOffsetsTimestamp.MaxTimestamp;
 
     // Waits until the records appended so far are committed, because lookups see only committed records.
-    // Without this wait, a producer that uses acks=1 might not find a record that was already acknowledged.
+    // Without this wait, a producer that uses acks=0 might not find a record that it has just sent.
     private async ValueTask WhenCommittedAsync(ListOffsetsRequest request, RequestContext context, HashSet<(string, int)> duplicates)
     {
         List<Task>? waits = null;

@@ -18,7 +18,7 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
     /// <summary>Estimates how much memory the answer will take.</summary>
     public long EstimateAnswerBytes(ref WireReader body, short version, long max) => ProduceAnswerSize.Estimate(ref body, version, max);
 
-    /// <summary>Appends the batches, and returns without waiting for the disk. With acks=all, the connection sends the answer later, when the batches are on disk.</summary>
+    /// <summary>Appends the batches, and returns without waiting for the disk. The connection sends the answer later, when the batches are on disk.</summary>
     public async ValueTask<StartedRequest> StartAsync(ProduceRequest request, RequestContext context)
     {
         await ApplyBackPressureAsync(request, context).ConfigureAwait(false);
