@@ -645,6 +645,50 @@ public class BoundsTests
         Assert.Equal(0, scene.OffsetMemory.Used);
     }
 
+    /// <summary>A consumer read, and could not commit. After its restart it began at the end of the log, and so skipped records.</summary>
+    [Fact]
+    public void A_consumer_joins_only_if_there_is_memory_for_its_offsets_and_can_commit_them_then()
+    {
+        var scene = new Scene();
+        Client early = scene.Client("early", "early"), late = scene.Client("late", "late"), known = scene.Client("known", "0"), worker = scene.Client("worker", "connect");
+        worker.ProtocolType = "connect";
+        scene.Settle(early);
+        var groups = 0;
+        while (scene.Commit($"{groups}", "orders", 0, 1) == ErrorCode.None)
+        {
+            groups++;
+        }
+
+        late.Join();
+
+        Assert.Equal(ErrorCode.CoordinatorNotAvailable, late.Error);
+        Assert.DoesNotContain("late", scene.Groups(), StringComparison.Ordinal);
+        Assert.All(Enumerable.Range(0, 100), partition => Assert.Equal(ErrorCode.None, early.Commit("orders", partition, 7)));
+        scene.Settle(known);
+        Assert.Equal(ErrorCode.None, known.Commit("payments", 0, 8));
+        scene.Settle(worker);
+        Assert.Equal(ErrorCode.None, worker.Error);
+        scene.Reload();
+        Assert.Equal((7, 8), (scene.CommittedOffset("early", "orders", 99)!.Offset, scene.CommittedOffset("0", "payments", 0)!.Offset));
+
+        Enumerable.Range(1, 20).ToList().ForEach(group => scene.Decide(effects => scene.Shard.DeleteGroup($"{group}", effects)));
+        scene.Settle(late);
+        Assert.Equal(ErrorCode.None, late.Commit("orders", 0, 9));
+    }
+
+    [Fact]
+    public void Members_commit_new_partitions_up_to_half_as_much_again_as_the_limit()
+    {
+        var scene = new Scene();
+        var member = scene.Client("a");
+        scene.Settle(member);
+
+        var refused = Enumerable.Range(0, 10_000).First(partition => member.Commit("orders", partition, 1) != ErrorCode.None);
+
+        Assert.InRange(scene.OffsetMemory.Used * 100 / scene.OffsetMemory.Limit, 149, 150);
+        Assert.Equal(ErrorCode.None, member.Commit("orders", refused - 1, 2));
+    }
+
     [Fact]
     public void A_commit_that_names_known_and_new_partitions_is_refused_only_for_the_new_ones_when_the_memory_is_full()
     {

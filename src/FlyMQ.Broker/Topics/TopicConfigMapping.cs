@@ -25,7 +25,8 @@ public static class TopicConfigMapping
         // With an entry for each batch the index would take as much memory as the records, and with none a fetch would read the whole segment.
         IndexIntervalBytes = Math.Clamp(config.IndexIntervalBytes, MinIndexInterval, MaxIndexInterval),
         RetentionMs = config.RetentionMs,
-        RetentionBytes = config.RetentionBytes,
+        // Nothing compacts such a log yet. By size, the old values of one key would push out the only values of others.
+        RetentionBytes = config.Compact ? -1 : config.RetentionBytes,
         // Committed offsets have no age.
         Delete = config.Delete && !isInternal,
         FileDeleteDelayMs = config.FileDeleteDelayMs,

@@ -38,13 +38,12 @@ public sealed class GroupMemory(long limit, Action? refused = null)
 
     /// <summary>Shards that take something at the same moment may pass the limit by one request each.</summary>
     /// <param name="added">The bytes that are taken in addition. There is always room for less than before.</param>
-    /// <param name="isKnown">
-    /// Whether they replace what a group has already. Then they may take twice the limit: a group that is refused there stands still, and newcomers may have filled the memory meanwhile.
-    /// </param>
+    /// <param name="claim">Decides how far they may go beyond the limit.</param>
     /// <param name="payer">The host that the group is charged to.</param>
-    public bool HasRoomFor(long added, bool isKnown, string payer)
+    public bool HasRoomFor(long added, MemoryClaim claim, string payer)
     {
-        if (added <= 0 || (Used + added) / (isKnown ? 2 : 1) <= limit || HasReserveFor(added, payer))
+        var limits = claim switch { MemoryClaim.Known => 2, MemoryClaim.Admitted => 1.5, _ => 1 };
+        if (added <= 0 || Used + added <= limits * limit || HasReserveFor(added, payer))
         {
             return true;
         }

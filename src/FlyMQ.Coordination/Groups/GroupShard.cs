@@ -54,32 +54,14 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
 
     public void Join(JoinRequest request, Action<JoinGroupResponse> reply, Effects effects, ShardContext context)
     {
-        if (request.SessionTimeoutMs < options.MinSessionTimeoutMs || request.SessionTimeoutMs > options.MaxSessionTimeoutMs)
+        if (JoinProblem(request) is var error and not ErrorCode.None)
         {
-            effects.Answer(reply, ClassicProtocol.Refused(request.MemberId, ErrorCode.InvalidSessionTimeout));
+            effects.Answer(reply, ClassicProtocol.Refused(request.MemberId, error));
             return;
         }
 
         MarkChanged(request.GroupId, effects);
-        var group = _groups.GetValueOrDefault(request.GroupId);
-        if (group is null)
-        {
-            if (request.GroupId.Length > LongestNewId)
-            {
-                effects.Answer(reply, ClassicProtocol.Refused(request.MemberId, ErrorCode.InvalidGroupId));
-                return;
-            }
-
-            if (request.MemberId.Length > 0)
-            {
-                effects.Answer(reply, ClassicProtocol.Refused(request.MemberId, ErrorCode.UnknownMemberId));
-                return;
-            }
-
-            group = GroupOf(request.GroupId, context);
-        }
-
-        _classic.Join(group, request, reply, effects, context);
+        _classic.Join(GroupOf(request.GroupId, context), request, reply, effects, context);
         while (_classic.Unused.TryTakeSurplus(out var surplus))
         {
             var (other, memberId) = surplus;
@@ -137,12 +119,9 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
             return error;
         }
 
-        if (group is not null && group.Members.TryGetValue(memberId, out var member))
-        {
-            member.Seen(context.NowMs);
-        }
-
-        return _offsets.Commit(groupId, clientHost, offsets, problems, effects, context);
+        var member = group?.Members.GetValueOrDefault(memberId);
+        member?.Seen(context.NowMs);
+        return _offsets.Commit(groupId, clientHost, isMember: member is not null, offsets, problems, effects, context);
     }
 
     /// <summary>The number of offsets and members that a group has: a decision about all of them takes that long.</summary>
@@ -523,6 +502,29 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
         {
             _memberBytes.Add(groupId, (bytes, payer));
         }
+    }
+
+    private ErrorCode JoinProblem(JoinRequest request)
+    {
+        var group = _groups.GetValueOrDefault(request.GroupId);
+        if (request.SessionTimeoutMs < options.MinSessionTimeoutMs || request.SessionTimeoutMs > options.MaxSessionTimeoutMs)
+        {
+            return ErrorCode.InvalidSessionTimeout;
+        }
+
+        if (group is null && request.GroupId.Length > LongestNewId)
+        {
+            return ErrorCode.InvalidGroupId;
+        }
+
+        if (group is null && request.MemberId.Length > 0)
+        {
+            return ErrorCode.UnknownMemberId;
+        }
+
+        // A first consumer waits until it can commit. Otherwise it would read, begin at the end of the log after a restart, and skip the records in between.
+        var isFirstConsumer = request.ProtocolType == ClassicGroup.ConsumerProtocol && group is not { IsEmpty: false };
+        return isFirstConsumer && !_offsets.HasRoomFor(request.GroupId, request.ClientHost) ? ErrorCode.CoordinatorNotAvailable : ErrorCode.None;
     }
 
     private static ErrorCode CommitProblem(string groupId, ClassicGroup? group, int generation, string memberId, string? instanceId)

@@ -44,8 +44,13 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
     /// <summary>Whether a group has offsets that belong to a topic, as <see cref="IsOf"/> says.</summary>
     public bool Has(GroupOffsets group, string topic, Guid current) => IsCounted(group, topic, current) || IsCounted(group, topic, Guid.Empty);
 
+    /// <summary>Whether a group has offsets, or there is memory for its first one.</summary>
+    public bool HasRoomFor(string group, string clientHost) =>
+        _byGroup.ContainsKey(group) || memory.HasRoomFor(SizeOf(group) + TopicBytes + OffsetBytes, MemoryClaim.New, GroupMemory.PayerOf(clientHost));
+
     /// <param name="group">The group's id.</param>
     /// <param name="clientHost">Pays for the group's memory if these are its first offsets, or the first since it was loaded.</param>
+    /// <param name="isMember">False for a consumer that assigns its partitions itself.</param>
     /// <param name="offsets">The offsets to commit.</param>
     /// <param name="problems">
     /// One for each offset: an offset that is refused does not keep the others from being committed. COORDINATOR_NOT_AVAILABLE, which clients try again, when there is no memory for an
@@ -56,7 +61,7 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
     /// <returns>
     /// UNKNOWN_SERVER_ERROR, as in Kafka, when the offsets fit no batch. Then there are no records: a request may name one partition a million times.
     /// </returns>
-    public ErrorCode Commit(string group, string clientHost, IReadOnlyList<OffsetToCommit> offsets, ErrorCode[] problems, Effects effects, ShardContext context)
+    public ErrorCode Commit(string group, string clientHost, bool isMember, IReadOnlyList<OffsetToCommit> offsets, ErrorCode[] problems, Effects effects, ShardContext context)
     {
         var (bytes, added) = (0L, 0L);
         var ofGroup = Find(group);
@@ -93,7 +98,7 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
             // A request names the partitions of a topic in a row.
             var isNewTopic = before is null && (i == 0 || offsets[i - 1].Topic != offset.Topic) && (ofGroup is null || !Has(ofGroup, offset.Topic, offset.TopicId));
             var more = SizeOf(value) - SizeOf(before) + (isNewTopic ? SizeOfTopic(offset.Topic) : 0);
-            if (more > 0 && !memory.HasRoomFor(added + more, isKnown: before is not null, payer))
+            if (more > 0 && !memory.HasRoomFor(added + more, before is not null ? MemoryClaim.Known : isMember ? MemoryClaim.Admitted : MemoryClaim.New, payer))
             {
                 problems[i] = ErrorCode.CoordinatorNotAvailable;
                 continue;

@@ -93,7 +93,7 @@ public static class TopicConfigs
         new ConfigKey("remote.storage.enable", ConfigType.Boolean, "false", Form("false", v => v.Equals("false", StringComparison.OrdinalIgnoreCase), "Tiered storage is disabled in the broker"),
             "Tiered storage for this topic. FlyMQ has none, so only 'false' is accepted.") { NoEffectYet = true },
         new ConfigKey("retention.bytes", Long, "-1", Any,
-            "The oldest segments of a partition are deleted while it is larger than this many bytes; -1 for no bound.")
+            "The oldest segments of a partition are deleted while it is larger than this many bytes; -1 for no bound. No effect yet if cleanup.policy includes compact.")
             { BrokerSynonyms = [new("log.retention.bytes")] },
         new ConfigKey("retention.ms", Long, "604800000", AtLeast(-1),
             "A segment is deleted when its newest record is older than this many milliseconds; -1 keeps records for ever.")

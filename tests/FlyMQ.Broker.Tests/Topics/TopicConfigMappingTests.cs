@@ -16,4 +16,17 @@ public sealed class TopicConfigMappingTests
 
         Assert.Equal(interval, TopicConfigMapping.LogConfigOf(config, isInternal: false).IndexIntervalBytes);
     }
+
+    /// <summary>Updates of one key pushed the only values of a hundred others out of the log. Kafka kept them, because it had compacted the updates.</summary>
+    [Theory]
+    [InlineData("delete", 1000)]
+    [InlineData("compact,delete", -1)]
+    public void A_topic_that_should_be_compacted_loses_records_by_age_only(string policy, long retentionBytes)
+    {
+        var defaults = new Dictionary<string, string> { ["log.cleanup.policy"] = policy, ["log.retention.bytes"] = "1000", ["log.retention.ms"] = "5000" };
+
+        var log = TopicConfigMapping.LogConfigOf(new ConfigResolver(1, defaults).TopicConfig(ClusterImage.Empty, null), isInternal: false);
+
+        Assert.Equal((true, 5000, retentionBytes), (log.Delete, log.RetentionMs, log.RetentionBytes));
+    }
 }

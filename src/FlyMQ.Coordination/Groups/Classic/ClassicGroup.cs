@@ -305,7 +305,7 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
 
     private Assignments Decode()
     {
-        var decoded = new Assignments(ReadAssigned(), bytes => memory.HasRoomFor(bytes - _decodedBytes, isKnown: false, Payer));
+        var decoded = new Assignments(ReadAssigned(), bytes => memory.HasRoomFor(bytes - _decodedBytes, MemoryClaim.New, Payer));
         _decodedBytes = decoded.Bytes;
         return decoded;
     }

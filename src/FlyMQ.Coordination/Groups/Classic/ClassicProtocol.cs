@@ -312,7 +312,7 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
         var others = group.MinRecordBytes - (before?.MinRecordBytes ?? 0);
         var (bytesOfGroup, payer) = group.Members.Count == 0 ? (ClassicGroup.OverheadBytes, GroupMemory.PayerOf(request.ClientHost)) : (0, group.Payer);
         return others + member.MinRecordBytes > context.MaxRecordBytes ? ErrorCode.GroupMaxSizeReached
-            : !memory.HasRoomFor(bytesOfGroup + member.Bytes - (before?.Bytes ?? 0), isKnown: before is not null, payer) ? ErrorCode.CoordinatorNotAvailable
+            : !memory.HasRoomFor(bytesOfGroup + member.Bytes - (before?.Bytes ?? 0), before is null ? MemoryClaim.New : MemoryClaim.Known, payer) ? ErrorCode.CoordinatorNotAvailable
             : ErrorCode.None;
     }
 
@@ -321,7 +321,7 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
     {
         var before = group.Members.Values.Sum(m => (long)m.Assignment.Length);
         // The group's last record takes memory until the new assignments replace it. A group whose members are all new must not stand still because of that.
-        return memory.HasRoomFor(assignments.Values.Sum(a => (long)a.Length) - before, isKnown: group.Recorded is { Members.Count: > 0 }, group.Payer);
+        return memory.HasRoomFor(assignments.Values.Sum(a => (long)a.Length) - before, group.Recorded is { Members.Count: > 0 } ? MemoryClaim.Known : MemoryClaim.New, group.Payer);
     }
 
     // Member ids that were handed out but never used do not count towards the maximum. A client that lost our answer asks for a new id, and a refusal would be fatal to it.
