@@ -85,7 +85,10 @@ public sealed class KafkaBroker : IAsyncDisposable
         Telemetry = new ClientTelemetry(parts.Metadata, parts.Telemetry, parts.NodeId, parts.ClientMetrics, _heavy, parts.Time, Guid.NewGuid, parts.Loggers);
         _memory = new ConnectionMemory(parts.Network, parts.Work.AnswerBytes);
         var lookup = new PartitionLookup(_partitions, parts.Metadata);
-        _producing = new ProduceServices(lookup, parts.Logs, _heavy, parts.Time, parts.Tracing) { Codecs = new CodecWork(parts.Time, parts.Work), Limits = parts.Work };
+        _producing = new ProduceServices(lookup, parts.Logs, _heavy, parts.Time, parts.Tracing)
+        {
+            Codecs = new CodecWork(parts.Time, parts.Work), Limits = parts.Work, Leftovers = _memory.Requests.Leftovers,
+        };
         _fetching = new FetchServices(lookup, _groups.Metrics.Owners, parts.Fetch, new WaitingPartitions(_memory), parts.Time);
         _sessions = new FetchSessions(parts.Fetch.MaxSessions, parts.Time, Random.Shared) { MaxPartitions = parts.Work.SessionPartitions };
         _apis = Apis(parts);
@@ -95,7 +98,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         _authenticator = new Authenticator(parts.Sasl, () => parts.Metadata.Image, parts.Authentication, RandomNumberGenerator.GetBytes, parts.Time, parts.Bearer);
         var gate = new AuthenticationGate(_authenticator, new RequestDispatcher(_apis.Only(ApiKey.ApiVersions, ApiKey.SaslHandshake, ApiKey.SaslAuthenticate), _accessControl, parts.Time));
         var dispatcher = new RequestDispatcher(_apis, _accessControl, parts.Time, Quotas) { MaxElements = parts.Work.RequestElements };
-        _listeners = new ClientListeners(dispatcher, SlowRequests, Limits, _memory, parts.Time, parts.Loggers, gate, parts.Tls, Quotas);
+        _listeners = new ClientListeners(dispatcher, SlowRequests, Limits, _memory, parts.Time, parts.Loggers, gate, parts.Tls, Quotas) { Sockets = new SocketMemory(parts.Work.MemoryBytes) };
         _canary = parts.Canary.Enabled ? NewCanary(parts) : null;
     }
 

@@ -67,7 +67,7 @@ internal sealed class ClientConnection
         client.GivenUp = _givenUp.Token;
         _lastActive = _time.GetTimestamp();
         var patience = TimeSpan.FromMilliseconds(limits.RequestStallMs);
-        _output = new ResponseWriter(SocketWriter.OutputOf(connection, services.Blocks), client, services, patience, _ending.Token);
+        _output = new ResponseWriter(SocketWriter.OutputOf(connection, services.Blocks), client, services, patience, _ending.Token) { Queue = connection.Features.Get<SendQueue>() };
         _answers = new AnswerQueue(_output, services.ConnectionMemory, limits.MaxInFlightRequests, _time, EndAsync, _ending.Token);
         _large = new LargeRequestReader(this, connection.Transport.Input, _answers, _memory, new TransferProgress(_time, patience), _ending.Token, _receiving.Token);
     }
@@ -544,6 +544,7 @@ internal sealed class ClientConnection
             try
             {
                 await _answers.FlushIfOwnerAsync().ConfigureAwait(false);
+                await (_output.Queue?.WhenSentAsync() ?? Task.CompletedTask).ConfigureAwait(false);
                 await _connection.DisposeAsync().ConfigureAwait(false);
             }
             finally

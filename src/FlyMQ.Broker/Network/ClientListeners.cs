@@ -6,6 +6,7 @@ using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Quotas;
 using FlyMQ.Security;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
@@ -71,6 +72,9 @@ internal sealed class ClientListeners : IAsyncDisposable
         _services = new ConnectionServices(dispatcher, _memory, _blocks, slow, _events, time) { Gate = gate, ArePlacesShort = () => ActiveConnections > limits().EffectiveMaxConnections / 2 };
         _ownSlow = new SlowRequests(time);
     }
+
+    /// <summary>Limits what the system keeps for the clients' sockets.</summary>
+    public SocketMemory Sockets { get; init; } = new(long.MaxValue);
 
     /// <summary>Connections that are open, those included that are about to be refused.</summary>
     public int ActiveConnections => Volatile.Read(ref _count);
@@ -251,6 +255,8 @@ internal sealed class ClientListeners : IAsyncDisposable
                 return;
             }
 
+            using var queue = context.Features.Get<IConnectionSocketFeature>() is { Socket: var socket } ? Sockets.Open(socket, all) : null;
+            context.Features.Set(queue);
             context.Features.Set(admission);
             await _open.Task.ConfigureAwait(false);
             await next(context).ConfigureAwait(false);

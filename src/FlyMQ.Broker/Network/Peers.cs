@@ -10,11 +10,12 @@ namespace FlyMQ.Broker.Network;
 /// </summary>
 internal static class Peers
 {
-    private const int Tcp = 6, TcpInfo = 11;
+    private const int Tcp = 6, TcpInfo = 11, UnsentLowWater = 25;
     private const byte Closed = 7, CloseWait = 8;
 
     // Places in Linux' struct tcp_info.
-    private const int BytesTaken = 120, BytesReceived = 128, InfoBytes = 136;
+    private const int PacketsOnTheirWay = 24, BytesTaken = 120, BytesReceived = 128, BytesUnsent = 144, BytesSent = 200, BytesSentAgain = 208;
+    private const int TrafficInfoBytes = 136, SendingInfoBytes = 216;
 
     /// <summary>A listening socket whose connections ask silent clients whether they are still there. A machine that was switched off does not say that its clients have gone.</summary>
     public static Socket Listen(EndPoint address)
@@ -50,23 +51,65 @@ internal static class Peers
     /// <summary>What the client's system has sent and taken since the connection began. Null when nobody knows.</summary>
     public static Traffic? TrafficOf(Socket socket)
     {
-        if (!OperatingSystem.IsLinux())
+        Span<byte> info = stackalloc byte[TrafficInfoBytes];
+        return TryRead(socket, info) ? new Traffic(BitConverter.ToInt64(info[BytesReceived..]), BitConverter.ToInt64(info[BytesTaken..])) : null;
+    }
+
+    /// <summary>How far the system is with the answers. If the socket is closed or nobody knows, the result says that the system keeps nothing.</summary>
+    public static Sending SendingOf(Socket socket)
+    {
+        Span<byte> info = stackalloc byte[SendingInfoBytes];
+        if (!TryRead(socket, info) || info[0] == Closed)
         {
-            return null;
+            return default;
         }
 
+        var (taken, unsent) = (BitConverter.ToInt64(info[BytesTaken..]), BitConverter.ToUInt32(info[BytesUnsent..]));
+        // The counters may run ahead, because they include packets that this machine has dropped.
+        var sent = BitConverter.ToUInt32(info[PacketsOnTheirWay..]) == 0 ? taken : BitConverter.ToInt64(info[BytesSent..]) - BitConverter.ToInt64(info[BytesSentAgain..]);
+        return new Sending(sent + unsent, taken, HasUnsent: unsent > 0);
+    }
+
+    /// <param name="socket">A client's.</param>
+    /// <param name="unsentBytes">The socket takes no more answers while it has so many bytes that are not sent. Bytes on their way do not count, so a distant client is not slowed down.</param>
+    /// <param name="receiveBytes">The size of the receive buffer, at most.</param>
+    public static void LimitBuffers(Socket socket, int? unsentBytes, int? receiveBytes)
+    {
         try
         {
-            Span<byte> info = stackalloc byte[InfoBytes];
-            return socket.GetRawSocketOption(Tcp, TcpInfo, info) == InfoBytes
-                ? new Traffic(BitConverter.ToInt64(info[BytesReceived..]), BitConverter.ToInt64(info[BytesTaken..]))
-                : null;
+            if (receiveBytes is { } receive)
+            {
+                // Linux doubles the value.
+                socket.ReceiveBufferSize = receive / 2;
+            }
+
+            if (unsentBytes is { } unsent && OperatingSystem.IsLinux())
+            {
+                socket.SetRawSocketOption(Tcp, UnsentLowWater, BitConverter.GetBytes(unsent));
+            }
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
-            return null;
+            // The client has gone already, or the system lacks the option (gVisor). Then the system's own limits hold.
         }
     }
+
+    private static bool TryRead(Socket socket, Span<byte> info)
+    {
+        try
+        {
+            return OperatingSystem.IsLinux() && socket.GetRawSocketOption(Tcp, TcpInfo, info) == info.Length;
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            return false;
+        }
+    }
+
+    /// <param name="Written">The bytes of answers that the broker has given to the socket.</param>
+    /// <param name="Taken">Those of them that have arrived at the client.</param>
+    /// <param name="HasUnsent">True if some have not left this machine yet.</param>
+    internal readonly record struct Sending(long Written, long Taken, bool HasUnsent);
 
     /// <param name="Received">The bytes that have arrived from the client, whether the broker has read them or not.</param>
     /// <param name="Taken">The bytes of answers that have arrived at the client, whether it has read them or not.</param>

@@ -14,6 +14,9 @@ internal sealed class ResponseParts(MemoryPool<byte> pool) : IRecordsOutput, IDi
     /// <summary>The most bytes that are sent from a file with one call, which may wait for the disk.</summary>
     private const int MaxSentBytes = 1 << 20;
 
+    /// <summary>Fewer bytes are copied. Sending them from their file would take two system calls, and pin as many pages as a large piece.</summary>
+    private const int MinSentBytes = 64 << 10;
+
     private readonly List<IMemoryOwner<byte>> _blocks = [];
     private readonly List<Part> _parts = [];
     // The range of the last block that holds fields which are in no part yet.
@@ -83,7 +86,10 @@ internal sealed class ResponseParts(MemoryPool<byte> pool) : IRecordsOutput, IDi
         return max - left;
     }
 
-    /// <summary>Whether the next bytes are records that can be sent straight from their file.</summary>
+    /// <summary>Whether the next bytes are records that are worth sending straight from their file.</summary>
+    public bool IsLargeFileNext => IsFileNext && _parts[_part].Length >= MinSentBytes;
+
+    /// <summary>Whether the next bytes are records in a file.</summary>
     public bool IsFileNext => _part < _parts.Count && _parts[_part].Records is { IsInFile: true };
 
     /// <summary>Whether the next bytes may have to be read from the disk. Records that have released their memory may be in a segment by now.</summary>

@@ -10,8 +10,8 @@ using FlyMQ.Records;
 namespace FlyMQ.Broker.Network;
 
 /// <summary>
-/// Sends a connection's responses, large ones in pieces, and waits for the client when the socket is full. So a client that does not read costs only a few blocks and the fields of one
-/// response. Used by one loop of the connection at a time.
+/// Sends a connection's responses, large ones in pieces, and waits for the client when the socket is full. So a client that does not read costs a few blocks, the fields of one
+/// response, and its socket's share of <see cref="SocketMemory"/>. Used by one loop of the connection at a time.
 /// </summary>
 /// <param name="pipe">The socket itself, or the pipe that leads to the encryption.</param>
 /// <param name="patience">How long a client may take for each part of a large response while others wait for its memory.</param>
@@ -48,6 +48,9 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
     private long _waitingSince;
     private long _lacksMemorySince;
 
+    /// <summary>Counts the records that are sent from their files. Without it all records are copied.</summary>
+    public SendQueue? Queue { get; init; }
+
     public bool HasUnflushed => _unflushed > 0;
 
     private int PieceNow => services.ConnectionMemory.IsShort ? ShortPieceBytes : PieceBytes;
@@ -83,6 +86,7 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
             response.ThrottleTimeMs = pauseMs;
         }
 
+        Queue?.GiveBackTaken();
         var size = SizeOf(request, response);
         // A fetch may finish before its connection awaits it. Then this is not a reader's thread, and it must not read files.
         if (size > UnchargedNow || (!WorkThreads.FileReaders.IsCurrent && response is FetchResponse fetched && HasRecordsInFiles(fetched)))
@@ -176,7 +180,7 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
         for (var isFull = false; !parts.AreDone;)
         {
             var piece = PieceNow;
-            var sendsFile = _socket is not null && parts.IsFileNext && !isFull;
+            var sendsFile = !isFull && parts.IsLargeFileNext && _socket is not null && Queue?.HasRoomForPiece() == true;
             if ((sendsFile ? _unflushed > 0 : _unflushed >= piece) && !await TryFlushAsync(parts).ConfigureAwait(false))
             {
                 return false;
@@ -192,11 +196,11 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
             int moved;
             if (sendsFile)
             {
-                (moved, isFull) = parts.SendNext(_socket!.Handle);
+                (moved, isFull) = Queue!.SendPiece(parts);
             }
             else
             {
-                moved = parts.CopyNext(pipe, isFull ? Math.Min(BlockPool.BlockBytes, piece) : piece - _unflushed, copiesFiles: isFull || _socket is null);
+                moved = parts.CopyNext(pipe, isFull ? Math.Min(BlockPool.BlockBytes, piece) : piece - _unflushed, copiesFiles: isFull || _socket is null || parts.IsFileNext);
                 _unflushed += moved;
                 isFull = false;
             }

@@ -28,9 +28,6 @@ internal sealed class SocketWriter(Socket socket, MemoryPool<byte> blocks) : Pip
             ? new SocketWriter(socket, blocks)
             : connection.Transport.Output;
 
-    /// <summary>For the system call that sends from a file.</summary>
-    public SafeHandle Handle => socket.SafeHandle;
-
     public override bool CanGetUnflushedBytes => true;
 
     public override long UnflushedBytes => _written.Sum(w => (long)w.Count);

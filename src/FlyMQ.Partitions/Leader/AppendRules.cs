@@ -137,7 +137,7 @@ internal static class AppendRules
 
         var level = recordBytes > MaxSlowBytes && RecordCompression.IsSlow(codec, rules.CompressionLevel) ? null : rules.CompressionLevel;
         var maxBytes = Math.Min(rules.MaxMessageBytes, Math.Max(maxRewrittenBytes, header.SizeInBytes));
-        var rewritten = new PooledBuffer(maxBytes, header.SizeInBytes);
+        var rewritten = new PooledBuffer(maxBytes, codec == CompressionType.None ? (int)Math.Min(RecordBatchHeader.Size + recordBytes, maxBytes) : header.SizeInBytes);
         AppendVerdict? refusal;
         RecordBatchHeader stored = default;
         try

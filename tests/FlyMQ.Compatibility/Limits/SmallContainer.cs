@@ -1,7 +1,9 @@
 using System.Net;
+using System.Net.Sockets;
 using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Hostile;
 using FlyMQ.Compatibility.Processes;
+using FlyMQ.Compatibility.Scenarios;
 using FlyMQ.Compatibility.Wire;
 
 namespace FlyMQ.Compatibility.Limits;
@@ -132,6 +134,69 @@ public sealed class SmallContainer
         Assert.Equal(0, await ProduceAsync(client, Bombs.OfZstd(mebibytes: 64, windowLog: 27)));
     }
 
+    /// <summary>A container is charged for what the system keeps in its sockets. It kept 4 MiB for each such client, also after the broker had closed its connection.</summary>
+    [Fact]
+    public async Task The_system_keeps_little_for_consumers_that_do_not_read_and_nothing_after_their_end()
+    {
+        const int consumers = 200;
+        await using var broker = await StartAsync();
+        using var producer = await RawConnection.OpenAsync(broker.Port, Cancel);
+        Assert.Equal(0, (await CreateAsync(producer, Topic, 1)).Int16());
+        for (var i = 0; i < 6; i++)
+        {
+            Assert.Equal(0, await ProduceAsync(producer, Frames.Batch(new byte[1_000_000])));
+        }
+
+        var silent = new List<Socket>();
+        try
+        {
+            for (var i = 0; i < consumers; i++)
+            {
+                silent.Add(new Socket(SocketType.Stream, ProtocolType.Tcp) { ReceiveBufferSize = 4096 });
+                await silent[i].ConnectAsync(IPAddress.Loopback, broker.Port, Cancel);
+                // The answers to the first few fit into the system's queue, so the broker does not wait for those clients.
+                await silent[i].SendAsync(FetchOf(maxBytes: i < 3 ? 1 : 6 << 20), Cancel);
+            }
+
+            await Until.TrueAsync("a part of each answer", () => Task.FromResult(UnsentOf(broker.Port).Count(bytes => bytes > 0) >= consumers));
+            await Task.Delay(1000, Cancel);
+            Assert.InRange(UnsentOf(broker.Port).Sum() >> 20, 1, 128);
+
+            silent.ForEach(socket => socket.Shutdown(SocketShutdown.Send));
+
+            await Until.TrueAsync("the end of the sockets", () => Task.FromResult(UnsentOf(broker.Port).Sum() == 0), TimeSpan.FromSeconds(30));
+        }
+        finally
+        {
+            silent.ForEach(socket => socket.Dispose());
+        }
+
+        Assert.Equal(0, await ProduceAsync(producer, Frames.Batch([1])));
+
+        static byte[] FetchOf(int maxBytes) =>
+            Frames.Header(Fetch, 4, 1).Int32(-1).Int32(0).Int32(0).Int32(maxBytes).Int8(0).Int32(1).String(Topic).Int32(1).Int32(0).Int64(0).Int32(maxBytes).ToFrame();
+    }
+
+    /// <summary>The copies stayed on the heap until it was full. Together with tails and a codec's window, that got the broker killed.</summary>
+    [Fact]
+    public async Task Batches_that_their_topic_decompresses_leave_no_heap_of_copies()
+    {
+        await using var broker = await StartAsync();
+        using var client = await RawConnection.OpenAsync(broker.Port, Cancel);
+        Assert.Equal(0, (await CreateAsync(client, Topic, 1, ("compression.type", "uncompressed"), ("max.message.bytes", "104857600"))).Int16());
+        var batch = Bombs.OfZstd(mebibytes: 15);
+        var before = ProcessFacts.ResidentBytes(broker.Pid);
+
+        for (var i = 0; i < 30; i++)
+        {
+            Assert.Equal(0, await ProduceAsync(client, batch));
+        }
+
+        var grown = (ProcessFacts.PeakResidentBytes(broker.Pid) - before) >> 20;
+        TestContext.Current.TestOutputHelper?.WriteLine($"{grown} MiB more");
+        Assert.InRange(grown, 0, 200);
+    }
+
     [Fact]
     public async Task The_health_check_goes_by_the_same_memory_as_the_limits()
     {
@@ -190,6 +255,15 @@ public sealed class SmallContainer
         SuiteEnvironment.OnlyFlyMQ();
         return BrokerProcess.StartAsync(new BrokerSettings { Wrapper = ["env", SmallHeap] });
     }
+
+    /// <summary>The bytes in the send queue of each socket on the broker's side, closed ones included.</summary>
+    private static List<long> UnsentOf(int port) =>
+    [
+        .. from line in File.ReadLines("/proc/net/tcp").Skip(1)
+           let fields = line.Split(' ', StringSplitOptions.RemoveEmptyEntries)
+           where fields[1].EndsWith($":{port:X4}", StringComparison.Ordinal)
+           select Convert.ToInt64(fields[4].Split(':')[0], 16),
+    ];
 
     /// <returns>The answer, from its error on.</returns>
     private static async Task<FrameReader> CreateAsync(RawConnection client, string topic, int partitions, params (string Key, string Value)[] configs)

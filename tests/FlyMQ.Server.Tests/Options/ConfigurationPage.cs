@@ -68,6 +68,9 @@ internal static class ConfigurationPage
             {{Row("MiB of a decompressed batch", memory => new WorkLimits(memory, Cores: 2).OpenedBytes >> 20)}}
             {{Row("MiB of a batch after the broker has changed its compression", memory => new WorkLimits(memory, Cores: 2).RewrittenBytes >> 20)}}
 
+            The system keeps memory for sockets too, and a container may be charged for it. The broker [limits that memory](decisions/0035-sockets-have-a-share-of-the-memory.md), but not below 200 KiB for a busy connection.
+            So set `network.max_connections` if a small container may get more than a few hundred busy clients.
+
             Unused groups and member ids take up to about 60 MiB, whatever the memory is. Each limit fits the memory, but all of them together do not. A broker that is at many of them at once needs more memory or lower values.
 
             A start loads all partitions and committed offsets, whatever the limits are. So a data folder that was filled on a large machine may not open on a small one. Nothing is lost:
