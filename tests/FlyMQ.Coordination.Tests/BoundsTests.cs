@@ -676,6 +676,32 @@ public class BoundsTests
         Assert.Equal(ErrorCode.None, late.Commit("orders", 0, 9));
     }
 
+    /// <summary>The owner compacts its log when this figure has shrunk.</summary>
+    [Fact]
+    public void The_memory_of_a_shard_is_that_of_its_members_and_its_offsets()
+    {
+        var scene = new Scene();
+        var member = scene.Client("a");
+        scene.Settle(member);
+        member.Commit("orders", 0, 1);
+
+        Assert.InRange(scene.Memory.Used, 1, scene.Memory.Limit);
+        Assert.Equal(scene.Memory.Used + scene.OffsetMemory.Used, scene.Shard.MemoryBytes);
+    }
+
+    [Fact]
+    public void One_commit_to_many_topics_stays_within_the_limit()
+    {
+        var scene = new Scene();
+        OffsetToCommit[] offsets = [.. Enumerable.Range(0, 4000).Select(i => new OffsetToCommit($"t{i}", 0, 1, -1, "", Guid.Empty))];
+        var problems = new ErrorCode[offsets.Length];
+
+        scene.Decide(effects => scene.Shard.CommitOffsets("g", -1, "", null, offsets, problems, effects, scene.Context));
+
+        Assert.Equal((ErrorCode.None, ErrorCode.CoordinatorNotAvailable), (problems[0], problems[^1]));
+        Assert.InRange(scene.OffsetMemory.Used * 100 / scene.OffsetMemory.Limit, 99, 100);
+    }
+
     [Fact]
     public void Members_commit_new_partitions_up_to_half_as_much_again_as_the_limit()
     {

@@ -23,13 +23,14 @@ public sealed partial class BrokerLogsTests
             new LoggingOptions(),
             logger =>
             {
-                logger.Log(LogLevel.Error, default, 0, new Unprintable(), static (_, _) => "the load failed");
                 logger.Log(LogLevel.Error, default, 0, null, static (_, _) => throw new InsufficientMemoryException());
+                logger.Log(LogLevel.Error, default, 0, new Unprintable(), static (_, _) => "the load failed");
             },
             terminal: false);
 
         Assert.Contains("Journal: the load failed", text, StringComparison.Ordinal);
         Assert.Contains("no memory for the stack trace", text, StringComparison.Ordinal);
+        Assert.Contains("1 log lines were dropped", text, StringComparison.Ordinal);
     }
 
     [Fact]
