@@ -676,6 +676,24 @@ public class BoundsTests
         Assert.Equal(ErrorCode.None, late.Commit("orders", 0, 9));
     }
 
+    /// <summary>librdkafka commits nothing on a quiet topic. After its restart it waited like a newcomer, and missed the records of that time.</summary>
+    [Fact]
+    public void A_consumer_that_has_never_committed_comes_back_to_its_group_while_the_memory_is_full()
+    {
+        var scene = new Scene();
+        Client before = scene.Client("before"), after = scene.Client("after");
+        scene.Settle(before);
+        _ = Enumerable.Range(0, 1000).First(group => scene.Commit($"{group}", "orders", 0, 1) != ErrorCode.None);
+        Assert.Equal(ErrorCode.None, before.Leave());
+
+        after.Join();
+
+        Assert.Equal(ErrorCode.None, after.Error);
+        scene.Pass(2 * Scene.Patient.InitialRebalanceDelayMs);
+        after.Sync();
+        Assert.Equal(ErrorCode.None, after.Commit("orders", 0, 1));
+    }
+
     /// <summary>The owner compacts its log when this figure has shrunk.</summary>
     [Fact]
     public void The_memory_of_a_shard_is_that_of_its_members_and_its_offsets()

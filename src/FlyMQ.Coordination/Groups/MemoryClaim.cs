@@ -6,7 +6,7 @@ public enum MemoryClaim
     /// <summary>Something new. It has to fit into the limit.</summary>
     New,
 
-    /// <summary>A member's first offset of a partition, whose records it has read already. It may take half as much again as the limit.</summary>
+    /// <summary>The first offset of a partition, for a group that has or had members. It may take half as much again as the limit.</summary>
     Admitted,
 
     /// <summary>A replacement for what the group has. It may take twice the limit.</summary>

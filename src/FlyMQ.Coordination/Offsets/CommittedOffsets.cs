@@ -45,8 +45,8 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
     public bool Has(GroupOffsets group, string topic, Guid current) => IsCounted(group, topic, current) || IsCounted(group, topic, Guid.Empty);
 
     /// <summary>Whether a group has offsets, or there is memory for its first one.</summary>
-    public bool HasRoomFor(string group, string clientHost) =>
-        _byGroup.ContainsKey(group) || memory.HasRoomFor(SizeOf(group) + TopicBytes + OffsetBytes, MemoryClaim.New, GroupMemory.PayerOf(clientHost));
+    public bool HasRoomFor(string group, MemoryClaim claim, string clientHost) =>
+        _byGroup.ContainsKey(group) || memory.HasRoomFor(SizeOf(group) + TopicBytes + OffsetBytes, claim, GroupMemory.PayerOf(clientHost));
 
     /// <param name="group">The group's id.</param>
     /// <param name="clientHost">Pays for the group's memory if these are its first offsets, or the first since it was loaded.</param>
