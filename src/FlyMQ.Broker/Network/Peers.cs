@@ -73,19 +73,15 @@ internal static class Peers
     /// <param name="socket">A client's.</param>
     /// <param name="unsentBytes">The socket takes no more answers while it has so many bytes that are not sent. Bytes on their way do not count, so a distant client is not slowed down.</param>
     /// <param name="receiveBytes">The size of the receive buffer, at most.</param>
-    public static void LimitBuffers(Socket socket, int? unsentBytes, int? receiveBytes)
+    public static void LimitBuffers(Socket socket, int unsentBytes, int receiveBytes)
     {
         try
         {
-            if (receiveBytes is { } receive)
+            // Linux doubles the value.
+            socket.ReceiveBufferSize = receiveBytes / 2;
+            if (OperatingSystem.IsLinux())
             {
-                // Linux doubles the value.
-                socket.ReceiveBufferSize = receive / 2;
-            }
-
-            if (unsentBytes is { } unsent && OperatingSystem.IsLinux())
-            {
-                socket.SetRawSocketOption(Tcp, UnsentLowWater, BitConverter.GetBytes(unsent));
+                socket.SetRawSocketOption(Tcp, UnsentLowWater, BitConverter.GetBytes(unsentBytes));
             }
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)

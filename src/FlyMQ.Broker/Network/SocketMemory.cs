@@ -15,11 +15,13 @@ internal sealed class SocketMemory(long memoryBytes)
     /// <summary>A smaller broker has no memory to spare, and always copies.</summary>
     private const long NeverPinned = 1L << 30;
 
-    /// <summary>The system lets a socket have no more unsent bytes than this by default.</summary>
-    private const int MaxUnsentBytes = 4 << 20, MinUnsentBytes = 16 << 10;
+    /// <summary>The system sizes the buffers of a socket with this share. By default it allows as many unsent bytes, and up to eight times as many received ones.</summary>
+    private const int UnlimitedShare = 4 << 20;
 
-    /// <summary>The system sizes the receive buffer of a socket with this share. It begins with the minimum, and a smaller buffer would lose packets that the client may already send.</summary>
-    private const int UnlimitedReceiveBytes = 1 << 20, MinReceiveBytes = 128 << 10;
+    /// <summary>A socket begins with this receive buffer. A smaller one would lose packets that the client may already send.</summary>
+    private const int MinReceiveBytes = 128 << 10;
+
+    private const int MinUnsentBytes = 16 << 10;
 
     private readonly long _maxPieces = Math.Max(0, memoryBytes - NeverPinned) / 4 / PinnedByPiece;
     private long _pieces;
@@ -29,14 +31,15 @@ internal sealed class SocketMemory(long memoryBytes)
     /// <summary>Limits the buffers of a new connection's socket. Dispose the result when the connection has ended.</summary>
     /// <param name="socket">The client's.</param>
     /// <param name="connections">The open connections, including this one.</param>
-    /// <remarks>The n-th connection gets the n-th part of a 32nd of the memory, and keeps it. So a thousand connections have less than a quarter of the memory together, apart from the minimum of each.</remarks>
+    /// <remarks>The n-th connection gets the n-th part of a 32nd of the memory, and keeps it. So the sum grows only with the logarithm of their number, apart from the minimum of each.</remarks>
     public SendQueue Open(Socket socket, int connections)
     {
         var share = memoryBytes / 32 / connections;
-        Peers.LimitBuffers(
-            socket,
-            unsentBytes: share < MaxUnsentBytes ? (int)Math.Max(share, MinUnsentBytes) : null,
-            receiveBytes: share < UnlimitedReceiveBytes ? (int)Math.Max(share, MinReceiveBytes) : null);
+        if (share < UnlimitedShare)
+        {
+            Peers.LimitBuffers(socket, unsentBytes: (int)Math.Max(share, MinUnsentBytes), receiveBytes: (int)Math.Max(share, MinReceiveBytes));
+        }
+
         return new SendQueue(socket, this);
     }
 

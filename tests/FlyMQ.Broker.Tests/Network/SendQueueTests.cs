@@ -86,7 +86,8 @@ public sealed class SendQueueTests : IDisposable
         Assert.False(await Connect(new SocketMemory(memoryBytes)).FetchAsync(recordBytes));
 
     [Theory]
-    [InlineData(16, false)]
+    [InlineData(4, false)]
+    [InlineData(5, true)]
     [InlineData(1000, true)]
     public void A_connection_in_a_crowd_has_a_receive_buffer_that_does_not_grow(int connections, bool isFixed)
     {
@@ -97,7 +98,7 @@ public sealed class SendQueueTests : IDisposable
         server.GetRawSocketOption(socketLevel, bufferLock, locks);
 
         Assert.Equal(isFixed, (locks[0] & receiveIsLocked) != 0);
-        Assert.True(!isFixed || server.ReceiveBufferSize == 128 << 10);
+        Assert.True(!isFixed || server.ReceiveBufferSize <= Math.Max(128 << 10, (16 << 20) / connections));
     }
 
     private Connection Connect(SocketMemory sockets, int connections = 1, int receiveBytes = 400_000)
