@@ -15,7 +15,8 @@ if (Environment.GetEnvironmentVariable(inlineCompletions) is null)
 var environment = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
     .ToDictionary(e => (string)e.Key, e => (string?)e.Value ?? "", StringComparer.Ordinal);
 
-var output = new CommandOutput(Console.Out, Console.Error, environment) { MemoryBytes = MemoryLimit.OfProcess() };
+var memoryBytes = MemoryLimit.OfProcess();
+var output = new CommandOutput(Console.Out, Console.Error, environment) { MemoryBytes = memoryBytes, IsContainer = memoryBytes < MemoryLimit.OfMachine() };
 var code = await CommandLine.RunAsync(args, output, async (options, warnings) =>
 {
     NativeHeap.Limit();

@@ -12,7 +12,7 @@ internal sealed class Leftovers(Func<long> heapBytes, Func<long> allocatedBytes,
     private const long MinBytes = 32L << 20;
 
     /// <summary>
-    /// A heap up to this size is collected and compacted at once, which stops all threads for some 10 ms and gives free pages back to the system. A collection in the background takes long on a
+    /// A heap up to this size is collected and compacted at once, which stops all threads for 10 to 150 ms and gives free pages back to the system. A collection in the background takes long on a
     /// busy machine, and requests go on allocating meanwhile.
     /// </summary>
     private const long QuicklyCollectedBytes = 512L << 20;

@@ -30,4 +30,7 @@ public sealed record NetworkLimits
     public long RequestStallMs { get; init; } = 15_000;
 
     public int MaxInFlightRequests { get; init; } = 100;
+
+    /// <summary>False: all records are copied to the socket.</summary>
+    public bool Sendfile { get; init; } = true;
 }

@@ -7,7 +7,8 @@ namespace FlyMQ.Broker.Network;
 /// (docs/decisions/0035). Safe to use from any thread.
 /// </summary>
 /// <param name="memoryBytes">The memory that the process may have.</param>
-internal sealed class SocketMemory(long memoryBytes)
+/// <param name="sendsFiles">False if no page may be pinned.</param>
+internal sealed class SocketMemory(long memoryBytes, bool sendsFiles = true)
 {
     /// <summary>The memory that one piece of a file pins while a socket has it. The system caches a file in groups of pages of up to 2 MiB, and a piece may touch two groups.</summary>
     private const int PinnedByPiece = 4 << 20;
@@ -23,7 +24,7 @@ internal sealed class SocketMemory(long memoryBytes)
 
     private const int MinUnsentBytes = 16 << 10;
 
-    private readonly long _maxPieces = Math.Max(0, memoryBytes - NeverPinned) / 4 / PinnedByPiece;
+    private readonly long _maxPieces = sendsFiles ? Math.Max(0, memoryBytes - NeverPinned) / 4 / PinnedByPiece : 0;
     private long _pieces;
 
     public bool HasRoomForPiece => Volatile.Read(ref _pieces) < _maxPieces;

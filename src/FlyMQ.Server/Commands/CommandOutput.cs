@@ -5,4 +5,7 @@ internal sealed record CommandOutput(TextWriter Out, TextWriter Error, IReadOnly
 {
     /// <summary>The memory that the process may have.</summary>
     public long MemoryBytes { get; init; } = long.MaxValue;
+
+    /// <summary>True if that is less than the machine has.</summary>
+    public bool IsContainer { get; init; }
 }

@@ -16,6 +16,9 @@ internal static class MemoryLimit
         return Bytes(ReadFile) is > 0 and var bytes ? Math.Min(bytes, byHeap) : byHeap;
     }
 
+    /// <returns>Bytes; 0 where nothing tells.</returns>
+    public static long OfMachine() => MachineBytes(ReadFile(Machine) ?? "");
+
     /// <param name="read">A file's content; null where there is none.</param>
     /// <returns>Bytes; 0 where nothing tells.</returns>
     public static long Bytes(Func<string, string?> read)

@@ -28,8 +28,9 @@ internal static class MemoryDefaults
 
     /// <summary>The lowered defaults, as settings for the keys that have none.</summary>
     /// <param name="memoryBytes">The memory that the process may have.</param>
+    /// <param name="isContainer">True if that is less than the machine has.</param>
     /// <param name="values">The values that the operator has set.</param>
-    public static List<OptionSetting> Of(long memoryBytes, IReadOnlyDictionary<OptionKey, object?> values)
+    public static List<OptionSetting> Of(long memoryBytes, bool isContainer, IReadOnlyDictionary<OptionKey, object?> values)
     {
         var settings = new List<OptionSetting>();
         foreach (var (key, part) in Shares)
@@ -47,6 +48,11 @@ internal static class MemoryDefaults
             {
                 settings.Add(new OptionSetting(key, bytes.ToString(CultureInfo.InvariantCulture), $"default for {memoryBytes / Mebi} MiB of memory"));
             }
+        }
+
+        if (isContainer && !values.ContainsKey(NetworkKeys.Sendfile))
+        {
+            settings.Add(new OptionSetting(NetworkKeys.Sendfile, "false", "default in a container"));
         }
 
         return settings;

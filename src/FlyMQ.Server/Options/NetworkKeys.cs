@@ -32,6 +32,10 @@ internal static class NetworkKeys
     public static readonly OptionKey<int> MaxInFlightRequests = Section.Key(
         "max_in_flight_requests", Whole(1, 100_000), Defaults.MaxInFlightRequests, "The maximum number of unanswered requests of one connection. At the maximum the broker stops reading from it.");
 
+    public static readonly OptionKey<bool> Sendfile = Section.Key(
+        "sendfile", OptionTypes.Boolean, Defaults.Sendfile,
+        "Sends records from segments without a copy, which halves the CPU time for consumers without TLS. In a container with a memory limit the default is false. There a client on the same machine could pin the container's page cache, and get the broker killed.");
+
     public static NetworkLimits Read(OptionValues values) => new()
     {
         SocketRequestMaxBytes = values.Get(SocketRequestMaxBytes),
@@ -41,5 +45,6 @@ internal static class NetworkKeys
         RequestMemoryBytes = values.Get(RequestMemoryBytes),
         ConnectionMemoryBytes = values.Get(ConnectionMemoryBytes),
         MaxInFlightRequests = values.Get(MaxInFlightRequests),
+        Sendfile = values.Get(Sendfile),
     };
 }

@@ -16,8 +16,9 @@ internal static class OptionsLoader
 
     /// <param name="flags">Names without the dashes, unknown ones included; a later one wins.</param>
     /// <param name="memoryBytes">The memory that the process may have. Some defaults follow it.</param>
+    /// <param name="isContainer">True if that is less than the machine has.</param>
     public static EffectiveConfig Load(
-        IEnumerable<KeyValuePair<string, string>> flags, IEnumerable<KeyValuePair<string, string>> environment, ConfigFile? file, long memoryBytes = long.MaxValue)
+        IEnumerable<KeyValuePair<string, string>> flags, IEnumerable<KeyValuePair<string, string>> environment, ConfigFile? file, long memoryBytes = long.MaxValue, bool isContainer = false)
     {
         var problems = new List<ConfigProblem>();
         var warnings = new List<string>();
@@ -37,7 +38,7 @@ internal static class OptionsLoader
         var values = new Dictionary<OptionKey, object?>();
         var holds = new Dictionary<OptionKey, OptionSetting>();
         settings.ForEach(Take);
-        MemoryDefaults.Of(memoryBytes, values).ForEach(Take);
+        MemoryDefaults.Of(memoryBytes, isContainer, values).ForEach(Take);
         if (MemoryDefaults.WarningOf(memoryBytes) is { } tooLittle)
         {
             warnings.Add(tooLittle);

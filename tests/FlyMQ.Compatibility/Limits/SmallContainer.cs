@@ -177,6 +177,46 @@ public sealed class SmallContainer
             Frames.Header(Fetch, 4, 1).Int32(-1).Int32(0).Int32(0).Int32(maxBytes).Int8(0).Int32(1).String(Topic).Int32(1).Int32(0).Int64(0).Int32(maxBytes).ToFrame();
     }
 
+    /// <summary>Clients on the same machine kept such pages in their own sockets, also after the broker had closed their connections. That got a container of 2 GiB killed.</summary>
+    [Theory]
+    [InlineData(null, false)]
+    [InlineData("true", true)]
+    public async Task A_larger_container_gives_its_page_cache_to_sockets_only_if_it_is_told_to(string? configured, bool sendsFiles)
+    {
+        SuiteEnvironment.OnlyFlyMQ();
+        var trace = Path.Combine(Path.GetTempPath(), $"flymq-strace-{Guid.NewGuid():n}");
+        var value = System.Security.Cryptography.RandomNumberGenerator.GetBytes(900_000);
+        try
+        {
+            await using var broker = await BrokerProcess.StartAsync(new BrokerSettings
+            {
+                Wrapper = [Programs.Require("strace"), "-f", "--seccomp-bpf", "-e", "trace=sendfile", "-o", trace, "env", $"DOTNET_GCHeapHardLimit={1536 << 20:X}"],
+                FlyMQ = configured is null ? [] : new Dictionary<string, string> { ["network.sendfile"] = configured },
+            });
+            using (var producer = await RawConnection.OpenAsync(broker.Port, Cancel))
+            {
+                Assert.Equal(0, (await CreateAsync(producer, Topic, 1)).Int16());
+                Assert.Equal(0, await ProduceAsync(producer, Frames.Batch(value)));
+            }
+
+            // After a restart the record is in its segment only.
+            await broker.StopAsync();
+            await broker.StartAgainAsync();
+            using (var consumer = await RawConnection.OpenAsync(broker.Port, Cancel))
+            {
+                await consumer.SendAsync(Frames.FetchFrom(1, Topic, 0, 0), Cancel);
+                Assert.True((await consumer.ReceiveAsync(Cancel)).AsSpan().IndexOf(value) > 0);
+            }
+
+            await broker.StopAsync();
+            Assert.Equal(sendsFiles, (await File.ReadAllTextAsync(trace, Cancel)).Contains("sendfile(", StringComparison.Ordinal));
+        }
+        finally
+        {
+            File.Delete(trace);
+        }
+    }
+
     /// <summary>The copies stayed on the heap until it was full. Together with tails and a codec's window, that got the broker killed.</summary>
     [Fact]
     public async Task Batches_that_their_topic_decompresses_leave_no_heap_of_copies()

@@ -16,6 +16,13 @@ public sealed class MemoryDefaultsTests
         Assert.Empty(loaded.Warnings);
     }
 
+    [Theory]
+    [InlineData(false, null, true)]
+    [InlineData(true, null, false)]
+    [InlineData(true, "true", true)]
+    public void A_container_copies_records_unless_its_operator_trusts_the_neighbours(bool isContainer, string? given, bool sendfile) =>
+        Assert.Equal(sendfile, OptionsLoader.Load(given is null ? [] : [KeyValuePair.Create("network.sendfile", given)], [], null, 4096 * Mebi, isContainer).Options!.Network.Sendfile);
+
     [Fact]
     public void Plenty_of_memory_raises_no_default() => Assert.All(Load(1L << 40).Entries, entry => Assert.Equal("default", entry.Source));
 

@@ -73,6 +73,7 @@ public sealed class OptionReachTests
         To(NetworkKeys.RequestMemoryBytes, o => o.Network.RequestMemoryBytes),
         To(NetworkKeys.ConnectionMemoryBytes, o => o.Network.ConnectionMemoryBytes),
         To(NetworkKeys.MaxInFlightRequests, o => o.Network.MaxInFlightRequests),
+        To(NetworkKeys.Sendfile, o => o.Network.Sendfile),
         To(QuotaKeys.WindowNum, o => o.Quotas.Count),
         To(QuotaKeys.WindowSizeSeconds, o => o.Quotas.SizeSeconds),
         To(FetchKeys.MaxBytes, o => o.Fetch.MaxBytes),
