@@ -27,9 +27,6 @@ public sealed record WorkLimits(long MemoryBytes, int Cores)
     /// <inheritdoc cref="AppendOptions.MaxRewrittenBytes"/>
     public int RewrittenBytes => (int)Math.Clamp(MemoryBytes / 32, 8 << 20, AppendOptions.LargestRewrittenBytes);
 
-    /// <summary>True if the garbage of rewritten batches has to be collected early. With more memory a full heap leaves room for tails and codecs, and a collection would pause all clients for longer.</summary>
-    public bool CollectsRewrittenBatches => MemoryBytes < 2L << 30;
-
     /// <summary>The most bytes of a decompressed batch, whatever its topic allows. The minimum is just above what a topic allows by default.</summary>
     public int OpenedBytes => (int)Math.Clamp(MemoryBytes / 8, 65 << 20, 256 << 20);
 

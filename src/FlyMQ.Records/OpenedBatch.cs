@@ -73,15 +73,19 @@ public sealed class OpenedBatch : IDisposable
         }
 
         var decompressed = new PooledBuffer(maxBytes, Math.Min(payload.Length * 4L, maxBytes) is var hint && hint > 0 ? (int)Math.Min(hint, 1 << 20) : 1);
-        var fault = RecordCompression.TryDecompress(header.Compression, payload.Span, decompressed);
-        if (fault == RecordBatchFault.None)
-        {
-            opened = new OpenedBatch(header, decompressed.WrittenMemory, decompressed);
-            return RecordBatchFault.None;
-        }
-
-        decompressed.Dispose();
         opened = null;
-        return fault;
+        try
+        {
+            var fault = RecordCompression.TryDecompress(header.Compression, payload.Span, decompressed);
+            opened = fault == RecordBatchFault.None ? new OpenedBatch(header, decompressed.WrittenMemory, decompressed) : null;
+            return fault;
+        }
+        finally
+        {
+            if (opened is null)
+            {
+                decompressed.Dispose();
+            }
+        }
     }
 }

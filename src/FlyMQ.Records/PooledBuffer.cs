@@ -1,20 +1,23 @@
 using System.Buffers;
+using System.Runtime.InteropServices;
 
 namespace FlyMQ.Records;
 
 /// <summary>
-/// A growing buffer from the shared pool that never grows past its limit: what is written beyond it is refused by
-/// <see cref="BufferLimitException"/>. Dispose gives the array back; nothing read from it may be kept. Not thread-safe.
+/// A growing buffer that never grows past its limit: what is written beyond it is refused by
+/// <see cref="BufferLimitException"/>. Dispose gives the memory back; nothing read from it may be kept. Not thread-safe.
 /// </summary>
 public sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
 {
     private const int FirstSize = 4096;
 
-    /// <summary>A larger array is not from the pool. The pool keeps one of each size for each thread, and up to 32 more for each core.</summary>
+    /// <summary>
+    /// A larger buffer is in native memory. The shared pool would keep one of each size for each thread, and up to 32 more for each core. On the heap it would stay until the next full collection.
+    /// </summary>
     internal const int MaxPooledBytes = 2 << 20;
 
     private readonly int _limit;
-    private byte[] _array;
+    private Memory<byte> _memory;
 
     /// <param name="limit">Bytes that may be written at most.</param>
     /// <param name="sizeHint">Bytes that will probably be written.</param>
@@ -22,7 +25,7 @@ public sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
     {
         ArgumentOutOfRangeException.ThrowIfNegative(limit);
         _limit = Math.Min(limit, Array.MaxLength);
-        _array = Rent(Math.Clamp(sizeHint, 1, Math.Max(_limit, 1)));
+        _memory = Rent(Math.Clamp(sizeHint, 1, Math.Max(_limit, 1)));
     }
 
     /// <summary>Copies bytes that came in pieces, so that they are in one.</summary>
@@ -42,16 +45,16 @@ public sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
     /// <summary>Bytes that may still be written.</summary>
     public int Room => _limit - Length;
 
-    public ReadOnlySpan<byte> WrittenSpan => _array.AsSpan(0, Length);
-    public ReadOnlyMemory<byte> WrittenMemory => _array.AsMemory(0, Length);
+    public ReadOnlySpan<byte> WrittenSpan => _memory.Span[..Length];
+    public ReadOnlyMemory<byte> WrittenMemory => _memory[..Length];
 
     /// <summary>The written bytes, which may be patched in place.</summary>
-    internal Span<byte> WrittenForPatch => _array.AsSpan(0, Length);
+    internal Span<byte> WrittenForPatch => _memory.Span[..Length];
 
     public void Advance(int count)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(count);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(count, _array.Length - Length);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(count, _memory.Length - Length);
         EnsureRoomFor(count);
         Length += count;
     }
@@ -59,13 +62,13 @@ public sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
     public Memory<byte> GetMemory(int sizeHint = 0)
     {
         Reserve(sizeHint);
-        return _array.AsMemory(Length);
+        return _memory[Length..];
     }
 
     public Span<byte> GetSpan(int sizeHint = 0)
     {
         Reserve(sizeHint);
-        return _array.AsSpan(Length);
+        return _memory.Span[Length..];
     }
 
     public void Write(ReadOnlySpan<byte> bytes)
@@ -88,10 +91,10 @@ public sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
 
     public void Dispose()
     {
-        if (_array.Length > 0)
+        if (_memory.Length > 0)
         {
-            Return(_array);
-            _array = [];
+            Return(_memory);
+            _memory = default;
             Length = 0;
         }
     }
@@ -99,32 +102,36 @@ public sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
     // A writer may ask for more room than it then uses, so the limit counts what is written, not what is reserved.
     private void Reserve(int sizeHint)
     {
-        ObjectDisposedException.ThrowIf(_array.Length == 0, this);
+        ObjectDisposedException.ThrowIf(_memory.Length == 0, this);
         sizeHint = Math.Max(sizeHint, 1);
-        if (sizeHint <= _array.Length - Length)
+        if (sizeHint <= _memory.Length - Length)
         {
             return;
         }
 
-        var wanted = Math.Max((long)Length + sizeHint, Math.Min(2L * _array.Length, (long)_limit));
+        var wanted = Math.Max((long)Length + sizeHint, Math.Min(2L * _memory.Length, (long)_limit));
         if (wanted > Array.MaxLength)
         {
             throw new BufferLimitException(_limit);
         }
 
         var larger = Rent((int)wanted);
-        WrittenSpan.CopyTo(larger);
-        Return(_array);
-        _array = larger;
+        WrittenSpan.CopyTo(larger.Span);
+        Return(_memory);
+        _memory = larger;
     }
 
-    private static byte[] Rent(int size) => size <= MaxPooledBytes ? ArrayPool<byte>.Shared.Rent(size) : GC.AllocateUninitializedArray<byte>(size);
+    private static Memory<byte> Rent(int size) => size <= MaxPooledBytes ? ArrayPool<byte>.Shared.Rent(size) : new NativeBytes(size).Memory;
 
-    private static void Return(byte[] array)
+    private static void Return(Memory<byte> memory)
     {
-        if (array.Length <= MaxPooledBytes)
+        if (MemoryMarshal.TryGetMemoryManager<byte, NativeBytes>(memory, out var native))
         {
-            ArrayPool<byte>.Shared.Return(array);
+            ((IDisposable)native).Dispose();
+        }
+        else if (MemoryMarshal.TryGetArray<byte>(memory, out var pooled))
+        {
+            ArrayPool<byte>.Shared.Return(pooled.Array!);
         }
     }
 }

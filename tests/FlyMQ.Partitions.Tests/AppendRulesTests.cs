@@ -258,6 +258,29 @@ public class AppendRulesTests
         Assert.Equal([0, 1, 2, 3, 4], keys);
     }
 
+    /// <summary>Such copies stayed on the heap until it was full. Eight producers got a broker with 512 MiB killed.</summary>
+    [Theory]
+    [InlineData(TimestampType.LogAppendTime)]
+    [InlineData(TimestampType.CreateTime)]
+    public void A_large_batch_that_gets_another_header_leaves_no_copy_on_the_heap(TimestampType type)
+    {
+        var value = new byte[8 << 20];
+        new Random(1).NextBytes(value);
+        using var builder = new RecordBatchBuilder();
+        var batch = builder.Append(Now, [1], value).Build();
+        Assert.True(RecordBatchHeader.TryRead(batch, out var sent));
+        RecordBatchHeader.WriteWithCrc(batch, sent with { MaxTimestamp = -1 });
+        var scene = new Scene(rules: new PartitionRules { TimestampType = type, MaxMessageBytes = 16 << 20 });
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        scene.Appended(batch);
+
+        // The log of this test keeps one copy.
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, batch.Length, batch.Length + (1 << 20));
+        Assert.Equal((type, Now), (scene.Log.Headers[0].TimestampType, scene.Log.Headers[0].MaxTimestamp));
+        Assert.True(scene.Log.Batches[0].AsSpan(RecordBatchHeader.Size).SequenceEqual(batch.AsSpan(RecordBatchHeader.Size)));
+    }
+
     [Theory]
     [InlineData(CompressionType.Gzip, CompressionType.Zstd)]
     [InlineData(CompressionType.Zstd, CompressionType.Gzip)]

@@ -278,12 +278,6 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         NoteOrder(partition, outcome);
         (sparesWork ? ref _sparedExcessBytes : ref _excessBytes) += outcome.ExcessBytes;
         _tracing?.Appended(partition, outcome);
-        if (outcome.ExcessBytes > 0 && partition.Rules.Compression is not null && services.Limits.CollectsRewrittenBatches)
-        {
-            // The topic's codec may have made a copy of many MiB from a small request.
-            services.Leftovers.Look();
-        }
-
         var answer = new PartitionProduceResponse
         {
             Index = partition.Id.Partition,

@@ -1,5 +1,4 @@
 using FlyMQ.Broker.Dispatch;
-using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Broker.Tracing;
 using FlyMQ.Storage;
@@ -12,6 +11,4 @@ internal sealed record ProduceServices(PartitionLookup Lookup, ILogStore Logs, H
     public CodecWork Codecs { get; init; } = new(Time, WorkLimits.Plenty);
 
     public WorkLimits Limits { get; init; } = WorkLimits.Plenty;
-
-    public Leftovers Leftovers { get; init; } = new();
 }

@@ -151,6 +151,11 @@ internal static class AppendRules
             refusal = AppendVerdict.Refuse(
                 ErrorCode.MessageTooLarge, $"The record batch has more than {maxBytes} bytes when it is compressed as the topic wants it. {(maxBytes < rules.MaxMessageBytes ? "No batch may grow further." : "max.message.bytes allows no more.")}");
         }
+        catch
+        {
+            rewritten.Dispose();
+            throw;
+        }
 
         if (refusal is { } refused)
         {

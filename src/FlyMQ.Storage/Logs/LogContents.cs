@@ -189,13 +189,15 @@ internal sealed class LogContents(LogState state)
     {
         var size = header.SizeInBytes;
         var batch = new PooledBuffer(size, size);
-        if (segment.Read(batch.GetSpan(size)[..size], position) < size)
+        try
+        {
+            batch.Advance(segment.Read(batch.GetSpan(size)[..size], position));
+            return batch.Length == size ? batch : throw new DamagedLogException(segment.LogPath, position);
+        }
+        catch
         {
             batch.Dispose();
-            throw new DamagedLogException(segment.LogPath, position);
+            throw;
         }
-
-        batch.Advance(size);
-        return batch;
     }
 }
