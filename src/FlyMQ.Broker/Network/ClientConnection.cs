@@ -69,7 +69,8 @@ internal sealed class ClientConnection
         var patience = TimeSpan.FromMilliseconds(limits.RequestStallMs);
         _output = new ResponseWriter(SocketWriter.OutputOf(connection, services.Blocks), client, services, patience, _ending.Token) { Queue = connection.Features.Get<SendQueue>() };
         _answers = new AnswerQueue(_output, services.ConnectionMemory, limits.MaxInFlightRequests, _time, EndAsync, _ending.Token);
-        _large = new LargeRequestReader(this, connection.Transport.Input, _answers, _memory, new TransferProgress(_time, patience), _ending.Token, _receiving.Token);
+        var progress = new TransferProgress(_time, patience) { LongestPause = limits.LongestIdle };
+        _large = new LargeRequestReader(this, connection.Transport.Input, _answers, _memory, progress, _ending.Token, _receiving.Token);
     }
 
     public ClientInfo Client => _client;

@@ -21,12 +21,14 @@ public sealed record NetworkLimits
     /// <summary>−1: never.</summary>
     public long ConnectionsMaxIdleMs { get; init; } = 600_000;
 
+    internal TimeSpan LongestIdle => ConnectionsMaxIdleMs is >= 0 and < long.MaxValue / TimeSpan.TicksPerMillisecond ? TimeSpan.FromMilliseconds(ConnectionsMaxIdleMs) : TimeSpan.MaxValue;
+
     public long RequestMemoryBytes { get; init; } = 256L << 20;
 
     /// <summary>What all connections together may take apart from large requests and responses. 0: a quarter of the memory that the process may have.</summary>
     public long ConnectionMemoryBytes { get; init; }
 
-    /// <summary>A client that is in the middle of a large request and sends nothing for so long has to go.</summary>
+    /// <summary>A client that is in the middle of a large request and sends nothing for so long has to go, if others wait for memory.</summary>
     public long RequestStallMs { get; init; } = 15_000;
 
     public int MaxInFlightRequests { get; init; } = 100;

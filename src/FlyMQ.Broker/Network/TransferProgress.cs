@@ -18,6 +18,9 @@ internal sealed class TransferProgress(TimeProvider time, TimeSpan patience)
     private long _heldUpSince;
     private volatile bool _isMoving;
 
+    /// <summary>How long a client may pause while nobody waits for memory. A network that is down for a moment must not cost a producer with acks=0 its records.</summary>
+    public TimeSpan LongestPause { get; init; } = TimeSpan.MaxValue;
+
     /// <summary>The connection is in the middle of a large request or response.</summary>
     public bool IsMoving => _isMoving;
 
@@ -48,7 +51,7 @@ internal sealed class TransferProgress(TimeProvider time, TimeSpan patience)
     public void End() => _isMoving = false;
 
     /// <summary>True when the client has moved too little in the last period.</summary>
-    /// <param name="othersWait">True when others wait for the memory of large requests and responses. If not, a single byte is enough.</param>
+    /// <param name="othersWait">True when others wait for the memory of large requests and responses. If not, a single byte in each <see cref="LongestPause"/> is enough.</param>
     /// <param name="holdsUpAll">True when others cannot go on before this one is done. Then it has one period for all that is left, pauses included.</param>
     public bool HasStalled(bool othersWait, bool holdsUpAll = false)
     {
@@ -81,6 +84,6 @@ internal sealed class TransferProgress(TimeProvider time, TimeSpan patience)
             return false;
         }
 
-        return time.GetElapsedTime(Volatile.Read(ref _countedAt)) > patience;
+        return time.GetElapsedTime(Volatile.Read(ref _countedAt)) > (othersWait ? patience : LongestPause);
     }
 }

@@ -189,9 +189,26 @@ public sealed class StalledRequestTests(StalledRequestTests.HurriedBroker broker
         Assert.Equal(0, broker.Load.RequestMemoryBytes);
     }
 
+    [Fact]
+    public async Task A_producer_that_pauses_in_a_large_request_loses_nothing_while_nobody_waits_for_memory()
+    {
+        await using var client = await broker.ConnectAsync();
+        await client.CreateAsync("paused");
+        var (frame, correlationId) = client.Encode(Words.Produce("paused", Batches.OfSize(500_000)), 12);
+        await client.SendBytesAsync(frame.AsMemory(0, 200_000));
+
+        // The heartbeat looks twice in this time.
+        await Task.Delay(2500, TestContext.Current.CancellationToken);
+        await client.SendBytesAsync(frame.AsMemory(200_000));
+
+        var answer = (await client.ReceiveAsync<ProduceResponse>(correlationId, 12)).Responses[0].PartitionResponses[0];
+        Assert.Equal((ErrorCode.None, 0), (answer.ErrorCode, answer.BaseOffset));
+        await Until.TrueAsync(() => Task.FromResult(broker.Load.RequestMemoryBytes == 0), "the request's memory");
+    }
+
     public sealed class HurriedBroker : TestBroker
     {
-        protected override BrokerParts Change(BrokerParts parts) => parts with { Network = new NetworkLimits { RequestStallMs = 300 } };
+        protected override BrokerParts Change(BrokerParts parts) => parts with { Network = new NetworkLimits { RequestStallMs = 300, ConnectionsMaxIdleMs = 8000 } };
     }
 }
 

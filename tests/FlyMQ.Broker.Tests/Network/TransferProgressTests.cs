@@ -29,6 +29,20 @@ public sealed class TransferProgressTests
         Assert.Equal(othersWait, progress.HasStalled(othersWait));
     }
 
+    /// <summary>An idle broker dropped a producer whose network was down for 17 s. With acks=0 its records were lost, where Kafka stored them.</summary>
+    [Fact]
+    public void A_client_may_pause_as_long_as_an_idle_one_until_others_wait_for_the_memory()
+    {
+        var progress = new TransferProgress(_time, Patience) { LongestPause = 10 * Patience };
+        progress.Begin();
+
+        _time.Advance(9 * Patience);
+        Assert.Equal((false, true), (progress.HasStalled(othersWait: false), progress.HasStalled(othersWait: true)));
+        _time.Advance(2 * Patience);
+
+        Assert.True(progress.HasStalled(othersWait: false));
+    }
+
     [Fact]
     public void A_client_that_moves_an_eighth_of_what_it_holds_in_each_period_goes_on()
     {
