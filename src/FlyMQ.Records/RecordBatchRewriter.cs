@@ -8,15 +8,31 @@ namespace FlyMQ.Records;
 /// </summary>
 public static class RecordBatchRewriter
 {
-    /// <summary>
-    /// Makes a batch say when it was appended: attribute bit, max timestamp, CRC. The records keep their deltas (nobody reads them then).
-    /// </summary>
-    /// <returns>The batch's new header.</returns>
-    public static RecordBatchHeader SetAppendTime(Span<byte> batch, in RecordBatchHeader header, long appendTimeMs)
-        => RecordBatchHeader.WriteWithCrc(batch[..header.SizeInBytes], WithAppendTime(header, appendTimeMs));
+    /// <summary>Puts another header before the records of a batch. The records are not copied, so the result is valid as long as <paramref name="batch"/> is.</summary>
+    /// <param name="batch">A batch that has been judged valid.</param>
+    /// <param name="header">The header to have. Its CRC is computed.</param>
+    /// <param name="appendTimeMs">Null to keep create times.</param>
+    /// <param name="rewritten">The new header.</param>
+    public static ReadOnlySequence<byte> WithHeader(in ReadOnlySequence<byte> batch, in RecordBatchHeader header, long? appendTimeMs, out RecordBatchHeader rewritten)
+    {
+        var head = new byte[RecordBatchHeader.Size];
+        var first = new Piece(head, 0);
+        var last = first;
+        foreach (var records in batch.Slice(RecordBatchHeader.Size, header.SizeInBytes - RecordBatchHeader.Size))
+        {
+            last = last.Append(records);
+        }
+
+        var joined = new ReadOnlySequence<byte>(first, 0, last, last.Memory.Length);
+        rewritten = appendTimeMs is { } now ? WithAppendTime(header, now) : header;
+        rewritten.Write(head);
+        rewritten = rewritten with { Crc = Crc32C.Compute(joined.Slice(RecordBatchHeader.CrcCoverageStart)) };
+        rewritten.Write(head);
+        return joined;
+    }
 
     /// <summary>
-    /// Copies a batch to the end of <paramref name="destination"/> with another codec, or another time, or both. The records go from one codec to the other piece by piece, so that memory is
+    /// Copies a batch to the end of <paramref name="destination"/> with another codec, and perhaps another time. The records go from one codec to the other piece by piece, so that memory is
     /// needed for the new batch only, however much the records are decompressed.
     /// </summary>
     /// <param name="batch">A batch that has been judged valid, its records included.</param>
@@ -40,17 +56,6 @@ public static class RecordBatchRewriter
     {
         rewritten = appendTimeMs is { } now ? WithAppendTime(header, now) : header;
         var start = destination.Length;
-        if (target == header.Compression)
-        {
-            foreach (var piece in batch)
-            {
-                destination.Write(piece.Span);
-            }
-
-            rewritten = RecordBatchHeader.WriteWithCrc(destination.WrittenForPatch[start..], rewritten);
-            return RecordBatchFault.None;
-        }
-
         destination.GetSpan(RecordBatchHeader.Size)[..RecordBatchHeader.Size].Clear();
         destination.Advance(RecordBatchHeader.Size);
         using (var writer = PieceWriter.Open(target, level, recordBytes, destination))
@@ -109,4 +114,16 @@ public static class RecordBatchRewriter
         Attributes = (short)(header.Attributes | ((int)TimestampType.LogAppendTime << 3)),
         MaxTimestamp = appendTimeMs,
     };
+
+    private sealed class Piece : ReadOnlySequenceSegment<byte>
+    {
+        public Piece(ReadOnlyMemory<byte> bytes, long position) => (Memory, RunningIndex) = (bytes, position);
+
+        public Piece Append(ReadOnlyMemory<byte> bytes)
+        {
+            var next = new Piece(bytes, RunningIndex + Memory.Length);
+            Next = next;
+            return next;
+        }
+    }
 }

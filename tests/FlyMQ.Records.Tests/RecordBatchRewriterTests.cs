@@ -38,6 +38,24 @@ public class RecordBatchRewriterTests
         Assert.Equal([1234, 1234], PlainRecord.Read(opened.Records).Select(r => r.TimestampMs));
     }
 
+    [Theory]
+    [InlineData(1, null)]
+    [InlineData(7, 1234L)]
+    [InlineData(1000, 1234L)]
+    public void A_batch_with_another_header_is_valid_and_shares_its_records(int pieceBytes, long? appendTimeMs)
+    {
+        var batch = PlainRecord.Batch([new PlainRecord(5, [1], null, []), new PlainRecord(9, [2], null, [])]);
+        Assert.True(RecordBatchHeader.TryRead(batch, out var header));
+
+        var patched = RecordBatchRewriter.WithHeader(Pieces.Of(batch, pieceBytes), header with { MaxTimestamp = 77 }, appendTimeMs, out var stored);
+
+        Assert.Equal(RecordBatchFault.None, RecordBatchValidator.ValidateFrame(patched, out var actual));
+        Assert.Equal((stored, appendTimeMs ?? 77), (actual, actual.MaxTimestamp));
+        Assert.Equal(appendTimeMs is null ? TimestampType.CreateTime : TimestampType.LogAppendTime, actual.TimestampType);
+        batch[^1] ^= 1;
+        Assert.Equal(batch[RecordBatchHeader.Size..], patched.Slice(RecordBatchHeader.Size).ToArray());
+    }
+
     // The pieces of one codec end elsewhere than the blocks of another.
     [Theory]
     [InlineData(CompressionType.Gzip)]

@@ -129,10 +129,11 @@ internal static class AppendRules
     {
         var appendTimeMs = rules.TimestampType == TimestampType.LogAppendTime ? nowMs : (long?)null;
         var codec = CodecOf(header, rules);
-        if (appendTimeMs is null && codec == header.Compression)
+        if (codec == header.Compression)
         {
-            // As Kafka does: time index and retention live on this field, and not every client computes it.
-            return maxTimestampMs == header.MaxTimestamp ? AppendVerdict.Accept(header, batch) : WithMaxTimestamp(batch, header, maxTimestampMs);
+            // As Kafka does, the broker corrects the greatest timestamp. Time index and retention depend on it, and not every client computes it.
+            var isRight = appendTimeMs is null && maxTimestampMs == header.MaxTimestamp;
+            return isRight ? AppendVerdict.Accept(header, batch) : WithHeader(batch, header with { MaxTimestamp = maxTimestampMs }, appendTimeMs);
         }
 
         var level = recordBytes > MaxSlowBytes && RecordCompression.IsSlow(codec, rules.CompressionLevel) ? null : rules.CompressionLevel;
@@ -166,13 +167,9 @@ internal static class AppendRules
         return AppendVerdict.Accept(stored, rewritten);
     }
 
-    private static AppendVerdict WithMaxTimestamp(in ReadOnlySequence<byte> batch, in RecordBatchHeader header, long maxTimestampMs)
+    private static AppendVerdict WithHeader(in ReadOnlySequence<byte> batch, in RecordBatchHeader header, long? appendTimeMs)
     {
-        var copy = new PooledBuffer(sizeHint: header.SizeInBytes);
-        var bytes = copy.GetSpan(header.SizeInBytes)[..header.SizeInBytes];
-        batch.CopyTo(bytes);
-        var stored = RecordBatchHeader.WriteWithCrc(bytes, header with { MaxTimestamp = maxTimestampMs });
-        copy.Advance(header.SizeInBytes);
-        return AppendVerdict.Accept(stored, copy);
+        var patched = RecordBatchRewriter.WithHeader(batch, header, appendTimeMs, out var stored);
+        return AppendVerdict.Accept(stored, patched);
     }
 }

@@ -39,7 +39,7 @@ internal readonly struct AppendVerdict : IDisposable
     /// <summary>The header of <see cref="Batch"/>.</summary>
     public RecordBatchHeader Header { get; }
 
-    /// <summary>The bytes to store: the client's own, unless the batch had to be rewritten.</summary>
+    /// <summary>The bytes to store: the client's own records, unless they had to be compressed anew.</summary>
     public ReadOnlySequence<byte> Batch => _rewritten is null ? _sent : new ReadOnlySequence<byte>(_rewritten.WrittenMemory);
 
     public static AppendVerdict Accept(in RecordBatchHeader header, in ReadOnlySequence<byte> sent) => new(header, sent, null);

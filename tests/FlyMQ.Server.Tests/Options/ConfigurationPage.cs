@@ -66,7 +66,7 @@ internal static class ConfigurationPage
             {{Row("MiB of one address's requests that wait for the group coordinator", memory => new WorkLimits(memory, Cores: 2).GroupBacklogBytes >> 20)}}
             {{Row("elements in all arrays of a request", memory => new WorkLimits(memory, Cores: 2).RequestElements)}}
             {{Row("MiB of a decompressed batch", memory => new WorkLimits(memory, Cores: 2).OpenedBytes >> 20)}}
-            {{Row("MiB of a batch after the broker has changed its compression", memory => new WorkLimits(memory, Cores: 2).RewrittenBytes >> 20)}}
+            {{Row("MiB that a batch may grow to when the broker changes its compression", memory => new WorkLimits(memory, Cores: 2).RewrittenBytes >> 20)}}
 
             The system keeps memory for sockets too, and a container may be charged for it. The broker [limits that memory](decisions/0035-sockets-have-a-share-of-the-memory.md), but not below 200 KiB for a busy connection.
             So set `network.max_connections` if a small container may get more than a few hundred busy clients.
