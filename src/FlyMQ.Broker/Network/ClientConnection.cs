@@ -103,7 +103,7 @@ internal sealed class ClientConnection
     public bool HoldsUpOtherAddresses => _large.HoldsUpOtherAddresses;
 
     /// <summary>The client is too slow with a large request, or holds memory with a part of a small one while it is short. Read once a second, by the heartbeat only.</summary>
-    public bool HasStalledRequest => _large.HasStalled
+    public bool HasStalledRequest => _large.HasStalled(_services.ConnectionMemory.IsShort)
         || (_services.ConnectionMemory.IsShort && !IsBusy && Volatile.Read(ref _partReceivedAt) is not 0 and var since && _time.GetElapsedTime(since).TotalMilliseconds > _limits.RequestStallMs);
 
     /// <summary>The heartbeat has found the request too slow that is arriving.</summary>

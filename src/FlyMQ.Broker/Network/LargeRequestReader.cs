@@ -31,8 +31,9 @@ internal sealed class LargeRequestReader(
     /// <summary>Other addresses are among those.</summary>
     public bool HoldsUpOtherAddresses => _share is { HoldsUpOtherAddresses: true };
 
-    /// <summary>The client is too slow with its request. Read once a second.</summary>
-    public bool HasStalled => progress.HasStalled(memory.HasWaitingRequests, holdsUpAll: !_waitsForMemory && _share is { HoldsUpAll: true });
+    /// <summary>Whether the client is too slow with its request. Called once a second.</summary>
+    /// <param name="areBlocksShort">True while connections are short of memory. A request holds a whole block, however few of its bytes have arrived.</param>
+    public bool HasStalled(bool areBlocksShort) => progress.HasStalled(memory.HasWaitingRequests || areBlocksShort, holdsUpAll: !_waitsForMemory && _share is { HoldsUpAll: true });
 
     /// <summary>Reads the request whose size is next in the input.</summary>
     /// <param name="size">That size.</param>

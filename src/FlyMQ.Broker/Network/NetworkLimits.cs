@@ -28,7 +28,7 @@ public sealed record NetworkLimits
     /// <summary>What all connections together may take apart from large requests and responses. 0: a quarter of the memory that the process may have.</summary>
     public long ConnectionMemoryBytes { get; init; }
 
-    /// <summary>A client that is in the middle of a large request and sends nothing for so long has to go, if others wait for memory.</summary>
+    /// <summary>A client that is in the middle of a large request and sends nothing for so long has to go, if memory is short.</summary>
     public long RequestStallMs { get; init; } = 15_000;
 
     public int MaxInFlightRequests { get; init; } = 100;

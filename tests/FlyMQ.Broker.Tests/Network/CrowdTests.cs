@@ -95,18 +95,20 @@ public sealed class CrowdTests(CrowdTests.SmallBroker broker) : IClassFixture<Cr
         }
     }
 
-    [Fact]
-    public async Task Clients_that_stop_in_the_middle_of_a_small_request_have_to_go_when_memory_is_short()
+    [Theory]
+    [InlineData(new byte[] { 0, 0, 1 })]
+    [InlineData(new byte[] { 0, 15, 0, 0, 0, 0 })]
+    public async Task Clients_that_stop_in_the_middle_of_a_small_or_large_request_have_to_go_when_memory_is_short(byte[] beginning)
     {
         await using var healthy = await ConnectAloneAsync();
         await using var peak = new Peak(broker);
         var crowd = await Task.WhenAll(Enumerable.Range(0, Crowd).Select(_ => broker.ConnectAsync()));
         foreach (var client in crowd)
         {
-            await client.SendBytesAsync(new byte[] { 0, 0, 1 });
+            await client.SendBytesAsync(beginning);
         }
 
-        await Until.TrueAsync(() => Task.FromResult(peak.Bytes > Short), "blocks with three bytes each");
+        await Until.TrueAsync(() => Task.FromResult(peak.Bytes > Short), "blocks with a few bytes each");
         await Until.TrueAsync(() => Task.FromResult(broker.Load.ConnectionMemoryBytes <= Short), "the end of some clients");
         Assert.InRange(peak.Bytes, Short, Limit);
         Assert.NotEmpty((await healthy.AskAsync(new ApiVersionsRequest(), 0)).ApiKeys);
