@@ -326,7 +326,8 @@ internal sealed class ClientListeners : IAsyncDisposable
     private async Task ServeAsync(ConnectionContext context, ClientInfo client)
     {
         _events.Connected(client.ConnectionId, client.Remote, client.Listener);
-        var running = new TaskCompletionSource();
+        // A connection may end on a thread of Kestrel's, which the stop waits for. So the stop must not go on there.
+        var running = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         try
         {
             var isIn = client.Sasl is null
