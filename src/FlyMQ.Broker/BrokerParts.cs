@@ -1,5 +1,6 @@
 using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Fetching;
+using FlyMQ.Broker.Guarding;
 using FlyMQ.Broker.Logging;
 using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Probing;
@@ -42,6 +43,8 @@ public sealed record BrokerParts
     public required NetworkLimits Network { get; init; }
 
     public WorkLimits Work { get; init; } = WorkLimits.Plenty;
+
+    public MemoryGuard Guard { get; init; } = MemoryGuard.None;
 
     /// <summary>The rules of authentication, for listeners that have it.</summary>
     public SaslOptions Sasl { get; init; } = new();

@@ -71,11 +71,12 @@ public sealed class KafkaBroker : IAsyncDisposable
     public KafkaBroker(BrokerParts parts)
     {
         _parts = parts;
-        _heavy = new HeavyWork(parts.Work.HeavyPlaces);
+        _heavy = new HeavyWork(parts.Work.HeavyPlaces) { Guard = parts.Guard, BytesOfPlace = parts.Work.OpenedBytes };
         _partitions = new PartitionSet(parts.Measuring);
         _local = new LocalPartitions(
-            parts.NodeId, parts.Metadata, parts.Logs, _partitions, parts.Configs, parts.Producers, parts.Time, parts.Loggers, parts.Failed);
-        _groups = new GroupCoordinator(parts.Metadata, parts.Logs, parts.Groups, parts.Work, new GroupMetrics(_partitions.Traffic), parts.Time, parts.Loggers);
+            parts.NodeId, parts.Metadata, parts.Logs, _partitions, parts.Configs, parts.Producers with { LimitNow = parts.Guard.LimitNow }, parts.Time, parts.Loggers, parts.Failed)
+        { Guard = parts.Guard };
+        _groups = new GroupCoordinator(parts.Metadata, parts.Logs, parts.Groups with { LimitNow = parts.Guard.LimitNow }, parts.Work, new GroupMetrics(_partitions.Traffic), parts.Time, parts.Loggers);
         var lagEvents = new LagEvents(parts.Loggers.CreateLogger("FlyMQ.Lag"));
         _arrivals = new Arrivals(_partitions, () => parts.Metadata.Image, OsFiles.Instance, parts.DataDir, parts.Time, lagEvents);
         _lags = new GroupLags(_partitions, _groups.Metrics.Owners.Starts, _arrivals, parts.Time, lagEvents, others: OtherGroups);
@@ -83,9 +84,9 @@ public sealed class KafkaBroker : IAsyncDisposable
         _local.LeadershipChanged += _groups.OnLeadershipChanged;
         _local.TopicDeleted += _groups.OnTopicDeleted;
         Telemetry = new ClientTelemetry(parts.Metadata, parts.Telemetry, parts.NodeId, parts.ClientMetrics, _heavy, parts.Time, Guid.NewGuid, parts.Loggers);
-        _memory = new ConnectionMemory(parts.Network, parts.Work.AnswerBytes);
+        _memory = new ConnectionMemory(parts.Network, parts.Work.AnswerBytes, parts.Guard);
         var lookup = new PartitionLookup(_partitions, parts.Metadata);
-        _producing = new ProduceServices(lookup, parts.Logs, _heavy, parts.Time, parts.Tracing) { Codecs = new CodecWork(parts.Time, parts.Work), Limits = parts.Work };
+        _producing = new ProduceServices(lookup, parts.Logs, _heavy, parts.Time, parts.Tracing) { Codecs = new CodecWork(parts.Time, parts.Work), Limits = parts.Work, Guard = parts.Guard };
         _fetching = new FetchServices(lookup, _groups.Metrics.Owners, parts.Fetch, new WaitingPartitions(_memory), parts.Time);
         _sessions = new FetchSessions(parts.Fetch.MaxSessions, parts.Time, Random.Shared) { MaxPartitions = parts.Work.SessionPartitions };
         _apis = Apis(parts);

@@ -50,7 +50,7 @@ public sealed class LogStore : ILogStore
         CacheBypass = new CacheBypass(options.DirectWrites, time);
         Files = new HandleSparingFiles(files, SpareHandle);
         _chunks = new ChunkPool(options.ChunkBytes, maxKeptBytes: Math.Max(2L * options.ChunkBytes, options.TailMemoryBytes));
-        _room = new TailRoom(_chunks, options.TailMemoryBytes);
+        _room = new TailRoom(_chunks, options.TailMemoryBytes) { LimitNow = options.LimitNow, MinLimitBytes = 8L * options.ChunkBytes };
         _space = new SpaceWatch(Files, options, Events);
         _strays = new StrayLogs(Files, TopicsPath);
         _folders = new LogFolders(Files, TopicsPath, Events);

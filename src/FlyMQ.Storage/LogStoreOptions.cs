@@ -21,6 +21,9 @@ public sealed record LogStoreOptions
     /// <summary>Memory for records that are not in their segments yet; past it producers wait.</summary>
     public long TailMemoryBytes { get; init; } = 256L << 20;
 
+    /// <summary>Lowers a limit while the process is low on memory. Null if <see cref="TailMemoryBytes"/> always holds.</summary>
+    public Func<long, long>? LimitNow { get; init; }
+
     /// <summary>Lets a busy settler write large pieces past the page cache.</summary>
     public bool DirectWrites { get; init; } = true;
 

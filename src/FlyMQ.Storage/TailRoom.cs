@@ -20,15 +20,21 @@ internal sealed class TailRoom
 
     public TailRoom(ChunkPool chunks, long limitBytes)
     {
-        (_chunks, _limitBytes, _gatheredBytes) = (chunks, limitBytes, limitBytes / 4);
+        (_chunks, _limitBytes) = (chunks, limitBytes);
         chunks.Returned = OnChunkReturned;
     }
 
+    /// <inheritdoc cref="LogStoreOptions.LimitNow"/>
+    public Func<long, long>? LimitNow { get; init; }
+
+    /// <summary>The limit is not lowered below this, because the journal always holds a few chunks.</summary>
+    public long MinLimitBytes { get; init; }
+
     /// <summary>True while producers have to wait.</summary>
-    public bool IsTaken => _chunks.BytesOut > _limitBytes;
+    public bool IsTaken => _chunks.BytesOut > LimitBytes;
 
     /// <summary>0 until the tails are filling, and 1 when the settler is behind.</summary>
-    public double Pressure => Math.Clamp(SurplusBytes * 4.0 / _limitBytes, 0, 1);
+    public double Pressure => Math.Clamp(SurplusBytes * 4.0 / LimitBytes, 0, 1);
 
     /// <summary>True when the settler should not wait for its next turn.</summary>
     public bool IsFilling => SurplusBytes > 0;
@@ -39,12 +45,21 @@ internal sealed class TailRoom
     /// </summary>
     public long WriteBackBytes => MinWriteBackBytes + Math.Max(0, SurplusBytes / 16);
 
+    private long LimitBytes => LimitNow is null ? _limitBytes : Math.Min(_limitBytes, Math.Max(MinLimitBytes, LimitNow(_limitBytes)));
+
     // The bytes beyond those that the settler lets gather.
-    private long SurplusBytes => _chunks.BytesOut - Volatile.Read(ref _gatheredBytes);
+    private long SurplusBytes
+    {
+        get
+        {
+            var limit = LimitBytes;
+            return _chunks.BytesOut - Math.Clamp(Volatile.Read(ref _gatheredBytes), limit / 4, limit / 2);
+        }
+    }
 
     /// <summary>Settler. Lets a quarter of the memory gather before the next turn, and up to a half if it is spread over many logs.</summary>
     /// <param name="logs">The number of logs that have something to settle in this turn.</param>
-    public void NoteUnsettled(int logs) => Volatile.Write(ref _gatheredBytes, Math.Clamp(logs * GatheredBytesOfLog, _limitBytes / 4, _limitBytes / 2));
+    public void NoteUnsettled(int logs) => Volatile.Write(ref _gatheredBytes, logs * GatheredBytesOfLog);
 
     /// <summary>Completes when there is room, or when nobody will make any (<see cref="EndWaits"/>).</summary>
     /// <param name="wakeSettler">Called once the wait has begun.</param>
@@ -52,7 +67,7 @@ internal sealed class TailRoom
     public async ValueTask WaitAsync(Action wakeSettler, CancellationToken cancellation)
     {
         // One returned chunk wakes all producers. They may pass the limit by a quarter, which those that come later may not. So nobody waits for ever.
-        while (await NextWakeAsync(wakeSettler).WaitAsync(cancellation).ConfigureAwait(false) && _chunks.BytesOut > _limitBytes + (_limitBytes / 4))
+        while (await NextWakeAsync(wakeSettler).WaitAsync(cancellation).ConfigureAwait(false) && _chunks.BytesOut > 1.25 * LimitBytes)
         {
         }
     }

@@ -90,6 +90,23 @@ public sealed class TailRoomTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData(64, 16)]
+    [InlineData(16, 8)]
+    [InlineData(4, 4)]
+    public void Producers_wait_earlier_while_memory_is_low_and_the_settler_is_hurried_before(int limitMebi, int loweredMebi)
+    {
+        var chunks = new ChunkPool(Mebi, maxKeptBytes: 0);
+        var room = new TailRoom(chunks, limitMebi * Mebi) { LimitNow = limit => limit / 4, MinLimitBytes = 8 * Mebi };
+        room.NoteUnsettled(10_000);
+        var rented = Enumerable.Range(0, loweredMebi).Select(_ => chunks.Rent(1)).ToList();
+
+        Assert.Equal((false, 1.0), (room.IsTaken, room.Pressure));
+        rented.Add(chunks.Rent(1));
+        Assert.True(room.IsTaken);
+        rented.ForEach(chunk => chunk.Release());
+    }
+
     [Fact]
     public async Task Producers_that_are_woken_together_stop_soon_after_the_limit()
     {

@@ -1,4 +1,5 @@
 using System.Net;
+using FlyMQ.Broker.Guarding;
 
 namespace FlyMQ.Broker.Dispatch;
 
@@ -18,8 +19,14 @@ internal sealed class HeavyWork(int places)
     {
     }
 
+    /// <summary>Work gets its place only when the process has memory for it.</summary>
+    public MemoryGuard Guard { get; init; } = MemoryGuard.None;
+
+    /// <summary>The memory that the work in one place may take.</summary>
+    public long BytesOfPlace { get; init; }
+
     /// <summary>Waits for a place to search a log by time. A request with many logs makes it a <see cref="KeptPlace"/>, so that requests take turns.</summary>
-    public ValueTask<Place> WaitToSearchAsync(ClientInfo client, CancellationToken aborted) => EnterAsync(_searches, client.Network, aborted);
+    public ValueTask<Place> WaitToSearchAsync(ClientInfo client, CancellationToken aborted) => EnterAsync(_searches, client.Network, moreBytes: 0, aborted);
 
     /// <summary>A place to search a log by time, for a request that must not wait. Null if none is free.</summary>
     public Place? TryToSearch()
@@ -31,7 +38,12 @@ internal sealed class HeavyWork(int places)
 
         if (_places.Wait(0))
         {
-            return new Place(_places, _searches);
+            if (Guard.TryClaim(BytesOfPlace) is { } claim)
+            {
+                return new Place(_places, _searches, claim);
+            }
+
+            _places.Release();
         }
 
         _searches.Release();
@@ -39,12 +51,13 @@ internal sealed class HeavyWork(int places)
     }
 
     /// <summary>Waits for a place to read the records of a batch that is compressed far more than ordinary data, or whose codec needs much memory.</summary>
-    public ValueTask<Place> WaitToDecompressAsync(ClientInfo client, CancellationToken aborted) => EnterAsync(_decompressions, client.Network, aborted);
+    /// <param name="copiedBytes">The memory that copies of the batch may take, besides that of its codec.</param>
+    public ValueTask<Place> WaitToDecompressAsync(ClientInfo client, long copiedBytes, CancellationToken aborted) => EnterAsync(_decompressions, client.Network, copiedBytes, aborted);
 
     /// <summary>Waits for a place to read a client's metrics, or to match it against subscriptions. A kilobyte may become half a million metrics. Dispose it after each request.</summary>
-    public ValueTask<Place> WaitToReadMetricsAsync(ClientInfo client, CancellationToken aborted) => EnterAsync(_metrics, client.Network, aborted);
+    public ValueTask<Place> WaitToReadMetricsAsync(ClientInfo client, CancellationToken aborted) => EnterAsync(_metrics, client.Network, moreBytes: 0, aborted);
 
-    private async ValueTask<Place> EnterAsync(FairPlaces kind, IPAddress client, CancellationToken aborted)
+    private async ValueTask<Place> EnterAsync(FairPlaces kind, IPAddress client, long moreBytes, CancellationToken aborted)
     {
         await kind.WaitAsync(client, aborted).ConfigureAwait(false);
         try
@@ -61,13 +74,23 @@ internal sealed class HeavyWork(int places)
             throw;
         }
 
-        return new Place(_places, kind);
+        try
+        {
+            return new Place(_places, kind, await Guard.ClaimAsync(BytesOfPlace + moreBytes, aborted).ConfigureAwait(false));
+        }
+        catch
+        {
+            _places.Release();
+            kind.Release();
+            throw;
+        }
     }
 
-    public readonly struct Place(SemaphoreSlim places, FairPlaces kind) : IDisposable
+    public readonly struct Place(SemaphoreSlim places, FairPlaces kind, MemoryGuard.Claim claim) : IDisposable
     {
         public void Dispose()
         {
+            claim?.Dispose();
             places?.Release();
             kind?.Release();
         }

@@ -322,6 +322,7 @@ internal sealed class ClientConnection
     /// <summary>Starts a request, and answers it or passes it to the answer loop.</summary>
     private async ValueTask ServeAsync(ReadOnlySequence<byte> frame, long arrivedAt, RequestMemory.Share? share = null)
     {
+        _memory.Guard.Look();
         Volatile.Write(ref _handling, 1);
         Volatile.Write(ref _partReceivedAt, 0);
         Volatile.Write(ref _handled, _handled + Frame.SizePrefix + frame.Length);
@@ -478,7 +479,12 @@ internal sealed class ClientConnection
                 _memory.Leftovers.Look();
             }
 
-            var dispatched = Dispatch(frame, arrivedAt, share, turn);
+            Dispatched dispatched;
+            using (frame.Length > UnchargedRequestBytes ? await _memory.Guard.ClaimAsync(_dispatcher.MostBytesOfObjects(frame.Length), _givenUp.Token).ConfigureAwait(false) : null)
+            {
+                dispatched = Dispatch(frame, arrivedAt, share, turn);
+            }
+
             if (!dispatched.NeedsFrame)
             {
                 inLine?.Dispose();

@@ -1,3 +1,5 @@
+using FlyMQ.Broker.Guarding;
+
 namespace FlyMQ.Broker.Network;
 
 /// <summary>
@@ -24,11 +26,11 @@ internal sealed class ConnectionMemory(long limit, RequestMemory requests)
     private long _others;
     private long _reserved;
 
-    public ConnectionMemory(NetworkLimits limits, int maxResponseBytes = int.MaxValue)
+    public ConnectionMemory(NetworkLimits limits, int maxResponseBytes = int.MaxValue, MemoryGuard? guard = null)
         : this(
             // In a container this is what the container may have.
             limits.ConnectionMemoryBytes > 0 ? limits.ConnectionMemoryBytes : GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4,
-            new RequestMemory(limits.RequestMemoryBytes) { MaxResponseBytes = maxResponseBytes })
+            new RequestMemory(limits.RequestMemoryBytes) { MaxResponseBytes = maxResponseBytes, Guard = guard ?? MemoryGuard.None })
     {
     }
 
@@ -37,23 +39,26 @@ internal sealed class ConnectionMemory(long limit, RequestMemory requests)
 
     public long Limit => limit;
 
+    /// <inheritdoc cref="MemoryGuard.LimitNow"/>
+    public long LimitNow => requests.Guard.LimitNow(limit);
+
     /// <summary>Each connection counts with a small block at least, because it can take one at any moment. Otherwise a crowd of idle clients could fill the memory, and then send a few bytes each.</summary>
     public long Used => Math.Max(Blocks, Volatile.Read(ref _reserved)) + Volatile.Read(ref _others);
 
     /// <summary>At least half of the memory is free. Connections may keep what only makes them faster.</summary>
-    public bool HasPlenty => Used <= limit / 2;
+    public bool HasPlenty => Used <= LimitNow / 2;
 
     /// <summary>The blocks take more than half of what connections and waiting fetches leave to them.</summary>
-    public bool IsShort => Blocks > (limit - Volatile.Read(ref _others)) / 2;
+    public bool IsShort => Blocks > (LimitNow - Volatile.Read(ref _others)) / 2;
 
-    public bool IsFull => Used > limit;
+    public bool IsFull => Used > LimitNow;
 
     // The blocks of large requests and responses are among the rented ones.
     private long Blocks => Math.Max(0, Volatile.Read(ref _blocks) - requests.Used);
 
     /// <summary>Whether one more connection would leave the memory below <see cref="IsFull"/>.</summary>
     public bool HasRoomForConnection(bool isEncrypted) =>
-        Math.Max(Blocks, Volatile.Read(ref _reserved) + BlockPool.SmallBytes) + Volatile.Read(ref _others) + BytesOf(isEncrypted) <= limit;
+        Math.Max(Blocks, Volatile.Read(ref _reserved) + BlockPool.SmallBytes) + Volatile.Read(ref _others) + BytesOf(isEncrypted) <= LimitNow;
 
     /// <summary>Called by the pool when a connection rents a block, and with less than nothing when it gives one back.</summary>
     public void AddBlock(int bytes) => Interlocked.Add(ref _blocks, bytes);

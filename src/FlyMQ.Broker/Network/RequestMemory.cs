@@ -1,5 +1,6 @@
 using System.Net;
 using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Guarding;
 
 namespace FlyMQ.Broker.Network;
 
@@ -64,6 +65,8 @@ internal sealed class RequestMemory(long limit)
 
     /// <inheritdoc cref="WorkLimits.AnswerBytes"/>
     public int MaxResponseBytes { get; init; } = int.MaxValue;
+
+    public MemoryGuard Guard { get; init; } = MemoryGuard.None;
 
     /// <summary>Has the objects of large requests collected once they are answered.</summary>
     public Leftovers Leftovers { get; } = new();
@@ -149,6 +152,7 @@ internal sealed class RequestMemory(long limit)
 
     private ValueTask GrowAsync(Share request, int bytes, CancellationToken cancellation)
     {
+        Guard.Look();
         lock (_lock)
         {
             if (request.HasAllRoom)
@@ -301,12 +305,12 @@ internal sealed class RequestMemory(long limit)
     private void EndPassing(Share request) => _passing = _passing == request ? null : _passing;
 
     // Requests may arrive faster than they are handled.
-    private bool MayPass(Share request) => request == _passing && _complete <= limit;
+    private bool MayPass(Share request) => request == _passing && _complete <= Guard.LimitNow(limit);
 
     // The passing request takes no room from other addresses, because its client may stall.
     private bool HasRoomFor(Share share, int bytes) => share.Account is { } account
-        ? _requests - (_passing?.Bytes ?? 0) + account.Held + bytes <= limit
-        : _responses == 0 || _responses + bytes <= limit / 2;
+        ? _requests - (_passing?.Bytes ?? 0) + account.Held + bytes <= Guard.LimitNow(limit)
+        : _responses == 0 || _responses + bytes <= Guard.LimitNow(limit) / 2;
 
     private Task BeginWaiting(Share share, int bytes)
     {

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Fetching;
+using FlyMQ.Broker.Guarding;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Data;
@@ -150,7 +151,11 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
                 _progress.Begin();
             }
 
-            Frame.WriteResponse(parts, request.Api, request.Version, request.CorrelationId, response, size);
+            using (share is { Bytes: > PieceBytes } ? await ClaimAsync(response, share.Bytes).ConfigureAwait(false) : null)
+            {
+                Frame.WriteResponse(parts, request.Api, request.Version, request.CorrelationId, response, size);
+            }
+
             FreeObjects(response);
             _socket?.HoldsBackParts = true;
             if (!await TryCopyAsync(parts, share).ConfigureAwait(false))
@@ -239,18 +244,23 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
     /// <summary>Waits until there is memory for the encoded fields of a response, and for the objects that stand for its records. The records need none, because they are copied from the log piece by piece.</summary>
     private async ValueTask<RequestMemory.Share?> HoldAsync(IResponseMessage response, int size)
     {
-        var records = response is FetchResponse fetched ? fetched.Responses.SelectMany(t => t.Partitions).Select(p => p.Records).OfType<IRecordsSource>() : null;
+        var records = RecordsOf(response);
         var encoded = size - (records?.Sum(r => r.Length > 0 ? r.Length - BytesOfRecordSource : 0) ?? 0);
-        if (records is not null && encoded <= UnchargedNow)
-        {
-            return null;
-        }
+        return records is not null && encoded <= UnchargedNow ? null : await AwaitMemoryAsync(services.Memory.HoldAsync(encoded, client.Network, ending), response).ConfigureAwait(false);
+    }
 
-        var holding = services.Memory.HoldAsync(encoded, client.Network, ending);
-        if (!holding.IsCompleted)
+    private ValueTask<MemoryGuard.Claim> ClaimAsync(IResponseMessage response, int encodedBytes) => AwaitMemoryAsync(services.Memory.Guard.ClaimAsync(encodedBytes, ending), response);
+
+    private static IEnumerable<IRecordsSource>? RecordsOf(IResponseMessage response) =>
+        response is FetchResponse fetched ? fetched.Responses.SelectMany(t => t.Partitions).Select(p => p.Records).OfType<IRecordsSource>() : null;
+
+    /// <summary>The records of a response that has to wait release their memory, because producers need it.</summary>
+    private async ValueTask<T> AwaitMemoryAsync<T>(ValueTask<T> getting, IResponseMessage response)
+    {
+        if (!getting.IsCompleted)
         {
             Volatile.Write(ref _lacksMemorySince, _time.GetTimestamp());
-            foreach (var source in records ?? [])
+            foreach (var source in RecordsOf(response) ?? [])
             {
                 source.ReleaseMemory();
             }
@@ -258,7 +268,7 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
 
         try
         {
-            return await holding.ConfigureAwait(false);
+            return await getting.ConfigureAwait(false);
         }
         finally
         {

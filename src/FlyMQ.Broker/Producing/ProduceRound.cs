@@ -1,6 +1,8 @@
 using System.Buffers;
 using System.Net;
 using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Guarding;
+using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Tracing;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Partitions;
@@ -44,6 +46,9 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     /// <summary>How often a batch may find the tails full again before it is appended all the same. Nobody waits for room any more when the logs are being closed.</summary>
     private const int MaxWaits = 1000;
 
+    /// <summary>A batch is copied for its codec, and into the tail.</summary>
+    private const int CopiesOfBatch = 2;
+
     /// <summary>How long a request may keep a thread. Then it is the turn of others.</summary>
     private static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(2);
 
@@ -55,6 +60,8 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     private readonly BatchTracing? _tracing = services.Tracing is { } tracing ? new BatchTracing(tracing, context) : null;
     private List<Wait>? _waits;
     private KeptPlace? _place;
+    private MemoryGuard.Claim? _claim;
+    private long _unclaimedBytes;
     private long _excessBytes;
     private long _sparedExcessBytes;
     private int _refused;
@@ -81,7 +88,9 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
                 _response.Responses.Add(answer);
                 foreach (var data in topic.PartitionData)
                 {
+                    await ClaimMemoryAsync(data.Records?.Length ?? 0).ConfigureAwait(false);
                     answer.PartitionResponses.Add(await AppendAsync(topic, data).ConfigureAwait(false));
+                    _claim?.Dispose();
                     // A request with a place has a thread of its own.
                     if (_place?.TryKeep() != true && services.Time.GetElapsedTime(turnBegan) > Turn)
                     {
@@ -93,6 +102,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         }
         finally
         {
+            _claim?.Dispose();
             _place?.Dispose();
         }
     }
@@ -115,6 +125,17 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         }
 
         return null;
+    }
+
+    /// <summary>The handler's one look at the tails is enough for an ordinary request. A larger one asks for memory whenever it has appended as much again.</summary>
+    private async ValueTask ClaimMemoryAsync(long batchBytes)
+    {
+        if ((_unclaimedBytes += batchBytes) > RequestTurns.OrdinaryProduceBytes)
+        {
+            _unclaimedBytes = 0;
+            _place?.Dispose();
+            _claim = await services.Guard.ClaimAsync(CopiesOfBatch * batchBytes, CancellationOf(request, context)).ConfigureAwait(false);
+        }
     }
 
     private async ValueTask<PartitionProduceResponse> AppendAsync(ProduceRequest.TopicProduceData topic, ProduceRequest.PartitionProduceData data)
@@ -173,7 +194,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         }
 
         // Here this error means that the batch has more excess bytes than allowed, or that its codec needs much memory. Nothing was appended, so it can be tried again.
-        _place = new KeptPlace(await WaitForPlaceAndRoomAsync().ConfigureAwait(false), services.Time);
+        _place = new KeptPlace(await WaitForPlaceAndRoomAsync(partition, batch.Length).ConfigureAwait(false), services.Time);
         await WorkThreads.Heavy.EnterAsync();
         return AppendInPlace(partition, batch);
     }
@@ -226,11 +247,14 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     /// Waits until there is a place among the heavy work, and room in the tails for the batch. Nobody waits for room in a place, because searches need it. The batch is not refused instead:
     /// later batches of a new producer could be appended before it.
     /// </summary>
-    private async ValueTask<HeavyWork.Place> WaitForPlaceAndRoomAsync()
+    private async ValueTask<HeavyWork.Place> WaitForPlaceAndRoomAsync(Partition partition, long batchBytes)
     {
+        // The place comes with a claim of its own.
+        _claim?.Dispose();
+        var copiedBytes = CopiesOfBatch * Math.Max(batchBytes, partition.Rules.Compression is null ? 0 : services.Limits.RewrittenBytes);
         for (var attempt = 1; ; attempt++)
         {
-            var place = await services.Heavy.WaitToDecompressAsync(context.Client, CancellationOf(request, context)).ConfigureAwait(false);
+            var place = await services.Heavy.WaitToDecompressAsync(context.Client, copiedBytes, CancellationOf(request, context)).ConfigureAwait(false);
             if (MayAppend(attempt))
             {
                 return place;

@@ -1,4 +1,5 @@
 using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Guarding;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Broker.Tracing;
 using FlyMQ.Storage;
@@ -11,4 +12,6 @@ internal sealed record ProduceServices(PartitionLookup Lookup, ILogStore Logs, H
     public CodecWork Codecs { get; init; } = new(Time, WorkLimits.Plenty);
 
     public WorkLimits Limits { get; init; } = WorkLimits.Plenty;
+
+    public MemoryGuard Guard { get; init; } = MemoryGuard.None;
 }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
 using FlyMQ.Broker;
+using FlyMQ.Broker.Guarding;
 using FlyMQ.Broker.Logging;
 using FlyMQ.Broker.Network;
 using FlyMQ.Metadata;
@@ -45,6 +46,7 @@ internal sealed class BrokerHost : IRunningBroker
     private AuditTrail? _audit;
     private bool _hasNewAdmin;
     private AuditHeads? _auditHeads;
+    private MemoryGuard? _guard;
     private LogStore _logs = null!;
     private KafkaBroker _broker = null!;
     private MetricsListener? _metrics;
@@ -150,6 +152,7 @@ internal sealed class BrokerHost : IRunningBroker
         // None waits for another, for the process does not wait long for all of them. Before the broker, which the last metrics are read from and whose end may hang.
         await Task.WhenAny(Task.WhenAll(EndAsync(_otlpMetrics), EndAsync(_clientMetrics), EndAsync(_tracing)), Task.Delay(ExportersBound));
         _meter?.Dispose();
+        _guard?.Dispose();
         if (_broker is not null)
         {
             await _broker.DisposeAsync();
@@ -212,7 +215,8 @@ internal sealed class BrokerHost : IRunningBroker
         }
 
         var handles = HandleShares.Of(FileHandles.Limit());
-        var storage = options.State.Limit(options.Storage) with { OpenLogFiles = handles.LogFiles };
+        _guard = new MemoryGuard(options.MemoryBytes, ProcessMemory.CanMeasure ? new ProcessMemory(GiveBackMemory) : null, time, loggers.CreateLogger("FlyMQ.Memory"));
+        var storage = options.State.Limit(options.Storage) with { OpenLogFiles = handles.LogFiles, LimitNow = _guard.LimitNow };
         _logs = LogStore.Open(
             OsFiles.Instance, storage, id => Broker.Topics.TopicConfigMapping.OfFoundLog(configs, _metadata.Image, id), time,
             loggers.CreateLogger("FlyMQ.Storage"), watch.Recovery, TopicOf, cancellation);
@@ -278,6 +282,7 @@ internal sealed class BrokerHost : IRunningBroker
         Authorizer = options.Authorization is { } authorization ? new Authorizer(authorization, () => _metadata.Image) : null,
         Network = options.Network with { HandlesForConnections = handles.Connections },
         Work = new WorkLimits(options.MemoryBytes, Environment.ProcessorCount),
+        Guard = _guard!,
         Quotas = options.Quotas,
         Sasl = options.Sasl,
         Tls = options.Tls,

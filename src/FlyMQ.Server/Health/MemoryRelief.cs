@@ -91,8 +91,7 @@ internal sealed class MemoryRelief(HealthLimits limits, HealthEvents events)
         try
         {
             broker?.Invoke();
-            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-            NativeHeap.Trim();
+            ProcessMemory.Collect();
             var leftMb = Environment.WorkingSet >> 20;
             Gave(facts.UsedMb, leftMb, facts.LimitMb);
             events.GaveBackMemory(facts.UsedMb, facts.LimitMb, leftMb, (long)Stopwatch.GetElapsedTime(began).TotalMilliseconds);

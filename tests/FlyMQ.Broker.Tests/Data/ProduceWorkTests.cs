@@ -185,7 +185,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         all.Add(scene.Partition);
         var (client, heavy) = (new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), new HeavyWork(places: 1));
         var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, heavy, TimeProvider.System, Tracing: null));
-        using (await heavy.WaitToDecompressAsync(client, CancellationToken.None))
+        using (await heavy.WaitToDecompressAsync(client, copiedBytes: 0, CancellationToken.None))
         {
             Assert.Equal(ErrorCode.None, await SendAsync(20 << 20, tookTurn: true).WaitAsync(TimeSpan.FromSeconds(10)));
             Assert.Equal(ErrorCode.RequestTimedOut, await SendAsync(40 << 20, tookTurn: true).WaitAsync(TimeSpan.FromSeconds(10)));
@@ -352,7 +352,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         all.Add(scene.Partition);
         var (client, heavy) = (new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), new HeavyWork(places: 1));
         var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, heavy, TimeProvider.System, Tracing: null));
-        var running = await heavy.WaitToDecompressAsync(client, CancellationToken.None);
+        var running = await heavy.WaitToDecompressAsync(client, copiedBytes: 0, CancellationToken.None);
 
         var waiting = Enumerable.Range(0, 100).Select(_ => SendAsync(1 << 20)).ToList();
         Assert.All(waiting, w => Assert.False(w.IsCompleted));

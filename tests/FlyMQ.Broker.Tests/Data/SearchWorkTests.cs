@@ -74,8 +74,8 @@ public sealed class SearchWorkTests
     public async Task A_search_waits_for_one_decompression_and_not_for_those_of_all_clients()
     {
         var heavy = new HeavyWork(places: 1);
-        var running = await heavy.WaitToDecompressAsync(Client(1), CancellationToken.None);
-        var decompressions = Enumerable.Range(0, 10).Select(_ => heavy.WaitToDecompressAsync(Client(1), CancellationToken.None).AsTask()).ToList();
+        var running = await heavy.WaitToDecompressAsync(Client(1), copiedBytes: 0, CancellationToken.None);
+        var decompressions = Enumerable.Range(0, 10).Select(_ => heavy.WaitToDecompressAsync(Client(1), copiedBytes: 0, CancellationToken.None).AsTask()).ToList();
         var search = heavy.WaitToSearchAsync(Client(1), CancellationToken.None).AsTask();
         Assert.False(search.IsCompleted);
         running.Dispose();

@@ -12,7 +12,7 @@ namespace FlyMQ.Compatibility.Limits;
 public sealed class SmallContainer
 {
     private const string Topic = "large";
-    private const short CreateTopics = 19, Produce = 0, Fetch = 1, MessageTooLarge = 10, PolicyViolation = 44;
+    private const short CreateTopics = 19, Produce = 0, Fetch = 1, Metadata = 3, OffsetCommit = 8, MessageTooLarge = 10, PolicyViolation = 44;
     private static readonly string SmallHeap = $"DOTNET_GCHeapHardLimit={384 << 20:X}";
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
@@ -235,6 +235,59 @@ public sealed class SmallContainer
         var grown = (ProcessFacts.PeakResidentBytes(broker.Pid) - before) >> 20;
         TestContext.Current.TestOutputHelper?.WriteLine($"{grown} MiB more");
         Assert.InRange(grown, 0, 200);
+    }
+
+    /// <summary>Each of these loads fits by itself. Together they got a container killed, three times of three.</summary>
+    [Fact]
+    public async Task Full_offsets_and_the_largest_batches_and_questions_fit_together()
+    {
+        const int partitions = 200, names = 260_000;
+        await using var broker = await StartAsync();
+        using var healthy = await HealthyClient.ConnectAsync(broker.Port);
+        using var admin = await RawConnection.OpenAsync(broker.Port, IPAddress.Parse("127.0.0.2"), Cancel);
+        Assert.Equal(0, (await CreateAsync(admin, Topic, partitions, ("max.message.bytes", "104857600"))).Int16());
+        for (var group = 0; group < 45; group++)
+        {
+            await admin.SendAsync(
+                Frames.Header(OffsetCommit, 2, 1).String($"g{group}").Int32(-1).String("").Int64(-1).Int32(1).String(Topic).Int32(partitions)
+                    .Each(partitions, (frame, i) => frame.Int32(i).Int64(1).String(new string('m', 4000))).ToFrame(),
+                Cancel);
+            await admin.ReceiveAsync(Cancel);
+        }
+
+        var batch = Frames.Batch(new byte[31 << 20]);
+        var bomb = Bombs.OfZstd(mebibytes: 62, windowLog: 26, paddingBytes: 29_000_000);
+        var question = Frames.Header(Metadata, 4, 1).Int32(names).Each(names, (frame, i) => frame.String($"n{i:d100}")).Int8(0).ToFrame();
+        var producing = Task.WhenAll(Enumerable.Range(1, 12).Select(i => RepeatAsync($"127.0.1.{i}", async client => Assert.Equal(0, await ProduceAsync(client, i % 3 == 0 ? bomb : batch)))));
+        var attack = Task.WhenAll(Enumerable.Range(1, 2).Select(i => RepeatAsync($"127.0.2.{i}", async client =>
+        {
+            await client.SendAsync(question, Cancel);
+            await client.ReceiveAsync(Cancel);
+        })).Append(producing));
+        await healthy.WorkWhileAsync(attack);
+        await attack;
+
+        // The rest of the 512 MiB is for the system. It can take the pages of the program's files back.
+        var peak = (ProcessFacts.PeakResidentBytes(broker.Pid) - (ProcessFacts.ResidentBytes(broker.Pid) - ProcessFacts.DataBytes(broker.Pid))) >> 20;
+        TestContext.Current.TestOutputHelper?.WriteLine($"{peak} MiB");
+        Assert.InRange(peak, 0, 432);
+
+        async Task RepeatAsync(string address, Func<RawConnection, Task> ask)
+        {
+            for (var done = 0; done < 4;)
+            {
+                try
+                {
+                    using var client = await RawConnection.OpenAsync(broker.Port, IPAddress.Parse(address), Cancel);
+                    await ask(client);
+                    done++;
+                }
+                catch (IOException)
+                {
+                    // The broker had no memory for it. Clients try again.
+                }
+            }
+        }
     }
 
     [Fact]

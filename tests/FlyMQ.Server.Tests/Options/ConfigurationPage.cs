@@ -71,7 +71,13 @@ internal static class ConfigurationPage
             The system keeps memory for sockets too, and a container may be charged for it. The broker [limits that memory](decisions/0035-sockets-have-a-share-of-the-memory.md), but not below 200 KiB for a busy connection.
             So set `network.max_connections` if a small container may get more than a few hundred busy clients.
 
-            Unused groups and member ids take up to about 60 MiB, whatever the memory is. Each limit fits the memory, but all of them together do not. A broker that is at many of them at once needs more memory or lower values. For example, the system kills a broker with 512 MiB under full offsets, batches of 30 MB and Metadata requests of 26 MB together.
+            Unused groups and member ids take up to about 60 MiB, whatever the memory is.
+
+            Each limit fits the memory, but all of them together do not. So the broker also [measures what it uses](decisions/0036-the-broker-measures-its-memory.md):
+
+            - Above five eighths of the memory, it logs "Memory is low". The limits on requests, tails, connections, groups, idempotent producers and partitions are then a quarter of their values, including
+              values that you have set. Nothing that exists is deleted.
+            - A large request waits until it fits. After ten seconds the broker closes its connection, and logs why.
 
             A start loads all partitions and committed offsets, whatever the limits are. So a data folder that was filled on a large machine may not open on a small one. Nothing is lost:
             start the broker again with more memory.

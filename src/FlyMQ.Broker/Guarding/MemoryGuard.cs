@@ -1,0 +1,201 @@
+using FlyMQ.Broker.Dispatch;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace FlyMQ.Broker.Guarding;
+
+/// <summary>
+/// Keeps the process within its memory when clients reach many limits at once. Each limit fits the memory, but their sum does not. So the guard measures what the process really uses
+/// (docs/decisions/0036). Safe to call from any thread.
+/// </summary>
+/// <remarks>
+/// The guard does two things. Work that takes much memory at once starts only if it fits (<see cref="ClaimAsync"/>). And while memory is low, the limits on everything that grows
+/// little by little are lower (<see cref="LimitNow"/>).
+/// </remarks>
+/// <param name="limit">The memory that the process may have.</param>
+/// <param name="process">Null when nothing is measured, and memory is never low.</param>
+public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvider time, ILogger logger) : IDisposable
+{
+    /// <summary>A claim waits so long at most. Its request holds memory too, which others may be waiting for.</summary>
+    internal static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+
+    /// <summary>Memory counts as low for so long after it last was. Otherwise the limits would change many times a second.</summary>
+    internal static readonly TimeSpan Calm = TimeSpan.FromSeconds(1);
+
+    internal static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>While memory stays low and does not grow, it is given back this often. Clients may have deleted what took it.</summary>
+    internal static readonly TimeSpan SlowInterval = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
+
+    /// <summary>After giving memory back, the guard rests for so many times as long, and for <see cref="MinRest"/> at least.</summary>
+    private const int RestFactor = 4;
+
+    private static readonly TimeSpan MinRest = TimeSpan.FromMilliseconds(200);
+
+    // The runtime ends the heap at 12/16 of a container. The system needs the last part for sockets and files.
+    private readonly long _lowBytes = limit / 16 * 10, _ceilingBytes = limit / 16 * 13;
+    private readonly GuardEvents _events = new(logger);
+    private long _claimed;
+    private long _nextLookAt = long.MinValue;
+    private int _waiting;
+    private volatile bool _isLow;
+    private volatile bool _isDisposed;
+
+    // Only the one running watch touches these.
+    private long _restsUntil = long.MinValue, _slowUntil = long.MinValue, _quietUntil = long.MinValue;
+    private long _leftBytes;
+
+    /// <summary>A guard that lets everything pass.</summary>
+    public static MemoryGuard None { get; } = new(long.MaxValue, process: null, TimeProvider.System, NullLogger.Instance);
+
+    public bool IsLow => _isLow;
+
+    /// <summary>The part of a limit that holds now: all of it, or a quarter while memory is low. No lock.</summary>
+    public long LimitNow(long configured) => _isLow ? configured / 4 : configured;
+
+    public void Dispose() => _isDisposed = true;
+
+    /// <summary>Called for each request. Measures the memory unless that was done a moment ago.</summary>
+    internal void Look()
+    {
+        if (process is null || _isLow)
+        {
+            return;
+        }
+
+        var (now, next) = (time.GetTimestamp(), Volatile.Read(ref _nextLookAt));
+        if (now >= next && Interlocked.CompareExchange(ref _nextLookAt, After(LookInterval), next) == next && process.UsedBytes > _lowBytes)
+        {
+            BeginWatch();
+        }
+    }
+
+    /// <summary>Claims memory for work that is about to take it. Dispose the claim when the work is done, because measuring finds what it has left. Do not wait for a client with a claim.</summary>
+    /// <returns>Null if the bytes do not fit now.</returns>
+    internal Claim? TryClaim(long bytes)
+    {
+        if (process is null)
+        {
+            return Claim.Nothing;
+        }
+
+        // The claims are read before the measurement. Work that ends in between counts twice, and never not at all.
+        var claim = new Claim(this, bytes);
+        if (Interlocked.Add(ref _claimed, bytes) + process.UsedBytes <= _ceilingBytes)
+        {
+            return claim;
+        }
+
+        claim.Dispose();
+        return null;
+    }
+
+    /// <summary>Waits until <see cref="TryClaim"/> succeeds. Memory is low meanwhile.</summary>
+    /// <exception cref="CloseConnectionException">The bytes did not fit in time.</exception>
+    internal ValueTask<Claim> ClaimAsync(long bytes, CancellationToken cancellation) => TryClaim(bytes) is { } claim ? ValueTask.FromResult(claim) : WaitAsync(bytes, cancellation);
+
+    // Nothing tells when the system has got memory back, so the claim asks again and again.
+    private async ValueTask<Claim> WaitAsync(long bytes, CancellationToken cancellation)
+    {
+        Interlocked.Increment(ref _waiting);
+        try
+        {
+            for (var end = After(Patience); time.GetTimestamp() < end;)
+            {
+                BeginWatch();
+                await Task.Delay(LookInterval, time, cancellation).ConfigureAwait(false);
+                if (TryClaim(bytes) is { } claim)
+                {
+                    return claim;
+                }
+            }
+
+            throw new CloseConnectionException(
+                $"No memory for a request that may take {bytes >> 20} MiB: the broker uses {process!.UsedBytes >> 20} of {limit >> 20} MiB, and other requests may take {Volatile.Read(ref _claimed) >> 20} more.");
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _waiting);
+        }
+    }
+
+    private void BeginWatch()
+    {
+        if (!Interlocked.Exchange(ref _isLow, true))
+        {
+            _ = Task.Run(WatchAsync);
+        }
+    }
+
+    /// <summary>Runs while memory is low, and gives back what nobody needs.</summary>
+    private async Task WatchAsync()
+    {
+        try
+        {
+            for (var calmAt = After(Calm); time.GetTimestamp() < calmAt && !_isDisposed;)
+            {
+                var (used, isAwaited) = (process!.UsedBytes, Volatile.Read(ref _waiting) > 0);
+                if (used > _lowBytes || isAwaited)
+                {
+                    calmAt = After(Calm);
+                    Warn(used);
+                    GiveBackIfDue(used, isAwaited);
+                }
+
+                await Task.Delay(LookInterval, time).ConfigureAwait(false);
+            }
+        }
+        catch (Exception error)
+        {
+            _events.Failed(error);
+        }
+        finally
+        {
+            _isLow = false;
+        }
+    }
+
+    private void Warn(long used)
+    {
+        if (time.GetTimestamp() >= _quietUntil)
+        {
+            _quietUntil = After(WarningInterval);
+            _events.Low(used >> 20, limit >> 20);
+        }
+    }
+
+    // All clients stand still for it. So the guard does not repeat it at once for memory that has turned out to be needed.
+    private void GiveBackIfDue(long used, bool isAwaited)
+    {
+        var began = time.GetTimestamp();
+        if (began < _restsUntil || !(isAwaited || used - _leftBytes > limit / 32 || began >= _slowUntil))
+        {
+            return;
+        }
+
+        process!.GiveBack();
+        _leftBytes = process.UsedBytes;
+        _restsUntil = Math.Max(After(MinRest), After(RestFactor * time.GetElapsedTime(began)));
+        _slowUntil = After(SlowInterval);
+    }
+
+    private long After(TimeSpan span) => time.GetTimestamp() + (long)(span.TotalSeconds * time.TimestampFrequency);
+
+    /// <summary>Memory that a piece of work may still take. Disposing it twice is harmless.</summary>
+    internal sealed class Claim(MemoryGuard? guard, long bytes) : IDisposable
+    {
+        private MemoryGuard? _guard = guard;
+
+        public static Claim Nothing { get; } = new(guard: null, 0);
+
+        public void Dispose()
+        {
+            if (Interlocked.Exchange(ref _guard, null) is { } held)
+            {
+                Interlocked.Add(ref held._claimed, -bytes);
+            }
+        }
+    }
+}

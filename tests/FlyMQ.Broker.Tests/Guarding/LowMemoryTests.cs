@@ -1,0 +1,185 @@
+using System.Buffers;
+using FlyMQ.Broker.Guarding;
+using FlyMQ.Broker.Tests.Running;
+using FlyMQ.Metadata;
+using FlyMQ.Protocol;
+using FlyMQ.Protocol.Messages.Cluster;
+using FlyMQ.Protocol.Messages.Data;
+using FlyMQ.Protocol.Messages.Groups;
+using FlyMQ.Protocol.Messages.Topics;
+using FlyMQ.Records;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+using static FlyMQ.Broker.Tests.Running.Words;
+
+namespace FlyMQ.Broker.Tests.Guarding;
+
+/// <summary>Clients of a broker whose memory is as full as the test says.</summary>
+public sealed class LowMemoryTests : IAsyncLifetime
+{
+    private const string Topic = "orders";
+
+    private readonly GuardedBroker _broker = new();
+    private Client _client = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        await _broker.InitializeAsync();
+        _client = await _broker.ConnectAsync();
+        await _client.CreateAsync(Topic, 40, ("max.message.bytes", "10000000"));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _client.DisposeAsync();
+        await _broker.DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData(1, 3_000_000)]
+    [InlineData(40, 100_000)]
+    public async Task A_large_produce_waits_for_memory(int batches, int bytes)
+    {
+        var request = Produce(Topic, []);
+        request.TopicData[0].PartitionData = [.. Enumerable.Range(0, batches).Select(i => new ProduceRequest.PartitionProduceData { Index = i, Records = new ReadOnlySequence<byte>(Batches.OfSize(bytes)) })];
+
+        var answer = await WaitsForMemoryAsync(client => client.AskAsync(request, 12));
+
+        Assert.Equal(Enumerable.Range(0, batches).Select(i => (i, ErrorCode.None)), answer.Responses[0].PartitionResponses.Select(p => (p.Index, p.ErrorCode)));
+    }
+
+    [Fact]
+    public async Task A_request_with_many_elements_waits_for_memory()
+    {
+        // Repeated names are answered once, so the answer is small.
+        var request = new MetadataRequest { Topics = [.. Enumerable.Range(0, 20_000).Select(_ => new MetadataRequest.MetadataRequestTopic { Name = Topic })] };
+
+        var answer = await WaitsForMemoryAsync(client => client.AskAsync(request, 9));
+
+        Assert.Equal(40, Assert.Single(answer.Topics).Partitions.Count);
+    }
+
+    [Fact]
+    public async Task A_large_answer_to_a_small_request_waits_for_memory()
+    {
+        await _client.CommitAsync("readers", Topic, 1);
+        for (var i = 0; i < 2; i++)
+        {
+            await _client.CreateAsync($"more{i}", 40);
+            Assert.Equal(ErrorCode.None, await CommitAsync(_client, "readers", $"more{i}"));
+        }
+
+        var answer = await WaitsForMemoryAsync(client => client.AskAsync(new OffsetFetchRequest { GroupId = "readers", Topics = null }, 7));
+
+        Assert.Equal(80, answer.Topics.SelectMany(t => t.Partitions).Count(p => p.Metadata?.Length == 4000));
+    }
+
+    [Fact]
+    public async Task A_search_by_time_waits_for_memory()
+    {
+        var now = Batches.NowMs();
+        await _client.AppendAsync(Topic, Batches.At(now - 2, now - 1, now));
+
+        var found = await WaitsForMemoryAsync(client => client.ListOffsetAsync(Topic, now - 1));
+
+        Assert.Equal((ErrorCode.None, 1), (found.ErrorCode, found.Offset));
+    }
+
+    [Fact]
+    public async Task A_produce_that_gets_no_memory_loses_its_connection_and_nothing_behind_it_is_appended()
+    {
+        _broker.Process.NeededMb = 1300;
+        await using var refused = await _broker.ConnectAsync();
+        await refused.SendAsync(Produce(Topic, Batches.OfSize(3_000_000)), 12);
+        await refused.SendAsync(Produce(Topic, Batches.Of("behind")), 12);
+
+        await _broker.PassTimeUntilAsync(refused.IsClosedAsync());
+
+        Assert.Equal(0, await _client.AppendAsync(Topic, Batches.Of("first")));
+    }
+
+    [Fact]
+    public async Task Partitions_and_offsets_grow_less_while_memory_is_low()
+    {
+        await _client.CommitAsync("readers", Topic, 1);
+        var wide = new CreateTopicsRequest { Topics = [new() { Name = "wide", NumPartitions = 200, ReplicationFactor = 1 }] };
+        await BecomeLowAsync();
+
+        var refused = (await _client.AskAsync(wide)).Topics[0];
+        Assert.Equal(
+            (ErrorCode.PolicyViolation, "The broker is low on memory, and accepts at most 200 partitions in all until it has more. Try again later."), (refused.ErrorCode, refused.ErrorMessage));
+        Assert.Equal(ErrorCode.None, await CommitAsync(_client, "first", Topic));
+        Assert.NotEqual(ErrorCode.None, await CommitAsync(_client, "second", Topic));
+        await _client.CommitAsync("readers", Topic, 2);
+
+        _broker.Process.NeededMb = 0;
+        await _broker.PassTimeUntilAsync(Until.TrueAsync(() => Task.FromResult(!_broker.Guard.IsLow), "enough memory"));
+        Assert.Equal(ErrorCode.None, await CommitAsync(_client, "second", Topic));
+        await _client.CreateAsync("wide", 200);
+    }
+
+    /// <summary>The offsets take 320 kB.</summary>
+    private static async Task<ErrorCode> CommitAsync(Client client, string group, string topic)
+    {
+        var partitions = Enumerable.Range(0, 40).Select(i => new OffsetCommitRequest.OffsetCommitRequestPartition { PartitionIndex = i, CommittedMetadata = new string('m', 4000) });
+        var response = await client.AskAsync(new OffsetCommitRequest { GroupId = group, Topics = [new() { Name = topic, Partitions = [.. partitions] }] }, 9);
+        return response.Topics[0].Partitions[^1].ErrorCode;
+    }
+
+    private async Task BecomeLowAsync()
+    {
+        _broker.Process.NeededMb = 1001;
+        _broker.Time.Advance(MemoryGuard.LookInterval);
+        await _client.AppendAsync(Topic, Batches.Of("any request"));
+        Assert.True(_broker.Guard.IsLow);
+    }
+
+    /// <summary>Asks while memory is full, sees that ordinary clients go on meanwhile, and then frees the memory.</summary>
+    private async Task<T> WaitsForMemoryAsync<T>(Func<Client, Task<T>> ask)
+    {
+        // The guard's clock stands still, so only a claim that waits makes memory low.
+        _broker.Process.NeededMb = 1300;
+        await using var asking = await _broker.ConnectAsync();
+        var answering = ask(asking);
+        await Until.TrueAsync(() => Task.FromResult(_broker.Guard.IsLow || answering.IsCompleted), "the claim");
+
+        await _client.CreateAsync("ordinary");
+        await _client.AppendAsync("ordinary", Batches.Of("a", "b"));
+        Assert.Equal(["a", "b"], (await _client.FetchAsync(Fetch("ordinary", 0))).Values());
+        Assert.False(answering.IsCompleted);
+
+        _broker.Process.NeededMb = 0;
+        await _broker.PassTimeUntilAsync(answering);
+        return await answering;
+    }
+
+    private sealed class GuardedBroker : TestBroker
+    {
+        public GuardedBroker()
+        {
+            Guard = new MemoryGuard(FakeMemory.Limit, Process, Time, NullLogger.Instance);
+            Metadata = new InMemoryMetadataQuorum(NodeId) { Limits = ImageLimits.Plenty with { Partitions = 800 } };
+        }
+
+        public FakeMemory Process { get; } = new();
+
+        /// <summary>The clock of the guard only.</summary>
+        public FakeTimeProvider Time { get; } = new();
+
+        public MemoryGuard Guard { get; }
+
+        public async Task PassTimeUntilAsync(Task done)
+        {
+            await Until.TrueAsync(
+                () =>
+                {
+                    Time.Advance(TimeSpan.FromMilliseconds(250));
+                    return Task.FromResult(done.IsCompleted);
+                },
+                "the guard");
+            await done;
+        }
+
+        protected override BrokerParts Change(BrokerParts parts) => parts with { Guard = Guard, Groups = parts.Groups with { OffsetMemoryBytes = 2 << 20 } };
+    }
+}
