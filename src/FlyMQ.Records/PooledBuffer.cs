@@ -121,9 +121,10 @@ public sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
         _memory = larger;
     }
 
-    private static Memory<byte> Rent(int size) => size <= MaxPooledBytes ? ArrayPool<byte>.Shared.Rent(size) : new NativeBytes(size).Memory;
+    /// <summary>Memory of at least this size, from the shared pool or native. Pass all of it to <see cref="Return"/>.</summary>
+    internal static Memory<byte> Rent(int size) => size <= MaxPooledBytes ? ArrayPool<byte>.Shared.Rent(size) : new NativeBytes(size).Memory;
 
-    private static void Return(Memory<byte> memory)
+    internal static void Return(Memory<byte> memory)
     {
         if (MemoryMarshal.TryGetMemoryManager<byte, NativeBytes>(memory, out var native))
         {

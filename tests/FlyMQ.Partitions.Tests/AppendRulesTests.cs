@@ -1,6 +1,7 @@
 using System.Buffers;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
+using FlyMQ.Records.Tests;
 using FlyMQ.Storage;
 
 namespace FlyMQ.Partitions.Tests;
@@ -42,9 +43,7 @@ public class AppendRulesTests
     {
         var scene = new Scene();
         var sent = Scene.Batch(records: 20);
-        var first = new Piece(sent.AsMemory(0, 30), null);
-        var last = new Piece(sent.AsMemory(30), first);
-        var outcome = scene.Partition.Append(new ReadOnlySequence<byte>(first, 0, last, last.Memory.Length), Scene.All);
+        var outcome = scene.Partition.Append(Pieces.Of(sent, 30), Scene.All);
         Assert.Equal((ErrorCode.None, new Offset(20)), (outcome.Error, outcome.Required));
     }
 
@@ -271,12 +270,12 @@ public class AppendRulesTests
         Assert.True(RecordBatchHeader.TryRead(batch, out var sent));
         RecordBatchHeader.WriteWithCrc(batch, sent with { MaxTimestamp = -1 });
         var scene = new Scene(rules: new PartitionRules { TimestampType = type, MaxMessageBytes = 16 << 20 });
-        var before = GC.GetAllocatedBytesForCurrentThread();
+        var before = Allocated.Bytes;
 
         scene.Appended(batch);
 
         // The log of this test keeps one copy.
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, batch.Length, batch.Length + (1 << 20));
+        Assert.InRange(Allocated.Bytes - before, batch.Length, batch.Length + (1 << 20));
         Assert.Equal((type, Now), (scene.Log.Headers[0].TimestampType, scene.Log.Headers[0].MaxTimestamp));
         Assert.True(scene.Log.Batches[0].AsSpan(RecordBatchHeader.Size).SequenceEqual(batch.AsSpan(RecordBatchHeader.Size)));
     }
@@ -292,15 +291,38 @@ public class AppendRulesTests
         using var builder = new RecordBatchBuilder { Compression = sent };
         var batch = builder.Append(Now, [1], new byte[valueBytes]).Build();
         var scene = new Scene(rules: new PartitionRules { Compression = wanted, MaxMessageBytes = 4 << 20 });
-        var before = GC.GetAllocatedBytesForCurrentThread();
+        var before = Allocated.Bytes;
         scene.Appended(batch);
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, valueBytes / 3);
+        Assert.InRange(Allocated.Bytes - before, 0, valueBytes / 3);
         Assert.Equal(wanted, scene.Log.Headers[0].Compression);
         using var opened = OpenedBatch.Open(scene.Log.Batches[0], scene.Log.Headers[0], valueBytes + 100);
         foreach (var record in opened.Records)
         {
             Assert.Equal((valueBytes, -1), (record.Value.Length, record.Value.IndexOfAnyExcept((byte)0)));
         }
+    }
+
+    [Theory]
+    [InlineData(CompressionType.Gzip)]
+    [InlineData(CompressionType.Snappy)]
+    [InlineData(CompressionType.Lz4)]
+    [InlineData(CompressionType.Zstd)]
+    public void A_large_batch_leaves_no_native_memory_whether_it_is_appended_or_refused(CompressionType sent)
+    {
+        using var builder = new RecordBatchBuilder { Compression = sent };
+        var batch = builder.Append(Now, [1], (byte[])[.. System.Security.Cryptography.RandomNumberGenerator.GetBytes(3 << 20), .. new byte[4 << 20]]).Build();
+        var lacksRecord = Scene.Changed([.. batch], header => header with { RecordCount = 2, LastOffsetDelta = 1 });
+        var scene = new Scene(rules: new PartitionRules { Compression = CompressionType.None, MaxMessageBytes = 8 << 20 });
+        var (held, allocated) = (NativeBytes.HeldByThread, NativeBytes.AllocatedByThread);
+
+        Assert.Equal(
+            [ErrorCode.None, ErrorCode.InvalidRecord, ErrorCode.MessageTooLarge],
+            [Append(batch, Scene.All), Append(lacksRecord, Scene.All), Append(batch, Scene.All with { MaxRewrittenBytes = 4 << 20 })]);
+
+        Assert.InRange(NativeBytes.AllocatedByThread - allocated, 3 * (3 << 20), long.MaxValue);
+        Assert.Equal(held, NativeBytes.HeldByThread);
+
+        ErrorCode Append(byte[] bytes, AppendOptions options) => scene.Partition.Append(Pieces.Of(bytes, 65_536), options).Error;
     }
 
     // sarama before 2025 compresses batches whose header has no greatest timestamp. Kafka takes it from the records, whatever the header says.
@@ -360,16 +382,6 @@ public class AppendRulesTests
         }
 
         return builder.Build();
-    }
-
-    private sealed class Piece : ReadOnlySequenceSegment<byte>
-    {
-        public Piece(ReadOnlyMemory<byte> memory, Piece? after)
-        {
-            Memory = memory;
-            RunningIndex = after is null ? 0 : after.RunningIndex + after.Memory.Length;
-            after?.Next = this;
-        }
     }
 
     private sealed class Listener : IAcceptanceListener

@@ -1,5 +1,6 @@
 using FlyMQ.Protocol;
 using FlyMQ.Records;
+using FlyMQ.Records.Tests;
 
 namespace FlyMQ.Partitions.Tests;
 
@@ -74,12 +75,12 @@ public class UnreadableRecordsTests
         RecordCompression.Compress(codec, null, records.WrittenSpan, compressed);
         var bomb = Batch(codec, compressed.WrittenSpan, count: 1);
         var scene = new Scene(rules: new PartitionRules { MaxMessageBytes = bomb.Length, MaxOpenedBytes = 64 << 20 });
-        var before = GC.GetAllocatedBytesForCurrentThread();
+        var before = Allocated.Bytes;
         scene.Refused(ErrorCode.MessageTooLarge, bomb);
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 1 << 20);
+        Assert.InRange(Allocated.Bytes - before, 0, 1 << 20);
         scene.Partition.Rules = new PartitionRules { MaxMessageBytes = bomb.Length, MaxOpenedBytes = int.MaxValue };
         scene.Appended(bomb);
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, (2 << 20) + (3 * bomb.Length));
+        Assert.InRange(Allocated.Bytes - before, 0, (2 << 20) + (3 * bomb.Length));
     }
 
     [Fact]
@@ -89,9 +90,9 @@ public class UnreadableRecordsTests
         using var builder = new RecordBatchBuilder { Compression = CompressionType.Zstd };
         var zeros = builder.Append(Scene.Start, null, new byte[32 << 20]).Build();
         var scene = new Scene(rules: new PartitionRules { MaxMessageBytes = maxMessageBytes, Compression = CompressionType.None });
-        var before = GC.GetAllocatedBytesForCurrentThread();
+        var before = Allocated.Bytes;
         scene.Refused(ErrorCode.MessageTooLarge, zeros);
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 2 << 20);
+        Assert.InRange(Allocated.Bytes - before, 0, 2 << 20);
     }
 
     [Fact]

@@ -332,9 +332,9 @@ public class RecordCompressionTests
         // 256 MiB, as a varint, and enough bytes that it might be true.
         byte[] block = [0x80, 0x80, 0x80, 0x80, 0x01, .. new byte[16 << 20]];
         using var destination = new PooledBuffer(int.MaxValue);
-        var before = GC.GetAllocatedBytesForCurrentThread();
+        var before = Allocated.Bytes;
         Assert.Equal(RecordBatchFault.DecompressionLimitExceeded, RecordCompression.TryDecompress(CompressionType.Snappy, block, destination));
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 1 << 20);
+        Assert.InRange(Allocated.Bytes - before, 0, 1 << 20);
     }
 
     [Fact]

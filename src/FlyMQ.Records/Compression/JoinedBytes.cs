@@ -1,16 +1,11 @@
 using System.Buffers;
-using System.Runtime.InteropServices;
 
 namespace FlyMQ.Records.Compression;
 
-/// <summary>
-/// The compressed bytes of a batch in one block, as codecs need them. Bytes that came in pieces are copied. A large copy is in native memory, because on the heap it would stay until the next
-/// full collection. Dispose it once.
-/// </summary>
-internal readonly unsafe ref struct JoinedBytes : IDisposable
+/// <summary>The compressed bytes of a batch in one block, as codecs need them. Bytes that came in pieces are copied. Dispose it once.</summary>
+internal readonly ref struct JoinedBytes : IDisposable
 {
-    private readonly byte[]? _rented;
-    private readonly void* _native;
+    private readonly Memory<byte> _copy;
 
     public JoinedBytes(scoped in ReadOnlySequence<byte> pieces)
     {
@@ -20,22 +15,18 @@ internal readonly unsafe ref struct JoinedBytes : IDisposable
             return;
         }
 
-        var length = (int)pieces.Length;
-        var copy = length <= PooledBuffer.MaxPooledBytes
-            ? (_rented = ArrayPool<byte>.Shared.Rent(length)).AsSpan(0, length)
-            : new Span<byte>(_native = NativeMemory.Alloc((nuint)length), length);
-        pieces.CopyTo(copy);
-        Span = copy;
+        _copy = PooledBuffer.Rent((int)pieces.Length);
+        pieces.CopyTo(_copy.Span);
+        Span = _copy.Span[..(int)pieces.Length];
     }
 
     public ReadOnlySpan<byte> Span { get; }
 
     public void Dispose()
     {
-        NativeMemory.Free(_native);
-        if (_rented is not null)
+        if (!_copy.IsEmpty)
         {
-            ArrayPool<byte>.Shared.Return(_rented);
+            PooledBuffer.Return(_copy);
         }
     }
 }

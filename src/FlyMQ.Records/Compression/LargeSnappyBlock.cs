@@ -1,19 +1,17 @@
-using System.Runtime.InteropServices;
-
 namespace FlyMQ.Records.Compression;
 
 /// <summary>
 /// Decompresses snappy blocks of many MiB into native memory. The library would take a buffer of that size from the shared pool, which keeps one for each thread. A few clients could fill the heap
 /// that way. Used by one thread at a time.
 /// </summary>
-internal sealed unsafe class LargeSnappyBlock : IDisposable
+internal sealed class LargeSnappyBlock : IDisposable
 {
     private const int Literal = 0, NearCopy = 1, Copy = 2;
 
     /// <summary>A literal's tag holds its length up to this value. Higher values say how many bytes of length follow.</summary>
     private const int MaxShortLiteral = 59;
 
-    private void* _memory;
+    private NativeBytes? _memory;
 
     /// <param name="block">The block, with its length in front.</param>
     /// <param name="length">That length.</param>
@@ -22,14 +20,14 @@ internal sealed unsafe class LargeSnappyBlock : IDisposable
     public ReadOnlySpan<byte> Decompress(ReadOnlySpan<byte> block, int length)
     {
         Dispose();
-        _memory = NativeMemory.Alloc((nuint)length);
-        var bytes = new Span<byte>(_memory, length);
+        _memory = new NativeBytes(length);
+        var bytes = _memory.GetSpan();
         return TryDecompress(block, bytes) ? bytes : throw new InvalidDataException("not a snappy block");
     }
 
     public void Dispose()
     {
-        NativeMemory.Free(_memory);
+        ((IDisposable?)_memory)?.Dispose();
         _memory = null;
     }
 

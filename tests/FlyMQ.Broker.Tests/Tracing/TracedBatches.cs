@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using FlyMQ.Records;
+using FlyMQ.Records.Tests;
 
 namespace FlyMQ.Broker.Tests.Tracing;
 
@@ -29,28 +30,5 @@ internal static class TracedBatches
     public static ReadOnlySequence<byte> RecordsOf(byte[] batch) => new ReadOnlySequence<byte>(batch).Slice(RecordBatchHeader.Size);
 
     /// <summary>The same bytes in pieces.</summary>
-    public static ReadOnlySequence<byte> InPieces(ReadOnlySequence<byte> whole, int bytes)
-    {
-        var rest = whole.ToArray().AsMemory();
-        var first = new Piece(rest[..Math.Min(bytes, rest.Length)], 0);
-        var last = first;
-        for (rest = rest[first.Memory.Length..]; rest.Length > 0; rest = rest[last.Memory.Length..])
-        {
-            last = last.Before(rest[..Math.Min(bytes, rest.Length)]);
-        }
-
-        return new ReadOnlySequence<byte>(first, 0, last, last.Memory.Length);
-    }
-
-    private sealed class Piece : ReadOnlySequenceSegment<byte>
-    {
-        public Piece(ReadOnlyMemory<byte> memory, long index) => (Memory, RunningIndex) = (memory, index);
-
-        public Piece Before(ReadOnlyMemory<byte> memory)
-        {
-            var next = new Piece(memory, RunningIndex + Memory.Length);
-            Next = next;
-            return next;
-        }
-    }
+    public static ReadOnlySequence<byte> InPieces(ReadOnlySequence<byte> whole, int bytes) => Pieces.Of(whole.ToArray(), bytes);
 }
