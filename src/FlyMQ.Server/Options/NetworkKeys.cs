@@ -34,7 +34,7 @@ internal static class NetworkKeys
 
     public static readonly OptionKey<bool> Sendfile = Section.Key(
         "sendfile", OptionTypes.Boolean, Defaults.Sendfile,
-        "Sends records from segments without a copy, which halves the CPU time for consumers without TLS. In a container with a memory limit the default is false. There a client on the same machine could pin the container's page cache, and get the broker killed.");
+        "Sends records from segments without a copy, which halves the CPU time for consumers without TLS. In a container with a memory limit the default is false. There a client on the same machine could pin the container's page cache, and get the broker killed. With 1 GiB of memory or less the broker always copies.");
 
     public static NetworkLimits Read(OptionValues values) => new()
     {
