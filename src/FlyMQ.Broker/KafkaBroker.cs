@@ -71,12 +71,11 @@ public sealed class KafkaBroker : IAsyncDisposable
     public KafkaBroker(BrokerParts parts)
     {
         _parts = parts;
-        _heavy = new HeavyWork(parts.Work.HeavyPlaces) { Guard = parts.Guard, BytesOfPlace = parts.Work.OpenedBytes };
+        _heavy = new HeavyWork(parts.Work.HeavyPlaces) { Guard = parts.Guard, OpenedBytes = parts.Work.OpenedBytes };
         _partitions = new PartitionSet(parts.Measuring);
         _local = new LocalPartitions(
-            parts.NodeId, parts.Metadata, parts.Logs, _partitions, parts.Configs, parts.Producers with { LimitNow = parts.Guard.LimitNow }, parts.Time, parts.Loggers, parts.Failed)
-        { Guard = parts.Guard };
-        _groups = new GroupCoordinator(parts.Metadata, parts.Logs, parts.Groups with { LimitNow = parts.Guard.LimitNow }, parts.Work, new GroupMetrics(_partitions.Traffic), parts.Time, parts.Loggers);
+            parts.NodeId, parts.Metadata, parts.Logs, _partitions, parts.Configs, parts.Producers, parts.Time, parts.Loggers, parts.Failed);
+        _groups = new GroupCoordinator(parts.Metadata, parts.Logs, parts.Groups, parts.Work, new GroupMetrics(_partitions.Traffic), parts.Time, parts.Loggers);
         var lagEvents = new LagEvents(parts.Loggers.CreateLogger("FlyMQ.Lag"));
         _arrivals = new Arrivals(_partitions, () => parts.Metadata.Image, OsFiles.Instance, parts.DataDir, parts.Time, lagEvents);
         _lags = new GroupLags(_partitions, _groups.Metrics.Owners.Starts, _arrivals, parts.Time, lagEvents, others: OtherGroups);
@@ -84,7 +83,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         _local.LeadershipChanged += _groups.OnLeadershipChanged;
         _local.TopicDeleted += _groups.OnTopicDeleted;
         Telemetry = new ClientTelemetry(parts.Metadata, parts.Telemetry, parts.NodeId, parts.ClientMetrics, _heavy, parts.Time, Guid.NewGuid, parts.Loggers);
-        _memory = new ConnectionMemory(parts.Network, parts.Work.AnswerBytes, parts.Guard);
+        _memory = new ConnectionMemory(parts.Network, parts.Work, parts.Guard);
         var lookup = new PartitionLookup(_partitions, parts.Metadata);
         _producing = new ProduceServices(lookup, parts.Logs, _heavy, parts.Time, parts.Tracing) { Codecs = new CodecWork(parts.Time, parts.Work), Limits = parts.Work, Guard = parts.Guard };
         _fetching = new FetchServices(lookup, _groups.Metrics.Owners, parts.Fetch, new WaitingPartitions(_memory), parts.Time);
@@ -95,7 +94,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         _accessControl = new AccessControl(parts.Authorizer, parts.Audit);
         _authenticator = new Authenticator(parts.Sasl, () => parts.Metadata.Image, parts.Authentication, RandomNumberGenerator.GetBytes, parts.Time, parts.Bearer);
         var gate = new AuthenticationGate(_authenticator, new RequestDispatcher(_apis.Only(ApiKey.ApiVersions, ApiKey.SaslHandshake, ApiKey.SaslAuthenticate), _accessControl, parts.Time));
-        var dispatcher = new RequestDispatcher(_apis, _accessControl, parts.Time, Quotas) { MaxElements = parts.Work.RequestElements };
+        var dispatcher = new RequestDispatcher(_apis, _accessControl, parts.Time, Quotas) { MaxElements = parts.Work.RequestElements, ListingBytes = parts.Work.ListingBytes };
         _listeners = new ClientListeners(dispatcher, SlowRequests, Limits, _memory, parts.Time, parts.Loggers, gate, parts.Tls, Quotas) { Sockets = new SocketMemory(parts.Work.MemoryBytes, parts.Network.Sendfile) };
         _canary = parts.Canary.Enabled ? NewCanary(parts) : null;
     }

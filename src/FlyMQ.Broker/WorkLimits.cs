@@ -39,7 +39,13 @@ public sealed record WorkLimits(long MemoryBytes, int Cores)
     public long AnswerTextLength => Math.Clamp(MemoryBytes / 16, 32 << 20, 64 << 20);
 
     /// <inheritdoc cref="Fetching.FetchSessions.MaxPartitions"/>
-    public int SessionPartitions => (int)Math.Clamp(MemoryBytes / (16 << 10), 10_000, 200_000);
+    public int SessionPartitions => (int)Math.Clamp(MemoryBytes / (32 << 10), 10_000, 200_000);
+
+    /// <summary>The default of <c>network.connection_memory_bytes</c>.</summary>
+    public long ConnectionBytes => MemoryBytes / 8;
+
+    /// <summary>About the most memory that the objects of a listing take, such as those of DescribeConfigs. A few bytes of a request can ask for them.</summary>
+    public long ListingBytes => Math.Min(MemoryBytes / 16, 256 << 20);
 
     /// <summary>The memory that the requests of one address may take while they wait for the group coordinator.</summary>
     public long GroupBacklogBytes => Math.Clamp(MemoryBytes / 32, 4 << 20, ShardBacklogMemory.MaxLimit);

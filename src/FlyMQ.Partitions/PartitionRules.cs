@@ -59,11 +59,6 @@ public sealed record ProducerOptions
     /// </summary>
     public int MaxProducersOfNode { get; init; } = 1_000_000;
 
-    /// <summary>Lowers a limit while the process is low on memory. Null if <see cref="MaxProducersOfNode"/> always holds.</summary>
-    public Func<long, long>? LimitNow { get; init; }
-
-    internal long MaxProducersOfNodeNow => LimitNow?.Invoke(MaxProducersOfNode) ?? MaxProducersOfNode;
-
     /// <summary>
     /// A crowded partition forgets a producer only when it has been silent for so long, because a forgotten producer's retry is appended twice. At their defaults, clients
     /// give a batch up after two to five minutes.

@@ -31,7 +31,7 @@ public sealed class ProducerRoom
     /// <param name="producers">The producers that the partition remembers.</param>
     internal bool HasRoomFor(IPAddress network, int producers, ProducerOptions options)
     {
-        var ofNode = (producers < SmallFactor * options.SureProducers ? 2 * options.MaxProducersOfNodeNow : 3 * options.MaxProducersOfNodeNow / 2) - Used;
+        var ofNode = (producers < SmallFactor * options.SureProducers ? 2L * options.MaxProducersOfNode : 3L * options.MaxProducersOfNode / 2) - Used;
         var ofPartition = PlaceOfPartition * ((2L * options.MaxProducers) - producers);
         lock (_gate)
         {

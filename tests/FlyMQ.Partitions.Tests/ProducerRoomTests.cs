@@ -28,15 +28,6 @@ public sealed class ProducerRoomTests
         Assert.InRange(flooded.Sum(partition => partition.Partition.ActiveProducers), 2000, 2500);
     }
 
-    [Fact]
-    public void A_flood_is_refused_earlier_while_memory_is_low()
-    {
-        var room = new ProducerRoom();
-        var flooded = Enumerable.Range(0, 100).Select(_ => new Scene(producers: Options with { LimitNow = limit => limit / 4 }, room: room)).ToList();
-        flooded.ForEach(partition => Flood(partition, Hostile));
-        Assert.InRange(flooded.Sum(partition => partition.Partition.ActiveProducers), 500, 800);
-    }
-
     /// <summary>Two million producers in one partition made snapshots of 124 MB, and gigabytes for DescribeProducers.</summary>
     [Fact]
     public void Many_addresses_fill_a_partition_to_twice_its_bound()

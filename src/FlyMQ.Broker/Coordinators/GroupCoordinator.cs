@@ -24,9 +24,6 @@ public sealed record CoordinatorOptions
     /// <summary>The memory that the committed offsets of all groups may take.</summary>
     public long OffsetMemoryBytes { get; init; } = 1L << 30;
 
-    /// <inheritdoc cref="GroupMemory.LimitNow"/>
-    public Func<long, long>? LimitNow { get; init; }
-
     public int CommitTimeoutMs { get; init; } = 5000;
 
     public long ExpirationCheckIntervalMs { get; init; } = 600_000;
@@ -80,8 +77,8 @@ internal sealed class GroupCoordinator : IAsyncDisposable
         (_backlogs, _asked) = (new ShardBacklogMemory(work.GroupBacklogBytes), new ShardBacklogMemory(work.GroupBacklogBytes));
         _time = time;
         _events = new CoordinatorEvents(loggers.CreateLogger("FlyMQ.Groups"));
-        _members = new GroupMemory(options.MemberMemoryBytes, new FullMemoryWarning(MemberMemoryKey, options.MemberMemoryBytes, _events, time).Refused) { LimitNow = options.LimitNow };
-        _offsets = new GroupMemory(options.OffsetMemoryBytes, new FullMemoryWarning(OffsetMemoryKey, options.OffsetMemoryBytes, _events, time).Refused) { LimitNow = options.LimitNow };
+        _members = new GroupMemory(options.MemberMemoryBytes, new FullMemoryWarning(MemberMemoryKey, options.MemberMemoryBytes, _events, time).Refused);
+        _offsets = new GroupMemory(options.OffsetMemoryBytes, new FullMemoryWarning(OffsetMemoryKey, options.OffsetMemoryBytes, _events, time).Refused);
         _loads = new ShardLoads(work.LoadingShards(options), _offsets, _members);
         var interval = TimeSpan.FromMilliseconds(Math.Min(options.ExpirationCheckIntervalMs, int.MaxValue));
         _upkeep = time.CreateTimer(static state => ((GroupCoordinator)state!).AskForUpkeep(), this, interval, interval);

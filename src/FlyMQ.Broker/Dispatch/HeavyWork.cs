@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using FlyMQ.Broker.Guarding;
 
@@ -22,11 +23,11 @@ internal sealed class HeavyWork(int places)
     /// <summary>Work gets its place only when the process has memory for it.</summary>
     public MemoryGuard Guard { get; init; } = MemoryGuard.None;
 
-    /// <summary>The memory that the work in one place may take.</summary>
-    public long BytesOfPlace { get; init; }
+    /// <summary>The memory that the codec of a batch may take.</summary>
+    public long OpenedBytes { get; init; }
 
     /// <summary>Waits for a place to search a log by time. A request with many logs makes it a <see cref="KeptPlace"/>, so that requests take turns.</summary>
-    public ValueTask<Place> WaitToSearchAsync(ClientInfo client, CancellationToken aborted) => EnterAsync(_searches, client.Network, moreBytes: 0, aborted);
+    public ValueTask<Place> WaitToSearchAsync(ClientInfo client, CancellationToken aborted) => EnterAsync(_searches, client.Network, OpenedBytes, aborted);
 
     /// <summary>A place to search a log by time, for a request that must not wait. Null if none is free.</summary>
     public Place? TryToSearch()
@@ -38,7 +39,7 @@ internal sealed class HeavyWork(int places)
 
         if (_places.Wait(0))
         {
-            if (Guard.TryClaim(BytesOfPlace) is { } claim)
+            if (Guard.TryClaim(OpenedBytes) is { } claim)
             {
                 return new Place(_places, _searches, claim);
             }
@@ -52,13 +53,14 @@ internal sealed class HeavyWork(int places)
 
     /// <summary>Waits for a place to read the records of a batch that is compressed far more than ordinary data, or whose codec needs much memory.</summary>
     /// <param name="copiedBytes">The memory that copies of the batch may take, besides that of its codec.</param>
-    public ValueTask<Place> WaitToDecompressAsync(ClientInfo client, long copiedBytes, CancellationToken aborted) => EnterAsync(_decompressions, client.Network, copiedBytes, aborted);
+    public ValueTask<Place> WaitToDecompressAsync(ClientInfo client, long copiedBytes, CancellationToken aborted) => EnterAsync(_decompressions, client.Network, OpenedBytes + copiedBytes, aborted);
 
     /// <summary>Waits for a place to read a client's metrics, or to match it against subscriptions. A kilobyte may become half a million metrics. Dispose it after each request.</summary>
-    public ValueTask<Place> WaitToReadMetricsAsync(ClientInfo client, CancellationToken aborted) => EnterAsync(_metrics, client.Network, moreBytes: 0, aborted);
+    public ValueTask<Place> WaitToReadMetricsAsync(ClientInfo client, CancellationToken aborted) => EnterAsync(_metrics, client.Network, claimedBytes: 0, aborted);
 
-    private async ValueTask<Place> EnterAsync(FairPlaces kind, IPAddress client, long moreBytes, CancellationToken aborted)
+    private async ValueTask<Place> EnterAsync(FairPlaces kind, IPAddress client, long claimedBytes, CancellationToken aborted)
     {
+        var began = Stopwatch.GetTimestamp();
         await kind.WaitAsync(client, aborted).ConfigureAwait(false);
         try
         {
@@ -76,7 +78,7 @@ internal sealed class HeavyWork(int places)
 
         try
         {
-            return new Place(_places, kind, await Guard.ClaimAsync(BytesOfPlace + moreBytes, aborted).ConfigureAwait(false));
+            return new Place(_places, kind, await Guard.ClaimAsync(claimedBytes, Stopwatch.GetElapsedTime(began), aborted).ConfigureAwait(false));
         }
         catch
         {

@@ -19,6 +19,9 @@ internal sealed class RequestDispatcher(ApiRegistry apis, AccessControl accessCo
     /// <inheritdoc cref="WorkLimits.RequestElements"/>
     public int MaxElements { get; init; } = WireReader.MaxElementsOfRequest;
 
+    /// <inheritdoc cref="WorkLimits.ListingBytes"/>
+    public long ListingBytes { get; init; }
+
     /// <summary>About the most memory that decoding and handling a request takes. Each byte may become a character or an element.</summary>
     public long MostBytesOfObjects(long requestBytes) => (sizeof(char) * requestBytes) + (Math.Min(requestBytes, MaxElements) * RequestContext.ElementBytes);
 

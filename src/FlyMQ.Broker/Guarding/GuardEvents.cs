@@ -5,9 +5,9 @@ namespace FlyMQ.Broker.Guarding;
 /// <summary>The log lines of the <see cref="MemoryGuard"/> (ids 2400–2499).</summary>
 internal sealed partial class GuardEvents(ILogger logger)
 {
-    [LoggerMessage(2400, LogLevel.Warning, "Memory is low: {UsedMb} of {LimitMb} MiB are in use. Large requests may have to wait, and the limits on requests, tails, connections, groups, producers and partitions are a quarter until there is more.")]
+    [LoggerMessage(2400, LogLevel.Warning, "Memory is low: {UsedMb} of {LimitMb} MiB are in use. Until there is more, large requests may have to wait, and producers may be slowed down.")]
     public partial void Low(long usedMb, long limitMb);
 
-    [LoggerMessage(2401, LogLevel.Error, "The memory could not be measured or given back; the next request tries again.")]
+    [LoggerMessage(2401, LogLevel.Error, "The memory could not be measured or given back; the broker tries again.")]
     public partial void Failed(Exception error);
 }

@@ -9,8 +9,8 @@ namespace FlyMQ.Broker.Guarding;
 /// (docs/decisions/0036). Safe to call from any thread.
 /// </summary>
 /// <remarks>
-/// The guard does two things. Work that takes much memory at once starts only if it fits (<see cref="ClaimAsync"/>). And while memory is low, the limits on everything that grows
-/// little by little are lower (<see cref="LimitNow"/>).
+/// The guard does two things. Work that takes much memory at once starts only if it fits (<see cref="TryClaim"/>). And while memory is low, the limits on the memory that
+/// requests and tails take for a moment are lower (<see cref="LimitNow"/>). Lasting state is not its matter: the limits on that fit all at once.
 /// </remarks>
 /// <param name="limit">The memory that the process may have.</param>
 /// <param name="process">Null when nothing is measured, and memory is never low.</param>
@@ -19,10 +19,16 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
     /// <summary>A claim waits so long at most. Its request holds memory too, which others may be waiting for.</summary>
     internal static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
+    /// <summary>A request that has spent its patience in a line still gets this time, which is enough to give memory back.</summary>
+    private static readonly TimeSpan MinPatience = TimeSpan.FromMilliseconds(500);
+
     /// <summary>Memory counts as low for so long after it last was. Otherwise the limits would change many times a second.</summary>
     internal static readonly TimeSpan Calm = TimeSpan.FromSeconds(1);
 
     internal static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>The guard also looks without a request, because recovery and the loads of groups take memory by themselves.</summary>
+    internal static readonly TimeSpan IdleInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>While memory stays low and does not grow, it is given back this often. Clients may have deleted what took it.</summary>
     internal static readonly TimeSpan SlowInterval = TimeSpan.FromSeconds(10);
@@ -34,9 +40,10 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
 
     private static readonly TimeSpan MinRest = TimeSpan.FromMilliseconds(200);
 
-    // The runtime ends the heap at 12/16 of a container. The system needs the last part for sockets and files.
+    // The heap may take 14/16. The system needs the last part for sockets and files.
     private readonly long _lowBytes = limit / 16 * 10, _ceilingBytes = limit / 16 * 13;
     private readonly GuardEvents _events = new(logger);
+    private ITimer? _timer;
     private long _claimed;
     private long _nextLookAt = long.MinValue;
     private int _waiting;
@@ -55,7 +62,14 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
     /// <summary>The part of a limit that holds now: all of it, or a quarter while memory is low. No lock.</summary>
     public long LimitNow(long configured) => _isLow ? configured / 4 : configured;
 
-    public void Dispose() => _isDisposed = true;
+    /// <summary>Begins to look at the memory between requests too.</summary>
+    public void Start() => _timer = time.CreateTimer(static guard => ((MemoryGuard)guard!).Look(), this, IdleInterval, IdleInterval);
+
+    public void Dispose()
+    {
+        _isDisposed = true;
+        _timer?.Dispose();
+    }
 
     /// <summary>Called for each request. Measures the memory unless that was done a moment ago.</summary>
     internal void Look()
@@ -66,9 +80,17 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
         }
 
         var (now, next) = (time.GetTimestamp(), Volatile.Read(ref _nextLookAt));
-        if (now >= next && Interlocked.CompareExchange(ref _nextLookAt, After(LookInterval), next) == next && process.UsedBytes > _lowBytes)
+        try
         {
-            BeginWatch();
+            if (now >= next && Interlocked.CompareExchange(ref _nextLookAt, After(LookInterval), next) == next && process.UsedBytes > _lowBytes)
+            {
+                BeginWatch();
+            }
+        }
+        catch (IOException error)
+        {
+            // On the timer's thread this would end the process.
+            _events.Failed(error);
         }
     }
 
@@ -76,7 +98,7 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
     /// <returns>Null if the bytes do not fit now.</returns>
     internal Claim? TryClaim(long bytes)
     {
-        if (process is null)
+        if (process is null || bytes == 0)
         {
             return Claim.Nothing;
         }
@@ -94,15 +116,20 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
 
     /// <summary>Waits until <see cref="TryClaim"/> succeeds. Memory is low meanwhile.</summary>
     /// <exception cref="CloseConnectionException">The bytes did not fit in time.</exception>
-    internal ValueTask<Claim> ClaimAsync(long bytes, CancellationToken cancellation) => TryClaim(bytes) is { } claim ? ValueTask.FromResult(claim) : WaitAsync(bytes, cancellation);
+    internal ValueTask<Claim> ClaimAsync(long bytes, CancellationToken cancellation) => ClaimAsync(bytes, TimeSpan.Zero, cancellation);
+
+    /// <inheritdoc cref="ClaimAsync(long, CancellationToken)"/>
+    /// <param name="waited">The time that the request has waited in a line. It counts against the patience, so that the waits of a line do not add up.</param>
+    internal ValueTask<Claim> ClaimAsync(long bytes, TimeSpan waited, CancellationToken cancellation) =>
+        TryClaim(bytes) is { } claim ? ValueTask.FromResult(claim) : WaitAsync(bytes, waited < Patience - MinPatience ? Patience - waited : MinPatience, cancellation);
 
     // Nothing tells when the system has got memory back, so the claim asks again and again.
-    private async ValueTask<Claim> WaitAsync(long bytes, CancellationToken cancellation)
+    private async ValueTask<Claim> WaitAsync(long bytes, TimeSpan patience, CancellationToken cancellation)
     {
         Interlocked.Increment(ref _waiting);
         try
         {
-            for (var end = After(Patience); time.GetTimestamp() < end;)
+            for (var end = After(patience); time.GetTimestamp() < end;)
             {
                 BeginWatch();
                 await Task.Delay(LookInterval, time, cancellation).ConfigureAwait(false);

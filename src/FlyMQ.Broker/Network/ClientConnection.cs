@@ -458,12 +458,10 @@ internal sealed class ClientConnection
         using var inLine = line.Enter(frame.Length, _client.Network, RequestDispatcher.KeyOf(frame));
         for (var isSecond = false; ; isSecond = true)
         {
-            var turns = isSecond ? line.Uncounted! : line.Turns;
-            if (await turns.TryTakeAsync(frame.Length, _client.Network, line.EndsWithClient ? _ending.Token : _givenUp.Token).ConfigureAwait(false) is not { } taken)
+            var (turns, abandoned) = (isSecond ? line.Uncounted! : line.Turns, line.EndsWithClient ? _ending.Token : _givenUp.Token);
+            if (await turns.TryTakeAsync(frame.Length, _client.Network, abandoned).ConfigureAwait(false) is not { } taken)
             {
-                _answers.HasGap = true;
-                GiveBack(frame, share);
-                return null;
+                return Drop(frame, share);
             }
 
             using var turn = new RequestTurn(taken, line.WaitingHandlers, _client.Network) { NeedsRoom = !isSecond && line.Uncounted is not null, IsSecond = isSecond };
@@ -480,9 +478,14 @@ internal sealed class ClientConnection
             }
 
             Dispatched dispatched;
-            using (frame.Length > UnchargedRequestBytes ? await _memory.Guard.ClaimAsync(_dispatcher.MostBytesOfObjects(frame.Length), _givenUp.Token).ConfigureAwait(false) : null)
+            try
             {
+                using var claim = await _memory.Guard.ClaimAsync(BytesToClaim(frame), _time.GetElapsedTime(arrivedAt), abandoned).ConfigureAwait(false);
                 dispatched = Dispatch(frame, arrivedAt, share, turn);
+            }
+            catch (OperationCanceledException e) when (e.CancellationToken == abandoned)
+            {
+                return Drop(frame, share);
             }
 
             if (!dispatched.NeedsFrame)
@@ -495,6 +498,16 @@ internal sealed class ClientConnection
                 return await turn.EndAsync(dispatched).ConfigureAwait(false);
             }
         }
+    }
+
+    private long BytesToClaim(in ReadOnlySequence<byte> frame) =>
+        (frame.Length > UnchargedRequestBytes ? _dispatcher.MostBytesOfObjects(frame.Length) : 0) + (RequestTurns.ListsMuch(RequestDispatcher.KeyOf(frame)) ? _dispatcher.ListingBytes : 0);
+
+    private Dispatched? Drop(in ReadOnlySequence<byte> frame, RequestMemory.Share? share)
+    {
+        _answers.HasGap = true;
+        GiveBack(frame, share);
+        return null;
     }
 
     private Dispatched Dispatch(in ReadOnlySequence<byte> frame, long arrivedAt, RequestMemory.Share? share, RequestTurn? turn)

@@ -26,11 +26,10 @@ internal sealed class ConnectionMemory(long limit, RequestMemory requests)
     private long _others;
     private long _reserved;
 
-    public ConnectionMemory(NetworkLimits limits, int maxResponseBytes = int.MaxValue, MemoryGuard? guard = null)
+    public ConnectionMemory(NetworkLimits limits, WorkLimits? work = null, MemoryGuard? guard = null)
         : this(
-            // In a container this is what the container may have.
-            limits.ConnectionMemoryBytes > 0 ? limits.ConnectionMemoryBytes : GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4,
-            new RequestMemory(limits.RequestMemoryBytes) { MaxResponseBytes = maxResponseBytes, Guard = guard ?? MemoryGuard.None })
+            limits.ConnectionMemoryBytes > 0 ? limits.ConnectionMemoryBytes : (work ?? WorkLimits.Plenty).ConnectionBytes,
+            new RequestMemory(limits.RequestMemoryBytes) { MaxResponseBytes = work?.AnswerBytes ?? int.MaxValue, Guard = guard ?? MemoryGuard.None })
     {
     }
 
@@ -38,9 +37,6 @@ internal sealed class ConnectionMemory(long limit, RequestMemory requests)
     public RequestMemory Requests => requests;
 
     public long Limit => limit;
-
-    /// <inheritdoc cref="MemoryGuard.LimitNow"/>
-    public long LimitNow => requests.Guard.LimitNow(limit);
 
     /// <summary>Each connection counts with a small block at least, because it can take one at any moment. Otherwise a crowd of idle clients could fill the memory, and then send a few bytes each.</summary>
     public long Used => Math.Max(Blocks, Volatile.Read(ref _reserved)) + Volatile.Read(ref _others);
@@ -51,14 +47,17 @@ internal sealed class ConnectionMemory(long limit, RequestMemory requests)
     /// <summary>The blocks take more than half of what connections and waiting fetches leave to them.</summary>
     public bool IsShort => Blocks > (LimitNow - Volatile.Read(ref _others)) / 2;
 
-    public bool IsFull => Used > LimitNow;
+    public bool IsFull => Used > limit;
+
+    // Low memory only slows connections down. It keeps no client out, because it may be over in a second.
+    private long LimitNow => requests.Guard.LimitNow(limit);
 
     // The blocks of large requests and responses are among the rented ones.
     private long Blocks => Math.Max(0, Volatile.Read(ref _blocks) - requests.Used);
 
     /// <summary>Whether one more connection would leave the memory below <see cref="IsFull"/>.</summary>
     public bool HasRoomForConnection(bool isEncrypted) =>
-        Math.Max(Blocks, Volatile.Read(ref _reserved) + BlockPool.SmallBytes) + Volatile.Read(ref _others) + BytesOf(isEncrypted) <= LimitNow;
+        Math.Max(Blocks, Volatile.Read(ref _reserved) + BlockPool.SmallBytes) + Volatile.Read(ref _others) + BytesOf(isEncrypted) <= limit;
 
     /// <summary>Called by the pool when a connection rents a block, and with less than nothing when it gives one back.</summary>
     public void AddBlock(int bytes) => Interlocked.Add(ref _blocks, bytes);

@@ -1,6 +1,5 @@
 using System.Runtime.ExceptionServices;
 using System.Threading.Channels;
-using FlyMQ.Broker.Guarding;
 using FlyMQ.Broker.Probing;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
@@ -73,8 +72,6 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     /// <summary>Told when a partition of this node is led or no longer led. Called on its loop.</summary>
     public event Action<Partition, bool>? LeadershipChanged;
 
-    public MemoryGuard Guard { get; init; } = MemoryGuard.None;
-
     /// <summary>The leaders that clients are told.</summary>
     public NamedLeaders Leaders { get; }
 
@@ -99,10 +96,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     }
 
     public (ErrorCode Error, string Message)? RefusalOf(int partitions, ImageLimits limits) =>
-        limits.RefusalOfPartitions(_metadata.Image, partitions)
-        ?? (Guard.LimitNow(limits.Partitions) is var most && _metadata.Image.PartitionCount + (long)partitions > most
-            ? (ErrorCode.PolicyViolation, $"The broker is low on memory, and accepts at most {most} partitions in all until it has more. Try again later.")
-            : _logs.RefusalOf(partitions) is { } refusal ? (ErrorCode.KafkaStorageError, refusal) : null);
+        limits.RefusalOfPartitions(_metadata.Image, partitions) ?? (_logs.RefusalOf(partitions) is { } refusal ? (ErrorCode.KafkaStorageError, refusal) : null);
 
     /// <summary>Stops following and closes all partitions.</summary>
     public async ValueTask DisposeAsync()

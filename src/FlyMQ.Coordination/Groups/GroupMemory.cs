@@ -27,9 +27,6 @@ public sealed class GroupMemory(long limit, Action? refused = null)
 
     public long Limit => limit;
 
-    /// <summary>Lowers a limit while the process is low on memory. Null if the limit always holds.</summary>
-    public Func<long, long>? LimitNow { get; init; }
-
     public long Used => Volatile.Read(ref _used);
 
     /// <summary>Nine tenths of the limit are taken, or more.</summary>
@@ -46,17 +43,12 @@ public sealed class GroupMemory(long limit, Action? refused = null)
     public bool HasRoomFor(long added, MemoryClaim claim, string payer)
     {
         var limits = claim switch { MemoryClaim.Known => 2, MemoryClaim.Admitted => 1.5, _ => 1 };
-        if (added <= 0 || Used + added <= limits * (LimitNow?.Invoke(limit) ?? limit) || HasReserveFor(added, payer))
+        if (added <= 0 || Used + added <= limits * limit || HasReserveFor(added, payer))
         {
             return true;
         }
 
-        // The operator is told of low memory elsewhere, and raising this limit would not help against it.
-        if (Used + added > limits * limit)
-        {
-            refused?.Invoke();
-        }
-
+        refused?.Invoke();
         return false;
     }
 

@@ -33,7 +33,7 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
     private readonly HashSet<string> _changed = new(StringComparer.Ordinal);
 
     /// <summary>Groups that have neither members nor offsets. They stay until their next upkeep, which comes early when there are too many.</summary>
-    private readonly Unused<string> _unused = new();
+    private readonly Unused<string> _unused = new(options.UnusedBytes);
 
     private readonly ClassicProtocol _classic = new(options, memory ?? new GroupMemory(long.MaxValue), newId);
 

@@ -5,17 +5,14 @@ namespace FlyMQ.Coordination.Groups;
 /// <summary>
 /// What clients of a shard asked for last and do not use: ids of members, or groups. Nothing makes a client come back, so when too much is remembered, the oldest is forgotten.
 /// </summary>
-internal sealed class Unused<T>
+internal sealed class Unused<T>(int maxBytes)
 {
-    /// <summary>Room for some five hundred ids of ordinary length. A broker has 50 shards, and a client may fill all of them.</summary>
-    public const int MaxBytes = 512 << 10;
-
     private const int OverheadBytes = 1000, OverheadBytesOfGroup = 2300;
 
     private readonly Queue<(T Item, int Bytes)> _items = new();
     private long _bytes;
 
-    public bool HasSurplus => _bytes > MaxBytes;
+    public bool HasSurplus => _bytes > maxBytes;
 
     /// <param name="item">May be used later, and added again.</param>
     /// <param name="textLength">The characters that are kept because of it.</param>

@@ -28,7 +28,7 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
     /// <summary>A start after a crash takes every producer in the log after the last snapshot for an active one. So without a new snapshot it would remember many more than there is room for.</summary>
     public bool HasForgottenMany => _forgottenSinceSnapshot > options.SureProducers + (Count / 8);
 
-    private bool IsCrowded => Count >= options.MaxProducers || (Count >= options.SureProducers && room.Used >= options.MaxProducersOfNodeNow);
+    private bool IsCrowded => Count >= options.MaxProducers || (Count >= options.SureProducers && room.Used >= options.MaxProducersOfNode);
 
     /// <summary>The size of <see cref="Snapshot"/> in its file. Awaited producers are not in it, and count too, because it takes time to pass them.</summary>
     private long SnapshotBytes => Math.Max(_snapshotEntries, Count) * ProducerSnapshotEntry.Size;

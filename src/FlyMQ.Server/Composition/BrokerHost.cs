@@ -117,8 +117,9 @@ internal sealed class BrokerHost : IRunningBroker
 
     public void GiveBackMemory()
     {
-        _broker.GiveBackMemory();
-        _logs.GiveBackMemory();
+        // The guard asks during recovery too.
+        _broker?.GiveBackMemory();
+        _logs?.GiveBackMemory();
     }
 
     public IReadOnlyList<Broker.Dispatch.SlowRequest> SlowestRequests() => _broker.SlowRequests.Slowest();
@@ -215,7 +216,8 @@ internal sealed class BrokerHost : IRunningBroker
         }
 
         var handles = HandleShares.Of(FileHandles.Limit());
-        _guard = new MemoryGuard(options.MemoryBytes, ProcessMemory.CanMeasure ? new ProcessMemory(GiveBackMemory) : null, time, loggers.CreateLogger("FlyMQ.Memory"));
+        _guard = new MemoryGuard(Math.Min(options.MemoryBytes, MemoryLimit.ByHeap()), ProcessMemory.CanMeasure ? new ProcessMemory(GiveBackMemory) : null, time, loggers.CreateLogger("FlyMQ.Memory"));
+        _guard.Start();
         var storage = options.State.Limit(options.Storage) with { OpenLogFiles = handles.LogFiles, LimitNow = _guard.LimitNow };
         _logs = LogStore.Open(
             OsFiles.Instance, storage, id => Broker.Topics.TopicConfigMapping.OfFoundLog(configs, _metadata.Image, id), time,
@@ -289,7 +291,7 @@ internal sealed class BrokerHost : IRunningBroker
         Bearer = options.Sasl.Mechanisms.Contains(SaslOptions.Bearer) ? TokensOf(options.OAuth, time, loggers) : null,
         Fetch = options.Fetch,
         Topics = options.Topics,
-        Groups = options.Groups,
+        Groups = options.State.Limit(options.Groups),
         Producers = options.State.Limit(options.Producers),
         Measuring = options.Metrics.Limits,
         Telemetry = options.ClientMetrics.Limits,

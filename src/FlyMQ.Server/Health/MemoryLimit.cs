@@ -7,6 +7,9 @@ internal static class MemoryLimit
 {
     private const string Groups = "/proc/self/cgroup", Machine = "/proc/meminfo";
     private const string VersionTwo = "/sys/fs/cgroup", VersionOne = "/sys/fs/cgroup/memory";
+    private const int HeapEighths = 7;
+
+    private static readonly string[] HeapVariables = ["DOTNET_GCHeapHardLimit", "DOTNET_GCHeapHardLimitPercent"];
 
     /// <summary>The memory of this process. A limit on its heap (<c>DOTNET_GCHeapHardLimit</c>) counts too, as the container in which the runtime would choose that limit.</summary>
     public static long OfProcess()
@@ -15,6 +18,23 @@ internal static class MemoryLimit
         var byHeap = (GC.GetGCMemoryInfo().TotalAvailableMemoryBytes + 2) / 3 * 4;
         return Bytes(ReadFile) is > 0 and var bytes ? Math.Min(bytes, byHeap) : byHeap;
     }
+
+    /// <summary>
+    /// Lets the heap take seven eighths of a container, unless the operator has chosen its limit. The runtime would fail allocations at three quarters, although there is memory. The broker's own
+    /// guard keeps the process below both this limit and the container's.
+    /// </summary>
+    /// <param name="memoryBytes">The result of <see cref="OfProcess"/>.</param>
+    public static void WidenHeap(long memoryBytes)
+    {
+        if (GC.GetGCMemoryInfo().TotalAvailableMemoryBytes < memoryBytes && !HeapVariables.Any(name => Environment.GetEnvironmentVariable(name) is not null))
+        {
+            AppContext.SetData("GCHeapHardLimit", (ulong)(memoryBytes / 8 * HeapEighths));
+            GC.RefreshMemoryLimit();
+        }
+    }
+
+    /// <summary>The memory in which <see cref="WidenHeap"/> would choose the heap's present limit.</summary>
+    public static long ByHeap() => GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / HeapEighths * 8;
 
     /// <returns>Bytes; 0 where nothing tells.</returns>
     public static long OfMachine() => MachineBytes(ReadFile(Machine) ?? "");

@@ -20,9 +20,9 @@ internal static class MemoryDefaults
         (NetworkKeys.RequestMemoryBytes, 8),
         (NetworkKeys.SocketRequestMaxBytes, 16),
         (FetchKeys.MaxBytes, 32),
-        (GroupKeys.MemberMemoryBytes, 16),
+        (GroupKeys.MemberMemoryBytes, 32),
         // Every start loads all offsets. Groups that have committed before may take twice the limit.
-        (OffsetKeys.MemoryBytes, 8),
+        (OffsetKeys.MemoryBytes, 16),
         (MetricsKeys.MaxBytes, 16),
     ];
 

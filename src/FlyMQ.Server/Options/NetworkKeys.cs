@@ -26,7 +26,7 @@ internal static class NetworkKeys
         "The maximum memory for large requests, of all connections together. Above it the broker stops reading from connections. One address gets half of it. Large responses may take another 50 % on top. At least socket_request_max_bytes.", "queued.max.request.bytes");
 
     public static readonly OptionKey<long> ConnectionMemoryBytes = Section.Key(
-        "connection_memory_bytes", LongOr(0, "for a quarter of the memory that the process may have", 1024 * 1024), Defaults.ConnectionMemoryBytes,
+        "connection_memory_bytes", LongOr(0, "for an eighth of the memory that the process may have", 1024 * 1024), Defaults.ConnectionMemoryBytes,
         "The maximum memory of all connections together, apart from large requests and responses. At half of it, clients that read slowly are disconnected. Above it, new connections are refused.");
 
     public static readonly OptionKey<int> MaxInFlightRequests = Section.Key(

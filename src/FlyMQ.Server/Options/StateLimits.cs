@@ -1,3 +1,4 @@
+using FlyMQ.Broker.Coordinators;
 using FlyMQ.Metadata;
 using FlyMQ.Partitions;
 using FlyMQ.Storage;
@@ -6,13 +7,13 @@ namespace FlyMQ.Server.Options;
 
 /// <summary>
 /// The limits on what the broker keeps in memory for good. They have no configuration keys, because they follow from the machine's size. A start loads this state again, so too much of it would
-/// end every start.
+/// end every start. Clients can fill all of it at once, so the sum has to fit (docs/decisions/0036).
 /// </summary>
 /// <param name="MemoryBytes">The memory that the process may have.</param>
 internal sealed record StateLimits(long MemoryBytes)
 {
-    /// <summary>A partition with producers and consumers takes some 8 KiB. So all partitions take a fifth of the memory.</summary>
-    private const int BytesPerPartition = 40 << 10;
+    /// <summary>A partition with producers and consumers takes some 8 KiB. So all partitions take an eighth of the memory.</summary>
+    private const int BytesPerPartition = 64 << 10;
 
     /// <summary>A producer with five remembered batches takes so much, with its place in a table that has just grown.</summary>
     private const int BytesOfProducer = 400;
@@ -22,19 +23,23 @@ internal sealed record StateLimits(long MemoryBytes)
     public ImageLimits Image => ImageLimits.Plenty with
     {
         Partitions = (int)Math.Clamp(MemoryBytes / BytesPerPartition, 1000, ImageLimits.Plenty.Partitions),
-        ConfigBytes = Math.Clamp(MemoryBytes / 32, 8 << 20, ImageLimits.Plenty.ConfigBytes),
+        ConfigBytes = Math.Clamp(MemoryBytes / 64, 8 << 20, ImageLimits.Plenty.ConfigBytes),
     };
 
-    /// <summary>The shares of addresses have room for as many producers again. Together they take an eighth of the memory.</summary>
-    public int ProducersOfNode => (int)Math.Clamp(MemoryBytes / 16 / BytesOfProducer, 10_000, PlentyOfProducers.MaxProducersOfNode);
+    /// <summary>The shares of addresses have room for as many producers again. Together they take a sixteenth of the memory.</summary>
+    public int ProducersOfNode => (int)Math.Clamp(MemoryBytes / 32 / BytesOfProducer, 10_000, PlentyOfProducers.MaxProducersOfNode);
 
-    /// <summary>The producers that each partition has for sure take another sixteenth.</summary>
+    /// <summary>The producers that each partition has for sure take half as much.</summary>
     public ProducerOptions Limit(ProducerOptions producers) => producers with
     {
         MaxProducersOfNode = ProducersOfNode,
         MaxProducers = Math.Min(producers.MaxProducers, ProducersOfNode / 4),
-        SureProducers = (int)Math.Clamp(MemoryBytes / 16 / BytesOfProducer / Image.Partitions, 1, producers.SureProducers),
+        SureProducers = (int)Math.Clamp(MemoryBytes / 32 / BytesOfProducer / Image.Partitions, 1, producers.SureProducers),
     };
+
+    /// <summary>Unused groups and member ids take up to 120 times their limit for one shard.</summary>
+    public CoordinatorOptions Limit(CoordinatorOptions groups) =>
+        groups with { Groups = groups.Groups with { UnusedBytes = (int)Math.Clamp(MemoryBytes / 2048, 256 << 10, groups.Groups.UnusedBytes) } };
 
     public LogStoreOptions Limit(LogStoreOptions storage) => storage with { IndexMemoryBytes = Math.Min(storage.IndexMemoryBytes, MemoryBytes / 32) };
 }

@@ -1,12 +1,11 @@
 using System.Buffers;
 using FlyMQ.Broker.Guarding;
 using FlyMQ.Broker.Tests.Running;
-using FlyMQ.Metadata;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Cluster;
+using FlyMQ.Protocol.Messages.Configs;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Protocol.Messages.Groups;
-using FlyMQ.Protocol.Messages.Topics;
 using FlyMQ.Records;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
@@ -99,23 +98,35 @@ public sealed class LowMemoryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Partitions_and_offsets_grow_less_while_memory_is_low()
+    public async Task A_listing_waits_for_memory()
+    {
+        var request = new DescribeConfigsRequest { Resources = [new() { ResourceType = 2, ResourceName = Topic, ConfigurationKeys = ["max.message.bytes"] }] };
+
+        var answer = await WaitsForMemoryAsync(client => client.AskAsync(request));
+
+        Assert.Equal("10000000", Assert.Single(answer.Results[0].Configs).Value);
+    }
+
+    /// <summary>Large batches of other clients made memory low. Then new groups skipped records, and clients could not reconnect.</summary>
+    [Fact]
+    public async Task Low_memory_keeps_no_group_and_no_client_out()
     {
         await _client.CommitAsync("readers", Topic, 1);
-        var wide = new CreateTopicsRequest { Topics = [new() { Name = "wide", NumPartitions = 200, ReplicationFactor = 1 }] };
         await BecomeLowAsync();
 
-        var refused = (await _client.AskAsync(wide)).Topics[0];
-        Assert.Equal(
-            (ErrorCode.PolicyViolation, "The broker is low on memory, and accepts at most 200 partitions in all until it has more. Try again later."), (refused.ErrorCode, refused.ErrorMessage));
-        Assert.Equal(ErrorCode.None, await CommitAsync(_client, "first", Topic));
-        Assert.NotEqual(ErrorCode.None, await CommitAsync(_client, "second", Topic));
-        await _client.CommitAsync("readers", Topic, 2);
+        for (var i = 0; i < 5; i++)
+        {
+            Assert.Equal(ErrorCode.None, await CommitAsync(_client, $"group{i}", Topic));
+        }
 
-        _broker.Process.NeededMb = 0;
-        await _broker.PassTimeUntilAsync(Until.TrueAsync(() => Task.FromResult(!_broker.Guard.IsLow), "enough memory"));
-        Assert.Equal(ErrorCode.None, await CommitAsync(_client, "second", Topic));
-        await _client.CreateAsync("wide", 200);
+        var clients = new List<Client>();
+        for (var i = 0; i < 20; i++)
+        {
+            clients.Add(await _broker.ConnectAsync());
+            Assert.Equal(1 + i, await clients[i].AppendAsync(Topic, Batches.Of("newcomer")));
+        }
+
+        await Task.WhenAll(clients.Select(client => client.DisposeAsync().AsTask()));
     }
 
     /// <summary>The offsets take 320 kB.</summary>
@@ -155,11 +166,7 @@ public sealed class LowMemoryTests : IAsyncLifetime
 
     private sealed class GuardedBroker : TestBroker
     {
-        public GuardedBroker()
-        {
-            Guard = new MemoryGuard(FakeMemory.Limit, Process, Time, NullLogger.Instance);
-            Metadata = new InMemoryMetadataQuorum(NodeId) { Limits = ImageLimits.Plenty with { Partitions = 800 } };
-        }
+        public GuardedBroker() => Guard = new MemoryGuard(FakeMemory.Limit, Process, Time, NullLogger.Instance);
 
         public FakeMemory Process { get; } = new();
 
@@ -180,6 +187,6 @@ public sealed class LowMemoryTests : IAsyncLifetime
             await done;
         }
 
-        protected override BrokerParts Change(BrokerParts parts) => parts with { Guard = Guard, Groups = parts.Groups with { OffsetMemoryBytes = 2 << 20 } };
+        protected override BrokerParts Change(BrokerParts parts) => parts with { Guard = Guard, Groups = parts.Groups with { OffsetMemoryBytes = 2 << 20 }, Network = parts.Network with { ConnectionMemoryBytes = 1 << 20 } };
     }
 }

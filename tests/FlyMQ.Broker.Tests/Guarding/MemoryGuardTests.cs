@@ -95,7 +95,18 @@ public sealed class MemoryGuardTests : IDisposable
         await PassTimeUntilAsync(() => !_guard.IsLow);
     }
 
-    /// <summary>Low memory may keep new clients out. So it has to end without a request.</summary>
+    /// <summary>The n-th request of a line was closed after n times ten seconds.</summary>
+    [Fact]
+    public async Task The_wait_in_a_line_counts_against_the_patience()
+    {
+        _process.NeededMb = 900;
+
+        var claiming = _guard.ClaimAsync(500 * Mebi, waited: MemoryGuard.Patience, CancellationToken.None).AsTask();
+        _time.Advance(TimeSpan.FromSeconds(1));
+
+        await Assert.ThrowsAsync<CloseConnectionException>(() => claiming.WaitAsync(TimeSpan.FromSeconds(15)));
+    }
+
     [Fact]
     public async Task Limits_are_a_quarter_while_memory_is_low_and_come_back_by_themselves()
     {
@@ -110,6 +121,15 @@ public sealed class MemoryGuardTests : IDisposable
 
         _process.NeededMb = 1000;
         await PassTimeUntilAsync(() => _guard.LimitNow(400) == 400);
+    }
+
+    [Fact]
+    public async Task Garbage_is_collected_without_any_request()
+    {
+        _process.GarbageMb = 1100;
+        _guard.Start();
+
+        await PassTimeUntilAsync(() => _process.GarbageMb == 0);
     }
 
     [Fact]

@@ -42,7 +42,7 @@ public class TestBroker : IAsyncLifetime
 
     internal LogLevels LogLevels { get; } = new(LogLevel.Information);
 
-    internal InMemoryMetadataQuorum Metadata { get; init; } = new(NodeId);
+    internal InMemoryMetadataQuorum Metadata { get; } = new(NodeId);
 
     /// <summary>The settings of this broker's configuration file, under Kafka's names.</summary>
     protected virtual IReadOnlyDictionary<string, string> StaticConfigs => new Dictionary<string, string>();

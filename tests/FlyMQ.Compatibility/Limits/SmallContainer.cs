@@ -27,7 +27,7 @@ public sealed class SmallContainer
         var refused = await CreateAsync(client, "second", 10_000);
 
         Assert.Equal(PolicyViolation, refused.Int16());
-        Assert.Equal("There are 3200 partitions, and 10000 more are asked for; accepted: at most 13107 in all. A broker with more memory accepts more.", refused.String());
+        Assert.Equal("There are 3200 partitions, and 10000 more are asked for; accepted: at most 8192 in all. A broker with more memory accepts more.", refused.String());
     }
 
     [Fact]
@@ -53,7 +53,7 @@ public sealed class SmallContainer
 
         Assert.Equal(["from before the move"], await new KcatProgram(broker).ReadAsync(Topic, "%s", "-p", "0"));
         Assert.Equal(0, await broker.StopAsync());
-        Assert.Contains("There are 24000 partitions, but the memory of 512 MiB is meant for 13107.", await File.ReadAllTextAsync(broker.LogFile, Cancel), StringComparison.Ordinal);
+        Assert.Contains("There are 24000 partitions, but the memory of 512 MiB is meant for 8192.", await File.ReadAllTextAsync(broker.LogFile, Cancel), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -73,7 +73,7 @@ public sealed class SmallContainer
                     await flooding.ReceiveAsync(Cancel);
                 }
             });
-            Assert.InRange(producers, 80_000, 100_000);
+            Assert.InRange(producers, 40_000, 50_000);
         }
 
         await broker.KillAsync();
@@ -246,7 +246,7 @@ public sealed class SmallContainer
         using var healthy = await HealthyClient.ConnectAsync(broker.Port);
         using var admin = await RawConnection.OpenAsync(broker.Port, IPAddress.Parse("127.0.0.2"), Cancel);
         Assert.Equal(0, (await CreateAsync(admin, Topic, partitions, ("max.message.bytes", "104857600"))).Int16());
-        for (var group = 0; group < 45; group++)
+        for (var group = 0; group < 25; group++)
         {
             await admin.SendAsync(
                 Frames.Header(OffsetCommit, 2, 1).String($"g{group}").Int32(-1).String("").Int64(-1).Int32(1).String(Topic).Int32(partitions)
@@ -270,7 +270,7 @@ public sealed class SmallContainer
         // The rest of the 512 MiB is for the system. It can take the pages of the program's files back.
         var peak = (ProcessFacts.PeakResidentBytes(broker.Pid) - (ProcessFacts.ResidentBytes(broker.Pid) - ProcessFacts.DataBytes(broker.Pid))) >> 20;
         TestContext.Current.TestOutputHelper?.WriteLine($"{peak} MiB");
-        Assert.InRange(peak, 0, 432);
+        Assert.InRange(peak, 0, 400);
 
         async Task RepeatAsync(string address, Func<RawConnection, Task> ask)
         {
@@ -328,8 +328,8 @@ public sealed class SmallContainer
         await using var broker = await StartAsync();
         using var client = await RawConnection.OpenAsync(broker.Port, Cancel);
 
-        Assert.Equal(0, await SessionOfAsync(partitions: 33_000));
-        Assert.NotEqual(0, await SessionOfAsync(partitions: 32_000));
+        Assert.Equal(0, await SessionOfAsync(partitions: 17_000));
+        Assert.NotEqual(0, await SessionOfAsync(partitions: 16_000));
 
         async Task<int> SessionOfAsync(int partitions)
         {

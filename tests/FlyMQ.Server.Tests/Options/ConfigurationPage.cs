@@ -71,13 +71,12 @@ internal static class ConfigurationPage
             The system keeps memory for sockets too, and a container may be charged for it. The broker [limits that memory](decisions/0035-sockets-have-a-share-of-the-memory.md), but not below 200 KiB for a busy connection.
             So set `network.max_connections` if a small container may get more than a few hundred busy clients.
 
-            Unused groups and member ids take up to about 60 MiB, whatever the memory is.
+            What clients leave in the broker for good, such as partitions and offsets, fits the memory even if all of its limits are reached. That holds for the defaults: if you raise one limit, lower another.
+            Requests take memory on top of it, so the broker [measures what it uses](decisions/0036-the-broker-measures-its-memory.md):
 
-            Each limit fits the memory, but all of them together do not. So the broker also [measures what it uses](decisions/0036-the-broker-measures-its-memory.md):
-
-            - Above five eighths of the memory, it logs "Memory is low". The limits on requests, tails, connections, groups, idempotent producers and partitions are then a quarter of their values, including
-              values that you have set. Nothing that exists is deleted.
-            - A large request waits until it fits. After ten seconds the broker closes its connection, and logs why.
+            - A large request, a search by time or a listing for administrators waits until its memory is free. After ten seconds the broker closes the connection, and logs why.
+            - Above five eighths of the memory, or while such a request waits, the broker logs "Memory is low". Requests, answers and tails then get a quarter of their limits, also of those that you have set.
+              That slows producers down, and refuses none.
 
             A start loads all partitions and committed offsets, whatever the limits are. So a data folder that was filled on a large machine may not open on a small one. Nothing is lost:
             start the broker again with more memory.

@@ -11,7 +11,7 @@ public sealed class MemoryDefaultsTests
     {
         var loaded = Load(512 * Mebi);
 
-        Assert.Equal((64 * Mebi, 64 * Mebi, 64 * Mebi), (loaded.Options!.Storage.TailMemoryBytes, loaded.Options.Network.RequestMemoryBytes, loaded.Options.Groups.OffsetMemoryBytes));
+        Assert.Equal((64 * Mebi, 64 * Mebi, 32 * Mebi), (loaded.Options!.Storage.TailMemoryBytes, loaded.Options.Network.RequestMemoryBytes, loaded.Options.Groups.OffsetMemoryBytes));
         Assert.Equal(MemoryDefaults.Shares.Select(share => share.Key).ToHashSet(), [.. loaded.Entries.Where(entry => entry.Source == "default for 512 MiB of memory").Select(entry => entry.Key)]);
         Assert.Empty(loaded.Warnings);
     }
@@ -22,6 +22,25 @@ public sealed class MemoryDefaultsTests
     [InlineData(true, "true", true)]
     public void A_container_copies_records_unless_its_operator_trusts_the_neighbours(bool isContainer, string? given, bool sendfile) =>
         Assert.Equal(sendfile, OptionsLoader.Load(given is null ? [] : [KeyValuePair.Create("network.sendfile", given)], [], null, 4096 * Mebi, isContainer).Options!.Network.Sendfile);
+
+    /// <summary>Clients filled every limit of a container at once. Then it ended, and half of its starts failed. The sizes here are measured, or the most that a limit allows.</summary>
+    [Theory]
+    [InlineData(512)]
+    [InlineData(1024)]
+    [InlineData(4096)]
+    [InlineData(16_384)]
+    public void All_lasting_state_together_leaves_memory_for_requests(int mebibytes)
+    {
+        const double groupsWithReserve = 2.25;
+        var options = Load(mebibytes * Mebi).Options!;
+        var (state, groups) = (options.State, options.State.Limit(options.Groups));
+        var producers = (2L * state.ProducersOfNode) + ((long)state.Limit(options.Producers).SureProducers * state.Image.Partitions);
+
+        var bytes = (state.Image.Partitions * (8L << 10)) + (producers * 550) + (2.5 * state.Image.ConfigBytes) + (120L * groups.Groups.UnusedBytes)
+            + (groupsWithReserve * (groups.OffsetMemoryBytes + groups.MemberMemoryBytes)) + state.Limit(options.Storage).IndexMemoryBytes;
+
+        Assert.InRange(bytes / Mebi, 0, mebibytes * 10 / 16);
+    }
 
     [Fact]
     public void Plenty_of_memory_raises_no_default() => Assert.All(Load(1L << 40).Entries, entry => Assert.Equal("default", entry.Source));

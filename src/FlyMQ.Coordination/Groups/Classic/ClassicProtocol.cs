@@ -24,7 +24,7 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
     /// <summary>
     /// The ids that no member has used yet (KIP-394), of all groups of the shard. A client that comes back with a forgotten one hears UNKNOWN_MEMBER_ID and asks for another.
     /// </summary>
-    public Unused<(string Group, string MemberId)> Unused { get; } = new();
+    public Unused<(string Group, string MemberId)> Unused { get; } = new(options.UnusedBytes);
 
     public void Join(ClassicGroup group, JoinRequest request, Action<JoinGroupResponse> reply, Effects effects, ShardContext context)
     {
