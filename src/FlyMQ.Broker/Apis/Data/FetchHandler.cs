@@ -22,7 +22,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
 
     private readonly LargeSessionLine _largeSessions = new();
 
-    // A consumer needs Read. A fetch from a follower broker (one that sets replica_id) needs ClusterAction, as in Kafka.
+    // A consumer needs Read. A client that sets replica_id claims to be another broker. It needs ClusterAction, as in Kafka.
     public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Read, AclResourceType.Topic), (AclOperation.ClusterAction, AclResourceType.Cluster));
 
     public ValueTask<FetchResponse> HandleAsync(FetchRequest request, RequestContext context)

@@ -27,7 +27,7 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
         return request.Acks == 0 ? WithoutAnswer(round, context) : round.ToStartedRequest();
     }
 
-    // The request waits here while the broker's memory for tails is full.
+    // New batches stay in memory until they are written to their segments. If that memory is full, the request waits here.
     private async ValueTask ApplyBackPressureAsync(ProduceRequest request, RequestContext context)
     {
         var waiting = services.Logs.WaitForRoomAsync(ProduceRound.CancellationOf(request, context));
