@@ -14,7 +14,8 @@ public sealed class RecentCommands
     /// <summary>The items that all results together may have; the newest command is remembered whatever it has. An item with long texts counts as several.</summary>
     public const int MaxItems = 50_000;
 
-    private const int CharsOfItem = 400;
+    // So all results take about 11 MB at most, in memory and in a snapshot.
+    private const int CharsOfItem = 64;
 
     public static readonly RecentCommands None = new(ImmutableDictionary<Guid, CommandResult>.Empty, [], 0);
 

@@ -135,7 +135,21 @@ public sealed class ImageLimitsTests
         }
 
         Assert.Empty(_quorum.Image.Configs);
-        Assert.InRange(ImageCodec.Encode(_quorum.Image).Length, 0, 25_000_000);
+        Assert.InRange(ImageCodec.Encode(_quorum.Image).Length, 0, 4_000_000);
+    }
+
+    /// <summary>The buffer doubled, and its last two sizes together ended a broker of 512 MiB.</summary>
+    [Fact]
+    public async Task A_snapshot_takes_no_more_memory_than_its_size()
+    {
+        ImmutableArray<ConfigResource> resources = [.. Enumerable.Range(0, 70).Select(i => new ConfigResource(ConfigResourceType.ClientMetrics, $"{i}{new string('\u4e2d', 10_000)}"))];
+        await _quorum.ProposeAsync(new AlterConfigs(_some.Id(), [.. resources.Select(r => new ConfigChange(r, false, [new ConfigEntryChange("metrics", ConfigOperation.Set, "x")]))]));
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        var snapshot = ImageCodec.Encode(_quorum.Image);
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 4_000_000, snapshot.Length + 500_000);
+        Assert.Equal(resources.Order(), ImageCodec.Decode(snapshot.Span).Configs.Keys);
     }
 
     private Task<ErrorCode> SetAsync(string resource, string value) => AlterAsync(resource, new ConfigEntryChange("interval.ms", ConfigOperation.Set, value));

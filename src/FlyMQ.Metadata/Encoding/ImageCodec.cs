@@ -16,7 +16,21 @@ public static class ImageCodec
 
     public static ReadOnlyMemory<byte> Encode(ClusterImage image)
     {
-        var writer = new MetadataWriter();
+        var writer = new MetadataWriter(MetadataWriter.CapacityFor(image, Write) + sizeof(uint));
+        Write(writer, image);
+        var crc = Crc32C.Compute(writer.Written.Span);
+        Span<byte> tail = stackalloc byte[4];
+        BinaryPrimitives.WriteUInt32LittleEndian(tail, crc);
+        foreach (var b in tail)
+        {
+            writer.Byte(b);
+        }
+
+        return writer.Written;
+    }
+
+    private static void Write(MetadataWriter writer, ClusterImage image)
+    {
         foreach (var b in Magic)
         {
             writer.Byte(b);
@@ -62,15 +76,6 @@ public static class ImageCodec
                 });
             });
         });
-        var crc = Crc32C.Compute(writer.Written.Span);
-        Span<byte> tail = stackalloc byte[4];
-        BinaryPrimitives.WriteUInt32LittleEndian(tail, crc);
-        foreach (var b in tail)
-        {
-            writer.Byte(b);
-        }
-
-        return writer.Written;
     }
 
     /// <exception cref="MetadataFormatException">Damaged, or of a format this release does not know.</exception>

@@ -9,11 +9,27 @@ namespace FlyMQ.Metadata.Encoding;
 /// </summary>
 internal sealed class MetadataWriter
 {
-    private byte[] _buffer = new byte[256];
+    private const int MaxVarintBytes = 10;
+
+    private byte[] _buffer;
 
     private int _length;
 
+    // A writer that only measures drops its bytes whenever its buffer is full.
+    private bool _onlyMeasures;
+    private long _dropped;
+
+    public MetadataWriter(int capacity = 256) => _buffer = new byte[capacity];
+
     public ReadOnlyMemory<byte> Written => _buffer.AsMemory(0, _length);
+
+    /// <summary>The capacity with which a writer does not grow while <paramref name="write"/> runs. A buffer that doubles takes up to three times its content.</summary>
+    public static int CapacityFor<T>(T value, Action<MetadataWriter, T> write)
+    {
+        var measuring = new MetadataWriter { _onlyMeasures = true };
+        write(measuring, value);
+        return checked((int)(measuring._dropped + measuring._length + MaxVarintBytes));
+    }
 
     public void Byte(byte value)
     {
@@ -25,7 +41,7 @@ internal sealed class MetadataWriter
 
     public void UInt(ulong value)
     {
-        Reserve(10);
+        Reserve(MaxVarintBytes);
         while (value >= 0x80)
         {
             _buffer[_length++] = (byte)(value | 0x80);
@@ -92,7 +108,10 @@ internal sealed class MetadataWriter
         var start = _length;
         _length += 4;
         fields(this, value);
-        BinaryPrimitives.WriteInt32LittleEndian(_buffer.AsSpan(start), _length - start - 4);
+        if (!_onlyMeasures)
+        {
+            BinaryPrimitives.WriteInt32LittleEndian(_buffer.AsSpan(start), _length - start - 4);
+        }
     }
 
     public void List<T>(IReadOnlyCollection<T> values, Action<MetadataWriter, T> fields)
@@ -112,6 +131,11 @@ internal sealed class MetadataWriter
 
     private void Reserve(int bytes)
     {
+        if (_onlyMeasures && _buffer.Length - _length < bytes)
+        {
+            (_dropped, _length) = (_dropped + _length, 0);
+        }
+
         if (_buffer.Length - _length < bytes)
         {
             Array.Resize(ref _buffer, Math.Max(_buffer.Length * 2, _length + bytes));
