@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using FlyMQ.Broker.Guarding;
 
@@ -60,7 +59,42 @@ internal sealed class HeavyWork(int places)
 
     private async ValueTask<Place> EnterAsync(FairPlaces kind, IPAddress client, long claimedBytes, CancellationToken aborted)
     {
-        var began = Stopwatch.GetTimestamp();
+        await WaitForPlaceAsync(kind, client, aborted).ConfigureAwait(false);
+        MemoryGuard.Claim? claim = null;
+        try
+        {
+            claim = Guard.TryClaim(claimedBytes);
+        }
+        finally
+        {
+            if (claim is null)
+            {
+                // Nobody waits for memory in a place, because smaller work may fit meanwhile.
+                _places.Release();
+                kind.Release();
+            }
+        }
+
+        return new Place(_places, kind, claim ?? await WaitForMemoryAndPlaceAsync(kind, client, claimedBytes, aborted).ConfigureAwait(false));
+    }
+
+    private async ValueTask<MemoryGuard.Claim> WaitForMemoryAndPlaceAsync(FairPlaces kind, IPAddress client, long claimedBytes, CancellationToken aborted)
+    {
+        var claim = await Guard.ClaimAsync(claimedBytes, aborted).ConfigureAwait(false);
+        try
+        {
+            await WaitForPlaceAsync(kind, client, aborted).ConfigureAwait(false);
+            return claim;
+        }
+        catch
+        {
+            claim.Dispose();
+            throw;
+        }
+    }
+
+    private async ValueTask WaitForPlaceAsync(FairPlaces kind, IPAddress client, CancellationToken aborted)
+    {
         await kind.WaitAsync(client, aborted).ConfigureAwait(false);
         try
         {
@@ -72,17 +106,6 @@ internal sealed class HeavyWork(int places)
         }
         catch
         {
-            kind.Release();
-            throw;
-        }
-
-        try
-        {
-            return new Place(_places, kind, await Guard.ClaimAsync(claimedBytes, Stopwatch.GetElapsedTime(began), aborted).ConfigureAwait(false));
-        }
-        catch
-        {
-            _places.Release();
             kind.Release();
             throw;
         }

@@ -123,6 +123,26 @@ public sealed class MemoryGuardTests : IDisposable
         await PassTimeUntilAsync(() => _guard.LimitNow(400) == 400);
     }
 
+    /// <summary>Searches and small batches waited ten seconds behind each batch that did not fit.</summary>
+    [Fact]
+    public async Task Heavy_work_that_waits_for_memory_leaves_its_place_to_work_that_fits()
+    {
+        _process.NeededMb = 1100;
+        var heavy = new HeavyWork(places: 1) { Guard = _guard, OpenedBytes = 100 * Mebi };
+        var client = new ClientInfo(1, "clients", new System.Net.IPEndPoint(System.Net.IPAddress.Loopback, 1));
+        var large = heavy.WaitToDecompressAsync(client, copiedBytes: 200 * Mebi, CancellationToken.None).AsTask();
+
+        var small = await heavy.WaitToDecompressAsync(client, copiedBytes: 0, CancellationToken.None).AsTask().WaitAsync(TimeSpan.FromSeconds(15));
+
+        // Now the large one has its memory, and waits for the place.
+        _process.NeededMb = 900;
+        await PassTimeUntilAsync(() => !_guard.IsLow);
+        Assert.False(large.IsCompleted);
+        small.Dispose();
+        (await large.WaitAsync(TimeSpan.FromSeconds(15))).Dispose();
+        Assert.NotNull(_guard.TryClaim(400 * Mebi));
+    }
+
     [Fact]
     public async Task Garbage_is_collected_without_any_request()
     {
