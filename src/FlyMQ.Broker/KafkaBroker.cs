@@ -75,10 +75,11 @@ public sealed class KafkaBroker : IAsyncDisposable
         _partitions = new PartitionSet(parts.Measuring);
         _local = new LocalPartitions(
             parts.NodeId, parts.Metadata, parts.Logs, _partitions, parts.Configs, parts.Producers, parts.Time, parts.Loggers, parts.Failed);
-        _groups = new GroupCoordinator(parts.Metadata, parts.Logs, parts.Groups, parts.Work, new GroupMetrics(_partitions.Traffic), parts.Time, parts.Loggers);
+        var groupMetrics = new GroupMetrics(_partitions.Traffic) { Owners = new PartitionOwners { Starts = new FetchStarts(parts.Work.FirstOffsets) } };
+        _groups = new GroupCoordinator(parts.Metadata, parts.Logs, parts.Groups, parts.Work, groupMetrics, parts.Time, parts.Loggers);
         var lagEvents = new LagEvents(parts.Loggers.CreateLogger("FlyMQ.Lag"));
         _arrivals = new Arrivals(_partitions, () => parts.Metadata.Image, OsFiles.Instance, parts.DataDir, parts.Time, lagEvents);
-        _lags = new GroupLags(_partitions, _groups.Metrics.Owners.Starts, _arrivals, parts.Time, lagEvents, others: OtherGroups);
+        _lags = new GroupLags(_partitions, _groups.Metrics.Owners.Starts, _arrivals, parts.Time, lagEvents, others: OtherGroups, max: parts.Work.LagPositions);
         _lost = new LostRecords(_partitions, _groups.Metrics, _groups.FiguresAsync, () => parts.Metadata.Image, parts.Time, lagEvents);
         _local.LeadershipChanged += _groups.OnLeadershipChanged;
         _local.TopicDeleted += _groups.OnTopicDeleted;
@@ -347,7 +348,7 @@ public sealed class KafkaBroker : IAsyncDisposable
             .Add(new OffsetForLeaderEpochHandler(_partitions))
             .Add(new DescribeProducersHandler(_partitions))
             .Add(new DescribeAclsHandler(parts.Metadata, parts.Authorizer is not null))
-            .Add(Traced(new CreateAclsHandler(parts.Metadata, aclChanges, parts.Authorizer, Guid.NewGuid)))
+            .Add(Traced(new CreateAclsHandler(parts.Metadata, aclChanges, parts.Authorizer, Guid.NewGuid) { MaxBytes = parts.Work.AclBytes }))
             .Add(Traced(new DeleteAclsHandler(parts.Metadata, aclChanges, parts.Authorizer, parts.Work, Guid.NewGuid)))
             .Add(new SaslHandshakeHandler())
             .Add(new SaslAuthenticateHandler())

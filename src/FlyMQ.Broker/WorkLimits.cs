@@ -1,10 +1,12 @@
 using FlyMQ.Broker.Coordinators;
+using FlyMQ.Broker.Lag;
+using FlyMQ.Metadata.Acls;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol.Wire;
 
 namespace FlyMQ.Broker;
 
-/// <summary>The limits on work that takes much memory for a short time. They have no configuration keys, because they follow from the machine's size.</summary>
+/// <summary>The limits on work that takes much memory for a short time, and on the broker's own tables. They have no configuration keys, because they follow from the machine's size.</summary>
 /// <param name="MemoryBytes">The memory that the process may have.</param>
 /// <param name="Cores">The cores that it may use.</param>
 public sealed record WorkLimits(long MemoryBytes, int Cores)
@@ -40,6 +42,15 @@ public sealed record WorkLimits(long MemoryBytes, int Cores)
 
     /// <inheritdoc cref="Fetching.FetchSessions.MaxPartitions"/>
     public int SessionPartitions => (int)Math.Clamp(MemoryBytes / (32 << 10), 10_000, 200_000);
+
+    /// <summary>The bound on all access rules. Their index takes several times as much, and a change builds a second one.</summary>
+    public long AclBytes => Math.Clamp(MemoryBytes / 256, 2 << 20, AclLimits.Bytes);
+
+    /// <summary>The offsets that <see cref="FetchStarts"/> remembers. Each takes some 100 bytes.</summary>
+    public int FirstOffsets => (int)Math.Min(MemoryBytes / (8 << 10), FetchStarts.MaxOffsets);
+
+    /// <summary>The positions that <see cref="GroupLags"/> remembers. Each takes some 350 bytes.</summary>
+    public int LagPositions => (int)Math.Min(MemoryBytes / (20 << 10), GroupLags.MaxPositions);
 
     /// <summary>The default of <c>network.connection_memory_bytes</c>.</summary>
     public long ConnectionBytes => MemoryBytes / 8;

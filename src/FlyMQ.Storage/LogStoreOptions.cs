@@ -47,7 +47,7 @@ public sealed record LogStoreOptions
     public long IndexMemoryBytes { get; init; } = 64L << 20;
 
     /// <summary>
-    /// With so many segments in the store, logs begin new ones by size only, but for the ten that each log may have. Otherwise a client could fill the disk with the files of small segments.
+    /// With so many segments in the store, logs begin new ones by size only, but for the three that each log may have. Otherwise a client could fill the disk with the files of small segments.
     /// </summary>
     public int SmallSegments { get; init; } = 100_000;
 

@@ -19,7 +19,7 @@ public sealed class SmallSegmentsTests : IDisposable
     {
         await using var store = Open();
         var logs = new List<IPartitionLog>();
-        for (var i = 0; i < 8; i++)
+        for (var i = 0; i < 25; i++)
         {
             logs.Add(await CreateAsync(store, i));
         }
@@ -30,8 +30,8 @@ public sealed class SmallSegmentsTests : IDisposable
         }
 
         // Each log has a few, however many there are.
-        Assert.All(logs, log => Assert.Equal(10, log.SegmentCount));
-        Assert.Equal(80, LogFiles());
+        Assert.All(logs, log => Assert.Equal(3, log.SegmentCount));
+        Assert.Equal(75, LogFiles());
         Assert.All(logs, log => Assert.Equal(30, log.ReadAll(Offset.Zero).Count));
     }
 
@@ -52,11 +52,11 @@ public sealed class SmallSegmentsTests : IDisposable
             Append(store, modest, week);
         }
 
-        Assert.Equal(10, modest.SegmentCount);
+        Assert.Equal(3, modest.SegmentCount);
         await store.DeleteAsync([greedy.Id]);
         Append(store, modest, 20);
         Append(store, modest, 21);
-        Assert.Equal(12, modest.SegmentCount);
+        Assert.Equal(5, modest.SegmentCount);
     }
 
     [Fact]

@@ -6,9 +6,12 @@ namespace FlyMQ.Broker.Coordinators;
 /// Offsets from which members of groups began to fetch. A group that has not committed would begin there, and only its clients know whether that is the first record or the end
 /// (<c>auto.offset.reset</c>). An offset stays when the members leave, until the group or the topic is gone. Safe to call from any thread.
 /// </summary>
-/// <param name="max">How many offsets are remembered: some 50 MB. A group, and each of its topics, takes the memory of <see cref="OffsetsOfTable"/> further ones.</param>
-internal sealed class FetchStarts(int max = 500_000)
+/// <param name="max">How many offsets are remembered. A group, and each of its topics, takes the memory of <see cref="OffsetsOfTable"/> further ones.</param>
+internal sealed class FetchStarts(int max = FetchStarts.MaxOffsets)
 {
+    /// <summary>These take some 50 MB.</summary>
+    public const int MaxOffsets = 500_000;
+
     public const int OffsetsOfTable = 4;
 
     private readonly Lock _gate = new();

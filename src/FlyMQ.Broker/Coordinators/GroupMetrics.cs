@@ -12,7 +12,7 @@ internal sealed class GroupMetrics(TopicTraffics traffic) : IGroupListener
 {
     public MeasuredGroups Measured { get; } = new(traffic.Limits.MaxGroups);
 
-    public PartitionOwners Owners { get; } = new();
+    public PartitionOwners Owners { get; init; } = new();
 
     public GroupCommits Commits { get; } = new();
 

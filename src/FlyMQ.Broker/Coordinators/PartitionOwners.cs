@@ -25,7 +25,7 @@ internal sealed class PartitionOwners : IConsumptionAttribution
     private readonly Dictionary<string, List<(string Topic, int Partition)>> _ofGroup = new(StringComparer.Ordinal);
 
     /// <summary>Where members began to fetch.</summary>
-    public FetchStarts Starts { get; } = new();
+    public FetchStarts Starts { get; init; } = new();
 
     public FetchOwner Of(string topic, int partition, string? clientId, string clientHost, FetchingClient client)
     {

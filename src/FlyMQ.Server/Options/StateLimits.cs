@@ -41,5 +41,10 @@ internal sealed record StateLimits(long MemoryBytes)
     public CoordinatorOptions Limit(CoordinatorOptions groups) =>
         groups with { Groups = groups.Groups with { UnusedBytes = (int)Math.Clamp(MemoryBytes / 2048, 256 << 10, groups.Groups.UnusedBytes) } };
 
-    public LogStoreOptions Limit(LogStoreOptions storage) => storage with { IndexMemoryBytes = Math.Min(storage.IndexMemoryBytes, MemoryBytes / 32) };
+    public LogStoreOptions Limit(LogStoreOptions storage) => storage with
+    {
+        IndexMemoryBytes = Math.Min(storage.IndexMemoryBytes, MemoryBytes / 64),
+        // A segment takes about a KiB.
+        SmallSegments = (int)Math.Min(storage.SmallSegments, MemoryBytes / (32 << 10)),
+    };
 }

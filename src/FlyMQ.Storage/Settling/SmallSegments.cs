@@ -10,7 +10,7 @@ internal sealed class SmallSegments(int max)
     private const int MaxPerLog = 10_000;
 
     /// <summary>Every log may have so many, whatever others have taken. Otherwise its records could grow older than its retention allows, because segments are deleted whole.</summary>
-    private const int OfEachLog = 10;
+    private const int OfEachLog = 3;
 
     /// <summary>The settler makes so many in a fraction of a second.</summary>
     private const int MaxToMake = 100;

@@ -290,6 +290,26 @@ public sealed class SmallContainer
         }
     }
 
+    /// <summary>A broker accepted 100,000 rules whatever its memory was. Then it had none for the second index that a change builds.</summary>
+    [Fact]
+    public async Task Access_rules_have_a_share_of_the_memory()
+    {
+        const short createAcls = 30;
+        const sbyte topic = 2, literal = 3, read = 3, allow = 3;
+        await using var broker = await StartAsync(new() { ["authorization.enabled"] = "true", ["authorization.super_users"] = "User:ANONYMOUS" });
+        using var client = await RawConnection.OpenAsync(broker.Port, Cancel);
+
+        Assert.Equal((0, PolicyViolation), (await CreateRulesAsync("first"), await CreateRulesAsync("second")));
+
+        async Task<short> CreateRulesAsync(string name)
+        {
+            await client.SendAsync(
+                Frames.Header(createAcls, 1, 1).Int32(5000).Each(5000, (frame, i) => frame.Int8(topic).String(name).Int8(literal).String($"User:{i}").String("*").Int8(read).Int8(allow)).ToFrame(), Cancel);
+            // After correlation id, pause and count.
+            return new FrameReader(await client.ReceiveAsync(Cancel)).Skip(4 + 4 + 4).Int16();
+        }
+    }
+
     [Fact]
     public async Task The_health_check_goes_by_the_same_memory_as_the_limits()
     {
@@ -343,10 +363,10 @@ public sealed class SmallContainer
         }
     }
 
-    private static Task<BrokerProcess> StartAsync()
+    private static Task<BrokerProcess> StartAsync(Dictionary<string, string>? configs = null)
     {
         SuiteEnvironment.OnlyFlyMQ();
-        return BrokerProcess.StartAsync(new BrokerSettings { Wrapper = ["env", SmallHeap] });
+        return BrokerProcess.StartAsync(new BrokerSettings { Wrapper = ["env", SmallHeap], FlyMQ = configs ?? [] });
     }
 
     /// <summary>The bytes in the send queue of each socket on the broker's side, closed ones included.</summary>

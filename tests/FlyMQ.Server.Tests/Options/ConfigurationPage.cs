@@ -59,6 +59,10 @@ internal static class ConfigurationPage
             |---|---|---|
             {{Row("partitions", memory => new StateLimits(memory).Image.Partitions)}}
             {{Row("MiB of configurations, users and quotas", memory => new StateLimits(memory).Image.ConfigBytes >> 20)}}
+            {{Row("MiB of access rules, about 2,500 ordinary ones each", memory => new WorkLimits(memory, Cores: 2).AclBytes >> 20)}}
+            {{Row("segments, above which a log with three begins the next only when the last is full", memory => new StateLimits(memory).Limit(new Storage.LogStoreOptions { DataDir = "" }).SmallSegments)}}
+            {{Row("KiB of unused member ids in each partition of `__consumer_offsets`, about one id each", memory => new StateLimits(memory).Limit(new Broker.Coordinators.CoordinatorOptions()).Groups.UnusedBytes >> 10)}}
+            {{Row("positions of groups whose lag in time is known", memory => new WorkLimits(memory, Cores: 2).LagPositions)}}
             {{Row("idempotent producers before new ones are rationed, counted once in each partition that they write to", memory => new StateLimits(memory).ProducersOfNode)}}
             {{Row("partitions in all fetch sessions", memory => new WorkLimits(memory, Cores: 2).SessionPartitions)}}
             {{Row("MiB of one answer, without its records", memory => new WorkLimits(memory, Cores: 2).AnswerBytes >> 20)}}
@@ -72,9 +76,10 @@ internal static class ConfigurationPage
             So set `network.max_connections` if a small container may get more than a few hundred busy clients.
 
             What clients leave in the broker for good, such as partitions and offsets, fits the memory even if all of its limits are reached. That holds for the defaults: if you raise one limit, lower another.
+            Full segments have no limit but the disk. Each takes about a KiB of memory.
             Requests take memory on top of it, so the broker [measures what it uses](decisions/0036-the-broker-measures-its-memory.md):
 
-            - A large request, a search by time or a listing for administrators waits until its memory is free. After ten seconds the broker closes the connection, and logs why.
+            - A large request waits until its memory is free. So do a search by time, a listing for administrators, and a batch that is compressed unusually well. After ten seconds the broker closes the connection, and logs why.
             - Above five eighths of the memory, or while such a request waits, the broker logs "Memory is low". Requests, answers and tails then get a quarter of their limits, also of those that you have set.
               That slows producers down, and refuses none.
 

@@ -31,15 +31,19 @@ public sealed class MemoryDefaultsTests
     [InlineData(16_384)]
     public void All_lasting_state_together_leaves_memory_for_requests(int mebibytes)
     {
-        const double groupsWithReserve = 2.25;
+        const double groupsWithReserve = 2.25, rememberedResults = 11e6;
         var options = Load(mebibytes * Mebi).Options!;
         var (state, groups) = (options.State, options.State.Limit(options.Groups));
         var producers = (2L * state.ProducersOfNode) + ((long)state.Limit(options.Producers).SureProducers * state.Image.Partitions);
 
-        var bytes = (state.Image.Partitions * (8L << 10)) + (producers * 550) + (2.5 * state.Image.ConfigBytes) + (120L * groups.Groups.UnusedBytes)
-            + (groupsWithReserve * (groups.OffsetMemoryBytes + groups.MemberMemoryBytes)) + state.Limit(options.Storage).IndexMemoryBytes;
+        var (work, storage) = (new Broker.WorkLimits(mebibytes * Mebi, Cores: 2), state.Limit(options.Storage));
+        var segments = Math.Max(storage.SmallSegments, 3L * state.Image.Partitions);
 
-        Assert.InRange(bytes / Mebi, 0, mebibytes * 10 / 16);
+        var bytes = (state.Image.Partitions * (7L << 10)) + (segments << 10) + storage.IndexMemoryBytes + (producers * 550)
+            + (2.5 * state.Image.ConfigBytes) + (4 * work.AclBytes) + rememberedResults
+            + (groupsWithReserve * (groups.OffsetMemoryBytes + groups.MemberMemoryBytes)) + (120L * groups.Groups.UnusedBytes) + (100L * work.FirstOffsets) + (350L * work.LagPositions);
+
+        Assert.InRange(bytes / Mebi, 0, mebibytes * 11 / 16);
     }
 
     [Fact]

@@ -16,6 +16,9 @@ internal sealed class CreateAclsHandler(IMetadataQuorum metadata, AclChanges cha
 {
     public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Alter, AclResourceType.Cluster));
 
+    /// <inheritdoc cref="WorkLimits.AclBytes"/>
+    public long MaxBytes { get; init; } = AclLimits.Bytes;
+
     public async ValueTask<CreateAclsResponse> HandleAsync(CreateAclsRequest request, RequestContext context)
     {
         CreateAclsResponse All(ErrorCode error, string? message) => new() { Results = [.. request.Creations.Select(_ => new Result { ErrorCode = error, ErrorMessage = message })] };
@@ -47,7 +50,7 @@ internal sealed class CreateAclsHandler(IMetadataQuorum metadata, AclChanges cha
         List<AclRule> created = [.. missing.Select(a => a.Rule).Distinct()];
         if (created.Count > 0)
         {
-            var (error, message) = await changes.MakeAsync(new CreateAcls(newId(), [.. created]), AclOperation.Create, created, context).ConfigureAwait(false);
+            var (error, message) = await changes.MakeAsync(new CreateAcls(newId(), [.. created], MaxBytes), AclOperation.Create, created, context).ConfigureAwait(false);
             Answer(missing, error, message);
         }
 
