@@ -10,7 +10,7 @@ namespace FlyMQ.Broker.Guarding;
 /// </summary>
 /// <remarks>
 /// The guard does two things. Work that takes much memory at once starts only if it fits (<see cref="TryClaim"/>). And while memory is low, the limits on the memory that
-/// requests and tails take for a moment are lower (<see cref="LimitNow"/>). Lasting state is not its matter: the limits on that fit all at once.
+/// requests and tails take for a moment are lower (<see cref="LimitNow"/>). The guard does not limit lasting state, such as offsets. The fixed limits on that state fit the memory together.
 /// </remarks>
 /// <param name="limit">The memory that the process may have.</param>
 /// <param name="process">Null when nothing is measured, and memory is never low.</param>
