@@ -40,4 +40,4 @@ public readonly record struct StartedRequest(ValueTask<IResponseMessage?> Answer
 }
 
 /// <summary>The connection has to end, for a reason that its client caused and one log line tells.</summary>
-public sealed class CloseConnectionException(string reason) : Exception(reason);
+public class CloseConnectionException(string reason) : Exception(reason);

@@ -1,4 +1,3 @@
-using FlyMQ.Broker.Dispatch;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -115,7 +114,7 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
     }
 
     /// <summary>Waits until <see cref="TryClaim"/> succeeds. Memory is low meanwhile.</summary>
-    /// <exception cref="CloseConnectionException">The bytes did not fit in time.</exception>
+    /// <exception cref="NoMemoryException">The bytes did not fit in time.</exception>
     internal ValueTask<Claim> ClaimAsync(long bytes, CancellationToken cancellation) => ClaimAsync(bytes, TimeSpan.Zero, cancellation);
 
     /// <inheritdoc cref="ClaimAsync(long, CancellationToken)"/>
@@ -139,7 +138,7 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
                 }
             }
 
-            throw new CloseConnectionException(
+            throw new NoMemoryException(
                 $"No memory for a request that may take {bytes >> 20} MiB: the broker uses {process!.UsedBytes >> 20} of {limit >> 20} MiB, and other requests may take {Volatile.Read(ref _claimed) >> 20} more.");
         }
         finally

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
 using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Guarding;
 
 namespace FlyMQ.Broker.Network;
 
@@ -29,12 +30,25 @@ internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first
     private ReadOnlySequence<byte> _lastRead;
     private long _taken;
     private FairPlaces? _places;
+    private MemoryGuard.Claim? _claim;
+
+    /// <summary>Grants the memory for the client's certificates. <see cref="MemoryGuard.None"/> on a listener that asks for none.</summary>
+    public MemoryGuard Guard { get; init; } = MemoryGuard.None;
 
     public bool IsOver { get; private set; }
 
-    private bool IsLarge => _taken + _lastRead.Length > OrdinaryBytes;
+    private long Received => _taken + _lastRead.Length;
 
-    public void EndHandshake() => (IsOver, _lastRead) = (true, default);
+    private bool IsLarge => Received > OrdinaryBytes;
+
+    // OpenSSL copies a certificate's issuer for each of its CRL distribution points, before it checks any signature. A stranger's certificate of 30 KB took 520 MiB.
+    private long BytesToClaim => Received * Received;
+
+    public void EndHandshake()
+    {
+        (IsOver, _lastRead) = (true, default);
+        _claim?.Dispose();
+    }
 
     public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
     {
@@ -43,18 +57,13 @@ internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first
             return Below.ReadAsync(cancellationToken);
         }
 
-        if (_taken > MaxBytes)
-        {
-            var reason = $"the client has sent more than {MaxBytes} bytes in its TLS handshake.";
-            refused(reason);
-            return ValueTask.FromException<ReadResult>(new IOException(reason));
-        }
-
+        // The last step is done. What it has left is measured from now on.
+        _claim?.Dispose();
         var reading = Below.ReadAsync(cancellationToken);
         if (_inPlace == this && reading.IsCompletedSuccessfully)
         {
             reading = ValueTask.FromResult(Remember(reading.Result));
-            if (!IsLarge || _places == large)
+            if ((!IsLarge || _places == large) && Received <= MaxBytes && (_claim = Guard.TryClaim(BytesToClaim)) is not null)
             {
                 return reading;
             }
@@ -95,6 +104,11 @@ internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first
         try
         {
             result = Remember(await reading.ConfigureAwait(false));
+            if (Received > MaxBytes)
+            {
+                throw Refuse($"the client has sent more than {MaxBytes} bytes in its TLS handshake.");
+            }
+
             _places = places = IsLarge ? large : _places is null ? first : later;
             await places.WaitAsync(network, cancellation).AsTask().ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         }
@@ -104,12 +118,30 @@ internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first
             return;
         }
 
+        try
+        {
+            // Only in its place, because a crowd of waiting handshakes would claim all memory.
+            _claim = await Guard.ClaimAsync(BytesToClaim, cancellation).ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            places.Release();
+            read.SetException(e is NoMemoryException ? Refuse($"its TLS handshake has {Received} bytes. {e.Message}") : e);
+            return;
+        }
+
         if (places == large)
         {
             await LargeHandshakes.EnterAsync();
         }
 
         Compute(read, result, places);
+    }
+
+    private IOException Refuse(string reason)
+    {
+        refused(reason);
+        return new IOException(reason);
     }
 
     private void Compute(TaskCompletionSource<ReadResult> read, ReadResult result, FairPlaces places)

@@ -34,11 +34,14 @@ internal sealed class TlsCertificates : IDisposable
 
     public PrincipalRules PrincipalRules => _options.PrincipalRules;
 
+    /// <summary>Whether a listener asks its clients for certificates.</summary>
+    public bool AsksClients(bool hasSasl) => !hasSasl && _options.ClientCertificates != ClientCertificates.None;
+
     /// <param name="hasSasl">Whether clients of the listener show who they are by a password, and not by a certificate.</param>
     public SslServerAuthenticationOptions ForClient(IPEndPoint remote, bool hasSasl)
     {
         var now = _now;
-        return hasSasl || _options.ClientCertificates == ClientCertificates.None
+        return !AsksClients(hasSasl)
             ? new SslServerAuthenticationOptions { ServerCertificateContext = now.Context }
             : new SslServerAuthenticationOptions
             {

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography;
 using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Guarding;
 using FlyMQ.Security.Users;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -18,13 +19,17 @@ internal sealed class TlsTermination(NetworkEvents events, ConnectionMemory memo
 
     /// <param name="listen">The listener.</param>
     /// <param name="optionsFor">Returns the certificate and the checks for a client.</param>
-    public void Use(ListenOptions listen, Func<IPEndPoint, SslServerAuthenticationOptions> optionsFor)
+    /// <param name="asksForCertificates">Whether those options make the client send certificates.</param>
+    public void Use(ListenOptions listen, Func<IPEndPoint, SslServerAuthenticationOptions> optionsFor, bool asksForCertificates = false)
     {
         listen.Use(next => async connection =>
         {
             var remote = ClientListeners.RemoteOf(connection);
             var records = new TlsRecordTransport(connection.Transport, Refused);
-            var handshake = new HandshakeTransport(records, _firstSteps, _laterSteps, _largeSteps, FailedLogins.NetworkOf(remote.Address), Refused);
+            var handshake = new HandshakeTransport(records, _firstSteps, _laterSteps, _largeSteps, FailedLogins.NetworkOf(remote.Address), Refused)
+            {
+                Guard = asksForCertificates ? memory.Requests.Guard : MemoryGuard.None,
+            };
             connection.Transport = handshake;
             connection.Features.Set(records);
             connection.Features.Set(handshake);

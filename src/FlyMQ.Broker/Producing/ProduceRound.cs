@@ -62,6 +62,8 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     private KeptPlace? _place;
     private MemoryGuard.Claim? _claim;
     private long _unclaimedBytes;
+    // The reason why a batch has found no memory. The request's later batches do not wait for it again.
+    private string? _lackOfMemory;
     private long _excessBytes;
     private long _sparedExcessBytes;
     private int _refused;
@@ -88,9 +90,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
                 _response.Responses.Add(answer);
                 foreach (var data in topic.PartitionData)
                 {
-                    await ClaimMemoryAsync(data.Records?.Length ?? 0).ConfigureAwait(false);
                     answer.PartitionResponses.Add(await AppendAsync(topic, data).ConfigureAwait(false));
-                    _claim?.Dispose();
                     // A request with a place has a thread of its own.
                     if (_place?.TryKeep() != true && services.Time.GetElapsedTime(turnBegan) > Turn)
                     {
@@ -143,8 +143,21 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         var batch = data.Records ?? ReadOnlySequence<byte>.Empty;
         _tracing?.Begin(topic.Name, data.Index, batch);
         var (error, message) = Find(topic, data.Index, out var partition);
-        var answer = partition is null ? Failed(data.Index, error, message)
-            : TryAppendPlain(partition, batch) ?? await AppendWithCodecAsync(partition, batch).ConfigureAwait(false);
+        PartitionProduceResponse answer;
+        try
+        {
+            await ClaimMemoryAsync(partition is null || _lackOfMemory is not null ? 0 : batch.Length).ConfigureAwait(false);
+            answer = partition is null ? Failed(data.Index, error, message)
+                : _lackOfMemory is not null ? PutOff(partition, batch, _lackOfMemory)
+                : TryAppendPlain(partition, batch) ?? await AppendWithCodecAsync(partition, batch).ConfigureAwait(false);
+        }
+        catch (NoMemoryException e)
+        {
+            // The connection stays open. Otherwise the client would repeat the batches that are appended already.
+            answer = PutOff(partition!, batch, _lackOfMemory = e.Message);
+        }
+
+        _claim?.Dispose();
         if (answer.ErrorCode != ErrorCode.None)
         {
             LimitReasons(answer);
@@ -170,9 +183,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     {
         if (KeepsTurn() && services.Time.GetElapsedTime(_began) > MaxTimeInTurn)
         {
-            var putOff = partition.PutOff(batch, context.Client.Network);
-            NoteOrder(partition, putOff);
-            return Failed(partition.Id.Partition, putOff.Error, putOff.Message);
+            return PutOff(partition, batch);
         }
 
         if (_place?.TryKeep() == true && MayAppend(attempt: 1) && MayHaveMoreExcess)
@@ -197,6 +208,14 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         _place = new KeptPlace(await WaitForPlaceAndRoomAsync(partition, batch.Length).ConfigureAwait(false), services.Time);
         await WorkThreads.Heavy.EnterAsync();
         return AppendInPlace(partition, batch);
+    }
+
+    /// <summary>Refuses a batch with an error after which its client sends it again.</summary>
+    private PartitionProduceResponse PutOff(Partition partition, in ReadOnlySequence<byte> batch, string? reason = null)
+    {
+        var putOff = partition.PutOff(batch, context.Client.Network);
+        NoteOrder(partition, putOff);
+        return Failed(partition.Id.Partition, putOff.Error, reason ?? putOff.Message);
     }
 
     private bool MayHaveMoreExcess => _sparedExcessBytes < MaxExcess && _closeReason is null;

@@ -84,17 +84,26 @@ public sealed class LowMemoryTests : IAsyncLifetime
         Assert.Equal((ErrorCode.None, 1), (found.ErrorCode, found.Offset));
     }
 
+    /// <summary>The connection was closed instead. Then the client repeated the batch before, which was stored four times.</summary>
     [Fact]
-    public async Task A_produce_that_gets_no_memory_loses_its_connection_and_nothing_behind_it_is_appended()
+    public async Task A_batch_that_gets_no_memory_is_put_off_and_the_one_before_it_is_answered()
     {
         _broker.Process.NeededMb = 1300;
-        await using var refused = await _broker.ConnectAsync();
-        await refused.SendAsync(Produce(Topic, Batches.OfSize(3_000_000)), 12);
-        await refused.SendAsync(Produce(Topic, Batches.Of("behind")), 12);
+        var request = Produce(Topic, Batches.Of("small"));
+        var large = Batches.OfProducer(producerId: 1, sequence: 0, [new string('v', 3_000_000)]);
+        request.TopicData[0].PartitionData.Add(new() { Index = 1, Records = new ReadOnlySequence<byte>(large) });
 
-        await _broker.PassTimeUntilAsync(refused.IsClosedAsync());
+        var answering = _client.AskAsync(request, 12);
+        await _broker.PassTimeUntilAsync(answering);
 
-        Assert.Equal(0, await _client.AppendAsync(Topic, Batches.Of("first")));
+        var answers = (await answering).Responses[0].PartitionResponses;
+        Assert.Equal([ErrorCode.None, ErrorCode.RequestTimedOut], answers.Select(answer => answer.ErrorCode));
+        Assert.StartsWith("No memory for a request", answers[1].ErrorMessage, StringComparison.Ordinal);
+        // The producer's next batch does not overtake it.
+        var next = Batches.OfProducer(producerId: 1, sequence: 1, ["next"]);
+        Assert.NotEqual(ErrorCode.None, (await _client.ProduceAsync(Topic, next, partition: 1)).ErrorCode);
+        _broker.Process.NeededMb = 0;
+        Assert.Equal((0, 1), (await _client.AppendAsync(Topic, large, partition: 1), await _client.AppendAsync(Topic, next, partition: 1)));
     }
 
     [Fact]

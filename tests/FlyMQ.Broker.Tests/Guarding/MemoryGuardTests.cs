@@ -90,7 +90,7 @@ public sealed class MemoryGuardTests : IDisposable
         Assert.InRange(_time.GetElapsedTime(began), MemoryGuard.Patience, TimeSpan.MaxValue);
         Assert.Equal(
             "No memory for a request that may take 500 MiB: the broker uses 900 of 1600 MiB, and other requests may take 0 more.",
-            (await Assert.ThrowsAsync<CloseConnectionException>(() => claiming)).Message);
+            (await Assert.ThrowsAsync<NoMemoryException>(() => claiming)).Message);
         Assert.NotNull(_guard.TryClaim(400 * Mebi));
         await PassTimeUntilAsync(() => !_guard.IsLow);
     }
@@ -104,7 +104,7 @@ public sealed class MemoryGuardTests : IDisposable
         var claiming = _guard.ClaimAsync(500 * Mebi, waited: MemoryGuard.Patience, CancellationToken.None).AsTask();
         _time.Advance(TimeSpan.FromSeconds(1));
 
-        await Assert.ThrowsAsync<CloseConnectionException>(() => claiming.WaitAsync(TimeSpan.FromSeconds(15)));
+        await Assert.ThrowsAsync<NoMemoryException>(() => claiming.WaitAsync(TimeSpan.FromSeconds(15)));
     }
 
     [Fact]

@@ -1,7 +1,12 @@
 using System.IO.Pipelines;
 using System.Net;
 using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Guarding;
 using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Tests.Guarding;
+using FlyMQ.Broker.Tests.Running;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace FlyMQ.Broker.Tests.Security;
 
@@ -100,6 +105,43 @@ public sealed class HandshakeTransportTests
         Receive();
         await limit.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reading);
+    }
+
+    /// <summary>OpenSSL took 520 MiB for a stranger's certificate of 30 KB, and the system killed the broker.</summary>
+    [Theory]
+    [InlineData(10_000, null)]
+    [InlineData(30_000, "its TLS handshake has 30000 bytes. No memory for a request that may take 858 MiB")]
+    [InlineData(33_000, "the client has sent more than 32768 bytes in its TLS handshake.")]
+    public async Task Tls_gets_no_bytes_of_certificates_that_could_take_more_memory_than_there_is(int bytes, string? refusal)
+    {
+        var (time, reasons) = (new FakeTimeProvider(), new List<string>());
+        using var guard = new MemoryGuard(FakeMemory.Limit, new FakeMemory { NeededMb = 900 }, time, NullLogger.Instance);
+        var transport = new HandshakeTransport(new Duplex(_received.Reader, new Pipe().Writer), _places, _places, _large, IPAddress.Loopback, reasons.Add) { Guard = guard };
+        await _received.Writer.WriteAsync(new byte[bytes], TestContext.Current.CancellationToken);
+
+        var reading = transport.ReadAsync(CancellationToken.None).AsTask();
+        await Until.TrueAsync(
+            () =>
+            {
+                time.Advance(TimeSpan.FromSeconds(1));
+                return Task.FromResult(reading.IsCompleted);
+            },
+            "the read");
+
+        if (refusal is null)
+        {
+            Assert.Equal(bytes, (await reading).Buffer.Length);
+            Assert.Null(guard.TryClaim(400 * FakeMemory.Mebi));
+        }
+        else
+        {
+            await Assert.ThrowsAsync<IOException>(() => reading);
+            Assert.StartsWith(refusal, Assert.Single(reasons), StringComparison.Ordinal);
+            Assert.True(_large.TryTake());
+        }
+
+        transport.EndHandshake();
+        Assert.NotNull(guard.TryClaim(400 * FakeMemory.Mebi));
     }
 
     private void Receive()

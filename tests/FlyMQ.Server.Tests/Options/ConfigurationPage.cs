@@ -64,6 +64,8 @@ internal static class ConfigurationPage
             {{Row("KiB of unused member ids in each partition of `__consumer_offsets`, about one id each", memory => new StateLimits(memory).Limit(new Broker.Coordinators.CoordinatorOptions()).Groups.UnusedBytes >> 10)}}
             {{Row("positions of groups whose lag in time is known", memory => new WorkLimits(memory, Cores: 2).LagPositions)}}
             {{Row("idempotent producers before new ones are rationed, counted once in each partition that they write to", memory => new StateLimits(memory).ProducersOfNode)}}
+            {{Row("idempotent producers that each partition accepts in any case", memory => new StateLimits(memory).Limit(new Partitions.ProducerOptions()).SureProducers)}}
+            {{Row("idle connections without TLS, by the default of `network.connection_memory_bytes`; a fifth as many with TLS", memory => new WorkLimits(memory, Cores: 2).ConnectionBytes / (24 << 10))}}
             {{Row("partitions in all fetch sessions", memory => new WorkLimits(memory, Cores: 2).SessionPartitions)}}
             {{Row("MiB of one answer, without its records", memory => new WorkLimits(memory, Cores: 2).AnswerBytes >> 20)}}
             {{Row("Mi characters of text in an answer to DescribeConfigs, CreateTopics or DeleteAcls", memory => new WorkLimits(memory, Cores: 2).AnswerTextLength >> 20)}}
@@ -79,7 +81,7 @@ internal static class ConfigurationPage
             Full segments have no limit but the disk. Each takes about a KiB of memory.
             Requests take memory on top of it, so the broker [measures what it uses](decisions/0036-the-broker-measures-its-memory.md):
 
-            - A large request waits until its memory is free. So do a search by time, a listing for administrators, and a batch that is compressed unusually well. After ten seconds the broker closes the connection, and logs why.
+            - A large request waits until its memory is free. So do a search by time, a listing for administrators, and a batch that is compressed unusually well. After ten seconds a batch gets REQUEST_TIMED_OUT. Other requests lose their connection, and the broker logs why.
             - Above five eighths of the memory, or while such a request waits, the broker logs "Memory is low". Requests, answers and tails then get a quarter of their limits, also of those that you have set.
               That slows producers down, and refuses none.
 
