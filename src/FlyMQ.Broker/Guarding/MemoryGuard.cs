@@ -18,8 +18,8 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
     /// <summary>A claim waits so long at most. Its request holds memory too, which others may be waiting for.</summary>
     internal static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
-    /// <summary>A request that has spent its patience in a line still gets this time, which is enough to give memory back.</summary>
-    private static readonly TimeSpan MinPatience = TimeSpan.FromMilliseconds(500);
+    /// <summary>This time is enough to give memory back. A request that has spent its patience in a line still gets it.</summary>
+    private static readonly TimeSpan ShortPatience = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Memory counts as low for so long after it last was. Otherwise the limits would change many times a second.</summary>
     internal static readonly TimeSpan Calm = TimeSpan.FromSeconds(1);
@@ -120,7 +120,21 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
     /// <inheritdoc cref="ClaimAsync(long, CancellationToken)"/>
     /// <param name="waited">The time that the request has waited in a line. It counts against the patience, so that the waits of a line do not add up.</param>
     internal ValueTask<Claim> ClaimAsync(long bytes, TimeSpan waited, CancellationToken cancellation) =>
-        TryClaim(bytes) is { } claim ? ValueTask.FromResult(claim) : WaitAsync(bytes, waited < Patience - MinPatience ? Patience - waited : MinPatience, cancellation);
+        TryClaim(bytes) is { } claim ? ValueTask.FromResult(claim) : WaitAsync(bytes, waited < Patience - ShortPatience ? Patience - waited : ShortPatience, cancellation);
+
+    /// <summary>Claims memory for work that must not be refused, such as Metadata or a scrape. If the bytes do not fit, the work waits a moment and then goes on without them.</summary>
+    public async ValueTask<IDisposable> ClaimOrGoOnAsync(long bytes, CancellationToken cancellation)
+    {
+        try
+        {
+            return TryClaim(bytes) ?? await WaitAsync(bytes, ShortPatience, cancellation).ConfigureAwait(false);
+        }
+        catch (NoMemoryException)
+        {
+            // The wait has slowed such work down, and given the collector time.
+            return Claim.Nothing;
+        }
+    }
 
     // Nothing tells when the system has got memory back, so the claim asks again and again.
     private async ValueTask<Claim> WaitAsync(long bytes, TimeSpan patience, CancellationToken cancellation)
@@ -196,7 +210,9 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
     private void GiveBackIfDue(long used, bool isAwaited)
     {
         var began = time.GetTimestamp();
-        if (began < _restsUntil || !(isAwaited || used - _leftBytes > limit / 32 || began >= _slowUntil))
+        // Above the ceiling a pause is the lesser harm, because the system is about to kill the process.
+        var isUrgent = used > _ceilingBytes && used - _leftBytes > limit / 64;
+        if (!isUrgent && (began < _restsUntil || !(isAwaited || used - _leftBytes > limit / 32 || began >= _slowUntil)))
         {
             return;
         }

@@ -195,7 +195,11 @@ internal sealed class BrokerHost : IRunningBroker
         {
             // The page is there before recovery, which may take minutes. The broker's own metrics follow once there is one.
             _page = new MetricsPage(broker: null, _metadata, ofStart);
-            _metrics = new MetricsListener(options.Metrics.Listen, (writer, aborted) => _page.WriteAsync(writer, aborted), loggers);
+            _metrics = new MetricsListener(options.Metrics.Listen, async (writer, aborted) =>
+            {
+                using var claim = await (_guard ?? MemoryGuard.None).ClaimOrGoOnAsync(Math.Min(options.Metrics.MaxBytes, options.MemoryBytes / 16), aborted);
+                await _page.WriteAsync(writer, aborted);
+            }, loggers);
         }
 
         if (options.Audit.Enabled)

@@ -107,6 +107,19 @@ public sealed class LowMemoryTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Metadata_is_slowed_down_and_answered_while_memory_stays_full()
+    {
+        _broker.Process.NeededMb = 1300;
+
+        var answering = _client.AskAsync(new MetadataRequest { Topics = null }, 9);
+
+        await Until.TrueAsync(() => Task.FromResult(_broker.Guard.IsLow), "the claim");
+        Assert.False(answering.IsCompleted);
+        await _broker.PassTimeUntilAsync(answering);
+        Assert.Equal(Topic, Assert.Single((await answering).Topics).Name);
+    }
+
+    [Fact]
     public async Task A_listing_waits_for_memory()
     {
         var request = new DescribeConfigsRequest { Resources = [new() { ResourceType = 2, ResourceName = Topic, ConfigurationKeys = ["max.message.bytes"] }] };

@@ -143,6 +143,25 @@ public sealed class MemoryGuardTests : IDisposable
         Assert.NotNull(_guard.TryClaim(400 * Mebi));
     }
 
+    /// <summary>The guard rested while garbage grew beyond the ceiling, until the system killed the broker.</summary>
+    [Fact]
+    public async Task The_guard_does_not_rest_above_the_ceiling()
+    {
+        _process.NeededMb = 1100;
+        _guard.Look();
+        await Until.TrueAsync(() => Task.FromResult(_process.Collections == 1), "the first collection");
+        var began = _time.GetTimestamp();
+
+        await Until.TrueAsync(
+            () =>
+            {
+                _process.GarbageMb = 250;
+                _time.Advance(TimeSpan.FromMilliseconds(_time.GetElapsedTime(began).TotalMilliseconds < 150 ? 10 : 0));
+                return Task.FromResult(_process.Collections > 1);
+            },
+            "the second collection");
+    }
+
     [Fact]
     public async Task Garbage_is_collected_without_any_request()
     {
