@@ -283,8 +283,9 @@ public sealed class Partition : ILogListener
     /// −4 earliest local, −5 latest tiered, −6 earliest pending upload. By time and −3 may read files: call it on the pool.
     /// </summary>
     /// <exception cref="IOException">A file could not be read.</exception>
-    public OffsetLookup ListOffset(long timestamp, bool readCommitted, LeaderEpoch current)
-        => _reader.ListOffset(_view, timestamp, readCommitted, current);
+    /// <exception cref="SearchMemoryException">A batch needs more memory than <paramref name="searchBytes"/>.</exception>
+    public OffsetLookup ListOffset(long timestamp, bool readCommitted, LeaderEpoch current, long searchBytes = long.MaxValue)
+        => _reader.ListOffset(_view, timestamp, readCommitted, current, searchBytes);
 
     /// <summary>The offset at which an epoch ended (KIP-101, KIP-279, KIP-320).</summary>
     public EpochEndOutcome EndOfEpoch(LeaderEpoch current, LeaderEpoch asked) => _reader.EndOfEpoch(_view, current, asked);

@@ -10,13 +10,13 @@ namespace FlyMQ.Records;
 /// </summary>
 public ref struct RecordWalker : IDisposable
 {
+    /// <inheritdoc cref="PieceReader.OrdinaryMemory"/>
+    public const int OrdinaryCodecBytes = PieceReader.OrdinaryMemory;
+
     private const int MaxVarintBytes = 5;
 
     /// <summary>Stepping over a record, or over a header, can take as long as decompressing so many bytes. A few KiB may become millions of them.</summary>
     private const int WorkOfRecord = 64, WorkOfHeader = 32;
-
-    /// <summary>The largest copy of a compressed batch that counts as little memory.</summary>
-    private const int OrdinaryCopyBytes = 8 << 20;
 
     private readonly long _maxStepBytes;
     private readonly ReadOnlySequence<byte> _bytes;
@@ -36,9 +36,9 @@ public ref struct RecordWalker : IDisposable
     /// <param name="maxBytes">The bound on the decompressed records.</param>
     /// <param name="boundsWork">True if the bound holds for the decompressor's work, too.</param>
     /// <param name="maxStepBytes">The bound on the work of stepping over records and headers, in the decompressed bytes that take as long.</param>
-    /// <param name="boundsMemory">True if a batch also passes the bound when its codec has to keep more than a few MiB in memory at once.</param>
+    /// <param name="maxCodecBytes">The bound on the memory of the codec, at least <see cref="OrdinaryCodecBytes"/>. A batch in several pieces is copied first, which may take twice as much again.</param>
     public RecordWalker(
-        scoped in ReadOnlySequence<byte> batch, scoped in RecordBatchHeader header, long maxBytes, bool boundsWork = false, long maxStepBytes = long.MaxValue, bool boundsMemory = false)
+        scoped in ReadOnlySequence<byte> batch, scoped in RecordBatchHeader header, long maxBytes, bool boundsWork = false, long maxStepBytes = long.MaxValue, long maxCodecBytes = long.MaxValue)
         : this(batch.Slice(RecordBatchHeader.Size, header.SizeInBytes - RecordBatchHeader.Size), header.RecordCount)
     {
         if (header.Compression == CompressionType.None)
@@ -49,12 +49,12 @@ public ref struct RecordWalker : IDisposable
         _maxStepBytes = maxStepBytes;
         _decompressor = PieceReader.Open(header.Compression, maxBytes);
         _decompressor?.BoundsWork = boundsWork;
-        _decompressor?.BoundsMemory = boundsMemory;
+        _decompressor?.MaxMemoryBytes = maxCodecBytes;
         if (_decompressor is null)
         {
             Fault = RecordBatchFault.UnknownCompression;
         }
-        else if (boundsMemory && !_bytes.IsSingleSegment && _bytes.Length > OrdinaryCopyBytes)
+        else if (!_bytes.IsSingleSegment && _bytes.Length - maxCodecBytes > maxCodecBytes)
         {
             Fault = RecordBatchFault.DecompressionLimitExceeded;
         }

@@ -94,10 +94,12 @@ public interface IPartitionLog
     LogRead Read(Offset from, Offset upTo, int maxBytes, bool atLeastOneBatch);
 
     /// <summary>The first record at or after a time (ms since 1970) below <paramref name="upTo"/>; null when there is none. May read files.</summary>
-    TimestampedOffset? FindByTimestamp(long timestampMs, Offset upTo);
+    /// <exception cref="SearchMemoryException">A batch and its codec need more memory than <paramref name="maxBytes"/>.</exception>
+    TimestampedOffset? FindByTimestamp(long timestampMs, Offset upTo, long maxBytes = long.MaxValue);
 
     /// <summary>The first of the records with the greatest timestamp (KIP-734); null in an empty log. May read files.</summary>
-    TimestampedOffset? FindMaxTimestamp(Offset upTo);
+    /// <exception cref="SearchMemoryException">A batch and its codec need more memory than <paramref name="maxBytes"/>.</exception>
+    TimestampedOffset? FindMaxTimestamp(Offset upTo, long maxBytes = long.MaxValue);
 
     /// <summary>
     /// The batch that holds an offset, or the first there is when that lies below <see cref="StartOffset"/>. Null when there is none, when it takes files to tell and

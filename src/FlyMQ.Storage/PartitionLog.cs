@@ -277,9 +277,9 @@ internal sealed class PartitionLog : IPartitionLog
 
     public long BytesBelow(Offset offset) => _search.BytesBelow(offset);
 
-    public TimestampedOffset? FindByTimestamp(long timestampMs, Offset upTo) => _search.FindByTimestamp(timestampMs, upTo);
+    public TimestampedOffset? FindByTimestamp(long timestampMs, Offset upTo, long maxBytes = long.MaxValue) => _search.FindByTimestamp(timestampMs, upTo, maxBytes);
 
-    public TimestampedOffset? FindMaxTimestamp(Offset upTo) => _search.FindMaxTimestamp(upTo);
+    public TimestampedOffset? FindMaxTimestamp(Offset upTo, long maxBytes = long.MaxValue) => _search.FindMaxTimestamp(upTo, maxBytes);
 
     public BatchPlace? Locate(Offset offset, bool mayReadFiles) => _search.Locate(offset, mayReadFiles);
 

@@ -168,13 +168,13 @@ internal sealed class MemoryLog : IPartitionLog
         return new LogRead(LogFault.None, bytes.Count == 0 ? null : new Source([.. bytes]), false, next);
     }
 
-    public TimestampedOffset? FindByTimestamp(long timestampMs, Offset upTo)
+    public TimestampedOffset? FindByTimestamp(long timestampMs, Offset upTo, long maxBytes)
     {
         Searching?.Invoke();
         return First(upTo, batch => batch.MaxTimestamp >= timestampMs);
     }
 
-    public TimestampedOffset? FindMaxTimestamp(Offset upTo)
+    public TimestampedOffset? FindMaxTimestamp(Offset upTo, long maxBytes)
         => _batches.Count == 0 ? null : First(upTo, batch => batch.MaxTimestamp == _batches.Where(b => b.Header.NextOffset <= upTo).Max(b => b.Header.MaxTimestamp));
 
     public BatchPlace? Locate(Offset offset, bool mayReadFiles) => throw new NotSupportedException();

@@ -398,7 +398,7 @@ public class RecordCompressionTests
     private static RecordBatchFault ReadAll(CompressionType codec, byte[] compressed, bool boundsMemory)
     {
         using var reader = PieceReader.Open(codec, long.MaxValue)!;
-        reader.BoundsMemory = boundsMemory;
+        reader.MaxMemoryBytes = boundsMemory ? PieceReader.OrdinaryMemory : long.MaxValue;
         RecordBatchFault fault;
         while ((fault = reader.TryRead(compressed, out var piece)) == RecordBatchFault.None && !piece.IsEmpty)
         {

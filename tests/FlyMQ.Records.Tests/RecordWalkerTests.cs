@@ -63,7 +63,7 @@ public class RecordWalkerTests
         }
 
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 1 << 20);
-        using var bounded = new RecordWalker(batch, header, long.MaxValue, boundsMemory: true);
+        using var bounded = new RecordWalker(batch, header, long.MaxValue, maxCodecBytes: RecordWalker.OrdinaryCodecBytes);
         Assert.Equal((false, RecordBatchFault.DecompressionLimitExceeded), (bounded.MoveNext(), bounded.Fault));
     }
 

@@ -41,6 +41,33 @@ public sealed class TimeLookupTests : IDisposable
         Assert.Equal(settled, store.TailLoad.MemoryBytes);
     }
 
+    [Theory]
+    [InlineData(6, 10, false)]
+    [InlineData(6, 11, true)]
+    public async Task A_search_reads_a_batch_from_its_segment_only_if_it_has_the_memory(int batchMb, int allowedMb, bool fits)
+    {
+        await using var store = Open();
+        var log = await store.CreateAsync(Orders, "orders", LogConfig.Default);
+        log.Append(TestBatches.Batch(batchMb, 1000, valueBytes: 1 << 20), Epoch);
+        SettleAll(store);
+
+        Assert.Equal(fits, Fits(() => log.FindByTimestamp(1002, log.EndOffset, allowedMb << 20), offset: 2));
+        Assert.Equal(fits, Fits(() => log.FindMaxTimestamp(log.EndOffset, allowedMb << 20), offset: batchMb - 1));
+
+        static bool Fits(Func<TimestampedOffset?> search, long offset)
+        {
+            try
+            {
+                Assert.Equal(new Offset(offset), search()!.Value.Offset);
+                return true;
+            }
+            catch (SearchMemoryException)
+            {
+                return false;
+            }
+        }
+    }
+
     [Fact]
     public async Task A_record_that_moves_into_a_new_segment_during_the_search_is_found()
     {

@@ -26,10 +26,11 @@ internal sealed class HeavyWork(int places)
     public long OpenedBytes { get; init; }
 
     /// <summary>Waits for a place to search a log by time. A request with many logs makes it a <see cref="KeptPlace"/>, so that requests take turns.</summary>
-    public ValueTask<Place> WaitToSearchAsync(ClientInfo client, CancellationToken aborted) => EnterAsync(_searches, client.Network, OpenedBytes, aborted);
+    /// <param name="bytes">The memory that the search may take.</param>
+    public ValueTask<Place> WaitToSearchAsync(ClientInfo client, long bytes, CancellationToken aborted) => EnterAsync(_searches, client.Network, bytes, aborted);
 
     /// <summary>A place to search a log by time, for a request that must not wait. Null if none is free.</summary>
-    public Place? TryToSearch()
+    public Place? TryToSearch(long bytes)
     {
         if (!_searches.TryTake())
         {
@@ -38,7 +39,7 @@ internal sealed class HeavyWork(int places)
 
         if (_places.Wait(0))
         {
-            if (Guard.TryClaim(OpenedBytes) is { } claim)
+            if (Guard.TryClaim(bytes) is { } claim)
             {
                 return new Place(_places, _searches, claim);
             }

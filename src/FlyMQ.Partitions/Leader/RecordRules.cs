@@ -32,7 +32,8 @@ internal static class RecordRules
         maxTimestampMs = NoTimestamp;
         var mayPutOff = mayOpen < maxOpened;
         // Honest batches can have millions of headers. They wait for a place, but are not refused.
-        using var walker = new RecordWalker(batch, header, Math.Min(mayOpen, maxOpened), boundsWork: true, maxStepBytes: mayPutOff ? mayOpen : long.MaxValue, boundsMemory);
+        using var walker = new RecordWalker(
+            batch, header, Math.Min(mayOpen, maxOpened), boundsWork: true, maxStepBytes: mayPutOff ? mayOpen : long.MaxValue, maxCodecBytes: boundsMemory ? RecordWalker.OrdinaryCodecBytes : long.MaxValue);
         while (walker.MoveNext())
         {
             if (walker.OffsetDelta != walker.Index)

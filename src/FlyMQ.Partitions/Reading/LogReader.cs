@@ -69,7 +69,7 @@ internal sealed class LogReader(IPartitionLog log)
         };
     }
 
-    public OffsetLookup ListOffset(ReadView view, long timestamp, bool readCommitted, LeaderEpoch current)
+    public OffsetLookup ListOffset(ReadView view, long timestamp, bool readCommitted, LeaderEpoch current, long searchBytes)
     {
         var error = CheckLeader(view, current);
         if (error != ErrorCode.None)
@@ -84,8 +84,8 @@ internal sealed class LogReader(IPartitionLog log)
             // There is no tiered storage, so all records are local.
             ListOffsetsTimestamp.Earliest or ListOffsetsTimestamp.EarliestLocal => new OffsetLookup(ErrorCode.None, view.LogStartOffset, NoTimestamp, EpochOf(view, view.LogStartOffset)),
             ListOffsetsTimestamp.LatestTiered or ListOffsetsTimestamp.EarliestPendingUpload => Nothing(ErrorCode.None),
-            ListOffsetsTimestamp.MaxTimestamp => Found(log.FindMaxTimestamp(upTo)),
-            >= 0 => Found(log.FindByTimestamp(timestamp, upTo)),
+            ListOffsetsTimestamp.MaxTimestamp => Found(log.FindMaxTimestamp(upTo, searchBytes)),
+            >= 0 => Found(log.FindByTimestamp(timestamp, upTo, searchBytes)),
             _ => Nothing(ErrorCode.UnsupportedVersion),
         };
     }

@@ -11,7 +11,7 @@ internal abstract class PieceReader : IDisposable
     protected const int PieceSize = 64 * 1024;
 
     /// <summary>The most decompressed bytes that a codec keeps in memory at once for an ordinary batch. The largest block of LZ4 has this size.</summary>
-    protected const int OrdinaryMemory = 4 << 20;
+    public const int OrdinaryMemory = 4 << 20;
 
     private readonly long _maxBytes;
     private long _tableBytes;
@@ -28,8 +28,8 @@ internal abstract class PieceReader : IDisposable
     /// <summary>True if the bound holds for <see cref="WorkBytes"/>, too.</summary>
     public bool BoundsWork { get; set; }
 
-    /// <summary>True if a batch that needs more than <see cref="OrdinaryMemory"/> counts as passing the bound.</summary>
-    public bool BoundsMemory { get; set; }
+    /// <summary>The most decompressed bytes that the codec may keep in memory at once. At least <see cref="OrdinaryMemory"/>.</summary>
+    public long MaxMemoryBytes { get; set; } = long.MaxValue;
 
     /// <summary>Null for a codec that does not exist.</summary>
     public static PieceReader? Open(CompressionType codec, long maxBytes) => codec switch
@@ -83,9 +83,9 @@ internal abstract class PieceReader : IDisposable
     /// <exception cref="BufferLimitException">They are too many.</exception>
     protected void EnsureMemoryFor(long bytes)
     {
-        if (BoundsMemory && bytes > OrdinaryMemory)
+        if (bytes > MaxMemoryBytes)
         {
-            throw new BufferLimitException(OrdinaryMemory);
+            throw new BufferLimitException((int)Math.Min(MaxMemoryBytes, int.MaxValue));
         }
     }
 

@@ -22,7 +22,9 @@ internal sealed class ZstdPieces(long maxBytes) : PieceReader(maxBytes)
     private bool _isBetweenFrames = true;
 
     // The decompressor keeps the largest buffer that a frame has asked for. Later frames fill all of it, however small their own windows are.
-    private bool _hasLargeBuffer;
+    private long _largestWindow;
+
+    private bool HasLargeBuffer => _largestWindow > OrdinaryMemory;
 
     public override void Dispose()
     {
@@ -33,7 +35,7 @@ internal sealed class ZstdPieces(long maxBytes) : PieceReader(maxBytes)
 
         _decompressor = null;
         Return(ref _piece);
-        if (t_spare is null && !_hasLargeBuffer)
+        if (t_spare is null && !HasLargeBuffer)
         {
             decompressor.ResetStream();
             t_spare = decompressor;
@@ -54,7 +56,7 @@ internal sealed class ZstdPieces(long maxBytes) : PieceReader(maxBytes)
             {
                 _frame = ZstdFrame.Read(source[_position..]);
                 BeginTables(_frame.TableBytes + (_position > 0 ? ZstdFrame.WorkOfTables : 0));
-                _hasLargeBuffer |= _frame.WindowBytes > OrdinaryMemory;
+                _largestWindow = Math.Max(_largestWindow, (long)Math.Min(_frame.WindowBytes, int.MaxValue));
                 (_frameEnd, _writtenBeforeFrame) = (_position + _frame.Length, _written);
                 // The first byte goes alone. The library decodes a frame that it has whole by a shortcut, which skips checks such as that of the window's size. The Java client makes them.
                 end = _position + 1;
@@ -70,7 +72,7 @@ internal sealed class ZstdPieces(long maxBytes) : PieceReader(maxBytes)
             }
 
             // The buffer's pages take memory only once they are written to.
-            EnsureMemoryFor(_hasLargeBuffer ? _written : 0);
+            EnsureMemoryFor(HasLargeBuffer ? Math.Min(_written, _largestWindow) : 0);
             if (written > 0)
             {
                 return _piece.AsSpan(0, written);

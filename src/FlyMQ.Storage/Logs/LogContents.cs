@@ -9,7 +9,9 @@ namespace FlyMQ.Storage.Logs;
 /// segment at any time. So a reader goes by offsets alone: for each step the log says once, under its gate, which part holds the next offset, and that part is
 /// held until the reader is done with it. No batch is missed between two looks, and no more than one part is kept from being freed.
 /// </summary>
-internal sealed class LogContents(LogState state)
+/// <param name="state">The log.</param>
+/// <param name="maxBytes">The memory that a batch from a segment and its codec may take. A search that needs more throws a <see cref="SearchMemoryException"/>.</param>
+internal sealed class LogContents(LogState state, long maxBytes = long.MaxValue)
 {
     /// <summary>The headers of all batches that reach beyond an offset. Reads files while it is enumerated.</summary>
     /// <exception cref="DamagedLogException"/>
@@ -86,7 +88,7 @@ internal sealed class LogContents(LogState state)
         if (part.Segment is not { } segment)
         {
             next = part.Header.BaseOffset < from ? part.End : from;
-            return next > from ? GreatestOf(part.Batch, part.Header, from) : null;
+            return next > from ? GreatestOf(part.Batch, part.Header, from, maxBytes) : null;
         }
 
         if (segment.Locate(from) is not { } cut || cut.Header.BaseOffset >= from)
@@ -96,7 +98,7 @@ internal sealed class LogContents(LogState state)
 
         next = cut.Header.NextOffset;
         using var batch = Read(segment, cut.Position, cut.Header);
-        return GreatestOf(batch.WrittenMemory, cut.Header, from);
+        return GreatestOf(batch.WrittenMemory, cut.Header, from, maxBytes - batch.Length);
     }
 
     private static IEnumerable<RecordBatchHeader> HeadersOf(LogPart part, Offset from)
@@ -125,11 +127,11 @@ internal sealed class LogContents(LogState state)
             : segment.MaxTimestampBetween(from, upTo);
     }
 
-    private static TimestampedOffset? FirstSince(long timestampMs, LogPart part, Offset from)
+    private TimestampedOffset? FirstSince(long timestampMs, LogPart part, Offset from)
     {
         if (part.Segment is not { } segment)
         {
-            return FirstSince(timestampMs, part.Batch, part.Header, from);
+            return FirstSince(timestampMs, part.Batch, part.Header, from, maxBytes);
         }
 
         if (segment.FindMaxTimestampMs() < timestampMs)
@@ -141,7 +143,7 @@ internal sealed class LogContents(LogState state)
         for (var next = from; segment.LocateTimestamp(timestampMs, next) is { } found; next = found.Header.NextOffset)
         {
             using var batch = Read(segment, found.Position, found.Header);
-            if (FirstSince(timestampMs, batch.WrittenMemory, found.Header, from) is { } record)
+            if (FirstSince(timestampMs, batch.WrittenMemory, found.Header, from, maxBytes - batch.Length) is { } record)
             {
                 return record;
             }
@@ -150,9 +152,9 @@ internal sealed class LogContents(LogState state)
         return null;
     }
 
-    private static TimestampedOffset? FirstSince(long timestampMs, ReadOnlyMemory<byte> batch, in RecordBatchHeader header, Offset from)
+    private TimestampedOffset? FirstSince(long timestampMs, ReadOnlyMemory<byte> batch, in RecordBatchHeader header, Offset from, long codecBytes)
     {
-        using var records = new RecordWalker(new ReadOnlySequence<byte>(batch), header, long.MaxValue);
+        using var records = new RecordWalker(new ReadOnlySequence<byte>(batch), header, long.MaxValue, maxCodecBytes: codecBytes);
         while (records.MoveNext())
         {
             if (Current(records, header) is var record && record.TimestampMs >= timestampMs && record.Offset >= from)
@@ -161,13 +163,13 @@ internal sealed class LogContents(LogState state)
             }
         }
 
-        return records.Fault == RecordBatchFault.None ? null : throw new CorruptRecordException(records.Fault);
+        return records.Fault == RecordBatchFault.None ? null : throw FailureOf(records.Fault);
     }
 
-    private static TimestampedOffset? GreatestOf(ReadOnlyMemory<byte> batch, in RecordBatchHeader header, Offset from)
+    private TimestampedOffset? GreatestOf(ReadOnlyMemory<byte> batch, in RecordBatchHeader header, Offset from, long codecBytes)
     {
         TimestampedOffset? greatest = null;
-        using var records = new RecordWalker(new ReadOnlySequence<byte>(batch), header, long.MaxValue);
+        using var records = new RecordWalker(new ReadOnlySequence<byte>(batch), header, long.MaxValue, maxCodecBytes: codecBytes);
         while (records.MoveNext())
         {
             if (Current(records, header) is var record && record.Offset >= from && (greatest is null || record.TimestampMs > greatest.Value.TimestampMs))
@@ -176,8 +178,10 @@ internal sealed class LogContents(LogState state)
             }
         }
 
-        return records.Fault == RecordBatchFault.None ? greatest : throw new CorruptRecordException(records.Fault);
+        return records.Fault == RecordBatchFault.None ? greatest : throw FailureOf(records.Fault);
     }
+
+    private Exception FailureOf(RecordBatchFault fault) => fault == RecordBatchFault.DecompressionLimitExceeded ? new SearchMemoryException(maxBytes) : new CorruptRecordException(fault);
 
     private static TimestampedOffset Current(in RecordWalker records, in RecordBatchHeader header) => new(
         header.BaseOffset + records.OffsetDelta,
@@ -185,10 +189,10 @@ internal sealed class LogContents(LogState state)
         header.TimestampType == TimestampType.LogAppendTime ? header.MaxTimestamp : header.BaseTimestamp + records.TimestampDelta,
         header.LeaderEpoch);
 
-    private static PooledBuffer Read(Segment segment, long position, in RecordBatchHeader header)
+    private PooledBuffer Read(Segment segment, long position, in RecordBatchHeader header)
     {
         var size = header.SizeInBytes;
-        var batch = new PooledBuffer(size, size);
+        var batch = size <= maxBytes - RecordWalker.OrdinaryCodecBytes ? new PooledBuffer(size, size) : throw new SearchMemoryException(maxBytes);
         try
         {
             batch.Advance(segment.Read(batch.GetSpan(size)[..size], position));

@@ -10,10 +10,10 @@ internal sealed class LogSearch(LogState state, PartitionLogMetrics metrics, Tim
     private WriteRate? _writeRate;
 
     /// <inheritdoc cref="IPartitionLog.FindByTimestamp"/>
-    public TimestampedOffset? FindByTimestamp(long timestampMs, Offset upTo) => Below(upTo, new LogContents(state).FindByTimestamp(timestampMs, state.StartOffset));
+    public TimestampedOffset? FindByTimestamp(long timestampMs, Offset upTo, long maxBytes) => Below(upTo, new LogContents(state, maxBytes).FindByTimestamp(timestampMs, state.StartOffset));
 
     /// <inheritdoc cref="IPartitionLog.FindMaxTimestamp"/>
-    public TimestampedOffset? FindMaxTimestamp(Offset upTo) => Below(upTo, new LogContents(state).FindMaxTimestamp(state.StartOffset, upTo));
+    public TimestampedOffset? FindMaxTimestamp(Offset upTo, long maxBytes) => Below(upTo, new LogContents(state, maxBytes).FindMaxTimestamp(state.StartOffset, upTo));
 
     /// <inheritdoc cref="IPartitionLog.BytesBelow"/>
     public long BytesBelow(Offset offset)

@@ -103,12 +103,12 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         var batch = Zeros(2 << 20);
 
         var other = new ClientInfo(2, "clients", new IPEndPoint(IPAddress.Loopback, 4242));
-        var taken = await heavy.WaitToSearchAsync(other, CancellationToken.None);
+        var taken = await heavy.WaitToSearchAsync(other, bytes: 0, CancellationToken.None);
         var sending = SendAsync();
         // The tails fill while the batch waits for its place.
         logs.Room = new TaskCompletionSource();
         taken.Dispose();
-        (await heavy.WaitToSearchAsync(other, CancellationToken.None).AsTask().WaitAsync(TimeSpan.FromSeconds(10))).Dispose();
+        (await heavy.WaitToSearchAsync(other, bytes: 0, CancellationToken.None).AsTask().WaitAsync(TimeSpan.FromSeconds(10))).Dispose();
         Assert.False(sending.IsCompleted, "A later batch of its producer could be appended before it.");
         logs.Room.SetResult();
         Assert.Equal((ErrorCode.None, 1), (await sending.WaitAsync(TimeSpan.FromSeconds(10)), scene.Log.EndOffset.Value));

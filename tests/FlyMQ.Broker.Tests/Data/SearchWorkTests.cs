@@ -58,7 +58,7 @@ public sealed class SearchWorkTests
         var all = new PartitionSet();
         all.Add(scene.Partition);
         var heavy = new HeavyWork(places: 1);
-        var (place, turn) = (await heavy.WaitToSearchAsync(Client(1), CancellationToken.None), new MemoryStream());
+        var (place, turn) = (await heavy.WaitToSearchAsync(Client(1), bytes: 0, CancellationToken.None), new MemoryStream());
         var request = new ListOffsetsRequest { Topics = [new() { Name = scene.Log.Topic, Partitions = [new() { PartitionIndex = scene.Log.Id.Partition, CurrentLeaderEpoch = -1, Timestamp = 0 }] }] };
         var context = new RequestContext(Client(1), 7, "client", CancellationToken.None) { Bytes = 1000, Turn = new RequestTurn(turn, new MemoryBudget(freeBytes, takesLargerAlone: false)) };
 
@@ -76,7 +76,7 @@ public sealed class SearchWorkTests
         var heavy = new HeavyWork(places: 1);
         var running = await heavy.WaitToDecompressAsync(Client(1), copiedBytes: 0, CancellationToken.None);
         var decompressions = Enumerable.Range(0, 10).Select(_ => heavy.WaitToDecompressAsync(Client(1), copiedBytes: 0, CancellationToken.None).AsTask()).ToList();
-        var search = heavy.WaitToSearchAsync(Client(1), CancellationToken.None).AsTask();
+        var search = heavy.WaitToSearchAsync(Client(1), bytes: 0, CancellationToken.None).AsTask();
         Assert.False(search.IsCompleted);
         running.Dispose();
         (await search.WaitAsync(TimeSpan.FromSeconds(10))).Dispose();
@@ -132,21 +132,21 @@ public sealed class SearchWorkTests
     public async Task A_search_waits_for_one_of_each_other_address_and_not_for_all_connections_of_one()
     {
         var heavy = new HeavyWork(places: 1);
-        var running = await heavy.WaitToSearchAsync(Client(1), CancellationToken.None);
+        var running = await heavy.WaitToSearchAsync(Client(1), bytes: 0, CancellationToken.None);
         using var gone = new CancellationTokenSource();
         var searched = new List<int>();
         Task[] searches = [.. ((int[])[1, 1, 1, 2, 2, 3]).Select(SearchAsync)];
-        var abandoned = heavy.WaitToSearchAsync(Client(4), gone.Token).AsTask();
+        var abandoned = heavy.WaitToSearchAsync(Client(4), bytes: 0, gone.Token).AsTask();
         await gone.CancelAsync();
         running.Dispose();
         await Task.WhenAll(searches).WaitAsync(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken);
         Assert.Equal([1, 2, 3, 1, 2, 1], searched);
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => abandoned);
-        (await heavy.WaitToSearchAsync(Client(1), CancellationToken.None)).Dispose();
+        (await heavy.WaitToSearchAsync(Client(1), bytes: 0, CancellationToken.None)).Dispose();
 
         async Task SearchAsync(int address)
         {
-            using var place = await heavy.WaitToSearchAsync(Client(address), CancellationToken.None);
+            using var place = await heavy.WaitToSearchAsync(Client(address), bytes: 0, CancellationToken.None);
             searched.Add(address);
         }
     }

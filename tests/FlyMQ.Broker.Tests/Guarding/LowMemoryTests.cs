@@ -84,6 +84,30 @@ public sealed class LowMemoryTests : IAsyncLifetime
         Assert.Equal((ErrorCode.None, 1), (found.ErrorCode, found.Offset));
     }
 
+    /// <summary>Every search claimed the same. So a batch from a larger broker took memory that nobody had claimed, and the system killed the broker.</summary>
+    [Fact]
+    public async Task A_search_claims_what_its_batch_needs()
+    {
+        var now = Batches.NowMs();
+        await _client.AppendAsync(Topic, Batches.InOneSnappyBlock(now, valueBytes: 40 << 20));
+        await _client.AppendAsync(Topic, Batches.At(now - 1, now), partition: 1);
+        var request = new ListOffsetsRequest
+        {
+            Topics = [new() { Name = Topic, Partitions = [.. Enumerable.Range(0, 2).Select(i => new ListOffsetsRequest.ListOffsetsPartition { PartitionIndex = i, CurrentLeaderEpoch = -1, Timestamp = now })] }],
+        };
+
+        Assert.Equal([(ErrorCode.OffsetNotAvailable, -1), (ErrorCode.None, 1)], await SearchAsync(freeMb: 39));
+        Assert.Equal([(ErrorCode.None, 0), (ErrorCode.None, 1)], await SearchAsync(freeMb: 64));
+
+        async Task<IEnumerable<(ErrorCode, long)>> SearchAsync(int freeMb)
+        {
+            _broker.Process.NeededMb = 1300 - freeMb;
+            var answering = _client.AskAsync(request, 7);
+            await _broker.PassTimeUntilAsync(answering);
+            return (await answering).Topics[0].Partitions.Select(p => (p.ErrorCode, p.Offset));
+        }
+    }
+
     /// <summary>The connection was closed instead. Then the client repeated the batch before, which was stored four times.</summary>
     [Fact]
     public async Task A_batch_that_gets_no_memory_is_put_off_and_the_one_before_it_is_answered()

@@ -63,5 +63,16 @@ internal static class Batches
         return builder.Append(NowMs(), null, new byte[valueBytes]).Build();
     }
 
+    /// <summary>A batch as librdkafka compresses it. A reader has to keep all of it in memory.</summary>
+    public static byte[] InOneSnappyBlock(long timestampMs, int valueBytes)
+    {
+        using var builder = new RecordBatchBuilder();
+        var plain = builder.Append(timestampMs, null, new byte[valueBytes]).Build();
+        RecordBatchHeader.TryRead(plain, out var header);
+        byte[] batch = [.. plain.AsSpan(0, RecordBatchHeader.Size), .. Snappier.Snappy.CompressToArray(plain.AsSpan(RecordBatchHeader.Size))];
+        RecordBatchHeader.WriteWithCrc(batch, header with { BatchLength = batch.Length - RecordBatchHeader.LogOverhead, Attributes = (short)CompressionType.Snappy });
+        return batch;
+    }
+
     public static long NowMs() => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
 }

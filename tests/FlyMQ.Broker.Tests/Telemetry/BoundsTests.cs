@@ -101,7 +101,7 @@ public sealed class BoundsTests
         var hadPlace = false;
         bench.Passing = () =>
         {
-            search = heavy.WaitToSearchAsync(TelemetryBench.From("other").Client, CancellationToken.None).AsTask();
+            search = heavy.WaitToSearchAsync(TelemetryBench.From("other").Client, bytes: 0, CancellationToken.None).AsTask();
             hadPlace = !search.IsCompleted;
         };
         await bench.TellAsync(Otlp.MetricsData(Otlp.Total("m", 1)));
@@ -165,7 +165,7 @@ public sealed class BoundsTests
         bench.Time.Advance(TimeSpan.FromSeconds(1));
         Task<GetTelemetrySubscriptionsResponse> asking;
         Task<ErrorCode> pushing;
-        using (await heavy.WaitToSearchAsync(TelemetryBench.From("other").Client, CancellationToken.None))
+        using (await heavy.WaitToSearchAsync(TelemetryBench.From("other").Client, bytes: 0, CancellationToken.None))
         {
             (asking, pushing) = (bench.AskAsync(), bench.PushAsync(Guid.NewGuid(), 0, []));
             var again = bench.AskAsync(known);

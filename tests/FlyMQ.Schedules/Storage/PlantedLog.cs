@@ -75,7 +75,7 @@ internal sealed class PlantedLog(PartitionLog log, Plant plant) : IPartitionLog
         return read;
     }
 
-    public TimestampedOffset? FindByTimestamp(long timestampMs, Offset upTo)
+    public TimestampedOffset? FindByTimestamp(long timestampMs, Offset upTo, long maxBytes)
     {
         if (plant != Plant.LooksTwice)
         {
@@ -86,7 +86,7 @@ internal sealed class PlantedLog(PartitionLog log, Plant plant) : IPartitionLog
         return log.FindByTimestamp(timestampMs, settled) ?? new LogContents(log.State).FindByTimestamp(timestampMs, log.TailStartOffset);
     }
 
-    public TimestampedOffset? FindMaxTimestamp(Offset upTo) => log.FindMaxTimestamp(upTo);
+    public TimestampedOffset? FindMaxTimestamp(Offset upTo, long maxBytes) => log.FindMaxTimestamp(upTo, maxBytes);
 
     public void TakeProducerSnapshot(Offset offset, IReadOnlyList<ProducerSnapshotEntry> producers) => log.TakeProducerSnapshot(offset, producers);
 

@@ -81,7 +81,7 @@ internal static class ConfigurationPage
             Full segments have no limit but the disk. Each takes about a KiB of memory.
             Requests take memory on top of it, so the broker [measures what it uses](decisions/0036-the-broker-measures-its-memory.md):
 
-            - A large request waits until its memory is free. So do a search by time, a listing for administrators, and a batch that is compressed unusually well. After ten seconds a batch gets REQUEST_TIMED_OUT. Other requests lose their connection, and the broker logs why.
+            - A large request waits until its memory is free. So do a search by time, a listing for administrators, and a batch that is compressed unusually well. After ten seconds a batch gets REQUEST_TIMED_OUT, and a search OFFSET_NOT_AVAILABLE. Other requests lose their connection, and the broker logs why.
             - Above five eighths of the memory, or while such a request waits, the broker logs "Memory is low". Requests, answers and tails then get a quarter of their limits, also of those that you have set.
               That slows producers down, and refuses none.
 

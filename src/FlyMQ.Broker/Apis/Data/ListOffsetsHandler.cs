@@ -54,7 +54,7 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
                 }
                 else
                 {
-                    FillAnswer(lookup, request, context.Version);
+                    FillAnswer(lookup, request, context.Version, searchBytes: 0);
                 }
             }
         }
@@ -101,15 +101,15 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
         using var runner = new SearchRunner(heavy, context);
         foreach (var search in searches)
         {
-            if (!await runner.TryRunAsync(() => FillAnswer(search, request, context.Version)).ConfigureAwait(false))
+            if (!await runner.TryRunAsync(bytes => FillAnswer(search, request, context.Version, bytes)).ConfigureAwait(false))
             {
-                // The broker is too busy to search. Both errors tell the client to try again (KIP-207).
+                // The broker has no time or no memory to search. Both errors tell the client to try again (KIP-207).
                 search.Answer.ErrorCode = context.Version >= OffsetNotAvailableSince ? ErrorCode.OffsetNotAvailable : ErrorCode.LeaderNotAvailable;
             }
         }
     }
 
-    private void FillAnswer(Lookup lookup, ListOffsetsRequest request, short version)
+    private void FillAnswer(Lookup lookup, ListOffsetsRequest request, short version, long searchBytes)
     {
         var (topic, asked, answer) = lookup;
         if (version < FirstVersionOf(asked.Timestamp))
@@ -127,7 +127,7 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
         OffsetLookup found;
         try
         {
-            found = partition.ListOffset(asked.Timestamp, readCommitted: request.IsolationLevel == 1, new LeaderEpoch(asked.CurrentLeaderEpoch));
+            found = partition.ListOffset(asked.Timestamp, readCommitted: request.IsolationLevel == 1, new LeaderEpoch(asked.CurrentLeaderEpoch), searchBytes);
         }
         catch (IOException)
         {
