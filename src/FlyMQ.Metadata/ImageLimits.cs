@@ -15,6 +15,9 @@ namespace FlyMQ.Metadata;
 /// <param name="Subscriptions">The greatest sizes of all client-metrics subscriptions together.</param>
 public sealed record ImageLimits(int Partitions, long ConfigBytes, int ValueBytes, SubscriptionSizes Subscriptions)
 {
+    /// <summary>The partitions that the brokers' own topics may have beyond the bound.</summary>
+    public const int ReservedPartitions = 10_000;
+
     /// <summary>The bounds on a node with plenty of memory. A partition's number has at most five digits, so its folder's name has room for the longest topic name.</summary>
     public static readonly ImageLimits Plenty = new(100_000, 64L << 20, short.MaxValue, new(ClientMetricsConfigs.MaxPatterns, ClientMetricsConfigs.MaxPrefixes));
 
@@ -25,7 +28,8 @@ public sealed record ImageLimits(int Partitions, long ConfigBytes, int ValueByte
     private const int EntryOverhead = 50, ResourceOverhead = 200, PatternBytes = 256 << 10;
 
     /// <summary>These bounds with a reserve for the brokers' own topics. Those are created when they are first needed, and clients may have taken everything else by then.</summary>
-    public ImageLimits WithReserve() => this with { Partitions = Partitions + 10_000, ConfigBytes = ConfigBytes + (1 << 20) };
+    /// <remarks>The reserve lies above the bounds of the largest node, because the clients may have filled the metadata when this node had more memory.</remarks>
+    public ImageLimits WithReserve() => this with { Partitions = Plenty.Partitions + ReservedPartitions, ConfigBytes = Plenty.ConfigBytes + (1 << 20) };
 
     /// <summary>The reason why there is no place for so many partitions more; null when there is.</summary>
     public (ErrorCode Error, string Message)? RefusalOfPartitions(ClusterImage image, long added) => image.PartitionCount + added <= Partitions

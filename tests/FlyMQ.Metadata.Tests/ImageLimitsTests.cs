@@ -31,6 +31,22 @@ public sealed class ImageLimitsTests
         Assert.Equal(ErrorCode.None, (await _quorum.ProposeAsync(new CreateTopics(_some.Id(), [offsets]))).Items[0].Error);
     }
 
+    /// <summary>After a move to a smaller machine no group could begin, because the configurations were above the new bound and its reserve.</summary>
+    [Fact]
+    public async Task The_brokers_own_topics_are_created_in_an_image_that_a_larger_node_has_filled()
+    {
+        await _quorum.ProposeAsync(_some.Broker(1));
+        for (var i = 0; i < 40; i++)
+        {
+            Assert.Equal(ErrorCode.None, await SetAsync($"{i}", new string('x', 30_000)));
+        }
+
+        var offsets = _some.NewTopic("__consumer_offsets", [1]) with { IsInternal = true, Configs = Some.Configs(("cleanup.policy", "compact")) };
+        var limits = CreateTopics.LimitsOf([offsets], ImageLimits.Plenty with { ConfigBytes = 1000 });
+
+        Assert.Null(limits.RefusalOfConfigs(_quorum.Image, ConfigResource.Topic(offsets.Name), offsets.Configs));
+    }
+
     [Fact]
     public async Task A_command_is_judged_by_the_bounds_of_the_node_that_proposed_it()
     {

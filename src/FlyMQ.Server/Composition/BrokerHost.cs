@@ -214,7 +214,7 @@ internal sealed class BrokerHost : IRunningBroker
 
         // An image that lacks the last deletions would expect logs that are gone.
         await _metadata.ReadBarrierAsync(cancellation);
-        if (_metadata.Image.PartitionCount > _metadata.Limits.WithReserve().Partitions)
+        if (_metadata.Image.PartitionCount > _metadata.Limits.Partitions + ImageLimits.ReservedPartitions)
         {
             new ServerEvents(loggers.CreateLogger("FlyMQ.Server")).TooManyPartitions(_metadata.Image.PartitionCount, options.MemoryBytes, _metadata.Limits.Partitions);
         }
