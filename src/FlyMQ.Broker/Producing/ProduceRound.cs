@@ -62,7 +62,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     private KeptPlace? _place;
     private MemoryGuard.Claim? _claim;
     private long _unclaimedBytes;
-    // The reason why a batch has found no memory. The request's later batches do not wait for it again.
+    // The reason why a batch has found no memory. The request's later batches are appended only if they need not wait for memory.
     private string? _lackOfMemory;
     private long _excessBytes;
     private long _sparedExcessBytes;
@@ -134,7 +134,9 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         {
             _unclaimedBytes = 0;
             _place?.Dispose();
-            _claim = await services.Guard.ClaimAsync(CopiesOfBatch * batchBytes, CancellationOf(request, context)).ConfigureAwait(false);
+            _claim = _lackOfMemory is null
+                ? await services.Guard.ClaimAsync(CopiesOfBatch * batchBytes, CancellationOf(request, context)).ConfigureAwait(false)
+                : services.Guard.TryClaim(CopiesOfBatch * batchBytes) ?? throw new NoMemoryException(_lackOfMemory);
         }
     }
 
@@ -146,10 +148,8 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         PartitionProduceResponse answer;
         try
         {
-            await ClaimMemoryAsync(partition is null || _lackOfMemory is not null ? 0 : batch.Length).ConfigureAwait(false);
-            answer = partition is null ? Failed(data.Index, error, message)
-                : _lackOfMemory is not null ? PutOff(partition, batch, _lackOfMemory)
-                : TryAppendPlain(partition, batch) ?? await AppendWithCodecAsync(partition, batch).ConfigureAwait(false);
+            await ClaimMemoryAsync(partition is null ? 0 : batch.Length).ConfigureAwait(false);
+            answer = partition is null ? Failed(data.Index, error, message) : TryAppendPlain(partition, batch) ?? await AppendWithCodecAsync(partition, batch).ConfigureAwait(false);
         }
         catch (NoMemoryException e)
         {
@@ -199,7 +199,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         }
 
         // A request that keeps a turn waits for no place: those behind it would wait too, with all their bytes. Its client sends the refused batches again.
-        if (answer.ErrorCode != ErrorCode.RequestTimedOut || !MayHaveMoreExcess || KeepsTurn())
+        if (answer.ErrorCode != ErrorCode.RequestTimedOut || !MayHaveMoreExcess || _lackOfMemory is not null || KeepsTurn())
         {
             return answer;
         }

@@ -110,18 +110,19 @@ public sealed class LowMemoryTests : IAsyncLifetime
 
     /// <summary>The connection was closed instead. Then the client repeated the batch before, which was stored four times.</summary>
     [Fact]
-    public async Task A_batch_that_gets_no_memory_is_put_off_and_the_one_before_it_is_answered()
+    public async Task A_batch_that_gets_no_memory_is_put_off_and_the_small_ones_around_it_are_appended()
     {
         _broker.Process.NeededMb = 1300;
         var request = Produce(Topic, Batches.Of("small"));
         var large = Batches.OfProducer(producerId: 1, sequence: 0, [new string('v', 3_000_000)]);
         request.TopicData[0].PartitionData.Add(new() { Index = 1, Records = new ReadOnlySequence<byte>(large) });
+        request.TopicData[0].PartitionData.Add(new() { Index = 2, Records = new ReadOnlySequence<byte>(Batches.Of("behind")) });
 
         var answering = _client.AskAsync(request, 12);
         await _broker.PassTimeUntilAsync(answering);
 
         var answers = (await answering).Responses[0].PartitionResponses;
-        Assert.Equal([ErrorCode.None, ErrorCode.RequestTimedOut], answers.Select(answer => answer.ErrorCode));
+        Assert.Equal([ErrorCode.None, ErrorCode.RequestTimedOut, ErrorCode.None], answers.Select(answer => answer.ErrorCode));
         Assert.StartsWith("No memory for a request", answers[1].ErrorMessage, StringComparison.Ordinal);
         // The producer's next batch does not overtake it.
         var next = Batches.OfProducer(producerId: 1, sequence: 1, ["next"]);
