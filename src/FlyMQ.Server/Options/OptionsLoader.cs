@@ -52,11 +52,17 @@ internal static class OptionsLoader
         var typed = new OptionValues(values);
         OptionRules.Check(typed, key => holds.GetValueOrDefault(key)?.Source ?? "default", problems);
 
+        var options = problems.Count == 0 ? new BrokerOptions(typed, values.ContainsKey) { MemoryBytes = memoryBytes } : null;
+        if (options is not null && LastingMemory.WarningOf(options) is { } tooMuch)
+        {
+            warnings.Add(tooMuch);
+        }
+
         return new EffectiveConfig(
             [.. OptionKeys.All.Select(k => holds.TryGetValue(k, out var s) ? new OptionEntry(k, s.Text, s.Source) : new OptionEntry(k, k.DefaultText, "default"))],
             problems,
             warnings,
-            problems.Count == 0 ? new BrokerOptions(typed, values.ContainsKey) { MemoryBytes = memoryBytes } : null);
+            options);
 
         void Take(OptionSetting setting)
         {

@@ -77,7 +77,7 @@ internal static class ConfigurationPage
             The system keeps memory for sockets too, and a container may be charged for it. The broker [limits that memory](decisions/0035-sockets-have-a-share-of-the-memory.md), but not below 200 KiB for a busy connection.
             So set `network.max_connections` if a small container may get more than a few hundred busy clients.
 
-            What clients leave in the broker for good, such as partitions and offsets, fits the memory even if all of its limits are reached. That holds for the defaults: if you raise one limit, lower another.
+            What clients leave in the broker for good, such as partitions and offsets, fits the memory even if all of its limits are reached. That holds for the defaults: if you raise one limit, lower another. The broker warns at its start if they do not fit.
             Full segments have no limit but the disk. Each takes about a KiB of memory.
             Requests take memory on top of it, so the broker [measures what it uses](decisions/0036-the-broker-measures-its-memory.md):
 

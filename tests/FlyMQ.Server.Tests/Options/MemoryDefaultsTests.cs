@@ -23,7 +23,7 @@ public sealed class MemoryDefaultsTests
     public void A_container_copies_records_unless_its_operator_trusts_the_neighbours(bool isContainer, string? given, bool sendfile) =>
         Assert.Equal(sendfile, OptionsLoader.Load(given is null ? [] : [KeyValuePair.Create("network.sendfile", given)], [], null, 4096 * Mebi, isContainer).Options!.Network.Sendfile);
 
-    /// <summary>Clients filled every limit of a container at once. Then it ended, and half of its starts failed. The sizes here are measured, or the most that a limit allows.</summary>
+    /// <summary>Clients filled every limit of a container at once. Then it ended, and half of its starts failed.</summary>
     [Theory]
     [InlineData(512)]
     [InlineData(1024)]
@@ -31,19 +31,19 @@ public sealed class MemoryDefaultsTests
     [InlineData(16_384)]
     public void All_lasting_state_together_leaves_memory_for_requests(int mebibytes)
     {
-        const double groupsWithReserve = 2.25, rememberedResults = 11e6;
-        var options = Load(mebibytes * Mebi).Options!;
-        var (state, groups) = (options.State, options.State.Limit(options.Groups));
-        var producers = (2L * state.ProducersOfNode) + ((long)state.Limit(options.Producers).SureProducers * state.Image.Partitions);
+        var loaded = Load(mebibytes * Mebi);
 
-        var (work, storage) = (new Broker.WorkLimits(mebibytes * Mebi, Cores: 2), state.Limit(options.Storage));
-        var segments = Math.Max(storage.SmallSegments, 3L * state.Image.Partitions);
+        Assert.InRange(LastingMemory.MostBytes(loaded.Options!) / Mebi, 0, mebibytes * 11 / 16);
+        Assert.Empty(loaded.Warnings);
+    }
 
-        var bytes = (state.Image.Partitions * (7L << 10)) + (segments << 10) + storage.IndexMemoryBytes + (producers * 550)
-            + (2.5 * state.Image.ConfigBytes) + (4 * work.AclBytes) + rememberedResults
-            + (groupsWithReserve * (groups.OffsetMemoryBytes + groups.MemberMemoryBytes)) + (120L * groups.Groups.UnusedBytes) + (100L * work.FirstOffsets) + (350L * work.LagPositions);
-
-        Assert.InRange(bytes / Mebi, 0, mebibytes * 11 / 16);
+    [Fact]
+    public void Limits_of_the_operator_that_do_not_fit_together_are_a_warning()
+    {
+        Assert.StartsWith(
+            "With offsets.memory_bytes and groups.member_memory_bytes as they are set, clients can fill 5",
+            Assert.Single(Load(512 * Mebi, ("offsets.memory_bytes", 128 * Mebi)).Warnings), StringComparison.Ordinal);
+        Assert.Empty(Load(512 * Mebi, ("offsets.memory_bytes", 40 * Mebi), ("groups.member_memory_bytes", 8 * Mebi)).Warnings);
     }
 
     [Fact]

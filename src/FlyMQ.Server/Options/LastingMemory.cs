@@ -1,0 +1,33 @@
+using FlyMQ.Broker;
+
+namespace FlyMQ.Server.Options;
+
+/// <summary>Adds up what clients can leave in the broker's memory for good. Every limit on lasting state has to appear here (docs/decisions/0036). Pure.</summary>
+internal static class LastingMemory
+{
+    /// <summary>Groups that have committed before may take twice their limit, and their tables take some more.</summary>
+    private const double GroupsWithReserve = 2.25;
+
+    /// <summary>The results of recent metadata commands.</summary>
+    private const double RememberedResults = 11e6;
+
+    /// <summary>The bytes with every limit reached at once. The sizes are measured, or the most that a limit allows.</summary>
+    public static double MostBytes(BrokerOptions options)
+    {
+        var (state, work) = (options.State, new WorkLimits(options.MemoryBytes, Cores: 1));
+        var (groups, storage, partitions) = (state.Limit(options.Groups), state.Limit(options.Storage), (long)state.Image.Partitions);
+        var producers = (2L * state.ProducersOfNode) + (state.Limit(options.Producers).SureProducers * partitions);
+        var segments = Math.Max(storage.SmallSegments, 3 * partitions);
+
+        var ofLogs = (partitions * (7 << 10)) + (segments << 10) + storage.IndexMemoryBytes + (producers * 550);
+        var ofMetadata = (2.5 * state.Image.ConfigBytes) + (4 * work.AclBytes) + RememberedResults;
+        var ofGroups = (GroupsWithReserve * ((double)groups.OffsetMemoryBytes + groups.MemberMemoryBytes)) + (120L * groups.Groups.UnusedBytes) + (100L * work.FirstOffsets) + (350L * work.LagPositions);
+        return ofLogs + ofMetadata + ofGroups;
+    }
+
+    /// <summary>The warning for limits that leave no memory for requests; null if they fit. A machine that is too small anyway has a warning of its own.</summary>
+    public static string? WarningOf(BrokerOptions options) => options.MemoryBytes >= MemoryDefaults.SmallestBytes && MostBytes(options) is var most && most > options.MemoryBytes / 16 * 11
+        ? $"With {OffsetKeys.MemoryBytes.Name} and {GroupKeys.MemberMemoryBytes.Name} as they are set, clients can fill {(long)(most / (1 << 20))} of the {options.MemoryBytes >> 20} MiB that this process may have. "
+            + "Large requests would then fail, and so may the next start. Lower them, or give the broker more memory."
+        : null;
+}
