@@ -19,12 +19,6 @@ internal sealed class RequestDispatcher(ApiRegistry apis, AccessControl accessCo
     /// <inheritdoc cref="WorkLimits.RequestElements"/>
     public int MaxElements { get; init; } = WireReader.MaxElementsOfRequest;
 
-    /// <inheritdoc cref="WorkLimits.ListingBytes"/>
-    public long ListingBytes { get; init; }
-
-    /// <summary>About the most memory that decoding and handling a request takes. Each byte may become a character or an element.</summary>
-    public long MostBytesOfObjects(long requestBytes) => (sizeof(char) * requestBytes) + (Math.Min(requestBytes, MaxElements) * RequestContext.ElementBytes);
-
     /// <summary>Estimates the memory of the answer to a request that may be started while others before it wait for their answers. Null for other requests.</summary>
     /// <param name="frame">Without its size. It may break off after the API's key, because the rest has not arrived yet.</param>
     /// <param name="max">The estimate may end above it.</param>

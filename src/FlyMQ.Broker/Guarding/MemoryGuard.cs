@@ -32,7 +32,8 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
     /// <summary>While memory stays low and does not grow, it is given back this often. Clients may have deleted what took it.</summary>
     internal static readonly TimeSpan SlowInterval = TimeSpan.FromSeconds(10);
 
-    private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
+    /// <summary>A refusal is reported for so long, and the warning is repeated this often.</summary>
+    internal static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
 
     /// <summary>After giving memory back, the guard rests for so many times as long, and for <see cref="MinRest"/> at least.</summary>
     private const int RestFactor = 4;
@@ -45,7 +46,11 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
     private ITimer? _timer;
     private long _claimed;
     private long _nextLookAt = long.MinValue;
+    private long _lacksUntil = long.MinValue;
     private int _waiting;
+
+    // The oldest claim that waits only for other claims to end. Newer ones leave its bytes free, or a stream of them would keep it out.
+    private Waiter? _next;
     private volatile bool _isLow;
     private volatile bool _isDisposed;
 
@@ -57,6 +62,9 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
     public static MemoryGuard None { get; } = new(long.MaxValue, process: null, TimeProvider.System, NullLogger.Instance);
 
     public bool IsLow => _isLow;
+
+    /// <summary>True if work was refused in the last minute, because it found no memory in time.</summary>
+    public bool HasRefused => time.GetTimestamp() < Volatile.Read(ref _lacksUntil);
 
     /// <summary>The part of a limit that holds now: all of it, or a quarter while memory is low. No lock.</summary>
     public long LimitNow(long configured) => _isLow ? configured / 4 : configured;
@@ -86,7 +94,7 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
                 BeginWatch();
             }
         }
-        catch (IOException error)
+        catch (Exception error) when (error is IOException or OutOfMemoryException)
         {
             // On the timer's thread this would end the process.
             _events.Failed(error);
@@ -95,23 +103,7 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
 
     /// <summary>Claims memory for work that is about to take it. Dispose the claim when the work is done, because measuring finds what it has left. Do not wait for a client with a claim.</summary>
     /// <returns>Null if the bytes do not fit now.</returns>
-    internal Claim? TryClaim(long bytes)
-    {
-        if (process is null || bytes == 0)
-        {
-            return Claim.Nothing;
-        }
-
-        // The claims are read before the measurement. Work that ends in between counts twice, and never not at all.
-        var claim = new Claim(this, bytes);
-        if (Interlocked.Add(ref _claimed, bytes) + process.UsedBytes <= _ceilingBytes)
-        {
-            return claim;
-        }
-
-        claim.Dispose();
-        return null;
-    }
+    internal Claim? TryClaim(long bytes) => process is null || bytes == 0 ? Claim.Nothing : TryClaimFor(waiter: null, bytes);
 
     /// <summary>Waits until <see cref="TryClaim"/> succeeds. Memory is low meanwhile.</summary>
     /// <exception cref="NoMemoryException">The bytes did not fit in time.</exception>
@@ -119,44 +111,75 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
 
     /// <inheritdoc cref="ClaimAsync(long, CancellationToken)"/>
     /// <param name="waited">The time that the request has waited in a line. It counts against the patience, so that the waits of a line do not add up.</param>
-    internal ValueTask<Claim> ClaimAsync(long bytes, TimeSpan waited, CancellationToken cancellation) =>
-        TryClaim(bytes) is { } claim ? ValueTask.FromResult(claim) : WaitAsync(bytes, waited < Patience - ShortPatience ? Patience - waited : ShortPatience, cancellation);
-
-    /// <summary>Claims memory for work that must not be refused, such as Metadata or a scrape. If the bytes do not fit, the work waits a moment and then goes on without them.</summary>
-    public async ValueTask<IDisposable> ClaimOrGoOnAsync(long bytes, CancellationToken cancellation)
+    internal async ValueTask<Claim> ClaimAsync(long bytes, TimeSpan waited, CancellationToken cancellation)
     {
+        // Waiting cannot help a claim above the ceiling. It would only slow everybody down.
+        if ((TryClaim(bytes) ?? (bytes > _ceilingBytes ? null : await WaitAsync(bytes, Patience - waited, cancellation).ConfigureAwait(false))) is { } claim)
+        {
+            return claim;
+        }
+
+        Volatile.Write(ref _lacksUntil, After(WarningInterval));
+        throw new NoMemoryException(
+            $"No memory for a request that may take {bytes >> 20} MiB: the broker uses {process!.UsedBytes >> 20} of {limit >> 20} MiB, and other requests may take {Volatile.Read(ref _claimed) >> 20} more.");
+    }
+
+    /// <summary>
+    /// Claims memory for work that must not be refused, such as Metadata or a scrape. If the bytes do not fit, the work waits a moment and then goes on without them. That wait slows such work down,
+    /// and gives the collector time.
+    /// </summary>
+    public async ValueTask<IDisposable> ClaimOrGoOnAsync(long bytes, CancellationToken cancellation) =>
+        TryClaim(bytes) ?? await WaitAsync(bytes, ShortPatience, cancellation).ConfigureAwait(false) ?? Claim.Nothing;
+
+    private Claim? TryClaimFor(Waiter? waiter, long bytes)
+    {
+        var claim = new Claim(this, bytes);
+        // The claims are read before the measurement. Work that ends in between counts twice, and never not at all.
+        var claimed = Interlocked.Add(ref _claimed, bytes);
+        var fits = false;
         try
         {
-            return TryClaim(bytes) ?? await WaitAsync(bytes, ShortPatience, cancellation).ConfigureAwait(false);
+            var free = _ceilingBytes - process!.UsedBytes;
+            var next = Volatile.Read(ref _next);
+            var isFirst = next is null || waiter?.Since <= next.Since;
+            // Small claims pass, because logins and other quick work must not wait for a large request.
+            fits = claimed + (isFirst || bytes <= limit / 64 ? 0 : next!.Bytes) <= free;
+            if (waiter is not null && !fits && isFirst && (bytes <= free || next == waiter))
+            {
+                Interlocked.CompareExchange(ref _next, bytes <= free ? waiter : null, next);
+            }
+
+            return fits ? claim : null;
         }
-        catch (NoMemoryException)
+        finally
         {
-            // The wait has slowed such work down, and given the collector time.
-            return Claim.Nothing;
+            if (!fits)
+            {
+                claim.Dispose();
+            }
         }
     }
 
     // Nothing tells when the system has got memory back, so the claim asks again and again.
-    private async ValueTask<Claim> WaitAsync(long bytes, TimeSpan patience, CancellationToken cancellation)
+    private async ValueTask<Claim?> WaitAsync(long bytes, TimeSpan patience, CancellationToken cancellation)
     {
+        var waiter = new Waiter(bytes, time.GetTimestamp());
         Interlocked.Increment(ref _waiting);
         try
         {
-            for (var end = After(patience); time.GetTimestamp() < end;)
+            Claim? claim = null;
+            for (var end = After(patience > ShortPatience ? patience : ShortPatience); claim is null && time.GetTimestamp() < end;)
             {
                 BeginWatch();
                 await Task.Delay(LookInterval, time, cancellation).ConfigureAwait(false);
-                if (TryClaim(bytes) is { } claim)
-                {
-                    return claim;
-                }
+                claim = TryClaimFor(waiter, bytes);
             }
 
-            throw new NoMemoryException(
-                $"No memory for a request that may take {bytes >> 20} MiB: the broker uses {process!.UsedBytes >> 20} of {limit >> 20} MiB, and other requests may take {Volatile.Read(ref _claimed) >> 20} more.");
+            return claim;
         }
         finally
         {
+            Interlocked.CompareExchange(ref _next, null, waiter);
             Interlocked.Decrement(ref _waiting);
         }
     }
@@ -224,6 +247,13 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
     }
 
     private long After(TimeSpan span) => time.GetTimestamp() + (long)(span.TotalSeconds * time.TimestampFrequency);
+
+    private sealed class Waiter(long bytes, long since)
+    {
+        public long Bytes => bytes;
+
+        public long Since => since;
+    }
 
     /// <summary>Memory that a piece of work may still take. Disposing it twice is harmless.</summary>
     internal sealed class Claim(MemoryGuard? guard, long bytes) : IDisposable

@@ -480,7 +480,7 @@ internal sealed class ClientConnection
             Dispatched dispatched;
             try
             {
-                using var claim = await ClaimMemoryAsync(RequestDispatcher.KeyOf(frame), frame.Length, arrivedAt, abandoned).ConfigureAwait(false);
+                using var claim = await _services.ConnectionMemory.Claims.ClaimAsync(RequestDispatcher.KeyOf(frame), frame.Length, _time.GetElapsedTime(arrivedAt), abandoned).ConfigureAwait(false);
                 dispatched = Dispatch(frame, arrivedAt, share, turn);
             }
             catch (OperationCanceledException e) when (e.CancellationToken == abandoned)
@@ -498,14 +498,6 @@ internal sealed class ClientConnection
                 return await turn.EndAsync(dispatched).ConfigureAwait(false);
             }
         }
-    }
-
-    private async ValueTask<IDisposable> ClaimMemoryAsync(ApiKey api, long requestBytes, long arrivedAt, CancellationToken abandoned)
-    {
-        var bytes = (requestBytes > UnchargedRequestBytes ? _dispatcher.MostBytesOfObjects(requestBytes) : 0) + (RequestTurns.ListsMuch(api) ? _dispatcher.ListingBytes : 0);
-        return bytes == 0 && RequestTurns.ListsForEveryClient(api)
-            ? await _memory.Guard.ClaimOrGoOnAsync(_dispatcher.ListingBytes / 2, abandoned).ConfigureAwait(false)
-            : await _memory.Guard.ClaimAsync(bytes, _time.GetElapsedTime(arrivedAt), abandoned).ConfigureAwait(false);
     }
 
     private Dispatched? Drop(in ReadOnlySequence<byte> frame, RequestMemory.Share? share)

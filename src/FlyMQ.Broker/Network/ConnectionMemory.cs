@@ -29,9 +29,10 @@ internal sealed class ConnectionMemory(long limit, RequestMemory requests)
     public ConnectionMemory(NetworkLimits limits, WorkLimits? work = null, MemoryGuard? guard = null)
         : this(
             limits.ConnectionMemoryBytes > 0 ? limits.ConnectionMemoryBytes : (work ?? WorkLimits.Plenty).ConnectionBytes,
-            new RequestMemory(limits.RequestMemoryBytes) { MaxResponseBytes = work?.AnswerBytes ?? int.MaxValue, Guard = guard ?? MemoryGuard.None })
-    {
-    }
+            new RequestMemory(limits.RequestMemoryBytes) { MaxResponseBytes = work?.AnswerBytes ?? int.MaxValue, Guard = guard ?? MemoryGuard.None }) =>
+        Claims = new RequestClaims(Requests.Guard, work ?? WorkLimits.Plenty);
+
+    public RequestClaims Claims { get; } = new(MemoryGuard.None, WorkLimits.Plenty);
 
     /// <summary>The memory of large requests and responses.</summary>
     public RequestMemory Requests => requests;

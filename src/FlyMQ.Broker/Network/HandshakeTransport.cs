@@ -120,8 +120,8 @@ internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first
 
         try
         {
-            // Only in its place, because a crowd of waiting handshakes would claim all memory.
-            _claim = await Guard.ClaimAsync(BytesToClaim, cancellation).ConfigureAwait(false);
+            // Only in its place, because a crowd of waiting handshakes would claim all memory. It waits only a moment, because other handshakes need the place.
+            _claim = await Guard.ClaimAsync(BytesToClaim, waited: MemoryGuard.Patience, cancellation).ConfigureAwait(false);
         }
         catch (Exception e)
         {

@@ -25,7 +25,7 @@ public sealed record NetworkLimits
 
     public long RequestMemoryBytes { get; init; } = 256L << 20;
 
-    /// <summary>What all connections together may take apart from large requests and responses. 0: an eighth of the memory that the process may have.</summary>
+    /// <summary>The memory that all connections together may take, apart from large requests and responses. 0: an eighth of the memory that the process may have.</summary>
     public long ConnectionMemoryBytes { get; init; }
 
     /// <summary>A client that is in the middle of a large request and sends nothing for so long has to go, if memory is short.</summary>

@@ -55,11 +55,8 @@ internal sealed class RequestTurns(long requestMemoryBytes)
     public static bool OnlyAsks(ApiKey api) =>
         api is ApiKey.Fetch or ApiKey.ListOffsets or ApiKey.OffsetFetch or ApiKey.DescribeGroups or ApiKey.ListGroups || Listings.Contains(api);
 
-    /// <summary>Whether a small request can have an answer whose objects take tens of MiB. Those of Metadata take little beside the partitions themselves, and every client needs it.</summary>
-    public static bool ListsMuch(ApiKey api) => api != ApiKey.Metadata && Listings.Contains(api);
-
-    /// <summary>Whether a small request can have a large answer that ordinary clients or their monitoring need. Low memory slows it down, and never refuses it.</summary>
-    public static bool ListsForEveryClient(ApiKey api) => api is ApiKey.Metadata or ApiKey.OffsetFetch or ApiKey.DescribeGroups or ApiKey.ListGroups;
+    /// <summary>Whether the answer grows with what the broker holds.</summary>
+    public static bool IsListing(ApiKey api) => Listings.Contains(api);
 
     /// <summary>The line of a request that is not a produce. Null if it starts at once.</summary>
     public Line? LineOf(ApiKey api, long requestBytes)

@@ -101,6 +101,7 @@ internal sealed class BrokerHost : IRunningBroker
             GroupShards = _broker.GroupShards,
             FailedGroupShards = _broker.FailedGroupShards,
             NearlyFullGroupMemory = _broker.NearlyFullGroupMemory,
+            RefusedForMemory = _guard!.HasRefused,
             Canary = _broker.Canary,
             Storage = _logs.Progress,
             Metadata = _metadata.Progress,

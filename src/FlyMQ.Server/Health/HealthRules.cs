@@ -110,7 +110,9 @@ internal static class HealthRules
         IsMemoryHigh(facts, limits)
             ? new Problem(
                 "memory_high", string.Create(CultureInfo.InvariantCulture, $"{facts.UsedMb} of {facts.LimitMb} MiB are resident."), Severe: facts.UsedMb > facts.LimitMb)
-            : null;
+            : facts.Serving is { RefusedForMemory: true }
+                ? new Problem("memory_short", "A request found no memory in the last minute; the broker's log or the client's error says which.", Severe: false)
+                : null;
 
     private static Problem? JournalProblem(HealthFacts facts, HealthLimits limits) =>
         facts.Serving?.StoreFailure is { } failure && facts.Phase == HealthPhase.Serving

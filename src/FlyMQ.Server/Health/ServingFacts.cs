@@ -28,6 +28,9 @@ public sealed record ServingFacts
     /// <summary>The configuration key of a limit on the groups' memory that is nearly reached; null if there is none.</summary>
     public string? NearlyFullGroupMemory { get; init; }
 
+    /// <summary>Work was refused in the last minute, because it found no memory.</summary>
+    public bool RefusedForMemory { get; init; }
+
     /// <summary>Null when the canary is turned off.</summary>
     public CanaryFacts? Canary { get; init; }
 

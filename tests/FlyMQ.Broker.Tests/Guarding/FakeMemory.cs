@@ -17,7 +17,9 @@ internal sealed class FakeMemory : IProcessMemory
 
     public int Collections => Volatile.Read(ref _collections);
 
-    public long UsedBytes => (_neededMb + _garbageMb) * Mebi;
+    public Exception? Failure { get; set; }
+
+    public long UsedBytes => Failure is null ? (_neededMb + _garbageMb) * Mebi : throw Failure;
 
     public void GiveBack()
     {

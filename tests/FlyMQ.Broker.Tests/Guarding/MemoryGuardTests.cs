@@ -95,6 +95,74 @@ public sealed class MemoryGuardTests : IDisposable
         await PassTimeUntilAsync(() => !_guard.IsLow);
     }
 
+    /// <summary>Strangers' handshakes waited for memory that the broker could never have. Meanwhile all producers were slowed down.</summary>
+    [Fact]
+    public async Task A_claim_above_the_ceiling_is_refused_at_once_and_reported_for_a_minute()
+    {
+        Assert.False(_guard.HasRefused);
+
+        await Assert.ThrowsAsync<NoMemoryException>(() => _guard.ClaimAsync(1301 * Mebi, CancellationToken.None).AsTask().WaitAsync(TimeSpan.FromSeconds(5)));
+
+        Assert.Equal((false, true), (_guard.IsLow, _guard.HasRefused));
+        _time.Advance(MemoryGuard.WarningInterval);
+        Assert.False(_guard.HasRefused);
+    }
+
+    /// <summary>A stream of newer claims kept an older one waiting until it failed.</summary>
+    [Fact]
+    public async Task Newer_claims_leave_room_for_one_that_waits_only_for_other_claims()
+    {
+        _process.NeededMb = 900;
+        var running = _guard.TryClaim(100 * Mebi)!;
+        var large = _guard.ClaimAsync(350 * Mebi, CancellationToken.None).AsTask();
+
+        await PassTimeUntilAsync(() => !Fits(100), stepMs: 10);
+
+        Assert.True(Fits(25), "A small claim passes.");
+        running.Dispose();
+        Assert.False(Fits(100));
+        await PassTimeUntilAsync(() => large.IsCompleted, stepMs: 10);
+        (await large).Dispose();
+        Assert.True(Fits(400));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task No_room_is_kept_for_a_claim_whose_client_has_gone_or_that_does_not_fit_alone(bool goes)
+    {
+        _process.NeededMb = 900;
+        using var running = _guard.TryClaim(100 * Mebi);
+        using var gone = new CancellationTokenSource();
+        var large = _guard.ClaimAsync(350 * Mebi, gone.Token).AsTask();
+        await PassTimeUntilAsync(() => !Fits(100), stepMs: 10);
+
+        if (goes)
+        {
+            await gone.CancelAsync();
+        }
+        else
+        {
+            _process.NeededMb = 951;
+        }
+
+        await PassTimeUntilAsync(() => Fits(200), stepMs: 10);
+        await gone.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => large);
+    }
+
+    [Fact]
+    public void A_measurement_that_fails_leaves_no_claim_behind()
+    {
+        _process.Failure = new InsufficientMemoryException();
+        Assert.Throws<InsufficientMemoryException>(() => _guard.TryClaim(1000 * Mebi));
+        // The timer calls this, where an exception would end the process.
+        _guard.Look();
+
+        _process.Failure = null;
+        Assert.True(Fits(1300));
+    }
+
     /// <summary>The n-th request of a line was closed after n times ten seconds.</summary>
     [Fact]
     public async Task The_wait_in_a_line_counts_against_the_patience()
@@ -183,10 +251,16 @@ public sealed class MemoryGuardTests : IDisposable
         Assert.InRange(_time.GetElapsedTime(began), 2 * MemoryGuard.SlowInterval, TimeSpan.MaxValue);
     }
 
-    private async Task PassTimeUntilAsync(Func<bool> condition) => await Until.TrueAsync(
+    private bool Fits(int mebibytes)
+    {
+        using var claim = _guard.TryClaim(mebibytes * Mebi);
+        return claim is not null;
+    }
+
+    private async Task PassTimeUntilAsync(Func<bool> condition, int stepMs = 250) => await Until.TrueAsync(
         () =>
         {
-            _time.Advance(TimeSpan.FromMilliseconds(250));
+            _time.Advance(TimeSpan.FromMilliseconds(stepMs));
             return Task.FromResult(condition());
         },
         "the guard");

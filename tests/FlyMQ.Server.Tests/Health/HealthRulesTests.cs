@@ -51,6 +51,7 @@ public sealed class HealthRulesTests
         new("no group can be written to a full disk", Well with { Serving = Serving with { GroupShards = 50, FailedGroupShards = 50, StorageFull = true } }, null, null, "unhealthy"),
 
         new("memory is high", Well with { UsedMb = 1844 }, null, null, "degraded"),
+        new("a request found no memory", Well with { Serving = Serving with { RefusedForMemory = true } }, null, null, "degraded"),
         new("memory is not high yet", Well with { UsedMb = 1843 }, null, null, "healthy"),
         new("memory is over its limit", Well with { UsedMb = 2049 }, null, null, "unhealthy"),
         new("no limit of memory is known", Well with { LimitMb = 0 }, null, null, "healthy"),

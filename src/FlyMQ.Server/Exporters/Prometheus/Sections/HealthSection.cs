@@ -21,7 +21,7 @@ internal sealed class HealthSection(BrokerWatch watch) : IMetricsSection
         ("metadata", static c => c.Metadata, ["metadata_log_stuck"]),
         ("logs", static c => c.Logs, ["logs_fenced"]),
         ("groups", static c => c.Groups, ["groups_unavailable", "group_memory_high"]),
-        ("memory", static c => c.Memory, ["memory_high"]),
+        ("memory", static c => c.Memory, ["memory_high", "memory_short"]),
         ("connections", static c => c.Connections, ["connections_at_limit"]),
         ("threadpool", static c => c.Threadpool, ["threadpool_starved"]),
         ("canary", static c => c.Canary, ["canary_failed"]),
