@@ -22,14 +22,14 @@ internal sealed class RequestTurns(long requestMemoryBytes)
     /// <summary>A fetch of this size names about 500 partitions. Thousands of wider ones would keep the thread of the sockets for seconds.</summary>
     private const int NarrowFetchBytes = 16 << 10;
 
+    /// <summary>Passwords and ordinary tokens are smaller. A login waits for its check, so a larger one has to be counted.</summary>
+    private const int SmallLoginBytes = 4 << 10;
+
     /// <summary>Requests up to this size are worked on in a tenth of a second. They do not wait for larger ones, which may take seconds.</summary>
     private const int QuickBytes = 512 << 10;
 
     /// <summary>Ordinary producers send a MiB at most, and must not cause collections of the whole heap.</summary>
     public const int OrdinaryProduceBytes = 2 << 20;
-
-    /// <summary>A small request to one of these costs little, and clients send them all the time. Add an API here only after measuring that it is cheap.</summary>
-    private static readonly ApiKey[] WithoutTurns = [ApiKey.Fetch, ApiKey.Heartbeat, ApiKey.ApiVersions, ApiKey.SaslHandshake, ApiKey.SaslAuthenticate];
 
     /// <summary>Their answers grow with what the broker holds, and a client that has gone needs none.</summary>
     private static readonly ApiKey[] Listings =
@@ -71,7 +71,7 @@ internal sealed class RequestTurns(long requestMemoryBytes)
         // A consumer of thousands of partitions may commit and go.
         return requestBytes switch
         {
-            <= BlockPool.BlockBytes when WithoutTurns.Contains(api) && (api != ApiKey.Fetch || requestBytes <= NarrowFetchBytes) => null,
+            _ when requestBytes <= BytesWithoutTurn(api) => null,
             <= TinyBytes => api == ApiKey.OffsetCommit ? null : new Line(turns.Tiny, EndsWithClient: Listings.Contains(api)),
             <= BlockPool.BlockBytes => new Line(turns.Small, EndsWithClient: api == ApiKey.Fetch || Listings.Contains(api)) { WaitingHandlers = handlers, Uncounted = small },
             <= QuickBytes => new Line(turns.Quick, EndsWithClient: api != ApiKey.OffsetCommit) { WaitingHandlers = handlers, Uncounted = quick, Frames = handlers is null ? null : _ofQuickLines },
@@ -85,6 +85,15 @@ internal sealed class RequestTurns(long requestMemoryBytes)
     {
         WaitingHandlers = _ofWaitingHandlers,
         LeavesMuch = requestBytes > OrdinaryProduceBytes,
+    };
+
+    /// <summary>A request up to this size costs little, and clients send such requests all the time. Add an API here only after measuring that it is cheap, also while its handler waits.</summary>
+    private static int BytesWithoutTurn(ApiKey api) => api switch
+    {
+        ApiKey.Heartbeat or ApiKey.ApiVersions or ApiKey.SaslHandshake => BlockPool.BlockBytes,
+        ApiKey.Fetch => NarrowFetchBytes,
+        ApiKey.SaslAuthenticate => SmallLoginBytes,
+        _ => -1,
     };
 
     /// <summary>The place where a request waits for its turn.</summary>

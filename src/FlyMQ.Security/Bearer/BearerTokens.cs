@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using FlyMQ.Security.Users;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
@@ -18,22 +19,35 @@ public sealed class BearerTokens(BearerOptions options, Func<CancellationToken, 
     private readonly NetworkLines _lines = new();
 
     /// <summary>A stranger's token can take milliseconds to read. So the tokens of one network are checked one after the other, and not on a socket's thread.</summary>
-    public async ValueTask<TokenAnswer> CheckAsync(IPAddress address, string text, CancellationToken cancellation)
+    /// <param name="address">The client's address.</param>
+    /// <param name="text">The token in UTF-8. It must not change until the check has ended.</param>
+    /// <param name="cancellation">The client has gone.</param>
+    public async ValueTask<TokenAnswer> CheckAsync(IPAddress address, ReadOnlyMemory<byte> text, CancellationToken cancellation)
     {
         var network = FailedLogins.NetworkOf(address);
-        await _lines.EnterAsync(network, cancellation).ConfigureAwait(false);
-        try
+        for (var hasWaited = false; ; hasWaited = true)
         {
-            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-            return await CheckInTurnAsync(text, cancellation).ConfigureAwait(false);
-        }
-        finally
-        {
-            _lines.Leave(network);
+            await _lines.EnterAsync(network, cancellation).ConfigureAwait(false);
+            try
+            {
+                await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+                if (await CheckInTurnAsync(Encoding.UTF8.GetString(text.Span).Trim(), hasWaited).ConfigureAwait(false) is { } answer)
+                {
+                    return answer;
+                }
+            }
+            finally
+            {
+                _lines.Leave(network);
+            }
+
+            // The issuer may take seconds. Meanwhile the client holds neither its network's turn nor the objects of its token.
+            await _keys.ReadAsync(cancellation).ConfigureAwait(false);
         }
     }
 
-    private async ValueTask<TokenAnswer> CheckInTurnAsync(string text, CancellationToken cancellation)
+    /// <returns>Null if the keys have to be read first.</returns>
+    private async ValueTask<TokenAnswer?> CheckInTurnAsync(string text, bool hasWaited)
     {
         JsonWebToken token;
         try
@@ -42,13 +56,17 @@ public sealed class BearerTokens(BearerOptions options, Func<CancellationToken, 
         }
         catch (Exception e) when (e is ArgumentException or SecurityTokenException)
         {
-            return default;
+            return default(TokenAnswer);
+        }
+
+        if (!hasWaited && _keys.IsDue(token.Kid is { Length: > 0 } kid ? kid : null))
+        {
+            return null;
         }
 
         var skew = TimeSpan.FromMilliseconds(options.ClockSkewMs);
         var now = time.GetUtcNow().UtcDateTime;
-        var keys = await _keys.FindAsync(token.Kid is { Length: > 0 } kid ? kid : null, cancellation).ConfigureAwait(false);
-        if (keys is null)
+        if (_keys.Current is not { } keys)
         {
             return new TokenAnswer(null, TimeSpan.Zero, LacksKeys: true);
         }
@@ -61,6 +79,6 @@ public sealed class BearerTokens(BearerOptions options, Func<CancellationToken, 
             IssuerSigningKeys = keys,
             LifetimeValidator = (begins, expires, _, _) => expires is { } end && now < end + skew && (begins is not { } start || now >= start - skew),
         }).ConfigureAwait(false);
-        return result.IsValid && token.Subject is { Length: > 0 } user ? new TokenAnswer(user, token.ValidTo - now + skew) : default;
+        return result.IsValid && token.Subject is { Length: > 0 } user ? new TokenAnswer(user, token.ValidTo - now + skew) : default(TokenAnswer);
     }
 }

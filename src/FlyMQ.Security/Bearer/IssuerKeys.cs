@@ -10,32 +10,34 @@ namespace FlyMQ.Security.Bearer;
 /// <param name="failed">Is told why the keys could not be read.</param>
 internal sealed class IssuerKeys(Func<CancellationToken, Task<string>> read, Action<string> failed, TimeProvider time)
 {
+    private const long Never = long.MinValue;
+
     private static readonly TimeSpan GoodFor = TimeSpan.FromMinutes(10), BetweenReads = TimeSpan.FromSeconds(10);
 
     private readonly SemaphoreSlim _reading = new(1);
-    private IReadOnlyList<SecurityKey>? _keys;
-    private long? _readAt;
+    private volatile IReadOnlyList<SecurityKey>? _keys;
+    private long _readAt = Never;
 
+    /// <summary>Null while the keys have never been read.</summary>
+    public IReadOnlyList<SecurityKey>? Current => _keys;
+
+    private TimeSpan Age => Volatile.Read(ref _readAt) is not Never and var at ? time.GetElapsedTime(at) : TimeSpan.MaxValue;
+
+    /// <summary>Whether the keys have to be read before a token is checked.</summary>
     /// <param name="keyId">The key that the token names; null when it names none.</param>
-    /// <returns>Null while the keys have never been read.</returns>
-    public async ValueTask<IReadOnlyList<SecurityKey>?> FindAsync(string? keyId, CancellationToken cancellation)
-    {
-        if (IsDue(keyId))
-        {
-            await ReadIfDueAsync(keyId, cancellation).WaitAsync(cancellation).ConfigureAwait(false);
-        }
+    public bool IsDue(string? keyId) => Age >= GoodFor || (Age >= BetweenReads && _keys?.Any(k => keyId is null || k.KeyId == keyId) != true);
 
-        return _keys;
-    }
+    /// <summary>Reads the keys, unless another client has just had them read.</summary>
+    public Task ReadAsync(CancellationToken cancellation) => ReadInTurnAsync(cancellation).WaitAsync(cancellation);
 
-    private async Task ReadIfDueAsync(string? keyId, CancellationToken cancellation)
+    private async Task ReadInTurnAsync(CancellationToken cancellation)
     {
         await _reading.WaitAsync(cancellation).ConfigureAwait(false);
         try
         {
-            if (IsDue(keyId))
+            if (Age >= BetweenReads)
             {
-                await ReadAsync().ConfigureAwait(false);
+                await ReadNowAsync().ConfigureAwait(false);
             }
         }
         finally
@@ -44,15 +46,8 @@ internal sealed class IssuerKeys(Func<CancellationToken, Task<string>> read, Act
         }
     }
 
-    private bool IsDue(string? keyId) => _readAt is not { } at || time.GetElapsedTime(at) switch
-    {
-        var age when age >= GoodFor => true,
-        var age when age < BetweenReads => false,
-        _ => _keys is null || !_keys.Any(k => keyId is null || k.KeyId == keyId),
-    };
-
     // It goes on when its client has gone. Otherwise clients that disconnect could have the keys read again and again.
-    private async Task ReadAsync()
+    private async Task ReadNowAsync()
     {
         try
         {
@@ -63,6 +58,6 @@ internal sealed class IssuerKeys(Func<CancellationToken, Task<string>> read, Act
             failed(e.Message);
         }
 
-        _readAt = time.GetTimestamp();
+        Volatile.Write(ref _readAt, time.GetTimestamp());
     }
 }

@@ -51,27 +51,48 @@ public sealed class BearerTokensTests : IDisposable
         });
     }
 
-    private async Task<string?> UserOfAsync(string token) => (await _tokens.CheckAsync(IPAddress.Loopback, token, CancellationToken.None)).User;
+    private async Task<string?> UserOfAsync(string token) => (await CheckAsync(_tokens, IPAddress.Loopback, token)).User;
+
+    private static Task<TokenAnswer> CheckAsync(BearerTokens tokens, IPAddress from, string token) => tokens.CheckAsync(from, Encoding.UTF8.GetBytes(token), CancellationToken.None).AsTask();
 
     /// <summary>A thousand strangers with tokens of nested arrays took the threads of all other clients.</summary>
     [Fact]
     public async Task The_tokens_of_one_network_are_read_one_after_the_other()
     {
-        var keys = new TaskCompletionSource<string>();
-        var tokens = new BearerTokens(new BearerOptions { Issuer = "https://issuer.test", Audience = "flymq" }, _ => keys.Task, _failures.Add, _time);
-        var first = tokens.CheckAsync(IPAddress.Loopback, Token(), CancellationToken.None).AsTask();
-        var second = tokens.CheckAsync(IPAddress.Loopback, "rubbish", CancellationToken.None).AsTask();
-        Assert.Null((await tokens.CheckAsync(IPAddress.Any, "rubbish", CancellationToken.None)).User);
+        var time = new HeldTime();
+        var tokens = new BearerTokens(new BearerOptions { Issuer = "https://issuer.test", Audience = "flymq" }, _ => Task.FromResult(_keys), _failures.Add, time);
+        var first = CheckAsync(tokens, IPAddress.Loopback, Token());
+        await time.Asked.Task;
+        var second = CheckAsync(tokens, IPAddress.Loopback, "rubbish");
+        Assert.Null((await CheckAsync(tokens, IPAddress.Any, "rubbish")).User);
         Assert.False(second.IsCompleted);
 
-        keys.SetResult(_keys);
+        time.Released.SetResult();
         Assert.Equal(("anna", null), ((await first).User, (await second).User));
+    }
+
+    [Fact]
+    public async Task A_token_that_waits_for_the_issuer_holds_up_no_token_whose_key_is_known()
+    {
+        var (asked, keys) = (new TaskCompletionSource(), new TaskCompletionSource<string>());
+        var tokens = new BearerTokens(
+            new BearerOptions { Issuer = "https://issuer.test", Audience = "flymq" }, _ => ++_reads > 1 && asked.TrySetResult() ? keys.Task : Task.FromResult(_keys), _failures.Add, _time);
+        Assert.Equal("anna", (await CheckAsync(tokens, IPAddress.Loopback, Token())).User);
+        _time.Advance(TimeSpan.FromSeconds(10));
+        var unknown = CheckAsync(tokens, IPAddress.Loopback, Token(id: "two"));
+        await asked.Task;
+
+        Assert.Equal("anna", (await CheckAsync(tokens, IPAddress.Loopback, Token()).WaitAsync(TimeSpan.FromSeconds(15))).User);
+
+        Assert.False(unknown.IsCompleted);
+        keys.SetResult(KeySet(("two", _key)));
+        Assert.Equal("anna", (await unknown).User);
     }
 
     [Fact]
     public async Task A_good_token_names_its_user_for_as_long_as_it_is_good()
     {
-        Assert.Equal(new TokenAnswer("anna", TimeSpan.FromMinutes(10.5)), await _tokens.CheckAsync(IPAddress.Loopback, Token(), CancellationToken.None));
+        Assert.Equal(new TokenAnswer("anna", TimeSpan.FromMinutes(10.5)), await CheckAsync(_tokens, IPAddress.Loopback, Token()));
         _time.Advance(TimeSpan.FromMinutes(10.4));
         Assert.Equal("anna", await UserOfAsync(Token()));
         _time.Advance(TimeSpan.FromMinutes(0.2));
@@ -140,4 +161,19 @@ public sealed class BearerTokensTests : IDisposable
     }
 
     public void Dispose() => _key.Dispose();
+
+    /// <summary>Holds a check in its turn, where it asks for the date.</summary>
+    private sealed class HeldTime : TimeProvider
+    {
+        public TaskCompletionSource Asked { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public TaskCompletionSource Released { get; } = new();
+
+        public override DateTimeOffset GetUtcNow()
+        {
+            Asked.TrySetResult();
+            Released.Task.Wait();
+            return Now;
+        }
+    }
 }
