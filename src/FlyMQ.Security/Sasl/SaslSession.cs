@@ -13,6 +13,9 @@ public sealed class SaslSession(Authenticator authenticator, long connectionId, 
 
     private static readonly TimeSpan ShortestBetweenRenewals = TimeSpan.FromSeconds(1);
 
+    /// <summary>A token may be valid for centuries. The broker's clock cannot count so far, and neither can that of Java's client.</summary>
+    private static readonly TimeSpan LongestSession = TimeSpan.FromDays(10 * 365);
+
     private ISaslExchange? _exchange;
     private string _mechanism = "";
     private string? _refusal;
@@ -115,7 +118,7 @@ public sealed class SaslSession(Authenticator authenticator, long connectionId, 
         Principal ??= Principal.User(exchange.User!);
         _exchange = null;
         _renewedAt = authenticator.Time.GetTimestamp();
-        var lifetimeMs = LifetimeMs(exchange.Lifetime);
+        var lifetimeMs = Math.Min(LifetimeMs(exchange.Lifetime), (long)LongestSession.TotalMilliseconds);
         Volatile.Write(ref _endsAt, lifetimeMs == 0 ? 0 : _renewedAt + (long)(lifetimeMs / 1000.0 * authenticator.Time.TimestampFrequency));
         authenticator.Succeeded(new Login(connectionId, listener, remote, _mechanism, exchange.User, clientId), isRenewal);
         Renewed?.Invoke(true);

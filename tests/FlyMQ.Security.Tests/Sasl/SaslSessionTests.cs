@@ -62,6 +62,15 @@ public sealed class SaslSessionTests
     }
 
     [Fact]
+    public async Task A_session_of_centuries_is_not_over_at_once()
+    {
+        var session = New(long.MaxValue);
+        Assert.Equal("315360000000", await LogInAsync(session, "anna"));
+        _time.Advance(TimeSpan.FromDays(1000));
+        Assert.False(session.IsOver);
+    }
+
+    [Fact]
     public async Task A_session_without_an_end_is_never_renewed()
     {
         var session = New(0);
