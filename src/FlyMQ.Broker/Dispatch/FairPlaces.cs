@@ -12,6 +12,18 @@ internal sealed class FairPlaces(int places)
     private readonly FairQueue<IPAddress, TaskCompletionSource> _waiting = new();
     private int _free = places;
 
+    /// <summary>True while a client waits for a place.</summary>
+    public bool IsAwaited
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return !_waiting.IsEmpty;
+            }
+        }
+    }
+
     /// <summary>Waits for a place. <see cref="Release"/> gives it back.</summary>
     public async ValueTask WaitAsync(IPAddress client, CancellationToken aborted)
     {

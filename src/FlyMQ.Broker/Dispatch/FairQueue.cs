@@ -11,6 +11,8 @@ internal sealed class FairQueue<TOwner, TItem>
     /// <summary>Each owner that has items, once.</summary>
     private readonly LinkedList<Line> _turns = [];
 
+    public bool IsEmpty => _turns.Count == 0;
+
     /// <returns>The item's place, for <see cref="TryRemove"/>.</returns>
     public LinkedListNode<TItem> Enqueue(TOwner owner, TItem item)
     {

@@ -24,7 +24,12 @@ internal sealed class AuthenticationGate(Authenticator authenticator, RequestDis
     /// <summary>Tokens are smaller than this. Larger requests are allowed as in Kafka, a few at a time, so that strangers do not fill the memory. While it is short, a small block has to do.</summary>
     private const int SmallRequestBytes = BlockPool.BlockBytes;
 
-    private readonly FairPlaces _largeRequests = new(16);
+    internal const int LargePlaces = 16;
+
+    /// <summary>A client may keep a place for so long while its request arrives. After that it is disconnected if others wait.</summary>
+    internal static readonly TimeSpan ArrivalTime = TimeSpan.FromSeconds(2);
+
+    private readonly FairPlaces _largeRequests = new(LargePlaces);
 
     /// <summary>The requests that a client may send without having authenticated.</summary>
     public RequestDispatcher Dispatcher => dispatcher;
@@ -51,7 +56,7 @@ internal sealed class AuthenticationGate(Authenticator authenticator, RequestDis
                 var turnBegan = services.Time.GetTimestamp();
                 while (sasl.Principal is null && sasl.Failure is null)
                 {
-                    if (!await ServeNextAsync(connection.Transport.Input, pipe, client, output, services, ending.Token).ConfigureAwait(false))
+                    if (!await ServeNextAsync(connection, pipe, client, output, services, ending.Token).ConfigureAwait(false))
                     {
                         return false;
                     }
@@ -132,9 +137,11 @@ internal sealed class AuthenticationGate(Authenticator authenticator, RequestDis
     private static Login ByCertificate(ClientInfo client, string user) => new(client.ConnectionId, client.Listener, client.Remote, "SSL", user, client.ClientId);
 
     /// <returns>False when the client has disconnected.</returns>
-    private async ValueTask<bool> ServeNextAsync(PipeReader input, PipeWriter pipe, ClientInfo client, ResponseWriter output, ConnectionServices services, CancellationToken ending)
+    private async ValueTask<bool> ServeNextAsync(ConnectionContext connection, PipeWriter pipe, ClientInfo client, ResponseWriter output, ConnectionServices services, CancellationToken ending)
     {
-        var isLarge = false;
+        var input = connection.Transport.Input;
+        // Set while the client has a place for a large request.
+        ITimer? arrival = null;
         try
         {
             while (true)
@@ -145,16 +152,17 @@ internal sealed class AuthenticationGate(Authenticator authenticator, RequestDis
                 {
                     if (buffer.Length >= Frame.SizePrefix + size)
                     {
+                        arrival?.Dispose();
                         var frame = buffer.Slice(Frame.SizePrefix, size);
                         await (client.Sasl.TakesBareTokens ? AnswerTokenAsync(frame, client, pipe, ending) : AnswerAsync(frame, client, output, services.Time, ending)).ConfigureAwait(false);
                         input.AdvanceTo(frame.End);
                         return true;
                     }
 
-                    if (size > (services.ConnectionMemory.IsShort ? BlockPool.SmallBytes : SmallRequestBytes) && !isLarge)
+                    if (size > (services.ConnectionMemory.IsShort ? BlockPool.SmallBytes : SmallRequestBytes) && arrival is null)
                     {
                         await _largeRequests.WaitAsync(client.Network, ending).ConfigureAwait(false);
-                        isLarge = true;
+                        arrival = services.Time.CreateTimer(_ => MakeWay(connection, client, services.Events), null, ArrivalTime, ArrivalTime);
                     }
                 }
 
@@ -167,10 +175,20 @@ internal sealed class AuthenticationGate(Authenticator authenticator, RequestDis
         }
         finally
         {
-            if (isLarge)
+            if (arrival is not null)
             {
+                arrival.Dispose();
                 _largeRequests.Release();
             }
+        }
+    }
+
+    private void MakeWay(ConnectionContext connection, ClientInfo client, NetworkEvents events)
+    {
+        if (_largeRequests.IsAwaited)
+        {
+            events.NotAuthenticated(client.ConnectionId, client.Remote, client.Listener, client.ClientId, "its large request arrives too slowly, and other clients wait.");
+            connection.Abort();
         }
     }
 

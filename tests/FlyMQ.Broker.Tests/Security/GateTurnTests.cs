@@ -12,6 +12,7 @@ using FlyMQ.Security.Sasl;
 using FlyMQ.Storage;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace FlyMQ.Broker.Tests.Security;
 
@@ -55,6 +56,45 @@ public sealed class GateTurnTests
         Assert.False(await serving.WaitAsync(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken));
         Assert.Equal(Requests, handler.Handled);
         Assert.InRange(handler.HandledBySender, 1, Requests / 10);
+    }
+
+    /// <summary>Strangers announced large requests and stalled. A client with a large token then waited until their logins timed out.</summary>
+    [Fact]
+    public void A_stranger_that_stalls_in_a_large_request_keeps_its_place_only_while_nobody_waits()
+    {
+        var time = new FakeTimeProvider();
+        var memory = new ConnectionMemory(1 << 30, new RequestMemory(1 << 20));
+        using var blocks = new BlockPool(memory);
+        var dispatcher = new RequestDispatcher(new ApiRegistry(time, new LatencyBuckets(TimeSpan.FromSeconds(1))).Add(new Counter()), AccessControl.AllowAll, time);
+        var gate = new AuthenticationGate(new Authenticator(new SaslOptions(), () => ClusterImage.Empty, null, length => new byte[length], time), dispatcher);
+        var services = new ConnectionServices(dispatcher, memory, blocks, new SlowRequests(time), new NetworkEvents(NullLogger.Instance), time) { Gate = gate };
+        var strangers = Enumerable.Range(0, AuthenticationGate.LargePlaces).Select(_ => Stall()).ToList();
+
+        time.Advance(AuthenticationGate.ArrivalTime);
+        Assert.DoesNotContain(strangers, stranger => stranger.IsAborted);
+
+        var waiting = Stall();
+        time.Advance(AuthenticationGate.ArrivalTime);
+        Assert.Contains(strangers, stranger => stranger.IsAborted);
+        Assert.False(waiting.IsAborted);
+
+        AbortableConnection Stall()
+        {
+            var (sent, remote) = (new Pipe(), new IPEndPoint(IPAddress.Loopback, 4242));
+            // The size of a request of 256 KiB.
+            sent.Writer.Write<byte>([0, 4, 0, 0]);
+            Assert.True(sent.Writer.FlushAsync().AsTask().IsCompletedSuccessfully);
+            var connection = new AbortableConnection { Transport = new Duplex(sent.Reader, new Pipe().Writer) };
+            _ = gate.LetInAsync(connection, new ClientInfo(1, "guarded", remote) { Sasl = gate.NewSession(1, "guarded", remote) }, services, CancellationToken.None);
+            return connection;
+        }
+    }
+
+    private sealed class AbortableConnection : DefaultConnectionContext
+    {
+        public bool IsAborted { get; private set; }
+
+        public override void Abort(ConnectionAbortedException abortReason) => IsAborted = true;
     }
 
     private sealed class Counter : IApiHandler<ApiVersionsRequest, ApiVersionsResponse>
