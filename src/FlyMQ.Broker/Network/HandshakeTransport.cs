@@ -35,6 +35,9 @@ internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first
     /// <summary>Grants the memory for the client's certificates. <see cref="MemoryGuard.None"/> on a listener that asks for none.</summary>
     public MemoryGuard Guard { get; init; } = MemoryGuard.None;
 
+    /// <summary>Cancelled when the connection is closed. That ends the wait for the first step only, because a client may send its last step together with its records, and go.</summary>
+    public CancellationToken Closed { get; init; }
+
     public bool IsOver { get; private set; }
 
     private long Received => _taken + _lastRead.Length;
@@ -109,8 +112,9 @@ internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first
                 throw Refuse($"the client has sent more than {MaxBytes} bytes in its TLS handshake.");
             }
 
+            using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _places is null ? Closed : default);
             _places = places = IsLarge ? large : _places is null ? first : later;
-            await places.WaitAsync(network, cancellation).AsTask().ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            await places.WaitAsync(network, waiting.Token).AsTask().ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         }
         catch (Exception e)
         {

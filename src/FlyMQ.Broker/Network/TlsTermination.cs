@@ -29,6 +29,7 @@ internal sealed class TlsTermination(NetworkEvents events, ConnectionMemory memo
             var handshake = new HandshakeTransport(records, _firstSteps, _laterSteps, _largeSteps, FailedLogins.NetworkOf(remote.Address), Refused)
             {
                 Guard = asksForCertificates ? memory.Requests.Guard : MemoryGuard.None,
+                Closed = connection.ConnectionClosed,
             };
             connection.Transport = handshake;
             connection.Features.Set(records);

@@ -10,6 +10,11 @@ namespace FlyMQ.Server.Admin;
 /// <summary>Gives Kestrel the sockets that <see cref="AdminListener"/> has accepted.</summary>
 internal sealed class AcceptedSockets(ChannelReader<Socket> sockets, ILoggerFactory loggers) : IConnectionListenerFactory, IConnectionListener
 {
+    /// <summary>Closing a connection takes longer than accepting one. So the closed ones count until they have ended, or a flood would pile them up.</summary>
+    internal const int MaxUnended = AdminConnections.Max + 32;
+
+    private readonly SemaphoreSlim _unended = new(MaxUnended);
+
     // Connections run on the thread pool, without queues of their own. Requests have no body, so a connection need not read much ahead.
     private readonly SocketConnectionContextFactory _connections = new(
         new SocketConnectionFactoryOptions { IOQueueCount = 0, MaxReadBufferSize = 32 << 10 }, loggers.CreateLogger("Microsoft.AspNetCore.Server.Kestrel"));
@@ -30,6 +35,7 @@ internal sealed class AcceptedSockets(ChannelReader<Socket> sockets, ILoggerFact
         {
             try
             {
+                await _unended.WaitAsync(_unbound.Token).ConfigureAwait(false);
                 var socket = await sockets.ReadAsync(_unbound.Token).ConfigureAwait(false);
                 socket.NoDelay = true;
                 return _connections.Create(socket);
@@ -37,6 +43,7 @@ internal sealed class AcceptedSockets(ChannelReader<Socket> sockets, ILoggerFact
             catch (SocketException)
             {
                 // The client has disconnected already. Kestrel would accept nobody after an exception.
+                Ended();
             }
             catch (Exception e) when (e is OperationCanceledException or ChannelClosedException)
             {
@@ -44,6 +51,9 @@ internal sealed class AcceptedSockets(ChannelReader<Socket> sockets, ILoggerFact
             }
         }
     }
+
+    /// <summary>Called once for each accepted connection, when all its work is over.</summary>
+    public void Ended() => _unended.Release();
 
     public ValueTask UnbindAsync(CancellationToken cancellationToken = default)
     {

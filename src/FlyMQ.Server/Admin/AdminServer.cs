@@ -27,7 +27,8 @@ internal sealed class AdminServer : IAsyncDisposable
         IPEndPoint address, ChannelReader<Socket> sockets, AdminApi api, Action<ListenOptions>? tls, ILoggerFactory loggers)
     {
         var connections = new AdminConnections(api.Counts);
-        var host = new KestrelHost(loggers, Listen, transport: new AcceptedSockets(sockets, loggers));
+        var accepted = new AcceptedSockets(sockets, loggers);
+        var host = new KestrelHost(loggers, Listen, transport: accepted);
         new RejectedRequests(api.Counts).Observe(host.Events);
         await host.StartAsync(api.AnswerAsync, CancellationToken.None).ConfigureAwait(false);
         return new AdminServer(host);
@@ -46,7 +47,17 @@ internal sealed class AdminServer : IAsyncDisposable
             {
                 // With HTTP/2 a connection could have many requests at once.
                 listen.Protocols = HttpProtocols.Http1;
-                listen.Use(next => connection => ServeAsync(connection, next, connections, api));
+                listen.Use(next => async connection =>
+                {
+                    try
+                    {
+                        await ServeAsync(connection, next, connections, api).ConfigureAwait(false);
+                    }
+                    finally
+                    {
+                        accepted.Ended();
+                    }
+                });
                 tls?.Invoke(listen);
             });
         }

@@ -33,6 +33,21 @@ public sealed class HandshakeTransportTests
         Assert.Equal(8, (await reading.WaitAsync(TimeSpan.FromSeconds(30), cancel)).Buffer.Length);
     }
 
+    /// <summary>The admin API closed the connections of a flood, but their handshakes stayed in line. They were counted until no Kafka client could connect.</summary>
+    [Fact]
+    public async Task A_handshake_whose_connection_is_closed_leaves_the_line()
+    {
+        using var closed = new CancellationTokenSource();
+        var transport = new HandshakeTransport(new Duplex(_received.Reader, new Pipe().Writer), _places, _places, _large, IPAddress.Loopback, Assert.Fail) { Closed = closed.Token };
+        Assert.True(_places.TryTake());
+        await _received.Writer.WriteAsync("hello"u8.ToArray());
+        var reading = transport.ReadAsync().AsTask();
+
+        await closed.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reading.WaitAsync(TimeSpan.FromSeconds(15)));
+    }
+
     /// <summary>Strangers with huge certificates from 16 addresses kept all other clients of TLS out.</summary>
     [Fact]
     public async Task A_client_that_sends_unusually_much_computes_in_another_place_than_ordinary_ones()
