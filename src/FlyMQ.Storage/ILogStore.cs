@@ -52,6 +52,12 @@ public interface ILogStore : ITailMemory, IAsyncDisposable
     ValueTask WaitForRoomAsync(CancellationToken cancellation);
 
     /// <summary>
+    /// The time that a producer should wait before it appends so many bytes. It is zero until the tails are three quarters full, and then grows with them and with the bytes. So the producers that
+    /// send most are slowed down, and the others do not have to wait for room.
+    /// </summary>
+    TimeSpan PauseBefore(long bytes);
+
+    /// <summary>
     /// Ends the store cleanly: everything appended is settled, flushed and checkpointed, and a marker says so, which makes the next start
     /// independent of the size of the logs. After it only <see cref="IAsyncDisposable.DisposeAsync"/> may be called.
     /// Disposing without it leaves what a crash would leave.

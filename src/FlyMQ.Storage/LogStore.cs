@@ -266,6 +266,8 @@ public sealed class LogStore : ILogStore
         return _room.WaitAsync(_settler.Wake, cancellation);
     }
 
+    public TimeSpan PauseBefore(long bytes) => _room.PauseBefore(bytes) is { Ticks: > 0 } pause && !LacksRoom && Failure is null && _options.Threads ? pause : TimeSpan.Zero;
+
     public bool TailsAreFull => _room.IsTaken && Failure is null;
 
     public void SettleSoon() => _settler.WakeOnce();

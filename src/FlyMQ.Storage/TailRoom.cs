@@ -10,6 +10,12 @@ internal sealed class TailRoom
     /// <summary>Each write costs the same system calls, so the settler lets a log gather about this much if there is memory for it.</summary>
     private const long GatheredBytesOfLog = 128 << 10;
 
+    /// <summary>The pause for a MiB when the tails are all but full. A connection then sends about 3 MB/s, which any settler keeps up with.</summary>
+    private const double PauseMsOfMebibyte = 320;
+
+    /// <summary>No pause is longer, however large the request is. One below a millisecond is left out, because no timer is so exact.</summary>
+    private const double MaxPauseMs = 40;
+
     private readonly ChunkPool _chunks;
     private readonly long _limitBytes;
     private readonly Lock _lock = new();
@@ -60,6 +66,14 @@ internal sealed class TailRoom
     /// <summary>Settler. Lets a quarter of the memory gather before the next turn, and up to a half if it is spread over many logs.</summary>
     /// <param name="logs">The number of logs that have something to settle in this turn.</param>
     public void NoteUnsettled(int logs) => Volatile.Write(ref _gatheredBytes, logs * GatheredBytesOfLog);
+
+    /// <inheritdoc cref="ILogStore.PauseBefore"/>
+    public TimeSpan PauseBefore(long bytes)
+    {
+        var ofLastQuarter = Math.Min(1, (4.0 * _chunks.BytesOut / LimitBytes) - 3);
+        var ms = ofLastQuarter <= 0 ? 0 : ofLastQuarter * ofLastQuarter * PauseMsOfMebibyte * bytes / (1 << 20);
+        return ms < 1 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(Math.Min(ms, MaxPauseMs));
+    }
 
     /// <summary>Completes when there is room, or when nobody will make any (<see cref="EndWaits"/>).</summary>
     /// <param name="wakeSettler">Called once the wait has begun.</param>

@@ -34,10 +34,12 @@ public sealed class TailRoomTests : IDisposable
             }
 
             // The producer waits before the store knows that the disk is full.
+            Assert.NotEqual(TimeSpan.Zero, store.PauseBefore(Mebi));
             var waiting = store.WaitForRoomAsync(CancellationToken.None).AsTask();
             files.Tells.SetResult();
             await waiting.WaitAsync(Patience, TestContext.Current.CancellationToken);
             Assert.Equal(LogFault.StorageFull, Append(log));
+            Assert.Equal(TimeSpan.Zero, store.PauseBefore(Mebi));
         }
         finally
         {
@@ -104,6 +106,24 @@ public sealed class TailRoomTests : IDisposable
         Assert.Equal((false, 1.0), (room.IsTaken, room.Pressure));
         rented.Add(chunks.Rent(1));
         Assert.True(room.IsTaken);
+        rented.ForEach(chunk => chunk.Release());
+    }
+
+    [Theory]
+    [InlineData(48, 1024, 0)]
+    [InlineData(52, 64, 1.25)]
+    [InlineData(52, 256, 5)]
+    [InlineData(56, 64, 5)]
+    [InlineData(64, 64, 20)]
+    [InlineData(64, 3, 0)]
+    [InlineData(80, 100_000, 40)]
+    public void In_the_last_quarter_producers_pause_by_what_they_send(int tailMebi, int requestKibi, double pauseMs)
+    {
+        var chunks = new ChunkPool(Mebi, maxKeptBytes: 0);
+        var room = new TailRoom(chunks, 64 * Mebi);
+        var rented = Enumerable.Range(0, tailMebi).Select(_ => chunks.Rent(1)).ToList();
+
+        Assert.Equal(pauseMs, room.PauseBefore(requestKibi << 10).TotalMilliseconds);
         rented.ForEach(chunk => chunk.Release());
     }
 

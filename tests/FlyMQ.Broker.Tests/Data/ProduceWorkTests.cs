@@ -121,6 +121,27 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         }
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_request_is_appended_after_its_pause_or_when_its_client_goes(bool goes)
+    {
+        var (scene, all, time) = (new Scene(), new PartitionSet(), new FakeTimeProvider());
+        all.Add(scene.Partition);
+        var logs = new HeldLogs((LogStore)broker.Logs) { Pause = bytes => TimeSpan.FromMilliseconds(bytes / 1000) };
+        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), logs, new HeavyWork(), time, Tracing: null));
+        using var gone = new CancellationTokenSource();
+        var context = new RequestContext(new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), 12, "client", gone.Token) { Bytes = 7000 };
+
+        var starting = handler.StartAsync(Produce(scene.Log.Topic, Batches.Of("a", "b"), scene.Log.Id.Partition, acks: 1), context).AsTask();
+        time.Advance(TimeSpan.FromMilliseconds(6));
+        Assert.Equal(0, scene.Log.EndOffset.Value);
+
+        await (goes ? gone.CancelAsync() : Task.Run(() => time.Advance(TimeSpan.FromMilliseconds(1))));
+        await starting.WaitAsync(TimeSpan.FromSeconds(15));
+        Assert.Equal((2, TimeSpan.FromMilliseconds(goes ? 6 : 7)), (scene.Log.EndOffset.Value, context.Times[RequestStage.BackPressure]));
+    }
+
     /// <summary>Each of 20 batches waited for a push of another client's metrics: ten seconds.</summary>
     [Theory]
     [InlineData(1, false, 5)]

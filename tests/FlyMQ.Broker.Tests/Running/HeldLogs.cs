@@ -52,6 +52,8 @@ internal sealed class HeldLogs(LogStore logs) : ILogStore
     /// <summary>The calls of <see cref="WaitForRoomAsync"/> since <see cref="Room"/> was first set.</summary>
     public int RoomWaits => Volatile.Read(ref _roomWaits);
 
+    public Func<long, TimeSpan>? Pause { get; init; }
+
     public bool LacksRoom => DiskLacksRoom || logs.LacksRoom;
 
     public void SettleSoon() => logs.SettleSoon();
@@ -110,6 +112,8 @@ internal sealed class HeldLogs(LogStore logs) : ILogStore
 
     public ValueTask WaitForRoomAsync(CancellationToken cancellation)
         => Room is null || Interlocked.Increment(ref _roomWaits) == 1 ? logs.WaitForRoomAsync(cancellation) : new ValueTask(Room.Task.WaitAsync(cancellation));
+
+    public TimeSpan PauseBefore(long bytes) => Pause?.Invoke(bytes) ?? logs.PauseBefore(bytes);
 
     public ValueTask CloseCleanlyAsync(CancellationToken cancellation) => logs.CloseCleanlyAsync(cancellation);
 

@@ -27,10 +27,19 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
         return request.Acks == 0 ? WithoutAnswer(round, context) : round.ToStartedRequest();
     }
 
-    // New batches stay in memory until they are written to their segments. If that memory is full, the request waits here.
+    // New batches stay in memory until they are written to their segments. If that memory is nearly full, a large request pauses here. If it is full, every request waits.
     private async ValueTask ApplyBackPressureAsync(ProduceRequest request, RequestContext context)
     {
-        var waiting = services.Logs.WaitForRoomAsync(ProduceRound.CancellationOf(request, context));
+        var cancellation = ProduceRound.CancellationOf(request, context);
+        if (services.Logs.PauseBefore(context.Bytes) is { Ticks: > 0 } pause)
+        {
+            var began = services.Time.GetTimestamp();
+            // If the client disconnects, the pause ends early and the request goes on.
+            await Task.Delay(pause, services.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            context.Times.Add(RequestStage.BackPressure, services.Time.GetElapsedTime(began));
+        }
+
+        var waiting = services.Logs.WaitForRoomAsync(cancellation);
         if (!waiting.IsCompletedSuccessfully)
         {
             var began = services.Time.GetTimestamp();
