@@ -27,14 +27,15 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
         return request.Acks == 0 ? WithoutAnswer(round, context) : round.ToStartedRequest();
     }
 
-    // New batches stay in memory until they are written to their segments. If that memory is nearly full, a large request pauses here. If it is full, every request waits.
+    // New batches stay in memory until they are written to their segments. The memory for these batches is limited.
+    // When it is nearly full, large requests are delayed by some milliseconds. When it is full, every request waits until there is room.
     private async ValueTask ApplyBackPressureAsync(ProduceRequest request, RequestContext context)
     {
         var cancellation = ProduceRound.CancellationOf(request, context);
         if (services.Logs.PauseBefore(context.Bytes) is { Ticks: > 0 } pause)
         {
             var began = services.Time.GetTimestamp();
-            // If the client disconnects, the pause ends early and the request goes on.
+            // A disconnect ends the delay, but must not drop records that there is room for.
             await Task.Delay(pause, services.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             context.Times.Add(RequestStage.BackPressure, services.Time.GetElapsedTime(began));
         }
