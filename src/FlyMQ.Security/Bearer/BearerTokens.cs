@@ -75,10 +75,12 @@ public sealed class BearerTokens(BearerOptions options, Func<CancellationToken, 
         {
             ValidIssuer = options.Issuer,
             ValidAudience = options.Audience,
+            IgnoreTrailingSlashWhenValidatingAudience = false,
             ValidAlgorithms = Algorithms,
             IssuerSigningKeys = keys,
             LifetimeValidator = (begins, expires, _, _) => expires is { } end && now < end + skew && (begins is not { } start || now >= start - skew),
         }).ConfigureAwait(false);
-        return result.IsValid && token.Subject is { Length: > 0 } user ? new TokenAnswer(user, token.ValidTo - now + skew) : default(TokenAnswer);
+        // The header "crit" names extensions that a reader must understand (RFC 7515), and we know none.
+        return result.IsValid && !token.TryGetHeaderValue<object>("crit", out _) && token.Subject is { Length: > 0 } user ? new TokenAnswer(user, token.ValidTo - now + skew) : default(TokenAnswer);
     }
 }

@@ -19,7 +19,7 @@ public sealed class SaslSession(Authenticator authenticator, long connectionId, 
     private ISaslExchange? _exchange;
     private string _mechanism = "";
     private string? _refusal;
-    private long _renewedAt;
+    private long? _renewedAt;
     private long _endsAt;
 
     /// <summary>The user that the client has authenticated as.</summary>
@@ -39,8 +39,8 @@ public sealed class SaslSession(Authenticator authenticator, long connectionId, 
     /// <summary>The time of the session is over, and the client has not authenticated again. Safe to call from any thread.</summary>
     public bool IsOver => Volatile.Read(ref _endsAt) is not 0 and var end && authenticator.Time.GetTimestamp() >= end;
 
-    /// <summary>Whether the client may authenticate again. Only a session that has an end can be renewed, at most once a second.</summary>
-    public bool MayBegin => Failure is null && (Principal is null || (_endsAt != 0 && authenticator.Time.GetElapsedTime(_renewedAt) >= ShortestBetweenRenewals));
+    /// <summary>Whether the client may authenticate again. Only a session that has an end can be renewed, at most once a second. The login does not count as a renewal, as in Kafka.</summary>
+    public bool MayBegin => Failure is null && (Principal is null || (_endsAt != 0 && (_renewedAt is not { } at || authenticator.Time.GetElapsedTime(at) >= ShortestBetweenRenewals)));
 
     public bool IsExchanging => _exchange is not null || _refusal is not null;
 
@@ -117,9 +117,10 @@ public sealed class SaslSession(Authenticator authenticator, long connectionId, 
         var isRenewal = Principal is not null;
         Principal ??= Principal.User(exchange.User!);
         _exchange = null;
-        _renewedAt = authenticator.Time.GetTimestamp();
+        var now = authenticator.Time.GetTimestamp();
+        _renewedAt = isRenewal ? now : null;
         var lifetimeMs = Math.Min(LifetimeMs(exchange.Lifetime), (long)LongestSession.TotalMilliseconds);
-        Volatile.Write(ref _endsAt, lifetimeMs == 0 ? 0 : _renewedAt + (long)(lifetimeMs / 1000.0 * authenticator.Time.TimestampFrequency));
+        Volatile.Write(ref _endsAt, lifetimeMs == 0 ? 0 : now + (long)(lifetimeMs / 1000.0 * authenticator.Time.TimestampFrequency));
         authenticator.Succeeded(new Login(connectionId, listener, remote, _mechanism, exchange.User, clientId), isRenewal);
         Renewed?.Invoke(true);
         return lifetimeMs;

@@ -59,8 +59,6 @@ public sealed class TokenFloods : IAsyncLifetime
             Assert.True(await LogInAsync(_crowd[i], good));
         }
 
-        // A session can be renewed once a second.
-        await Task.Delay(TimeSpan.FromSeconds(1.1), Cancel);
         foreach (var client in _crowd)
         {
             await BeginAsync(client);

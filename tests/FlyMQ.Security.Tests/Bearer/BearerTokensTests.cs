@@ -37,7 +37,8 @@ public sealed class BearerTokensTests : IDisposable
             ? $$"""{ "kty": "RSA", "use": "sig", "kid": "{{k.Id}}", "n": "{{Base64UrlEncoder.Encode(p.Modulus)}}", "e": "{{Base64UrlEncoder.Encode(p.Exponent)}}" }""" : ""))}}] }
         """;
 
-    private string Token(RSA? key = null, string id = "one", string issuer = "https://issuer.test", string audience = "flymq", string? subject = "anna", int fromMinutes = -1, int toMinutes = 10)
+    private string Token(
+        RSA? key = null, string id = "one", string issuer = "https://issuer.test", string audience = "flymq", string? subject = "anna", int fromMinutes = -1, int toMinutes = 10, Dictionary<string, object>? headers = null)
     {
         var claims = new Dictionary<string, object> { ["iss"] = issuer, ["aud"] = audience, ["nbf"] = Now.AddMinutes(fromMinutes).ToUnixTimeSeconds(), ["exp"] = Now.AddMinutes(toMinutes).ToUnixTimeSeconds() };
         if (subject is not null)
@@ -47,7 +48,7 @@ public sealed class BearerTokensTests : IDisposable
 
         return new JsonWebTokenHandler { SetDefaultTimesOnTokenCreation = false }.CreateToken(new SecurityTokenDescriptor
         {
-            Claims = claims, SigningCredentials = new SigningCredentials(new RsaSecurityKey(key ?? _key) { KeyId = id }, SecurityAlgorithms.RsaSha256),
+            Claims = claims, AdditionalHeaderClaims = headers, SigningCredentials = new SigningCredentials(new RsaSecurityKey(key ?? _key) { KeyId = id }, SecurityAlgorithms.RsaSha256),
         });
     }
 
@@ -106,6 +107,8 @@ public sealed class BearerTokensTests : IDisposable
         Assert.Null(await UserOfAsync(Token(key: other)));
         Assert.Null(await UserOfAsync(Token(issuer: "https://other.test")));
         Assert.Null(await UserOfAsync(Token(audience: "other")));
+        Assert.Null(await UserOfAsync(Token(audience: "flymq/")));
+        Assert.Null(await UserOfAsync(Token(headers: new() { ["crit"] = (string[])["unknown"], ["unknown"] = true })));
         Assert.Null(await UserOfAsync(Token(subject: null)));
         Assert.Null(await UserOfAsync(Token(fromMinutes: 5)));
         Assert.Null(await UserOfAsync(Token(toMinutes: -1)));

@@ -40,10 +40,11 @@ public sealed class SaslSessionTests
     {
         var session = New(10_000);
         Assert.Equal("10000", await LogInAsync(session, "anna"));
-        Assert.False(session.MayBegin);
+        Assert.True(session.MayBegin);
         _time.Advance(TimeSpan.FromSeconds(9));
         Assert.False(session.IsOver);
         Assert.Equal("10000", await LogInAsync(session, "anna"));
+        Assert.False(session.MayBegin);
         _time.Advance(TimeSpan.FromSeconds(9));
         Assert.False(session.IsOver);
         _time.Advance(TimeSpan.FromSeconds(1));
