@@ -361,7 +361,7 @@ internal sealed class GroupCoordinator : IAsyncDisposable
         return hash;
     }
 
-    private GroupShard NewShard() => new(_options.Groups, Guid.NewGuid, _members, Metrics, _offsets);
+    private GroupShard NewShard() => new(_options.Groups.ForOneOf(_topics.PartitionsOf(TopicNames.ConsumerOffsets)), Guid.NewGuid, _members, Metrics, _offsets);
 
     private void AskForUpkeep()
     {

@@ -17,6 +17,9 @@ internal static class InternalTopics
     /// </summary>
     public const int HighestMaxMessageBytes = 16 << 20;
 
+    /// <summary>Each partition of <c>__consumer_offsets</c> has a shard, which takes memory. Only the operator may ask for more of them.</summary>
+    private const int OffsetsPartitionsOfClient = 200;
+
     private const string CleanupPolicy = "cleanup.policy", MaxMessageBytes = "max.message.bytes";
     private const long HourMs = 3_600_000;
 
@@ -31,6 +34,11 @@ internal static class InternalTopics
         .Add(CleanupPolicy, "compact")
         .Add("compression.type", "producer")
         .Add("segment.bytes", defaults.OffsetsSegmentBytes.ToString(CultureInfo.InvariantCulture));
+
+    /// <summary>Why a client cannot create <c>__consumer_offsets</c> with so many partitions; null when it can.</summary>
+    public static string? ProblemOfOffsetsPartitions(int partitions, TopicDefaults defaults) => Math.Max(OffsetsPartitionsOfClient, defaults.OffsetsPartitions) is var max && partitions > max
+        ? Text("The number of partitions", $"{partitions}", $"at most {max} (offsets.topic_num_partitions raises that)", "each takes memory for its groups")
+        : null;
 
     /// <summary>Why committed offsets would be lost or refused with these configurations; null when they would not, and for every other topic.</summary>
     /// <param name="topic">Its name.</param>

@@ -11,7 +11,7 @@ public sealed record GroupOptions
 
     public int MaxSize { get; init; } = int.MaxValue;
 
-    /// <summary>A shard's memory for member ids that nobody has used yet, and again for empty groups. The default holds some five hundred ids. A broker has 50 shards, and a client may fill all of them.</summary>
+    /// <summary>A shard's memory for member ids that nobody has used yet, and again for empty groups. The default holds some five hundred ids. A client may fill all shards.</summary>
     public int UnusedBytes { get; init; } = 512 << 10;
 
     public int OffsetMetadataMaxBytes { get; init; } = 4096;
@@ -20,4 +20,7 @@ public sealed record GroupOptions
     public long ExpirationDelayMs { get; init; }
 
     public long OffsetsRetentionMs { get; init; } = 7L * 24 * 60 * 60 * 1000;
+
+    /// <summary>The options for each of so many shards. More than the usual 50 share the <see cref="UnusedBytes"/> of 50, but each keeps room for some ordinary ids.</summary>
+    public GroupOptions ForOneOf(int shards) => this with { UnusedBytes = (int)Math.Min(UnusedBytes, Math.Max(16 << 10, 50L * UnusedBytes / Math.Max(1, shards))) };
 }

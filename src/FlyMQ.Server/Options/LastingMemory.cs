@@ -11,6 +11,9 @@ internal static class LastingMemory
     /// <summary>The results of recent metadata commands.</summary>
     private const double RememberedResults = 11e6;
 
+    /// <summary>A shard beyond the usual ones, with its partition. That may come on top of the limit of partitions.</summary>
+    private const int BytesOfShard = 20 << 10;
+
     /// <summary>The bytes with every limit reached at once. The sizes are measured, or the most that a limit allows.</summary>
     public static double MostBytes(BrokerOptions options)
     {
@@ -21,13 +24,15 @@ internal static class LastingMemory
 
         var ofLogs = (partitions * (7 << 10)) + (segments << 10) + storage.IndexMemoryBytes + (producers * 550);
         var ofMetadata = (2.5 * state.Image.ConfigBytes) + (4 * work.AclBytes) + RememberedResults;
-        var ofGroups = (GroupsWithReserve * ((double)groups.OffsetMemoryBytes + groups.MemberMemoryBytes)) + (120L * groups.Groups.UnusedBytes) + (100L * work.FirstOffsets) + (350L * work.LagPositions);
+        var shards = Math.Max(50, options.Topics.OffsetsPartitions);
+        var ofShards = (2.4 * shards * groups.Groups.ForOneOf(shards).UnusedBytes) + ((shards - 50L) * BytesOfShard);
+        var ofGroups = (GroupsWithReserve * ((double)groups.OffsetMemoryBytes + groups.MemberMemoryBytes)) + ofShards + (100L * work.FirstOffsets) + (350L * work.LagPositions);
         return ofLogs + ofMetadata + ofGroups;
     }
 
     /// <summary>The warning for limits that leave no memory for requests; null if they fit. A machine that is too small anyway has a warning of its own.</summary>
     public static string? WarningOf(BrokerOptions options) => options.MemoryBytes >= MemoryDefaults.SmallestBytes && MostBytes(options) is var most && most > options.MemoryBytes / 16 * 11
-        ? $"With {OffsetKeys.MemoryBytes.Name} and {GroupKeys.MemberMemoryBytes.Name} as they are set, clients can fill {(long)(most / (1 << 20))} of the {options.MemoryBytes >> 20} MiB that this process may have. "
-            + "Large requests would then fail, and so may the next start. Lower them, or give the broker more memory."
+        ? $"With {OffsetKeys.MemoryBytes.Name}, {OffsetKeys.TopicNumPartitions.Name} and {GroupKeys.MemberMemoryBytes.Name} as they are set, clients can fill {(long)(most / (1 << 20))} "
+            + $"of the {options.MemoryBytes >> 20} MiB that this process may have. Large requests would then fail, and so may the next start. Lower them, or give the broker more memory."
         : null;
 }

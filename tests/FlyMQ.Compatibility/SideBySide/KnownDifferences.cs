@@ -215,7 +215,7 @@ internal static class KnownDifferences
         "Topics are not compacted yet. With `cleanup.policy=compact,delete` only `retention.ms` deletes records. `retention.bytes` is ignored there, because old values of one key would push out the only values of others.",
         "A segment with old records and records without a timestamp stays until the append of these is old too. Kafka goes by the old timestamps.",
         "After DeleteRecords, a search by time finds the first record that is left and fits. Kafka sometimes finds none.",
-        "`__consumer_offsets` takes no further partitions, and no settings that would lose commits. Kafka takes both.",
+        "`__consumer_offsets` takes no further partitions, and no settings that would lose commits. Kafka takes both. A client can create it with 200 partitions at most.",
         "OffsetDelete in a group with a malformed subscription is refused as a whole. Kafka refuses each partition. FlyMQ reads only the topics of a subscription, and Kafka its user data too.",
         "LeaveGroup of a member that has only been given its id starts no rebalance, and a group may choose another member as its leader.",
         "While a group rebalances, OffsetDelete goes by the subscriptions that the members have now. Kafka goes by those of the last generation.",

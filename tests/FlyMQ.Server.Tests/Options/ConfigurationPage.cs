@@ -61,7 +61,7 @@ internal static class ConfigurationPage
             {{Row("MiB of configurations, users and quotas", memory => new StateLimits(memory).Image.ConfigBytes >> 20)}}
             {{Row("MiB of access rules, about 2,500 ordinary ones each", memory => new WorkLimits(memory, Cores: 2).AclBytes >> 20)}}
             {{Row("segments, above which a log with three begins the next only when the last is full", memory => new StateLimits(memory).Limit(new Storage.LogStoreOptions { DataDir = "" }).SmallSegments)}}
-            {{Row("KiB of unused member ids in each partition of `__consumer_offsets`, about one id each", memory => new StateLimits(memory).Limit(new Broker.Coordinators.CoordinatorOptions()).Groups.UnusedBytes >> 10)}}
+            {{Row("KiB of unused member ids in each of 50 partitions of `__consumer_offsets`, about one id each; more partitions share that", memory => new StateLimits(memory).Limit(new Broker.Coordinators.CoordinatorOptions()).Groups.UnusedBytes >> 10)}}
             {{Row("positions of groups whose lag in time is known", memory => new WorkLimits(memory, Cores: 2).LagPositions)}}
             {{Row("idempotent producers before new ones are rationed, counted once in each partition that they write to", memory => new StateLimits(memory).ProducersOfNode)}}
             {{Row("idempotent producers that each partition accepts in any case", memory => new StateLimits(memory).Limit(new Partitions.ProducerOptions()).SureProducers)}}

@@ -164,6 +164,11 @@ internal sealed class CreateTopicsHandler(
         }
 
         var isOffsets = topic.Name == TopicNames.ConsumerOffsets;
+        if (isOffsets && InternalTopics.ProblemOfOffsetsPartitions(assignments.Value.Length, defaults) is { } tooMany)
+        {
+            return Refuse(ErrorCode.InvalidPartitions, tooMany);
+        }
+
         var overrides = (isOffsets ? InternalTopics.OffsetsConfigs(defaults) : ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal))
             .SetItems(given);
         return InternalTopics.Problem(topic.Name, overrides, before: ImmutableSortedDictionary<string, string>.Empty, assignments.Value[0].Length) is { } broken
