@@ -61,6 +61,9 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
     /// <summary>A guard that lets everything pass.</summary>
     public static MemoryGuard None { get; } = new(long.MaxValue, process: null, TimeProvider.System, NullLogger.Instance);
 
+    /// <summary>The memory that the process may have.</summary>
+    public long Limit => limit;
+
     public bool IsLow => _isLow;
 
     /// <summary>True if work was refused in the last minute, because it found no memory in time.</summary>
@@ -89,7 +92,7 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
         var (now, next) = (time.GetTimestamp(), Volatile.Read(ref _nextLookAt));
         try
         {
-            if (now >= next && Interlocked.CompareExchange(ref _nextLookAt, After(LookInterval), next) == next && process.UsedBytes > _lowBytes)
+            if (now >= next && Interlocked.CompareExchange(ref _nextLookAt, After(LookInterval), next) == next && process.UsedBytes + Volatile.Read(ref _claimed) > _lowBytes)
             {
                 BeginWatch();
             }
@@ -114,7 +117,7 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
     internal async ValueTask<Claim> ClaimAsync(long bytes, TimeSpan waited, CancellationToken cancellation)
     {
         // Waiting cannot help a claim above the ceiling. It would only slow everybody down.
-        if ((TryClaim(bytes) ?? (bytes > _ceilingBytes ? null : await WaitAsync(bytes, Patience - waited, cancellation).ConfigureAwait(false))) is { } claim)
+        if ((TryClaim(bytes) ?? (bytes > _ceilingBytes ? null : await WaitAsync(bytes, Longer(Patience - waited, ShortPatience), cancellation).ConfigureAwait(false))) is { } claim)
         {
             return claim;
         }
@@ -128,8 +131,13 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
     /// Claims memory for work that must not be refused, such as Metadata or a scrape. If the bytes do not fit, the work waits a moment and then goes on without them. That wait slows such work down,
     /// and gives the collector time.
     /// </summary>
-    public async ValueTask<IDisposable> ClaimOrGoOnAsync(long bytes, CancellationToken cancellation) =>
-        TryClaim(bytes) ?? await WaitAsync(bytes, ShortPatience, cancellation).ConfigureAwait(false) ?? Claim.Nothing;
+    /// <param name="bytes">The memory that the work may take.</param>
+    /// <param name="waited">The time that the request has waited in a line. Without it, the whole line would get two answers a second.</param>
+    /// <param name="cancellation">Nobody needs the work any more.</param>
+    public async ValueTask<IDisposable> ClaimOrGoOnAsync(long bytes, TimeSpan waited, CancellationToken cancellation) =>
+        TryClaim(bytes) ?? await WaitAsync(bytes, Longer(ShortPatience - waited, LookInterval), cancellation).ConfigureAwait(false) ?? Claim.Nothing;
+
+    private static TimeSpan Longer(TimeSpan one, TimeSpan other) => one > other ? one : other;
 
     private Claim? TryClaimFor(Waiter? waiter, long bytes)
     {
@@ -139,7 +147,8 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
         var fits = false;
         try
         {
-            var free = _ceilingBytes - process!.UsedBytes;
+            var used = process!.UsedBytes;
+            var free = _ceilingBytes - used;
             var next = Volatile.Read(ref _next);
             var isFirst = next is null || waiter?.Since <= next.Since;
             // Small claims pass, because logins and other quick work must not wait for a large request.
@@ -147,6 +156,12 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
             if (waiter is not null && !fits && isFirst && (bytes <= free || next == waiter))
             {
                 Interlocked.CompareExchange(ref _next, bytes <= free ? waiter : null, next);
+            }
+
+            if (fits && used + claimed > _lowBytes)
+            {
+                // Requests and tails need no claim. They must not grow into memory that is promised to this work.
+                BeginWatch();
             }
 
             return fits ? claim : null;
@@ -168,7 +183,7 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
         try
         {
             Claim? claim = null;
-            for (var end = After(patience > ShortPatience ? patience : ShortPatience); claim is null && time.GetTimestamp() < end;)
+            for (var end = After(patience); claim is null && time.GetTimestamp() < end;)
             {
                 BeginWatch();
                 await Task.Delay(LookInterval, time, cancellation).ConfigureAwait(false);
@@ -205,6 +220,10 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
                     calmAt = After(Calm);
                     Warn(used);
                     GiveBackIfDue(used, isAwaited);
+                }
+                else if (used + Volatile.Read(ref _claimed) > _lowBytes)
+                {
+                    calmAt = After(Calm);
                 }
 
                 await Task.Delay(LookInterval, time).ConfigureAwait(false);

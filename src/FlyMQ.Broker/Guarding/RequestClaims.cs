@@ -16,7 +16,7 @@ internal sealed class RequestClaims(MemoryGuard guard, WorkLimits limits)
     {
         var bytes = (requestBytes > BlockPool.BlockBytes ? MostBytesOfObjects(requestBytes) : 0) + (ListsMuch(api) ? limits.ListingBytes : 0);
         return bytes == 0 && ListsForEveryClient(api)
-            ? await guard.ClaimOrGoOnAsync(limits.ListingBytes / 2, abandoned).ConfigureAwait(false)
+            ? await guard.ClaimOrGoOnAsync(limits.ListingBytes / 2, waited, abandoned).ConfigureAwait(false)
             : await guard.ClaimAsync(bytes, waited, abandoned).ConfigureAwait(false);
     }
 

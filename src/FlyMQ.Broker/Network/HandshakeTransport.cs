@@ -44,8 +44,11 @@ internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first
 
     private bool IsLarge => Received > OrdinaryBytes;
 
-    // OpenSSL copies a certificate's issuer for each of its CRL distribution points, before it checks any signature. A stranger's certificate of 30 KB took 520 MiB.
-    private long BytesToClaim => Received * Received;
+    // OpenSSL copies a certificate's issuer for each of its CRL distribution points, before it checks any signature. The densest certificate takes 1.2 times the square of its bytes.
+    private long BytesToClaim => Received * Received / 2 * 3;
+
+    // OpenSSL cannot be interrupted, so a stranger must not get all that is free. That holds only on a listener with a guard.
+    private long AcceptedBytes => Math.Min(MaxBytes, (long)Math.Sqrt(Guard.Limit / 4 / 1.5));
 
     public void EndHandshake()
     {
@@ -66,7 +69,7 @@ internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first
         if (_inPlace == this && reading.IsCompletedSuccessfully)
         {
             reading = ValueTask.FromResult(Remember(reading.Result));
-            if ((!IsLarge || _places == large) && Received <= MaxBytes && (_claim = Guard.TryClaim(BytesToClaim)) is not null)
+            if ((!IsLarge || _places == large) && Received <= AcceptedBytes && (_claim = Guard.TryClaim(BytesToClaim)) is not null)
             {
                 return reading;
             }
@@ -107,9 +110,9 @@ internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first
         try
         {
             result = Remember(await reading.ConfigureAwait(false));
-            if (Received > MaxBytes)
+            if (Received > AcceptedBytes)
             {
-                throw Refuse($"the client has sent more than {MaxBytes} bytes in its TLS handshake.");
+                throw Refuse($"the client has sent more than {AcceptedBytes} bytes in its TLS handshake.{(AcceptedBytes < MaxBytes ? " A broker with more memory accepts more." : "")}");
             }
 
             using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _places is null ? Closed : default);

@@ -83,6 +83,13 @@ internal sealed class TlsCertificates : IDisposable
 
         static string Cut(string name) => name[..Math.Min(name.Length, MaxNameCharacters)];
         _events.ClientCertificateRefused(remote, Cut(shown.Subject), Cut(shown.Issuer), reason);
+        // TLS leaves what it has shown us to the finalizer. A stranger's certificate may hold many MiB of OpenSSL until then.
+        foreach (var element in chain?.ChainElements ?? Enumerable.Empty<X509ChainElement>())
+        {
+            element.Certificate.Dispose();
+        }
+
+        shown.Dispose();
         return false;
     }
 

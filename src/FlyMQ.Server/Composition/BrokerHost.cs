@@ -198,7 +198,7 @@ internal sealed class BrokerHost : IRunningBroker
             _page = new MetricsPage(broker: null, _metadata, ofStart);
             _metrics = new MetricsListener(options.Metrics.Listen, async (writer, aborted) =>
             {
-                using var claim = await (_guard ?? MemoryGuard.None).ClaimOrGoOnAsync(Math.Min(options.Metrics.MaxBytes, options.MemoryBytes / 16), aborted);
+                using var claim = await (_guard ?? MemoryGuard.None).ClaimOrGoOnAsync(Math.Min(options.Metrics.MaxBytes, options.MemoryBytes / 16), waited: TimeSpan.Zero, aborted);
                 await _page.WriteAsync(writer, aborted);
             }, loggers);
         }

@@ -91,7 +91,7 @@ public sealed class MemoryGuardTests : IDisposable
         Assert.Equal(
             "No memory for a request that may take 500 MiB: the broker uses 900 of 1600 MiB, and other requests may take 0 more.",
             (await Assert.ThrowsAsync<NoMemoryException>(() => claiming)).Message);
-        Assert.NotNull(_guard.TryClaim(400 * Mebi));
+        Assert.True(Fits(400));
         await PassTimeUntilAsync(() => !_guard.IsLow);
     }
 
@@ -151,6 +151,37 @@ public sealed class MemoryGuardTests : IDisposable
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => large);
     }
 
+    /// <summary>Tails and requests grew to their full limits beside a handshake that had claimed all free memory.</summary>
+    [Fact]
+    public async Task Memory_that_is_claimed_counts_towards_low()
+    {
+        _process.NeededMb = 100;
+        Assert.True(Fits(900));
+        Assert.False(_guard.IsLow);
+
+        using (_guard.TryClaim(901 * Mebi))
+        {
+            var began = _time.GetTimestamp();
+            await PassTimeUntilAsync(() => !_guard.IsLow || _time.GetElapsedTime(began) > 3 * MemoryGuard.Calm);
+            Assert.Equal((true, 0), (_guard.IsLow, _process.Collections));
+        }
+
+        await PassTimeUntilAsync(() => !_guard.IsLow);
+    }
+
+    /// <summary>Each Metadata request waited half a second in its turn, so all clients together got two answers a second.</summary>
+    [Fact]
+    public async Task Work_that_goes_on_anyway_waits_only_a_moment_after_its_wait_in_a_line()
+    {
+        _process.NeededMb = 1300;
+
+        var claiming = _guard.ClaimOrGoOnAsync(Mebi, waited: TimeSpan.FromSeconds(1), CancellationToken.None).AsTask();
+        Assert.False(claiming.IsCompleted);
+        _time.Advance(MemoryGuard.LookInterval);
+
+        await claiming.WaitAsync(TimeSpan.FromSeconds(15));
+    }
+
     [Fact]
     public void A_measurement_that_fails_leaves_no_claim_behind()
     {
@@ -204,7 +235,7 @@ public sealed class MemoryGuardTests : IDisposable
 
         // Now the large one has its memory, and waits for the place.
         _process.NeededMb = 900;
-        await PassTimeUntilAsync(() => !_guard.IsLow);
+        await PassTimeUntilAsync(() => !Fits(1), stepMs: 10);
         Assert.False(large.IsCompleted);
         small.Dispose();
         (await large.WaitAsync(TimeSpan.FromSeconds(15))).Dispose();

@@ -122,15 +122,27 @@ public sealed class HandshakeTransportTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reading);
     }
 
+    [Fact]
+    public async Task A_handshake_has_32_KiB_at_most_however_much_memory_there_is()
+    {
+        var reasons = new List<string>();
+        var transport = new HandshakeTransport(new Duplex(_received.Reader, new Pipe().Writer), _places, _places, _large, IPAddress.Loopback, reasons.Add);
+        await _received.Writer.WriteAsync(new byte[33_000]);
+
+        await Assert.ThrowsAsync<IOException>(() => transport.ReadAsync().AsTask());
+
+        Assert.Equal(["the client has sent more than 32768 bytes in its TLS handshake."], reasons);
+    }
+
     /// <summary>OpenSSL took 520 MiB for a stranger's certificate of 30 KB, and the system killed the broker.</summary>
     [Theory]
     [InlineData(10_000, null)]
-    [InlineData(30_000, "its TLS handshake has 30000 bytes. No memory for a request that may take 858 MiB")]
-    [InlineData(33_000, "the client has sent more than 32768 bytes in its TLS handshake.")]
+    [InlineData(16_000, "its TLS handshake has 16000 bytes. No memory for a request that may take 366 MiB")]
+    [InlineData(17_000, "the client has sent more than 16721 bytes in its TLS handshake. A broker with more memory accepts more.")]
     public async Task Tls_gets_no_bytes_of_certificates_that_could_take_more_memory_than_there_is(int bytes, string? refusal)
     {
         var (time, reasons) = (new FakeTimeProvider(), new List<string>());
-        using var guard = new MemoryGuard(FakeMemory.Limit, new FakeMemory { NeededMb = 900 }, time, NullLogger.Instance);
+        using var guard = new MemoryGuard(FakeMemory.Limit, new FakeMemory { NeededMb = 1000 }, time, NullLogger.Instance);
         var transport = new HandshakeTransport(new Duplex(_received.Reader, new Pipe().Writer), _places, _places, _large, IPAddress.Loopback, reasons.Add) { Guard = guard };
         await _received.Writer.WriteAsync(new byte[bytes], TestContext.Current.CancellationToken);
 
@@ -146,7 +158,7 @@ public sealed class HandshakeTransportTests
         if (refusal is null)
         {
             Assert.Equal(bytes, (await reading).Buffer.Length);
-            Assert.Null(guard.TryClaim(400 * FakeMemory.Mebi));
+            Assert.Null(guard.TryClaim(300 * FakeMemory.Mebi));
         }
         else
         {
@@ -156,7 +168,7 @@ public sealed class HandshakeTransportTests
         }
 
         transport.EndHandshake();
-        Assert.NotNull(guard.TryClaim(400 * FakeMemory.Mebi));
+        Assert.NotNull(guard.TryClaim(300 * FakeMemory.Mebi));
     }
 
     private void Receive()

@@ -3,17 +3,20 @@ using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Health;
 
 namespace FlyMQ.Compatibility.Security;
 
-/// <summary>A stranger's certificate of 30 KB made OpenSSL take 520 MiB, and the system killed the broker.</summary>
+/// <summary>A stranger's certificate of 20 KB made OpenSSL take 450 MiB, and the system killed the broker.</summary>
 public sealed class LargeCertificates
 {
-    private const string DistributionPoints = "2.5.29.31", CommonName = "2.5.4.3";
+    private const string DistributionPoints = "2.5.29.31";
+
+    private static ReadOnlySpan<byte> ShortestAttribute => [0x30, 5, 6, 1, 0x29, 0x0C, 0];
+
+    private static ReadOnlySpan<byte> ShortestPoint => [0x30, 4, 0xA0, 2, 0xA1, 0];
 
     [Fact]
-    public async Task A_small_broker_refuses_the_handshake_and_says_so_in_its_health()
+    public async Task A_small_broker_gives_strangers_a_quarter_of_its_memory_at_most()
     {
         SuiteEnvironment.OnlyFlyMQ();
         var cancel = TestContext.Current.CancellationToken;
@@ -32,38 +35,33 @@ public sealed class LargeCertificates
             },
         });
         var file = Path.Combine(broker.Folder, "stranger.pem");
-        await File.WriteAllTextAsync(file, CostlyCertificate(), cancel);
         var before = ProcessFacts.PeakResidentBytes(broker.Pid);
 
-        using var client = Process.Start(new ProcessStartInfo("curl", ["--silent", "--insecure", "--max-time", "30", "--cert", file, $"https://127.0.0.1:{broker.Port + 5}"]))!;
-        await client.WaitForExitAsync(cancel);
+        // The first would take over 200 MiB. The second is read, and takes over 50.
+        foreach (var bytes in (int[])[14_000, 7000])
+        {
+            await File.WriteAllTextAsync(file, CostlyCertificate(bytes), cancel);
+            using var client = Process.Start(new ProcessStartInfo("curl", ["--silent", "--insecure", "--max-time", "30", "--cert", file, $"https://127.0.0.1:{broker.Port + 5}"]))!;
+            await client.WaitForExitAsync(cancel);
+        }
 
-        Assert.InRange((ProcessFacts.PeakResidentBytes(broker.Pid) - before) >> 20, 0, 100);
-        await HealthAnswer.UntilReasonAsync(broker, "memory", "memory_short");
+        Assert.InRange((ProcessFacts.PeakResidentBytes(broker.Pid) - before) >> 20, 40, 150);
+        Assert.Contains("bytes in its TLS handshake. A broker with more memory accepts more.", await File.ReadAllTextAsync(broker.LogFile, cancel), StringComparison.Ordinal);
     }
 
     // OpenSSL copies the issuer's name for each distribution point that is relative to it.
-    private static string CostlyCertificate()
+    private static string CostlyCertificate(int bytes)
     {
         var (issuer, points) = (new AsnWriter(AsnEncodingRules.DER), new AsnWriter(AsnEncodingRules.DER));
         using (issuer.PushSequence())
+        using (issuer.PushSetOf())
         {
-            for (var i = 0; i < 1100; i++)
-            {
-                WriteName(issuer, tag: null);
-            }
+            Fill(issuer, ShortestAttribute);
         }
 
         using (points.PushSequence())
         {
-            for (var i = 0; i < 800; i++)
-            {
-                using (points.PushSequence())
-                using (points.PushSequence(new Asn1Tag(TagClass.ContextSpecific, 0)))
-                {
-                    WriteName(points, new Asn1Tag(TagClass.ContextSpecific, 1));
-                }
-            }
+            Fill(points, ShortestPoint);
         }
 
         using var key = RSA.Create(2048);
@@ -72,15 +70,13 @@ public sealed class LargeCertificates
         using var certificate = request.Create(
             new X500DistinguishedName(issuer.Encode()), X509SignatureGenerator.CreateForRSA(key, RSASignaturePadding.Pkcs1), DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1), [1]);
         return $"{key.ExportPkcs8PrivateKeyPem()}\n{certificate.ExportCertificatePem()}";
-    }
 
-    private static void WriteName(AsnWriter writer, Asn1Tag? tag)
-    {
-        using (writer.PushSetOf(tag))
-        using (writer.PushSequence())
+        void Fill(AsnWriter writer, ReadOnlySpan<byte> element)
         {
-            writer.WriteObjectIdentifier(CommonName);
-            writer.WriteCharacterString(UniversalTagNumber.UTF8String, "x");
+            for (var i = 0; i < bytes / 2 / element.Length; i++)
+            {
+                writer.WriteEncodedValue(element);
+            }
         }
     }
 }
