@@ -51,6 +51,7 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
 
     // The oldest claim that waits only for other claims to end. Newer ones leave its bytes free, or a stream of them would keep it out.
     private Waiter? _next;
+
     private volatile bool _isLow;
     private volatile bool _isDisposed;
 
@@ -132,7 +133,7 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
     /// and gives the collector time.
     /// </summary>
     /// <param name="bytes">The memory that the work may take.</param>
-    /// <param name="waited">The time that the request has waited in a line. Without it, the whole line would get two answers a second.</param>
+    /// <param name="waited">The time that the request has waited in a line. It counts against the moment, or the whole line would get two answers a second.</param>
     /// <param name="cancellation">Nobody needs the work any more.</param>
     public async ValueTask<IDisposable> ClaimOrGoOnAsync(long bytes, TimeSpan waited, CancellationToken cancellation) =>
         TryClaim(bytes) ?? await WaitAsync(bytes, Longer(ShortPatience - waited, LookInterval), cancellation).ConfigureAwait(false) ?? Claim.Nothing;

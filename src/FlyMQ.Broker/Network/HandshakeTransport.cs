@@ -47,7 +47,7 @@ internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first
     // OpenSSL copies a certificate's issuer for each of its CRL distribution points, before it checks any signature. The densest certificate takes 1.2 times the square of its bytes.
     private long BytesToClaim => Received * Received / 2 * 3;
 
-    // OpenSSL cannot be interrupted, so a stranger must not get all that is free. That holds only on a listener with a guard.
+    // OpenSSL cannot be interrupted, so a stranger must not get all that is free. A listener that asks for no certificates has no such limit.
     private long AcceptedBytes => Math.Min(MaxBytes, (long)Math.Sqrt(Guard.Limit / 4 / 1.5));
 
     public void EndHandshake()

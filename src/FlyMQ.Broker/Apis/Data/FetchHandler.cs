@@ -22,7 +22,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
 
     private readonly LargeSessionLine _largeSessions = new();
 
-    // A consumer needs Read. A client that sets replica_id claims to be another broker. It needs ClusterAction, as in Kafka.
+    // A consumer needs the Read permission on the topic. If a request sets replica_id, the client is acting as another broker and needs the ClusterAction permission, as in Kafka.
     public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Read, AclResourceType.Topic), (AclOperation.ClusterAction, AclResourceType.Cluster));
 
     public ValueTask<FetchResponse> HandleAsync(FetchRequest request, RequestContext context)

@@ -35,7 +35,7 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
         if (services.Logs.PauseBefore(context.Bytes) is { Ticks: > 0 } pause)
         {
             var began = services.Time.GetTimestamp();
-            // A disconnect ends the delay, but must not drop records that there is room for.
+            // If the client disconnects, stop waiting but do not throw. Its records should still be appended if there is enough memory.
             await Task.Delay(pause, services.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             context.Times.Add(RequestStage.BackPressure, services.Time.GetElapsedTime(began));
         }
