@@ -25,6 +25,7 @@ internal sealed class TlsCertificates : IDisposable
     public TlsCertificates(TlsOptions options, NetworkEvents events, TimeProvider time)
     {
         (_options, _events, _time) = (options, events, time);
+        CertificateCompression.TurnOff();
         _now = Load(Contents());
         _timer = time.CreateTimer(_ => Reload(), null, options.ReloadInterval, options.ReloadInterval);
     }
