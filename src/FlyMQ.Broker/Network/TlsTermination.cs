@@ -5,6 +5,7 @@ using System.Security.Cryptography;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Guarding;
 using FlyMQ.Security.Users;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
@@ -55,13 +56,21 @@ internal sealed class TlsTermination(NetworkEvents events, ConnectionMemory memo
 
             void Refused(string reason) => events.Refused(remote, reason);
         });
-        listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = hello => ValueTask.FromResult(optionsFor(ClientListeners.RemoteOf(hello.Connection))) });
+        listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = hello => ValueTask.FromResult(OptionsOf(hello.Connection, optionsFor)) });
         listen.Use(next => connection =>
         {
             EndOnce(connection.Features.Get<HandshakeTransport>()!);
             connection.Transport = connection.Features.Get<TlsRecordTransport>()!.Establish(connection.Transport);
             return next(connection);
         });
+    }
+
+    // A client sends a second hello if the broker does not know its first key share. .NET asks again then, and throws if it gets another callback.
+    private static SslServerAuthenticationOptions OptionsOf(ConnectionContext connection, Func<IPEndPoint, SslServerAuthenticationOptions> optionsFor)
+    {
+        var options = connection.Features.Get<SslServerAuthenticationOptions>() ?? optionsFor(ClientListeners.RemoteOf(connection));
+        connection.Features.Set(options);
+        return options;
     }
 
     private void EndOnce(HandshakeTransport handshake)

@@ -1,0 +1,43 @@
+using FlyMQ.Compatibility.Brokers;
+using FlyMQ.Compatibility.Processes;
+
+namespace FlyMQ.Compatibility.Security;
+
+/// <summary>A client that begins with a key share that the broker does not know is asked for a second hello. With a certificate it could never connect.</summary>
+public sealed class SecondHellos
+{
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task The_certificate_is_checked_after_the_second_hello(bool showsCertificate)
+    {
+        SuiteEnvironment.OnlyFlyMQ();
+        KcatProgram.Require();
+        using var certificates = new TestCertificates();
+        var settings = Path.ChangeExtension(certificates.BrokerFile, "cnf");
+        await File.WriteAllTextAsync(settings, "openssl_conf=all\n[all]\nssl_conf=tls\n[tls]\nsystem_default=groups\n[groups]\nGroups=P-384\n", TestContext.Current.CancellationToken);
+        await using var broker = await BrokerProcess.StartAsync(new BrokerSettings
+        {
+            Wrapper = ["env", $"OPENSSL_CONF={settings}"],
+            Flags = port => new Dictionary<string, string>
+            {
+                ["listeners"] = $"clients=127.0.0.1:{port},mutual=127.0.0.1:{port + 5}",
+                ["advertised_listeners"] = "mutual=localhost",
+                ["security.protocols"] = "mutual=SSL",
+                ["security.tls.certificate_file"] = certificates.BrokerFile,
+                ["security.tls.key_file"] = certificates.BrokerKeyFile,
+                ["security.tls.client_authorities_file"] = certificates.AuthorityFile,
+                ["security.tls.client_auth"] = "required",
+            },
+        });
+        string[] own = showsCertificate ? ["-X", $"ssl.certificate.location={certificates.ClientFile}", "-X", $"ssl.key.location={certificates.ClientKeyFile}"] : [];
+
+        var run = await ProgramRun.OfAsync(
+            "kcat",
+            [
+                "-L", "-m", showsCertificate ? "20" : "3", "-b", $"localhost:{broker.Port + 5}", "-X", "security.protocol=SSL", "-X", $"ssl.ca.location={certificates.AuthorityFile}",
+                "-X", "ssl.curves.list=X25519:P-384", .. own,
+            ]);
+
+        Assert.True(run.ExitCode == 0 == showsCertificate, run.Error);
+        Assert.DoesNotContain("Exception", broker.LogTail, StringComparison.Ordinal);
+    }
+}
