@@ -56,6 +56,7 @@ internal sealed class GroupCoordinator : IAsyncDisposable
 
     private readonly ShardBacklogMemory _asked;
     private readonly ShardLoads _loads;
+    private readonly MemoryBudget _answers;
 
     /// <summary>The last owner of each partition, ended or about to. Under the lock.</summary>
     private readonly Dictionary<int, Task> _ended = [];
@@ -75,6 +76,7 @@ internal sealed class GroupCoordinator : IAsyncDisposable
         _topics = new ImageTopics(metadata);
         _options = options;
         (_backlogs, _asked) = (new ShardBacklogMemory(work.GroupBacklogBytes), new ShardBacklogMemory(work.GroupBacklogBytes));
+        _answers = new MemoryBudget(work.ListingBytes);
         _time = time;
         _events = new CoordinatorEvents(loggers.CreateLogger("FlyMQ.Groups"));
         _members = new GroupMemory(options.MemberMemoryBytes, new FullMemoryWarning(MemberMemoryKey, options.MemberMemoryBytes, _events, time).Refused);
@@ -142,6 +144,9 @@ internal sealed class GroupCoordinator : IAsyncDisposable
 
     /// <summary>Whether this node has the groups of a partition of <c>__consumer_offsets</c>, loaded or not yet.</summary>
     public bool Coordinates(int partition) => _shards.ContainsKey(partition);
+
+    /// <summary>The room for an answer that grows with its groups.</summary>
+    public AnswerRoom NewAnswerRoom(RequestContext request) => new(_answers, request.Client.Network);
 
     /// <summary>Lets a member join its group. Completes when the rebalance has all members, or the join is refused.</summary>
     /// <param name="join">The member's request.</param>

@@ -192,6 +192,39 @@ public sealed class GroupCoordinatorTests
         Assert.Equal(partitions, Assert.Single(fetched.Topics).Partitions.Count(p => p is { CommittedOffset: -1, ErrorCode: ErrorCode.None }));
     }
 
+    /// <summary>2,500 clients asked for all offsets of 24 groups. Nobody counted the unfinished answers, and the broker ran out of memory.</summary>
+    [Theory]
+    [InlineData(7)]
+    [InlineData(9)]
+    public async Task Many_offsets_are_fetched_only_while_unfinished_answers_leave_room(short version)
+    {
+        await using var scene = new ShardScene();
+        await using var coordinator = await LeadAsync(scene);
+        var handler = new OffsetFetchHandler(coordinator, new InMemoryMetadataQuorum(1));
+        Assert.Equal((ErrorCode.None, 1000), await FetchAsync(1000));
+
+        using (var others = coordinator.NewAnswerRoom(Context(version)))
+        {
+            // So much fits only if the first answer has given all its room back.
+            Assert.True(others.TryTake(WorkLimits.Plenty.ListingBytes));
+            Assert.Equal((ErrorCode.CoordinatorLoadInProgress, 0), await FetchAsync(1000));
+            Assert.Equal((ErrorCode.None, 50), await FetchAsync(50));
+        }
+
+        Assert.Equal((ErrorCode.None, 1000), await FetchAsync(1000));
+
+        async Task<(ErrorCode, int)> FetchAsync(int partitions)
+        {
+            List<int> indexes = [.. Enumerable.Range(0, partitions)];
+            var request = new OffsetFetchRequest
+            {
+                GroupId = "g", Topics = [new() { Name = "orders", PartitionIndexes = indexes }], Groups = [new() { GroupId = "g", Topics = [new() { Name = "orders", PartitionIndexes = indexes }] }],
+            };
+            var answer = await handler.HandleAsync(request, Context(version));
+            return version < 8 ? (answer.ErrorCode, answer.Topics.Sum(t => t.Partitions.Count)) : (answer.Groups[0].ErrorCode, answer.Groups[0].Topics.Sum(t => t.Partitions.Count));
+        }
+    }
+
     /// <summary>The groups of a node may take 100 MB as an answer, and hundreds of clients may ask for them at once.</summary>
     [Fact]
     public async Task Groups_are_listed_for_one_client_after_the_other()

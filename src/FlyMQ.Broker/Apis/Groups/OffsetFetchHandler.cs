@@ -20,23 +20,28 @@ namespace FlyMQ.Broker.Apis.Groups;
 internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuorum metadata) : IApiHandler<OffsetFetchRequest, OffsetFetchResponse>
 {
     private const short SeveralGroupsSince = 8, TopicIdsSince = 10, GroupErrorSince = 2;
+
+    /// <summary>Roughly the bytes of memory that one partition's entry in the answer takes. Its metadata string is shared with the group.</summary>
+    private const int OffsetBytes = 100;
+
     private static readonly OffsetCommitValue NothingCommitted = new() { Offset = -1, LeaderEpoch = -1, Metadata = "" };
 
     public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Describe, AclResourceType.Group), (AclOperation.Describe, AclResourceType.Topic));
 
     public async ValueTask<OffsetFetchResponse> HandleAsync(OffsetFetchRequest request, RequestContext context)
     {
+        using var room = groups.NewAnswerRoom(context);
+        var size = new AnswerSize();
         if (context.Version < SeveralGroupsSince)
         {
-            return await OneAsync(request, context).ConfigureAwait(false);
+            return await OneAsync(request, room, size, context).ConfigureAwait(false);
         }
 
-        var room = new AnswerRoom();
         var wanted = request.Groups.DistinctBy(g => g.GroupId).ToLookup(g => context.IsAllowed(AclOperation.Describe, Resource.Group(g.GroupId)).IsGranted);
         var fetched = await groups.ReadEachAsync(
             wanted[true],
             asked => asked.GroupId,
-            (shard, asked, now) => FetchInto(room, shard, asked, context.Version, now),
+            (shard, asked, now) => FetchInto(room, size, shard, asked, context.Version, now),
             Failed,
             context).ConfigureAwait(false);
         foreach (var (group, asked) in fetched.Zip(wanted[true]))
@@ -69,7 +74,7 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
         }
     }
 
-    private async ValueTask<OffsetFetchResponse> OneAsync(OffsetFetchRequest request, RequestContext context)
+    private async ValueTask<OffsetFetchResponse> OneAsync(OffsetFetchRequest request, AnswerRoom room, AnswerSize size, RequestContext context)
     {
         var group = new OffsetFetchRequest.OffsetFetchRequestGroup
         {
@@ -80,7 +85,7 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
         };
         var fetched = context.IsAllowed(AclOperation.Describe, Resource.Group(group.GroupId))
             ? await groups.ReadAsync(
-                group.GroupId, (shard, now) => Fetch(shard, group, context.Version, now), error => Failed(group, error), context).ConfigureAwait(false)
+                group.GroupId, (shard, now) => FetchInto(room, size, shard, group, context.Version, now), error => Failed(group, error), context).ConfigureAwait(false)
             : Failed(group, ErrorCode.GroupAuthorizationFailed);
         Hide(fetched, isListed: group.Topics is null, context);
         if (fetched.ErrorCode != ErrorCode.None && context.Version < GroupErrorSince)
@@ -115,12 +120,13 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
         };
     }
 
-    private OffsetFetchResponse.OffsetFetchResponseGroup FetchInto(AnswerRoom room, GroupShard shard, OffsetFetchRequest.OffsetFetchRequestGroup asked, short version, ShardContext now)
+    private OffsetFetchResponse.OffsetFetchResponseGroup FetchInto(
+        AnswerRoom room, AnswerSize size, GroupShard shard, OffsetFetchRequest.OffsetFetchRequestGroup asked, short version, ShardContext now)
     {
-        if (!room.IsFull)
+        if (!room.IsFull && !size.IsFull)
         {
             var fetched = Fetch(shard, asked, version, now);
-            if (room.TryTake(fetched))
+            if (size.TryAdd(fetched) && room.TryTake(OffsetBytes * fetched.Topics.Sum(t => 1L + t.Partitions.Count)))
             {
                 return fetched;
             }
@@ -182,18 +188,15 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
     /// Limits the size of the answer when a request names several groups. The first group is answered in any case, up to <see cref="WorkLimits.AnswerBytes"/>.
     /// So a client that asks again for the refused groups gets them all in the end. Several shards may use this object at once.
     /// </summary>
-    private sealed class AnswerRoom
+    private sealed class AnswerSize
     {
         private const long Limit = 16 << 20;
-
-        /// <summary>Roughly the bytes of memory that one partition's entry in the answer takes, not counting its metadata string.</summary>
-        private const int OffsetBytes = 100;
 
         private long _taken;
 
         public bool IsFull => Volatile.Read(ref _taken) > Limit;
 
-        public bool TryTake(OffsetFetchResponse.OffsetFetchResponseGroup fetched)
+        public bool TryAdd(OffsetFetchResponse.OffsetFetchResponseGroup fetched)
         {
             var bytes = fetched.Topics.Sum(t => t.Partitions.Sum(p => OffsetBytes + (long)p.Metadata!.Length));
             var taken = Interlocked.Add(ref _taken, bytes);
