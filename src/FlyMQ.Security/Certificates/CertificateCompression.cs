@@ -9,7 +9,7 @@ namespace FlyMQ.Security.Certificates;
 public static unsafe class CertificateCompression
 {
     /// <summary><c>SSL_OP_NO_RX_CERTIFICATE_COMPRESSION</c>. Earlier versions ignore it.</summary>
-    internal const ulong NotReceived = 1UL << 34;
+    internal const ulong NotReceived = 1UL << 33;
 
     /// <summary><c>CRYPTO_EX_INDEX_SSL_CTX</c>.</summary>
     private const int ClassOfContexts = 1;

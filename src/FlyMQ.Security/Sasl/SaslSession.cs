@@ -13,7 +13,7 @@ public sealed class SaslSession(Authenticator authenticator, long connectionId, 
 
     private static readonly TimeSpan ShortestBetweenRenewals = TimeSpan.FromSeconds(1);
 
-    /// <summary>A token may be valid for centuries. The broker's clock cannot count so far, and neither can that of Java's client.</summary>
+    /// <summary>A token may be valid for centuries. The broker's clock cannot count so far.</summary>
     private static readonly TimeSpan LongestSession = TimeSpan.FromDays(10 * 365);
 
     private ISaslExchange? _exchange;

@@ -5,7 +5,7 @@ namespace FlyMQ.Security.Tests.Certificates;
 
 public sealed class CertificateCompressionTests
 {
-    /// <summary>The machine's OpenSSL may be too old to compress, so the test reads the option.</summary>
+    /// <summary>The machine's OpenSSL may be too old to compress, so the test reads the option. It cannot tell whether that is the right one.</summary>
     [Fact]
     public unsafe void A_new_context_of_OpenSSL_accepts_no_compressed_certificates()
     {
