@@ -20,11 +20,12 @@ internal sealed class BrokerLogs : ILoggerFactory
     private const int LongestText = 2000;
 
     private const int WriteAtBytes = 64 * 1024;
-    private static readonly TimeSpan LastWords = TimeSpan.FromSeconds(2);
 
     private readonly ConcurrentDictionary<string, ILogger> _loggers = new(StringComparer.Ordinal);
+
+    // The only continuation wakes the log's own thread. It must not wait for the thread pool, because the log has to tell when that is starved.
     private readonly Channel<LogEntry> _queue = Channel.CreateBounded<LogEntry>(
-        new BoundedChannelOptions(QueueLength) { SingleReader = true, FullMode = BoundedChannelFullMode.Wait });
+        new BoundedChannelOptions(QueueLength) { SingleReader = true, AllowSynchronousContinuations = true, FullMode = BoundedChannelFullMode.Wait });
 
     private readonly Stream _output;
     private readonly LogFormatter _formatter;
@@ -45,6 +46,9 @@ internal sealed class BrokerLogs : ILoggerFactory
     /// <summary>The level of each category, which can be changed at any time.</summary>
     public LogLevels Levels { get; }
 
+    /// <summary>The longest time that <see cref="Dispose"/> waits for the stream.</summary>
+    public TimeSpan LastWords { get; init; } = TimeSpan.FromSeconds(2);
+
     /// <summary>Entries that were dropped because the stream took nothing, or the heap was full.</summary>
     public long Dropped => Interlocked.Read(ref _dropped);
 
@@ -53,7 +57,7 @@ internal sealed class BrokerLogs : ILoggerFactory
     /// <summary>There is one way out: the stream.</summary>
     public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException("The broker's log has no further providers.");
 
-    /// <summary>Writes what is queued, for at most two seconds.</summary>
+    /// <summary>Writes what is queued, for <see cref="LastWords"/> at most.</summary>
     public void Dispose()
     {
         if (_queue.Writer.TryComplete())

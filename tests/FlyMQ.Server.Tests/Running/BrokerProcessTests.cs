@@ -314,7 +314,7 @@ public sealed class BrokerProcessTests : IDisposable
     private async Task<(int Code, string Log)> Run(BrokerOptions options, StartBroker start, string? notifySocket = null)
     {
         int code;
-        using (var logs = new BrokerLogs(_log, options.Logging, terminal: false, TimeProvider.System))
+        using (var logs = new BrokerLogs(_log, options.Logging, terminal: false, TimeProvider.System) { LastWords = Patience })
         {
             code = await new BrokerProcess(options, [], logs, _output, notifySocket, TimeProvider.System).RunAsync(start, _asked.Task).WaitAsync(Patience);
         }
