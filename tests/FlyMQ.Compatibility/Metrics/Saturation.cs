@@ -108,9 +108,9 @@ public sealed class Saturation
     public async Task A_damaged_log_is_an_offline_partition_and_a_start_tells_how_it_went()
     {
         SuiteEnvironment.OnlyFlyMQ();
-        // Large enough that no checkpoint comes before the end, and that its replay takes longer than a page.
+        // Large enough that no checkpoint comes before the end, and that its replay takes longer than a page. A checkpoint begins at a quarter of the journal.
         const int batches = 300;
-        await using var broker = await StartAsync(("storage.journal_bytes", "1073741824"), ("storage.sync", "none"), NoCanary);
+        await using var broker = await StartAsync(("storage.journal_bytes", "2147483648"), ("storage.sync", "none"), NoCanary);
         long bytes;
         using (var client = await TopicAsync(broker))
         {
@@ -128,6 +128,13 @@ public sealed class Saturation
             await broker.KillAsync();
         }
 
+        // The settler may have moved every batch before the kill. A power failure would take those that were not flushed.
+        var segment = Directory.GetFiles(Path.Combine(broker.DataFolder, "topics", $"{Topic}-0"), "*.log")[0];
+        await using (var file = File.OpenWrite(segment))
+        {
+            file.SetLength(0);
+        }
+
         using var over = new CancellationTokenSource();
         var watching = WatchAsync(broker, over.Token);
         await broker.StartAgainAsync();
@@ -143,7 +150,6 @@ public sealed class Saturation
         Assert.Contains(pages, p => p.Find("flymq_storage_recovery_seconds") is null && p["flymq_storage_recovery_ratio"] < 1 && p.Of("flymq_build_info").Count == 1);
 
         Assert.Equal(0, await broker.StopAsync());
-        var segment = Directory.GetFiles(Path.Combine(broker.DataFolder, "topics", $"{Topic}-0"), "*.log")[0];
         await using (var file = File.OpenWrite(segment))
         {
             file.SetLength(1000);

@@ -161,7 +161,8 @@ public sealed class JavaClientTelemetry : ClientTest
         }, TimeSpan.FromMinutes(3));
 
         Assert.Equal([60], scrape.Values(Total, ("metric", Consumed), ("topic", "")).Distinct());
-        Assert.Equal([0], scrape.Values(Value, ("metric", Assigned)).Distinct());
+        // The consumer may collect its metrics before or after it gives up its partition.
+        Assert.All(scrape.Values(Value, ("metric", Assigned)), assigned => Assert.InRange(assigned, 0, 1));
         Assert.Equal(0, scrape["flymq_client_telemetry_rejected_total", ("reason", "throttled")]);
         await Until.TrueAsync("the endpoint has that push", () => Task.FromResult(receiver.Posts.Any()));
         Assert.Equal(60, await ConsumedAsync(java, receiver));
