@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using FlyMQ.Compatibility.Scenarios;
 
 namespace FlyMQ.Compatibility.Brokers;
 
@@ -86,6 +87,9 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
         StartTime = clock.Elapsed;
         Pid = _settings.Wrapper.Count > 0 && ProcessFacts.Children(_process.Id) is [var child, ..] ? child : _process.Id;
     }
+
+    /// <summary>Waits until one of the newest lines has this text. A line may arrive after the answer that it explains.</summary>
+    public Task UntilLoggedAsync(string text) => Until.TrueAsync($"the broker logs '{text}'", () => LogTail.Contains(text, StringComparison.Ordinal), describe: () => $"\n{LogTail}");
 
     /// <summary>SIGKILL: nothing is drained, nothing is written any more.</summary>
     public async Task KillAsync()

@@ -1,5 +1,4 @@
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Scenarios;
 using FlyMQ.Compatibility.Wire;
 
 namespace FlyMQ.Compatibility.Health;
@@ -35,7 +34,7 @@ public sealed class FullGroupMemory
         await HealthAnswer.UntilReasonAsync(broker, "groups", "group_memory_high");
         await HealthAnswer.UntilOkAsync(broker, "/ready");
         const string warning = "does not fit into offsets.memory_bytes (1048576 bytes)";
-        await Until.TrueAsync("the warning", () => broker.LogTail.Contains(warning, StringComparison.Ordinal), TimeSpan.FromSeconds(30), () => broker.LogTail);
+        await broker.UntilLoggedAsync(warning);
         Assert.Single(broker.LogTail.Split('\n'), line => line.Contains(warning, StringComparison.Ordinal));
 
         await AskAsync(client, Frames.Header(DeleteGroups, 0, 1).Int32(groups).Each(groups, (frame, i) => frame.String($"{i}")));

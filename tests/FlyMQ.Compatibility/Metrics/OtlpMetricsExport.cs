@@ -89,7 +89,7 @@ public sealed class OtlpMetricsExport
         Assert.Equal(0, (await Scrape.OfAsync(broker.MetricsPort))["flymq_metrics_points_exported_total"]);
         await using var receiver = await OtlpReceiver.StartAsync(port);
         await Until.TrueAsync("metrics arrive", () => !receiver.MetricRequests.IsEmpty, Patience);
-        await Until.TrueAsync("it says that it works", () => broker.LogTail.Contains("are sent to", StringComparison.Ordinal), Patience);
+        await broker.UntilLoggedAsync("are sent to");
         var failing = Assert.Single(broker.LogTail.Split('\n'), line => line.Contains("Metrics cannot be sent", StringComparison.Ordinal));
         Assert.Contains("Connection refused", failing, StringComparison.Ordinal);
     }

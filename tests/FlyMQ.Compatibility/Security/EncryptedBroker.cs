@@ -40,16 +40,12 @@ public sealed class EncryptedBroker : IAsyncLifetime
         await _keyServer.StartAsync();
         Process = await BrokerProcess.StartAsync(new BrokerSettings
         {
-            Flags = port => new Dictionary<string, string>
+            Flags = port => new Dictionary<string, string>(Certificates.MutualListener(port))
             {
                 ["listeners"] = $"clients=127.0.0.1:{port},guarded=127.0.0.1:{port + 4},mutual=127.0.0.1:{port + 5}",
                 ["advertised_listeners"] = "guarded=localhost,mutual=localhost",
                 ["security.protocols"] = "guarded=SASL_SSL,mutual=SSL",
                 ["security.admin_password"] = Password,
-                ["security.tls.certificate_file"] = Certificates.BrokerFile,
-                ["security.tls.key_file"] = Certificates.BrokerKeyFile,
-                ["security.tls.client_authorities_file"] = Certificates.AuthorityFile,
-                ["security.tls.client_auth"] = "required",
                 ["security.sasl_mechanisms"] = "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER",
                 ["security.oauth.keys"] = $"{_keyServer.Urls.Single()}/keys",
                 ["security.oauth.issuer"] = TokenIssuer.Name,

@@ -21,7 +21,7 @@ public sealed class FirstStart
         await using var broker = await BrokerProcess.StartAsync(Settings());
         var password = (await File.ReadAllTextAsync(Path.Combine(broker.DataFolder, "admin-password"), TestContext.Current.CancellationToken)).Trim();
         var shown = $"admin      password {password}";
-        await Until.TrueAsync("the password is shown", () => Task.FromResult(broker.LogTail.Contains(shown, StringComparison.Ordinal)));
+        await broker.UntilLoggedAsync(shown);
         Assert.True(await GetsInAsync(broker, password));
 
         await broker.KillAsync();

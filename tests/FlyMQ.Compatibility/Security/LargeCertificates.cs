@@ -1,8 +1,8 @@
-using System.Diagnostics;
 using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using FlyMQ.Compatibility.Brokers;
+using FlyMQ.Compatibility.Processes;
 
 namespace FlyMQ.Compatibility.Security;
 
@@ -19,20 +19,12 @@ public sealed class LargeCertificates
     public async Task A_small_broker_gives_strangers_a_quarter_of_its_memory_at_most()
     {
         SuiteEnvironment.OnlyFlyMQ();
-        var cancel = TestContext.Current.CancellationToken;
+        var openssl = Programs.Require("openssl");
         using var certificates = new TestCertificates();
         await using var broker = await BrokerProcess.StartAsync(new BrokerSettings
         {
             Wrapper = ["env", $"DOTNET_GCHeapHardLimit={384 << 20:X}"],
-            Flags = port => new Dictionary<string, string>
-            {
-                ["listeners"] = $"clients=127.0.0.1:{port},mutual=127.0.0.1:{port + 5}",
-                ["security.protocols"] = "mutual=SSL",
-                ["security.tls.certificate_file"] = certificates.BrokerFile,
-                ["security.tls.key_file"] = certificates.BrokerKeyFile,
-                ["security.tls.client_authorities_file"] = certificates.AuthorityFile,
-                ["security.tls.client_auth"] = "required",
-            },
+            Flags = certificates.MutualListener,
         });
         var file = Path.Combine(broker.Folder, "stranger.pem");
         var before = ProcessFacts.PeakResidentBytes(broker.Pid);
@@ -40,13 +32,13 @@ public sealed class LargeCertificates
         // The first would take over 200 MiB. The second is read, and takes over 50.
         foreach (var bytes in (int[])[14_000, 7000])
         {
-            await File.WriteAllTextAsync(file, CostlyCertificate(bytes), cancel);
-            using var client = Process.Start(new ProcessStartInfo("curl", ["--silent", "--insecure", "--max-time", "30", "--cert", file, $"https://127.0.0.1:{broker.Port + 5}"]))!;
-            await client.WaitForExitAsync(cancel);
+            await File.WriteAllTextAsync(file, CostlyCertificate(bytes), TestContext.Current.CancellationToken);
+            // The client needs seconds to read its own certificate. openssl does that before it connects. curl does it afterwards, and on a busy machine the handshake times out.
+            await ProgramRun.OfAsync(openssl, ["s_client", "-quiet", "-cert", file, "-connect", $"127.0.0.1:{broker.Port + 5}"], limit: TimeSpan.FromMinutes(3));
         }
 
         Assert.InRange((ProcessFacts.PeakResidentBytes(broker.Pid) - before) >> 20, 40, 150);
-        Assert.Contains("bytes in its TLS handshake. A broker with more memory accepts more.", await File.ReadAllTextAsync(broker.LogFile, cancel), StringComparison.Ordinal);
+        await broker.UntilLoggedAsync("bytes in its TLS handshake. A broker with more memory accepts more.");
     }
 
     // OpenSSL copies the issuer's name for each distribution point that is relative to it.

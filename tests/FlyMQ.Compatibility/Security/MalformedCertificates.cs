@@ -27,7 +27,7 @@ public sealed class MalformedCertificates(EncryptedBroker broker) : IClassFixtur
         using var client = Process.Start(new ProcessStartInfo("curl", ["--silent", "--insecure", "--max-time", "20", "--cert", file, $"https://{broker.Mutual}"]))!;
         await client.WaitForExitAsync(cancel);
 
-        await IsRefusedWithOneLineAsync("certificate is malformed", cancel);
+        await IsRefusedWithOneLineAsync("certificate is malformed");
     }
 
     [Fact]
@@ -37,16 +37,12 @@ public sealed class MalformedCertificates(EncryptedBroker broker) : IClassFixtur
         using var client = new TcpClient();
         await client.ConnectAsync(IPAddress.Loopback, broker.MutualPort, cancel);
         await client.Client.SendAsync(new byte[] { 22, 3, 3, 0, 4, 2, 0, 0, 0 }, cancel);
-        await IsRefusedWithOneLineAsync("with a hello", cancel);
+        await IsRefusedWithOneLineAsync("with a hello");
     }
 
-    private async Task IsRefusedWithOneLineAsync(string reason, CancellationToken cancel)
+    private async Task IsRefusedWithOneLineAsync(string reason)
     {
-        for (var waited = Stopwatch.StartNew(); !broker.Process.LogTail.Contains(reason, StringComparison.Ordinal); await Task.Delay(50, cancel))
-        {
-            Assert.True(waited.Elapsed < TimeSpan.FromSeconds(20), broker.Process.LogTail);
-        }
-
+        await broker.Process.UntilLoggedAsync(reason);
         Assert.DoesNotContain("Exception", broker.Process.LogTail, StringComparison.Ordinal);
     }
 }

@@ -17,16 +17,7 @@ public sealed class SecondHellos
         await using var broker = await BrokerProcess.StartAsync(new BrokerSettings
         {
             Wrapper = ["env", $"OPENSSL_CONF={settings}"],
-            Flags = port => new Dictionary<string, string>
-            {
-                ["listeners"] = $"clients=127.0.0.1:{port},mutual=127.0.0.1:{port + 5}",
-                ["advertised_listeners"] = "mutual=localhost",
-                ["security.protocols"] = "mutual=SSL",
-                ["security.tls.certificate_file"] = certificates.BrokerFile,
-                ["security.tls.key_file"] = certificates.BrokerKeyFile,
-                ["security.tls.client_authorities_file"] = certificates.AuthorityFile,
-                ["security.tls.client_auth"] = "required",
-            },
+            Flags = certificates.MutualListener,
         });
         string[] own = showsCertificate ? ["-X", $"ssl.certificate.location={certificates.ClientFile}", "-X", $"ssl.key.location={certificates.ClientKeyFile}"] : [];
 

@@ -24,6 +24,18 @@ internal sealed class TestCertificates : IDisposable
     /// <summary>The client's key and certificate in one file, as Java wants them.</summary>
     public string ClientStoreFile => Path.Combine(_folder, "client-store.pem");
 
+    /// <summary>The flags of a broker that asks for these certificates at its port plus 5.</summary>
+    public Dictionary<string, string> MutualListener(int port) => new()
+    {
+        ["listeners"] = $"clients=127.0.0.1:{port},mutual=127.0.0.1:{port + 5}",
+        ["advertised_listeners"] = "mutual=localhost",
+        ["security.protocols"] = "mutual=SSL",
+        ["security.tls.certificate_file"] = BrokerFile,
+        ["security.tls.key_file"] = BrokerKeyFile,
+        ["security.tls.client_authorities_file"] = AuthorityFile,
+        ["security.tls.client_auth"] = "required",
+    };
+
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     private void Issue()

@@ -56,6 +56,7 @@ public sealed class LibrdkafkaTelemetry : ClientTest
         Assert.Empty(scrape.With("client_id", "silent"));
         Assert.Equal(0, scrape["flymq_client_telemetry_forwarded_total"]);
         await Until.TrueAsync("what cannot be passed on is counted", async () => (await Scrape.OfAsync(broker.MetricsPort))["flymq_client_telemetry_forward_dropped_total", ("reason", "failed")] >= 2);
+        await broker.UntilLoggedAsync("forward_endpoint");
         Assert.Single(broker.LogTail.Split('\n'), line => line.Contains("forward_endpoint", StringComparison.Ordinal));
         consumer.Close();
     }
