@@ -80,8 +80,10 @@ internal sealed class SearchRunner(HeavyWork heavy, RequestContext context) : ID
         {
             return await heavy.WaitToSearchAsync(context.Client, bytes, context.Aborted).ConfigureAwait(false);
         }
-        catch (NoMemoryException)
+        catch (NoMemoryException e)
         {
+            // The answer has no field for a message.
+            heavy.Guard.Events.SearchRefused(context.Client.Remote, e.Message);
             _refusedBytes = bytes;
             return null;
         }

@@ -1,3 +1,4 @@
+using System.Net;
 using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Broker.Guarding;
@@ -10,4 +11,7 @@ internal sealed partial class GuardEvents(ILogger logger)
 
     [LoggerMessage(2401, LogLevel.Error, "The memory could not be measured or given back; the broker tries again.")]
     public partial void Failed(Exception error);
+
+    [LoggerMessage(2402, LogLevel.Warning, "Refusing a search by time from {Remote}: {Reason}")]
+    public partial void SearchRefused(IPEndPoint remote, string reason);
 }

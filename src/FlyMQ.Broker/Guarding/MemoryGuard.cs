@@ -42,7 +42,6 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
 
     // The heap may take 14/16. The system needs the last part for sockets and files.
     private readonly long _lowBytes = limit / 16 * 10, _ceilingBytes = limit / 16 * 13;
-    private readonly GuardEvents _events = new(logger);
     private ITimer? _timer;
     private long _claimed;
     private long _nextLookAt = long.MinValue;
@@ -69,6 +68,8 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
 
     /// <summary>True if work was refused in the last minute, because it found no memory in time.</summary>
     public bool HasRefused => time.GetTimestamp() < Volatile.Read(ref _lacksUntil);
+
+    internal GuardEvents Events { get; } = new(logger);
 
     /// <summary>The part of a limit that holds now: all of it, or a quarter while memory is low. No lock.</summary>
     public long LimitNow(long configured) => _isLow ? configured / 4 : configured;
@@ -101,7 +102,7 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
         catch (Exception error) when (error is IOException or OutOfMemoryException)
         {
             // On the timer's thread this would end the process.
-            _events.Failed(error);
+            Events.Failed(error);
         }
     }
 
@@ -112,6 +113,10 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
     /// <summary>Waits until <see cref="TryClaim"/> succeeds. Memory is low meanwhile.</summary>
     /// <exception cref="NoMemoryException">The bytes did not fit in time.</exception>
     internal ValueTask<Claim> ClaimAsync(long bytes, CancellationToken cancellation) => ClaimAsync(bytes, TimeSpan.Zero, cancellation);
+
+    /// <summary>The same with half a second of patience, for work that holds others up while it waits.</summary>
+    /// <exception cref="NoMemoryException">The bytes did not fit in time.</exception>
+    internal ValueTask<Claim> ClaimSoonAsync(long bytes, CancellationToken cancellation) => ClaimAsync(bytes, Patience - ShortPatience, cancellation);
 
     /// <inheritdoc cref="ClaimAsync(long, CancellationToken)"/>
     /// <param name="waited">The time that the request has waited in a line. It counts against the patience, so that the waits of a line do not add up.</param>
@@ -149,16 +154,7 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
         try
         {
             var used = process!.UsedBytes;
-            var free = _ceilingBytes - used;
-            var next = Volatile.Read(ref _next);
-            var isFirst = next is null || waiter?.Since <= next.Since;
-            // Small claims pass, because logins and other quick work must not wait for a large request.
-            fits = claimed + (isFirst || bytes <= limit / 64 ? 0 : next!.Bytes) <= free;
-            if (waiter is not null && !fits && isFirst && (bytes <= free || next == waiter))
-            {
-                Interlocked.CompareExchange(ref _next, bytes <= free ? waiter : null, next);
-            }
-
+            fits = FitsBesideOldest(waiter, bytes, claimed, free: _ceilingBytes - used);
             if (fits && used + claimed > _lowBytes)
             {
                 // Requests and tails need no claim. They must not grow into memory that is promised to this work.
@@ -174,6 +170,22 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
                 claim.Dispose();
             }
         }
+    }
+
+    /// <summary>Whether a claim leaves room for the oldest one that waits. If it does not fit and is the oldest itself, newer claims leave room for it from now on.</summary>
+    /// <param name="claimed">The bytes of all claims, this one included.</param>
+    private bool FitsBesideOldest(Waiter? waiter, long bytes, long claimed, long free)
+    {
+        var next = Volatile.Read(ref _next);
+        var isFirst = next is null || waiter?.Since <= next.Since;
+        // Small claims pass, because logins and other quick work must not wait for a large request.
+        var fits = claimed + (isFirst || bytes <= limit / 64 ? 0 : next!.Bytes) <= free;
+        if (waiter is not null && !fits && isFirst && (bytes <= free || next == waiter))
+        {
+            Interlocked.CompareExchange(ref _next, bytes <= free ? waiter : null, next);
+        }
+
+        return fits;
     }
 
     // Nothing tells when the system has got memory back, so the claim asks again and again.
@@ -232,7 +244,7 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
         }
         catch (Exception error)
         {
-            _events.Failed(error);
+            Events.Failed(error);
         }
         finally
         {
@@ -245,7 +257,7 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
         if (time.GetTimestamp() >= _quietUntil)
         {
             _quietUntil = After(WarningInterval);
-            _events.Low(used >> 20, limit >> 20);
+            Events.Low(used >> 20, limit >> 20);
         }
     }
 

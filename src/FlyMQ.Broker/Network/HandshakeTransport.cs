@@ -128,7 +128,7 @@ internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first
         try
         {
             // Only in its place, because a crowd of waiting handshakes would claim all memory. It waits only a moment, because other handshakes need the place.
-            _claim = await Guard.ClaimAsync(BytesToClaim, waited: MemoryGuard.Patience, cancellation).ConfigureAwait(false);
+            _claim = await Guard.ClaimSoonAsync(BytesToClaim, cancellation).ConfigureAwait(false);
         }
         catch (Exception e)
         {

@@ -1,6 +1,7 @@
 using System.Buffers;
 using FlyMQ.Broker.Guarding;
 using FlyMQ.Broker.Tests.Running;
+using FlyMQ.Broker.Tests.Security;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Cluster;
 using FlyMQ.Protocol.Messages.Configs;
@@ -97,6 +98,7 @@ public sealed class LowMemoryTests : IAsyncLifetime
         };
 
         Assert.Equal([(ErrorCode.OffsetNotAvailable, -1), (ErrorCode.None, 1)], await SearchAsync(freeMb: 39));
+        Assert.Matches(@"^Refusing a search by time from 127\.0\.0\.1:\d+: No memory for a request that may take 64 MiB", Assert.Single(_broker.Warnings.Lines, line => line.Contains("search", StringComparison.Ordinal)));
         Assert.Equal([(ErrorCode.None, 0), (ErrorCode.None, 1)], await SearchAsync(freeMb: 64));
 
         async Task<IEnumerable<(ErrorCode, long)>> SearchAsync(int freeMb)
@@ -213,7 +215,9 @@ public sealed class LowMemoryTests : IAsyncLifetime
 
     private sealed class GuardedBroker : TestBroker
     {
-        public GuardedBroker() => Guard = new MemoryGuard(FakeMemory.Limit, Process, Time, NullLogger.Instance);
+        public GuardedBroker() => Guard = new MemoryGuard(FakeMemory.Limit, Process, Time, Warnings);
+
+        public WarningLog Warnings { get; } = new(NullLogger.Instance);
 
         public FakeMemory Process { get; } = new();
 
