@@ -1,3 +1,4 @@
+using System.Net;
 using FlyMQ.Protocol;
 using Microsoft.Extensions.Logging;
 
@@ -41,6 +42,9 @@ internal sealed partial class CoordinatorEvents(ILogger logger)
 
     [LoggerMessage(6009, LogLevel.Warning, "A group's request does not fit into {Key} ({Limit} bytes), and is refused. Delete groups that are not needed, or raise that setting.")]
     public partial void MemoryFull(string key, long limit);
+
+    [LoggerMessage(6010, LogLevel.Warning, "Refusing offsets to {Remote} for now: too many large answers to OffsetFetch are being built. The client gets COORDINATOR_LOAD_IN_PROGRESS, and asks again.")]
+    public partial void NoRoomForAnswer(IPEndPoint remote);
 
     // Clients choose these names, and some are longer than a log line should be.
     private static string? Short(string? entry) => entry is { Length: > 100 } ? $"{entry[..100]}…" : entry;

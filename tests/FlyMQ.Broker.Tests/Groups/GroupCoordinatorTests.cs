@@ -5,6 +5,7 @@ using FlyMQ.Broker.Apis.Groups;
 using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Tests.Running;
+using FlyMQ.Broker.Tests.Security;
 using FlyMQ.Coordination.Offsets;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
@@ -199,7 +200,8 @@ public sealed class GroupCoordinatorTests
     public async Task Many_offsets_are_fetched_only_while_unfinished_answers_leave_room(short version)
     {
         await using var scene = new ShardScene();
-        await using var coordinator = await LeadAsync(scene);
+        using var log = new WarningLog(NullLogger.Instance);
+        await using var coordinator = await LeadAsync(scene, log: log);
         var handler = new OffsetFetchHandler(coordinator, new InMemoryMetadataQuorum(1));
         Assert.Equal((ErrorCode.None, 1000), await FetchAsync(1000));
 
@@ -212,6 +214,7 @@ public sealed class GroupCoordinatorTests
         }
 
         Assert.Equal((ErrorCode.None, 1000), await FetchAsync(1000));
+        Assert.StartsWith("Refusing offsets to ", Assert.Single(log.Lines), StringComparison.Ordinal);
 
         async Task<(ErrorCode, int)> FetchAsync(int partitions)
         {
@@ -324,14 +327,14 @@ public sealed class GroupCoordinatorTests
     private static RequestContext Context(short version, CancellationToken aborted = default) =>
         new(new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), version, "client", aborted);
 
-    internal static async Task<GroupCoordinator> LeadAsync(ShardScene scene, InMemoryMetadataQuorum? metadata = null, TimeProvider? time = null)
+    internal static async Task<GroupCoordinator> LeadAsync(ShardScene scene, InMemoryMetadataQuorum? metadata = null, TimeProvider? time = null, WarningLog? log = null)
     {
         metadata ??= new InMemoryMetadataQuorum(1);
         await metadata.ProposeAsync(new RegisterBroker(Guid.NewGuid(), 1, Guid.NewGuid(), [], null, StartFenced: false));
         await metadata.ProposeAsync(new CreateTopics(Guid.NewGuid(), [Topic("__consumer_offsets"), Topic("orders")]));
         scene.Partition.Lead(new LeaderEpoch(1));
         var coordinator = new GroupCoordinator(
-            metadata, scene, new CoordinatorOptions(), WorkLimits.Plenty, new GroupMetrics(new PartitionSet().Traffic), time ?? TimeProvider.System, NullLoggerFactory.Instance);
+            metadata, scene, new CoordinatorOptions(), WorkLimits.Plenty, new GroupMetrics(new PartitionSet().Traffic), time ?? TimeProvider.System, log ?? new WarningLog(NullLogger.Instance));
         coordinator.OnLeadershipChanged(scene.Partition, leads: true);
         while ((await coordinator.ListAsync(Context(0))).Error is var error and not ErrorCode.None)
         {

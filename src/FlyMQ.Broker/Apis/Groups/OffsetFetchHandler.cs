@@ -31,17 +31,16 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
     public async ValueTask<OffsetFetchResponse> HandleAsync(OffsetFetchRequest request, RequestContext context)
     {
         using var room = groups.NewAnswerRoom(context);
-        var size = new AnswerSize();
         if (context.Version < SeveralGroupsSince)
         {
-            return await OneAsync(request, room, size, context).ConfigureAwait(false);
+            return await OneAsync(request, room, context).ConfigureAwait(false);
         }
 
         var wanted = request.Groups.DistinctBy(g => g.GroupId).ToLookup(g => context.IsAllowed(AclOperation.Describe, Resource.Group(g.GroupId)).IsGranted);
         var fetched = await groups.ReadEachAsync(
             wanted[true],
             asked => asked.GroupId,
-            (shard, asked, now) => FetchInto(room, size, shard, asked, context.Version, now),
+            (shard, asked, now) => FetchInto(room, shard, asked, context.Version, now),
             Failed,
             context).ConfigureAwait(false);
         foreach (var (group, asked) in fetched.Zip(wanted[true]))
@@ -74,7 +73,7 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
         }
     }
 
-    private async ValueTask<OffsetFetchResponse> OneAsync(OffsetFetchRequest request, AnswerRoom room, AnswerSize size, RequestContext context)
+    private async ValueTask<OffsetFetchResponse> OneAsync(OffsetFetchRequest request, AnswerRoom room, RequestContext context)
     {
         var group = new OffsetFetchRequest.OffsetFetchRequestGroup
         {
@@ -85,7 +84,7 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
         };
         var fetched = context.IsAllowed(AclOperation.Describe, Resource.Group(group.GroupId))
             ? await groups.ReadAsync(
-                group.GroupId, (shard, now) => FetchInto(room, size, shard, group, context.Version, now), error => Failed(group, error), context).ConfigureAwait(false)
+                group.GroupId, (shard, now) => FetchInto(room, shard, group, context.Version, now), error => Failed(group, error), context).ConfigureAwait(false)
             : Failed(group, ErrorCode.GroupAuthorizationFailed);
         Hide(fetched, isListed: group.Topics is null, context);
         if (fetched.ErrorCode != ErrorCode.None && context.Version < GroupErrorSince)
@@ -120,13 +119,12 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
         };
     }
 
-    private OffsetFetchResponse.OffsetFetchResponseGroup FetchInto(
-        AnswerRoom room, AnswerSize size, GroupShard shard, OffsetFetchRequest.OffsetFetchRequestGroup asked, short version, ShardContext now)
+    private OffsetFetchResponse.OffsetFetchResponseGroup FetchInto(AnswerRoom room, GroupShard shard, OffsetFetchRequest.OffsetFetchRequestGroup asked, short version, ShardContext now)
     {
-        if (!room.IsFull && !size.IsFull)
+        if (!room.IsFull)
         {
             var fetched = Fetch(shard, asked, version, now);
-            if (size.TryAdd(fetched) && room.TryTake(OffsetBytes * fetched.Topics.Sum(t => 1L + t.Partitions.Count)))
+            if (room.TryTake(OffsetBytes * fetched.Topics.Sum(t => 1L + t.Partitions.Count), sharedBytes: fetched.Topics.Sum(t => t.Partitions.Sum(p => (long)p.Metadata!.Length))))
             {
                 return fetched;
             }
@@ -183,24 +181,4 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
     {
         PartitionIndex = index, CommittedOffset = value.Offset, CommittedLeaderEpoch = value.LeaderEpoch, Metadata = value.Metadata, ErrorCode = error,
     };
-
-    /// <summary>
-    /// Limits the size of the answer when a request names several groups. The first group is answered in any case, up to <see cref="WorkLimits.AnswerBytes"/>.
-    /// So a client that asks again for the refused groups gets them all in the end. Several shards may use this object at once.
-    /// </summary>
-    private sealed class AnswerSize
-    {
-        private const long Limit = 16 << 20;
-
-        private long _taken;
-
-        public bool IsFull => Volatile.Read(ref _taken) > Limit;
-
-        public bool TryAdd(OffsetFetchResponse.OffsetFetchResponseGroup fetched)
-        {
-            var bytes = fetched.Topics.Sum(t => t.Partitions.Sum(p => OffsetBytes + (long)p.Metadata!.Length));
-            var taken = Interlocked.Add(ref _taken, bytes);
-            return taken <= Limit || taken == bytes;
-        }
-    }
 }
