@@ -3,6 +3,9 @@ namespace FlyMQ.Coordination.Groups;
 /// <summary>The settings of groups and their offsets (configuration sections <c>groups</c> and <c>offsets</c>).</summary>
 public sealed record GroupOptions
 {
+    /// <summary>Kafka's default number of partitions of <c>__consumer_offsets</c>. The limits of a shard are meant for so many.</summary>
+    public const int UsualShards = 50;
+
     public int InitialRebalanceDelayMs { get; init; } = 0;
 
     public int MinSessionTimeoutMs { get; init; } = 6000;
@@ -21,6 +24,6 @@ public sealed record GroupOptions
 
     public long OffsetsRetentionMs { get; init; } = 7L * 24 * 60 * 60 * 1000;
 
-    /// <summary>The options for each of so many shards. More than the usual 50 share the <see cref="UnusedBytes"/> of 50, but each keeps room for some ordinary ids.</summary>
-    public GroupOptions ForOneOf(int shards) => this with { UnusedBytes = (int)Math.Min(UnusedBytes, Math.Max(16 << 10, 50L * UnusedBytes / Math.Max(1, shards))) };
+    /// <summary>The options for each of so many shards. With more than the usual number, each gets fewer <see cref="UnusedBytes"/>, but keeps room for some ordinary ids.</summary>
+    public GroupOptions ForOneOf(int shards) => this with { UnusedBytes = (int)Math.Min(UnusedBytes, Math.Max(16 << 10, (long)UsualShards * UnusedBytes / Math.Max(1, shards))) };
 }

@@ -1,4 +1,5 @@
 using FlyMQ.Broker;
+using FlyMQ.Coordination.Groups;
 
 namespace FlyMQ.Server.Options;
 
@@ -24,8 +25,8 @@ internal static class LastingMemory
 
         var ofLogs = (partitions * (7 << 10)) + (segments << 10) + storage.IndexMemoryBytes + (producers * 550);
         var ofMetadata = (2.5 * state.Image.ConfigBytes) + (4 * work.AclBytes) + RememberedResults;
-        var shards = Math.Max(50, options.Topics.OffsetsPartitions);
-        var ofShards = (2.4 * shards * groups.Groups.ForOneOf(shards).UnusedBytes) + ((shards - 50L) * BytesOfShard);
+        var shards = Math.Max(GroupOptions.UsualShards, options.Topics.OffsetsPartitions);
+        var ofShards = (2.4 * shards * groups.Groups.ForOneOf(shards).UnusedBytes) + ((long)(shards - GroupOptions.UsualShards) * BytesOfShard);
         var ofGroups = (GroupsWithReserve * ((double)groups.OffsetMemoryBytes + groups.MemberMemoryBytes)) + ofShards + (100L * work.FirstOffsets) + (350L * work.LagPositions);
         return ofLogs + ofMetadata + ofGroups;
     }
