@@ -28,7 +28,7 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
     }
 
     // New batches stay in memory until they are written to their segments. The memory for these batches is limited.
-    // When it is nearly full, large requests are delayed by some milliseconds. When it is full, every request waits until there is room.
+    // When that memory is nearly full, a large request pauses for a set time. When it is full, every request waits until memory is freed.
     private async ValueTask ApplyBackPressureAsync(ProduceRequest request, RequestContext context)
     {
         var cancellation = ProduceRound.CancellationOf(request, context);
