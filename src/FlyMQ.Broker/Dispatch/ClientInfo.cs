@@ -26,7 +26,7 @@ public sealed class ClientInfo(long connectionId, string listener, IPEndPoint re
     public IPAddress Address { get; } = remote.Address.IsIPv4MappedToIPv6 ? remote.Address.MapToIPv4() : remote.Address;
 
     /// <summary>The addresses among which a client can choose. What clients share is shared among networks.</summary>
-    public IPAddress Network => field ??= FailedLogins.NetworkOf(Address);
+    public IPAddress Network { get => field ??= FailedLogins.NetworkOf(Address); init; }
 
     /// <summary>As Kafka writes hosts of group members: a slash before the address.</summary>
     public string Host { get; } = "/" + (remote.Address.IsIPv4MappedToIPv6 ? remote.Address.MapToIPv4() : remote.Address);

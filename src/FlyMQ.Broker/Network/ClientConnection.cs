@@ -191,6 +191,7 @@ internal sealed class ClientConnection
         var input = _connection.Transport.Input;
         // The bytes of the next request that an earlier read has examined. The pipe does not go back.
         var examined = 0L;
+        _turnBegan = _time.GetTimestamp();
         while (!_draining)
         {
             if (!input.TryRead(out var result))
@@ -481,6 +482,8 @@ internal sealed class ClientConnection
             try
             {
                 using var claim = await _services.ConnectionMemory.Claims.ClaimAsync(RequestDispatcher.KeyOf(frame), frame.Length, _time.GetElapsedTime(arrivedAt), abandoned).ConfigureAwait(false);
+                // The connection has kept no thread while it waited.
+                _turnBegan = _time.GetTimestamp();
                 dispatched = Dispatch(frame, arrivedAt, share, turn);
             }
             catch (OperationCanceledException e) when (e.CancellationToken == abandoned)

@@ -229,7 +229,9 @@ internal sealed class ClientListeners : IAsyncDisposable
         if (_own is { } own && own.HasEnds(remote, context.LocalEndPoint) && await own.IsConnected.ConfigureAwait(false))
         {
             var services = _services with { Dispatcher = own.Dispatcher, Slow = _ownSlow, Gate = null };
-            await new ClientConnection(context, new ClientInfo(connectionId: 0, listener: "", remote), _limits(), services).RunAsync().ConfigureAwait(false);
+            // No client has this network. Behind a proxy on the same machine, all clients have the broker's address, and the canary would wait behind them.
+            var self = new ClientInfo(connectionId: 0, listener: "", remote) { Network = IPAddress.None };
+            await new ClientConnection(context, self, _limits(), services).RunAsync().ConfigureAwait(false);
             return;
         }
 

@@ -101,6 +101,42 @@ public sealed class ReceivingTests : IDisposable
         await serving.WaitAsync(Patience);
     }
 
+    /// <summary>The time before its first request, and the time in a line, counted as work. So a client that had done none waited 30 s behind the busy connections of its address.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Connection_that_has_only_waited_does_not_queue_behind_busy_ones(bool waitsInLine)
+    {
+        var metadata = Encoded(new MetadataRequest { Topics = [] }, 12, correlationId: 1);
+        var busyEnd = new TaskCompletionSource();
+        for (var i = 0; i < Math.Max(2, Environment.ProcessorCount); i++)
+        {
+            _memory.Turns.Busy.YieldAsync(IPAddress.Loopback).OnCompleted(() => busyEnd.Task.Wait());
+        }
+
+        try
+        {
+            using var turn = await _memory.Turns.LineOf(ApiKey.Metadata, metadata.Length)!.Value.Turns.TakeAsync(metadata.Length, IPAddress.Loopback, CancellationToken.None);
+            _produce.Answer.SetResult();
+            _fetches.Answer.SetResult(new FetchResponse());
+            await SendAsync(waitsInLine ? metadata : Encoded(Produce("orders", []), 8, correlationId: 1));
+            await SendAsync(Encoded(new FetchRequest(), 12, correlationId: 2));
+            var serving = Connection().RunAsync();
+            _time.Advance(waitsInLine ? TimeSpan.FromSeconds(1) : TimeSpan.Zero);
+            turn.Dispose();
+
+            await ReceiveAsync();
+            Frame.ReadResponse<FetchResponse>(await ReceiveAsync(), 12, out var second);
+            Assert.Equal(2, second);
+            await _sent.Writer.CompleteAsync();
+            await serving.WaitAsync(Patience);
+        }
+        finally
+        {
+            busyEnd.SetResult();
+        }
+    }
+
     /// <summary>Any handler may wait, and keeps the request's objects meanwhile. They take many times its bytes.</summary>
     [Theory]
     [InlineData(500, false)]

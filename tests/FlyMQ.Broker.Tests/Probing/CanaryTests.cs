@@ -1,5 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
+using FlyMQ.Broker.Authorization;
+using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Probing;
 using FlyMQ.Broker.Tests.Auditing;
@@ -7,10 +9,13 @@ using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Tests.Security;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Cluster;
+using FlyMQ.Protocol.Messages.Data;
+using FlyMQ.Records;
 using FlyMQ.Security;
 using FlyMQ.Security.Acls;
 using FlyMQ.Security.Audit;
 using FlyMQ.Storage;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Broker.Tests.Probing;
 
@@ -62,6 +67,22 @@ public sealed class CanaryTests
         await client.AskAsync(new MetadataRequest());
         await broker.RoundsAsync(3);
         Assert.Equal(0, broker.Load.RefusedByLimit);
+    }
+
+    /// <summary>It waited behind 2,400 busy connections from 127.0.0.1. The broker said that it was not ready, although it served all other addresses.</summary>
+    [Fact]
+    public async Task The_canary_shares_its_turns_with_no_client()
+    {
+        var (time, cancel, handler) = (TimeProvider.System, TestContext.Current.CancellationToken, new NetworkRecorder());
+        var dispatcher = new RequestDispatcher(new ApiRegistry(time, new LatencyBuckets(TimeSpan.FromSeconds(1))).Add(handler), AccessControl.AllowAll, time);
+        await using var listeners = new ClientListeners(dispatcher, new SlowRequests(time), () => new NetworkLimits(), new ConnectionMemory(new NetworkLimits()), time, NullLoggerFactory.Instance);
+        var address = (await listeners.StartAsync([new ListenerBinding("clients", IPAddress.Loopback, [], 0)], cancel))[0][0];
+        using var own = new OwnConnection(address, dispatcher);
+        listeners.Expect(own);
+
+        await new CanaryClient(await own.OpenAsync(cancel), cancel).FetchAsync(new TopicIdPartition(Guid.NewGuid(), 0), Offset.Zero);
+
+        Assert.Equal(IPAddress.None, handler.Network);
     }
 
     [Fact]
@@ -128,6 +149,19 @@ public sealed class CanaryTests
     }
 
     private static Task UntilAsync(Func<bool> holds, string what) => Until.TrueAsync(() => Task.FromResult(holds()), what);
+
+    private sealed class NetworkRecorder : IApiHandler<FetchRequest, FetchResponse>
+    {
+        public RequiredAccess RequiredAccess { get; } = RequiredAccess.Nothing(because: "This is a test.");
+
+        public IPAddress? Network { get; private set; }
+
+        public ValueTask<FetchResponse> HandleAsync(FetchRequest request, RequestContext context)
+        {
+            Network = context.Client.Network;
+            return new(new FetchResponse());
+        }
+    }
 
     private sealed class Watched(Func<BrokerParts, BrokerParts>? change) : TestBroker
     {
