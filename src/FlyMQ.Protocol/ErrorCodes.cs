@@ -6,7 +6,8 @@ namespace FlyMQ.Protocol;
 /// <summary>Properties of an <see cref="ErrorCode"/>.</summary>
 public static class ErrorCodes
 {
-    private static readonly FrozenDictionary<ErrorCode, string> Names = Enum.GetValues<ErrorCode>().ToFrozenDictionary(code => code, UpperCase);
+    // Not in a type initializer. The first error often comes when memory is short, and an initializer that fails once fails for good.
+    private static FrozenDictionary<ErrorCode, string> Names => field ??= Enum.GetValues<ErrorCode>().ToFrozenDictionary(code => code, UpperCase);
 
     /// <summary>As Kafka's documentation and tools write it: <c>NOT_LEADER_OR_FOLLOWER</c>.</summary>
     public static string KafkaName(this ErrorCode code) => Names.TryGetValue(code, out var name) ? name : $"ERROR_{(short)code}";

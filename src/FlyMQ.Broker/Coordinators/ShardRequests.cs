@@ -71,9 +71,9 @@ internal sealed class ShardRequests<TShard>(ShardLog log, TimeSpan commitTimeout
         }
         catch (Exception e)
         {
-            // Longer strings than a record can hold, most of all.
+            // Longer strings than a record can hold, most of all. A lack of memory is not the client's fault, so it may try again.
             events.NotEncoded(log.Topic, log.Partition, work.Entry, e.Message);
-            return ErrorCode.InvalidRequest;
+            return e is OutOfMemoryException ? ErrorCode.CoordinatorNotAvailable : ErrorCode.InvalidRequest;
         }
     }
 
