@@ -7,35 +7,34 @@ namespace FlyMQ.Broker.Coordinators;
 /// returns, because the connection counts the answer from then on. Several shards may use it at once.
 /// </summary>
 /// <param name="all">The memory of all unfinished answers. The answers of one address leave room for others.</param>
-internal sealed class AnswerRoom(MemoryBudget all, ClientInfo client, CoordinatorEvents events) : IDisposable
+/// <param name="maxBytes">Only the first part of an answer may pass this size. So no part is refused for its size alone.</param>
+internal sealed class AnswerRoom(MemoryBudget all, long maxBytes, ClientInfo client, CoordinatorEvents events) : IDisposable
 {
     /// <summary>An answer up to this size is never refused. Each connection has one at most.</summary>
     private const int FreeBytes = 8 << 10;
 
-    /// <summary>Only the first part of an answer may pass this size. So a client that asks again for the refused parts gets them all in the end.</summary>
-    private const long MaxBytes = 16 << 20;
+    /// <summary>A consumer's answer is smaller. Such answers have a share of their own, because a lag monitor on the same machine can fill the address's share.</summary>
+    private const int OrdinaryBytes = 256 << 10;
 
     private readonly Lock _lock = new();
     private readonly List<MemoryBudget.Share> _shares = [];
-    private long _objectBytes;
-    private long _answerBytes;
+    private long _bytes;
     private volatile bool _isFull;
 
     /// <summary>True once no further part fits. Later parts need not be built.</summary>
     public bool IsFull => _isFull;
 
     /// <summary>Counts a part of the answer.</summary>
-    /// <param name="objectBytes">The memory of the part's own objects.</param>
-    /// <param name="sharedBytes">The length of the texts that it shares with its group. They take memory only in the encoded answer.</param>
+    /// <param name="bytes">All memory that the part keeps, also what it shares with its group. The group may replace that at any moment, and then counts it no longer.</param>
     /// <returns>False if the part has to be dropped, and its client to ask again.</returns>
-    public bool TryTake(long objectBytes, long sharedBytes = 0)
+    public bool TryTake(long bytes)
     {
         lock (_lock)
         {
-            var isFirst = _answerBytes == 0;
-            _answerBytes += objectBytes + sharedBytes;
-            var fits = !_isFull && (isFirst || _answerBytes <= MaxBytes) && TryHold(objectBytes);
-            _isFull = !fits || _answerBytes > MaxBytes;
+            var isFirst = _bytes == 0;
+            _bytes += bytes;
+            var fits = !_isFull && (isFirst || _bytes <= maxBytes) && TryHold(bytes);
+            _isFull = !fits || _bytes > maxBytes;
             return fits;
         }
     }
@@ -52,13 +51,12 @@ internal sealed class AnswerRoom(MemoryBudget all, ClientInfo client, Coordinato
 
     private bool TryHold(long bytes)
     {
-        _objectBytes += bytes;
-        if (bytes == 0 || _objectBytes <= FreeBytes)
+        if (bytes == 0 || _bytes <= FreeBytes)
         {
             return true;
         }
 
-        if (all.TryHold(bytes, client.Network) is not { } share)
+        if (all.TryHold(bytes, (client.Network, IsOrdinary: _bytes <= OrdinaryBytes)) is not { } share)
         {
             events.NoRoomForAnswer(client.Remote);
             return false;

@@ -43,7 +43,7 @@ internal sealed partial class CoordinatorEvents(ILogger logger)
     [LoggerMessage(6009, LogLevel.Warning, "A group's request does not fit into {Key} ({Limit} bytes), and is refused. Delete groups that are not needed, or raise that setting.")]
     public partial void MemoryFull(string key, long limit);
 
-    [LoggerMessage(6010, LogLevel.Warning, "Refusing offsets to {Remote} for now: too many large answers to OffsetFetch are being built. The client gets COORDINATOR_LOAD_IN_PROGRESS, and asks again.")]
+    [LoggerMessage(6010, LogLevel.Warning, "Refusing a request from {Remote} for now: too many large answers to OffsetFetch and DescribeGroups are being built. The client gets COORDINATOR_LOAD_IN_PROGRESS, and has to ask again.")]
     public partial void NoRoomForAnswer(IPEndPoint remote);
 
     // Clients choose these names, and some are longer than a log line should be.

@@ -146,7 +146,7 @@ internal sealed class GroupCoordinator : IAsyncDisposable
     public bool Coordinates(int partition) => _shards.ContainsKey(partition);
 
     /// <summary>The room for an answer that grows with its groups.</summary>
-    public AnswerRoom NewAnswerRoom(RequestContext request) => new(_answers, request.Client, _events);
+    public AnswerRoom NewAnswerRoom(RequestContext request, long maxBytes = long.MaxValue) => new(_answers, maxBytes, request.Client, _events);
 
     /// <summary>Lets a member join its group. Completes when the rebalance has all members, or the join is refused.</summary>
     /// <param name="join">The member's request.</param>

@@ -213,8 +213,16 @@ public sealed class GroupCoordinatorTests
             Assert.Equal((ErrorCode.None, 50), await FetchAsync(50));
         }
 
-        Assert.Equal((ErrorCode.None, 1000), await FetchAsync(1000));
-        Assert.StartsWith("Refusing offsets to ", Assert.Single(log.Lines), StringComparison.Ordinal);
+        Assert.StartsWith("Refusing a request from ", Assert.Single(log.Lines), StringComparison.Ordinal);
+        using (var monitor = coordinator.NewAnswerRoom(Context(version)))
+        {
+            // A lag monitor has its address's whole share. A consumer of that address is served, and a second monitor is not.
+            Assert.True(monitor.TryTake(WorkLimits.Plenty.ListingBytes / 2));
+            Assert.Equal((ErrorCode.None, 1000), await FetchAsync(1000));
+            Assert.Equal((ErrorCode.CoordinatorLoadInProgress, 0), await FetchAsync(5000));
+        }
+
+        Assert.Equal((ErrorCode.None, 5000), await FetchAsync(5000));
 
         async Task<(ErrorCode, int)> FetchAsync(int partitions)
         {
@@ -225,6 +233,45 @@ public sealed class GroupCoordinatorTests
             };
             var answer = await handler.HandleAsync(request, Context(version));
             return version < 8 ? (answer.ErrorCode, answer.Topics.Sum(t => t.Partitions.Count)) : (answer.Groups[0].ErrorCode, answer.Groups[0].Topics.Sum(t => t.Partitions.Count));
+        }
+    }
+
+    /// <summary>Such bytes counted as the group's. But the group replaced them while answers waited for a slow shard, and 85 small requests filled the heap.</summary>
+    [Fact]
+    public async Task An_unfinished_answer_counts_what_it_shares_with_its_group()
+    {
+        await using var scene = new ShardScene();
+        var metadata = new InMemoryMetadataQuorum(1);
+        await using var coordinator = await LeadAsync(scene, metadata);
+        var text = new string('m', 4090);
+        var joined = await new JoinGroupHandler(coordinator).HandleAsync(
+            new JoinGroupRequest { GroupId = "joined", SessionTimeoutMs = 600_000, RebalanceTimeoutMs = 600_000, ProtocolType = "any", Protocols = [new() { Name = "p", Metadata = [] }] }, Context(1));
+        await new SyncGroupHandler(coordinator).HandleAsync(
+            new SyncGroupRequest { GroupId = "joined", GenerationId = joined.GenerationId, MemberId = joined.MemberId, Assignments = [new() { MemberId = joined.MemberId, Assignment = new byte[9000] }] }, Context(1));
+        await coordinator.AskAsync(
+            "committed",
+            (shard, effects, now) => shard.CommitOffsets("committed", -1, "", null, [new OffsetToCommit("orders", 0, 1, -1, text, Guid.Empty)], new ErrorCode[1], effects, now),
+            error => error,
+            Context(0));
+
+        using (var others = coordinator.NewAnswerRoom(Context(0)))
+        {
+            Assert.True(others.TryTake(WorkLimits.Plenty.ListingBytes));
+            Assert.Equal(((ErrorCode.CoordinatorLoadInProgress, null), (ErrorCode.CoordinatorLoadInProgress, null)), (await FetchAsync(), await DescribeAsync()));
+        }
+
+        Assert.Equal(((ErrorCode.None, text), (ErrorCode.None, 9000)), (await FetchAsync(), await DescribeAsync()));
+
+        async Task<(ErrorCode, string?)> FetchAsync()
+        {
+            var answer = await new OffsetFetchHandler(coordinator, metadata).HandleAsync(new OffsetFetchRequest { GroupId = "committed", Topics = null }, Context(7));
+            return (answer.ErrorCode, answer.Topics.SingleOrDefault()?.Partitions[0].Metadata);
+        }
+
+        async Task<(ErrorCode, int?)> DescribeAsync()
+        {
+            var group = (await new DescribeGroupsHandler(coordinator).HandleAsync(new DescribeGroupsRequest { Groups = ["joined"] }, Context(0))).Groups[0];
+            return (group.ErrorCode, group.Members.SingleOrDefault()?.MemberAssignment.Length);
         }
     }
 

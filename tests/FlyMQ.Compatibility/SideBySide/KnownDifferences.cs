@@ -221,6 +221,7 @@ internal static class KnownDifferences
         "While a group rebalances, OffsetDelete goes by the subscriptions that the members have now. Kafka goes by those of the last generation.",
         "An OffsetCommit whose partitions are all refused creates no group. Kafka creates an empty one.",
         "The member ids that are given out and not used yet [have a limit](configuration.md#memory). With 512 MiB of memory it is about 250 in each of 50 partitions of `__consumer_offsets`, or 60 in each of 200. Beyond it the oldest id is forgotten. Kafka has no such limit.",
+        "While many large answers to OffsetFetch and DescribeGroups are being built, a further one gets COORDINATOR_LOAD_IN_PROGRESS. Consumers and the Java admin client ask again. The admin clients of kafka-python and kafkajs throw when they fetch offsets. Kafka has no such limit.",
         "FlyMQ keeps offsets longer in two cases. A commit to an empty group renews them. The offsets of a static member's old topics stay if it rejoins with different topics.",
         "The number of idempotent producers [has a bound](internals/partitions.md#idempotence). Kafka has none.",
         "kafkajs 2.2.4 can lose and repeat records of an idempotent producer when a connection closes, at Kafka too. FlyMQ also closes the connection of a producer beyond that bound. Await each `send`, and give each record a key or a partition.",

@@ -12,6 +12,9 @@ internal sealed class DescribeGroupsHandler(GroupCoordinator groups) : IApiHandl
 {
     private const short NotFoundSince = 6;
 
+    /// <summary>Roughly the bytes of memory that a member's entry takes, without the contents of its strings and arrays.</summary>
+    private const int MemberBytes = 200;
+
     // A request may name a million unknown groups, and an empty list for each would take 32 MB. So they all share this list, which must stay empty.
     private static readonly List<DescribeGroupsResponse.DescribedGroupMember> NoMembers = [];
 
@@ -29,15 +32,16 @@ internal sealed class DescribeGroupsHandler(GroupCoordinator groups) : IApiHandl
             }
             else
             {
-                denied.Add(new DescribeGroupsResponse.DescribedGroup { GroupId = groupId, ErrorCode = ErrorCode.GroupAuthorizationFailed });
+                denied.Add(Failed(groupId, ErrorCode.GroupAuthorizationFailed));
             }
         }
 
+        using var room = groups.NewAnswerRoom(context);
         var described = await groups.ReadEachAsync(
             allowed,
             groupId => groupId,
-            (shard, groupId, _) => shard.Describe(groupId) ?? Missing(groupId, context.Version),
-            (groupId, error) => new DescribeGroupsResponse.DescribedGroup { GroupId = groupId, ErrorCode = error },
+            (shard, groupId, _) => shard.Describe(groupId) is { } group ? Counted(group, room) : Missing(groupId, context.Version),
+            Failed,
             context).ConfigureAwait(false);
         if (request.IncludeAuthorizedOperations)
         {
@@ -49,6 +53,17 @@ internal sealed class DescribeGroupsHandler(GroupCoordinator groups) : IApiHandl
 
         return new DescribeGroupsResponse { Groups = [.. denied, .. described] };
     }
+
+    // The error makes the client ask for the group again.
+    private static DescribeGroupsResponse.DescribedGroup Counted(DescribeGroupsResponse.DescribedGroup group, AnswerRoom room) =>
+        !room.IsFull && room.TryTake(BytesOf(group)) ? group : Failed(group.GroupId, ErrorCode.CoordinatorLoadInProgress);
+
+    private static long BytesOf(DescribeGroupsResponse.DescribedGroup group) =>
+        (sizeof(char) * (group.ProtocolType.Length + group.ProtocolData.Length))
+        + group.Members.Sum(m =>
+            (long)MemberBytes + m.MemberMetadata.Length + m.MemberAssignment.Length + (sizeof(char) * (m.MemberId.Length + m.ClientId.Length + (m.GroupInstanceId?.Length ?? 0))));
+
+    private static DescribeGroupsResponse.DescribedGroup Failed(string groupId, ErrorCode error) => new() { GroupId = groupId, ErrorCode = error };
 
     private static DescribeGroupsResponse.DescribedGroup Missing(string groupId, short version) => new()
     {

@@ -21,8 +21,11 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
 {
     private const short SeveralGroupsSince = 8, TopicIdsSince = 10, GroupErrorSince = 2;
 
-    /// <summary>Roughly the bytes of memory that one partition's entry in the answer takes. Its metadata string is shared with the group.</summary>
+    /// <summary>Roughly the bytes of memory that one partition's entry in the answer takes, without its metadata string.</summary>
     private const int OffsetBytes = 100;
+
+    /// <summary>The answer to a request that names several groups takes no further group at this size.</summary>
+    private const long MaxAnswerBytes = 32 << 20;
 
     private static readonly OffsetCommitValue NothingCommitted = new() { Offset = -1, LeaderEpoch = -1, Metadata = "" };
 
@@ -30,7 +33,7 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
 
     public async ValueTask<OffsetFetchResponse> HandleAsync(OffsetFetchRequest request, RequestContext context)
     {
-        using var room = groups.NewAnswerRoom(context);
+        using var room = groups.NewAnswerRoom(context, MaxAnswerBytes);
         if (context.Version < SeveralGroupsSince)
         {
             return await OneAsync(request, room, context).ConfigureAwait(false);
@@ -124,7 +127,7 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
         if (!room.IsFull)
         {
             var fetched = Fetch(shard, asked, version, now);
-            if (room.TryTake(OffsetBytes * fetched.Topics.Sum(t => 1L + t.Partitions.Count), sharedBytes: fetched.Topics.Sum(t => t.Partitions.Sum(p => (long)p.Metadata!.Length))))
+            if (room.TryTake(fetched.Topics.Sum(t => BytesWith(t.Name) + t.Partitions.Sum(p => BytesWith(p.Metadata)))))
             {
                 return fetched;
             }
@@ -133,6 +136,8 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
         // This error makes the client ask for the group again.
         return Failed(asked, ErrorCode.CoordinatorLoadInProgress);
     }
+
+    private static long BytesWith(string? text) => OffsetBytes + (sizeof(char) * (text?.Length ?? 0));
 
     private OffsetFetchResponse.OffsetFetchResponseGroup Fetch(GroupShard shard, OffsetFetchRequest.OffsetFetchRequestGroup asked, short version, ShardContext now)
     {
