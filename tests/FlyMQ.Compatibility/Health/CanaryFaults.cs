@@ -39,21 +39,30 @@ public sealed class CanaryFaults
     }
 
     [Fact]
-    public async Task Producers_that_wait_for_memory_all_the_time_do_not_fail_the_canary()
+    public async Task Producers_that_fill_the_tails_do_not_fail_the_canary()
     {
         await using var broker = await StartAsync("FLYMQ_STORAGE_TAIL_MEMORY_BYTES=8388608");
         await RoundsAsync(broker, 1);
         using var over = new CancellationTokenSource();
-        var producers = Enumerable.Range(0, 32).Select(_ => FloodAsync(broker, over.Token)).ToList();
+        var producers = await Task.WhenAll(Enumerable.Range(0, 32).Select(_ => WordProducer.OpenAsync(broker, valueBytes: 1_000_000)));
+        List<Task> floods = [];
         try
         {
-            await Until.TrueAsync("producers wait", async () => (await Scrape.OfAsync(broker.MetricsPort))["flymq_storage_tail_memory_waits_total"] > 0, Patience);
+            await producers[0].UntilAsync(WordProducer.None);
+            // The early pause may keep the tails from ever filling. A journal that stands still for a moment fills them on any machine.
+            await using (await FailingCalls.HangingAsync(broker, Path.Combine(broker.DataFolder, "journal", "00000001.journal")))
+            {
+                floods.AddRange(producers.Select(producer => FloodAsync(producer, over.Token)));
+                await Until.TrueAsync("producers wait", async () => (await Scrape.OfAsync(broker.MetricsPort))["flymq_storage_tail_memory_waits_total"] > 0, Patience);
+            }
+
             await RoundsAsync(broker, 3, scrape => Assert.Equal(0, scrape["flymq_health_problem", ("check", "canary"), ("reason", "canary_failed")]));
         }
         finally
         {
             await over.CancelAsync();
-            await Task.WhenAll(producers);
+            await Task.WhenAll(floods);
+            Array.ForEach(producers, producer => producer.Dispose());
         }
     }
 
@@ -121,9 +130,8 @@ public sealed class CanaryFaults
             2 * Patience);
     }
 
-    private static async Task FloodAsync(BrokerProcess broker, CancellationToken until)
+    private static async Task FloodAsync(WordProducer producer, CancellationToken until)
     {
-        using var producer = await WordProducer.OpenAsync(broker, valueBytes: 1_000_000);
         // At most 2 GB in all, however long the rounds take.
         for (var i = 0; i < 64 && !until.IsCancellationRequested; i++)
         {
