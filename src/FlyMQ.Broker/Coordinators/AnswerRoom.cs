@@ -6,14 +6,15 @@ namespace FlyMQ.Broker.Coordinators;
 /// Counts one answer while shards build it. A request of a hundred bytes can ask for megabytes, and those stay until the slowest shard has answered. Dispose the room when the handler
 /// returns, because the connection counts the answer from then on. Several shards may use it at once.
 /// </summary>
-/// <param name="all">The memory of all unfinished answers. The answers of one address leave room for others.</param>
+/// <param name="shared">The memory of all unfinished answers. The answers of one address leave room for others.</param>
+/// <param name="reserve">Further memory for answers of ordinary size. A lag monitor can fill the shared memory with one answer, and consumers still need their offsets then.</param>
 /// <param name="maxBytes">Only the first part of an answer may pass this size. So no part is refused for its size alone.</param>
-internal sealed class AnswerRoom(MemoryBudget all, long maxBytes, ClientInfo client, CoordinatorEvents events) : IDisposable
+internal sealed class AnswerRoom(MemoryBudget shared, MemoryBudget reserve, long maxBytes, ClientInfo client, CoordinatorEvents events) : IDisposable
 {
     /// <summary>An answer up to this size is never refused. Each connection has one at most.</summary>
     private const int FreeBytes = 8 << 10;
 
-    /// <summary>A consumer's answer is smaller. Such answers have a share of their own, because a lag monitor on the same machine can fill the address's share.</summary>
+    /// <summary>A consumer's answer is smaller.</summary>
     private const int OrdinaryBytes = 256 << 10;
 
     private readonly Lock _lock = new();
@@ -56,7 +57,8 @@ internal sealed class AnswerRoom(MemoryBudget all, long maxBytes, ClientInfo cli
             return true;
         }
 
-        if (all.TryHold(bytes, (client.Network, IsOrdinary: _bytes <= OrdinaryBytes)) is not { } share)
+        var share = shared.TryHold(bytes, client.Network) ?? (_bytes <= OrdinaryBytes ? reserve.TryHold(bytes, client.Network) : null);
+        if (share is null)
         {
             events.NoRoomForAnswer(client.Remote);
             return false;

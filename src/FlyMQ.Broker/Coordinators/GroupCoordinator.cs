@@ -56,7 +56,7 @@ internal sealed class GroupCoordinator : IAsyncDisposable
 
     private readonly ShardBacklogMemory _asked;
     private readonly ShardLoads _loads;
-    private readonly MemoryBudget _answers;
+    private readonly MemoryBudget _answers, _answerReserve;
 
     /// <summary>The last owner of each partition, ended or about to. Under the lock.</summary>
     private readonly Dictionary<int, Task> _ended = [];
@@ -76,7 +76,7 @@ internal sealed class GroupCoordinator : IAsyncDisposable
         _topics = new ImageTopics(metadata);
         _options = options;
         (_backlogs, _asked) = (new ShardBacklogMemory(work.GroupBacklogBytes), new ShardBacklogMemory(work.GroupBacklogBytes));
-        _answers = new MemoryBudget(work.ListingBytes);
+        (_answers, _answerReserve) = (new MemoryBudget(work.ListingBytes), new MemoryBudget(work.ListingBytes / 4));
         _time = time;
         _events = new CoordinatorEvents(loggers.CreateLogger("FlyMQ.Groups"));
         _members = new GroupMemory(options.MemberMemoryBytes, new FullMemoryWarning(MemberMemoryKey, options.MemberMemoryBytes, _events, time).Refused);
@@ -146,7 +146,7 @@ internal sealed class GroupCoordinator : IAsyncDisposable
     public bool Coordinates(int partition) => _shards.ContainsKey(partition);
 
     /// <summary>The room for an answer that grows with its groups.</summary>
-    public AnswerRoom NewAnswerRoom(RequestContext request, long maxBytes = long.MaxValue) => new(_answers, maxBytes, request.Client, _events);
+    public AnswerRoom NewAnswerRoom(RequestContext request, long maxBytes = long.MaxValue) => new(_answers, _answerReserve, maxBytes, request.Client, _events);
 
     /// <summary>Lets a member join its group. Completes when the rebalance has all members, or the join is refused.</summary>
     /// <param name="join">The member's request.</param>

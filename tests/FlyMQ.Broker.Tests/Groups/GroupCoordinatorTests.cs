@@ -203,25 +203,22 @@ public sealed class GroupCoordinatorTests
         using var log = new WarningLog(NullLogger.Instance);
         await using var coordinator = await LeadAsync(scene, log: log);
         var handler = new OffsetFetchHandler(coordinator, new InMemoryMetadataQuorum(1));
-        Assert.Equal((ErrorCode.None, 1000), await FetchAsync(1000));
+        Assert.Equal((ErrorCode.None, 5000), await FetchAsync(5000));
 
-        using (var others = coordinator.NewAnswerRoom(Context(version)))
-        {
-            // So much fits only if the first answer has given all its room back.
-            Assert.True(others.TryTake(WorkLimits.Plenty.ListingBytes));
-            Assert.Equal((ErrorCode.CoordinatorLoadInProgress, 0), await FetchAsync(1000));
-            Assert.Equal((ErrorCode.None, 50), await FetchAsync(50));
-        }
-
-        Assert.StartsWith("Refusing a request from ", Assert.Single(log.Lines), StringComparison.Ordinal);
         using (var monitor = coordinator.NewAnswerRoom(Context(version)))
         {
-            // A lag monitor has its address's whole share. A consumer of that address is served, and a second monitor is not.
-            Assert.True(monitor.TryTake(WorkLimits.Plenty.ListingBytes / 2));
-            Assert.Equal((ErrorCode.None, 1000), await FetchAsync(1000));
+            // So much fits only if the first answer has given all its room back.
+            Assert.True(monitor.TryTake(WorkLimits.Plenty.ListingBytes));
             Assert.Equal((ErrorCode.CoordinatorLoadInProgress, 0), await FetchAsync(5000));
+            Assert.StartsWith("Refusing a request from ", Assert.Single(log.Lines), StringComparison.Ordinal);
+            // A consumer gets the reserve.
+            Assert.Equal((ErrorCode.None, 1000), await FetchAsync(1000));
         }
 
+        var all = TakeAllRoom(coordinator);
+        Assert.Equal((ErrorCode.CoordinatorLoadInProgress, 0), await FetchAsync(1000));
+        Assert.Equal((ErrorCode.None, 50), await FetchAsync(50));
+        all.ForEach(room => room.Dispose());
         Assert.Equal((ErrorCode.None, 5000), await FetchAsync(5000));
 
         async Task<(ErrorCode, int)> FetchAsync(int partitions)
@@ -254,12 +251,9 @@ public sealed class GroupCoordinatorTests
             error => error,
             Context(0));
 
-        using (var others = coordinator.NewAnswerRoom(Context(0)))
-        {
-            Assert.True(others.TryTake(WorkLimits.Plenty.ListingBytes));
-            Assert.Equal(((ErrorCode.CoordinatorLoadInProgress, null), (ErrorCode.CoordinatorLoadInProgress, null)), (await FetchAsync(), await DescribeAsync()));
-        }
-
+        var all = TakeAllRoom(coordinator);
+        Assert.Equal(((ErrorCode.CoordinatorLoadInProgress, null), (ErrorCode.CoordinatorLoadInProgress, null)), (await FetchAsync(), await DescribeAsync()));
+        all.ForEach(room => room.Dispose());
         Assert.Equal(((ErrorCode.None, text), (ErrorCode.None, 9000)), (await FetchAsync(), await DescribeAsync()));
 
         async Task<(ErrorCode, string?)> FetchAsync()
@@ -373,6 +367,19 @@ public sealed class GroupCoordinatorTests
 
     private static RequestContext Context(short version, CancellationToken aborted = default) =>
         new(new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), version, "client", aborted);
+
+    /// <summary>Begins answers until one of 8 KiB and a byte finds no room.</summary>
+    private static List<AnswerRoom> TakeAllRoom(GroupCoordinator coordinator)
+    {
+        List<AnswerRoom> rooms = [];
+        do
+        {
+            rooms.Add(coordinator.NewAnswerRoom(Context(0)));
+        }
+        while (rooms[^1].TryTake(rooms.Count == 1 ? WorkLimits.Plenty.ListingBytes : (8 << 10) + 1));
+
+        return rooms;
+    }
 
     internal static async Task<GroupCoordinator> LeadAsync(ShardScene scene, InMemoryMetadataQuorum? metadata = null, TimeProvider? time = null, WarningLog? log = null)
     {
