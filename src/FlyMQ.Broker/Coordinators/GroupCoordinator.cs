@@ -165,7 +165,10 @@ internal sealed class GroupCoordinator : IAsyncDisposable
     /// <param name="context">The request's.</param>
     /// <param name="member">The id or instance id that the client has named.</param>
     public ValueTask<T> AskAsync<T>(string groupId, Action<GroupShard, Effects, ShardContext, Action<T>> decide, Func<ErrorCode, T> failed, RequestContext context, string member = "")
-        => AskAsync(groupId, decide, failed, new Terms(context, MayAppend: true, context.MemoryBytes, IsForAnswer: true) { Member = member });
+        => AskAsync(
+            groupId,
+            new Question<T>((shard, effects, now, question) => decide(shard, effects, now, question.Reply), failed),
+            new Terms(context, MayAppend: true, context.MemoryBytes, IsForAnswer: true) { Member = member });
 
     /// <summary>
     /// The same for a decision that returns its answer. The client may go without waiting for it, as after a commit. Then the request is decided all the same, unless the shard's log has no room.
@@ -185,8 +188,8 @@ internal sealed class GroupCoordinator : IAsyncDisposable
     public ValueTask<T> ReadAsync<T>(string groupId, Func<GroupShard, ShardContext, T> read, Func<ErrorCode, T> failed, RequestContext request, bool isForAnswer = true, string member = "")
         => AskAsync(groupId, (shard, _, context) => read(shard, context), failed, new Terms(request, MayAppend: false, isForAnswer ? 0 : request.MemoryBytes, isForAnswer) { Member = member });
 
-    private ValueTask<T> AskAsync<T>(string groupId, Action<GroupShard, Effects, ShardContext, Action<T>> decide, Func<ErrorCode, T> failed, Terms terms) =>
-        PartitionOf(groupId) is { } index && _shards.TryGetValue(index, out var shard) ? PostAsync(shard, groupId, new Question<T>(decide, failed), terms) : ValueTask.FromResult(failed(ErrorCode.NotCoordinator));
+    private ValueTask<T> AskAsync<T>(string groupId, Question<T> question, Terms terms) =>
+        PartitionOf(groupId) is { } index && _shards.TryGetValue(index, out var shard) ? PostAsync(shard, groupId, question, terms) : question.Refuse(ErrorCode.NotCoordinator);
 
     private static async ValueTask<T> PostAsync<T>(ShardRunner<GroupShard> shard, string? groupId, Question<T> question, Terms terms)
     {
@@ -213,15 +216,7 @@ internal sealed class GroupCoordinator : IAsyncDisposable
     }
 
     private ValueTask<T> AskAsync<T>(string groupId, Func<GroupShard, Effects, ShardContext, T> decide, Func<ErrorCode, T> failed, Terms terms)
-        => AskAsync<T>(
-            groupId,
-            (shard, effects, context, reply) =>
-            {
-                var result = decide(shard, effects, context);
-                effects.Answer(() => reply(result), error => reply(failed(error)));
-            },
-            failed,
-            terms);
+        => AskAsync(groupId, new Question<T>((shard, effects, context, question) => question.ReplyWhenCommitted(decide(shard, effects, context), effects), failed), terms);
 
     /// <summary>
     /// Lets the shards decide a request that names many groups. A shard decides on many of its groups at once: a question for each would be seconds of work for a million names, and most of a
@@ -295,7 +290,7 @@ internal sealed class GroupCoordinator : IAsyncDisposable
         foreach (var shard in _shards.Values)
         {
             var question = new Question<(ErrorCode, List<ListGroupsResponse.ListedGroup>)>(
-                static (ofShard, effects, _, reply) =>
+                static (ofShard, effects, _, asked) =>
                 {
                     List<ListGroupsResponse.ListedGroup> listed =
                     [
@@ -304,7 +299,7 @@ internal sealed class GroupCoordinator : IAsyncDisposable
                             GroupId = g.GroupId, ProtocolType = g.ProtocolType, GroupState = g.State.ToString(), GroupType = "classic",
                         }),
                     ];
-                    effects.Answer(() => reply((ErrorCode.None, listed)), error => reply((error, [])));
+                    asked.ReplyWhenCommitted((ErrorCode.None, listed), effects);
                 },
                 static error => (error, []));
             var (error, listed) = await PostAsync(shard, groupId: null, question, new Terms(request, MayAppend: false, Bytes: 0, IsForAnswer: true)).ConfigureAwait(false);
@@ -389,31 +384,5 @@ internal sealed class GroupCoordinator : IAsyncDisposable
         public bool EndsWithClient { get; init; } = true;
 
         public string Member { get; init; } = "";
-    }
-
-    /// <summary>The decision that a shard's queue holds. It can let go of its request, because only the client's connection counts that memory, and the client may go.</summary>
-    private sealed class Question<T>(Action<GroupShard, Effects, ShardContext, Action<T>> decide, Func<ErrorCode, T> failed)
-    {
-        private readonly TaskCompletionSource<T> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        private volatile Action<GroupShard, Effects, ShardContext, Action<T>>? _decide = decide;
-        private volatile Func<ErrorCode, T>? _failed = failed;
-
-        public Task<T> Answer => _answer.Task;
-
-        // A question is decided once. Its closure may hold megabytes, and the answer may take minutes.
-        public void Decide(GroupShard shard, Effects effects, ShardContext context) => Interlocked.Exchange(ref _decide, null)?.Invoke(shard, effects, context, ReplyTo(_answer));
-
-        public void Fail(ErrorCode error)
-        {
-            if (_failed is { } answerOf)
-            {
-                _answer.TrySetResult(answerOf(error));
-            }
-        }
-
-        public void Drop() => (_decide, _failed) = (null, null);
-
-        // A method of its own, so that the closure holds nothing else. A member keeps it until its rebalance ends, also when its client has gone.
-        private static Action<T> ReplyTo(TaskCompletionSource<T> answer) => result => answer.TrySetResult(result);
     }
 }

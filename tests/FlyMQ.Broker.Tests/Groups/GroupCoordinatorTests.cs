@@ -14,6 +14,7 @@ using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Groups;
 using FlyMQ.Records;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace FlyMQ.Broker.Tests.Groups;
 
@@ -119,6 +120,44 @@ public sealed class GroupCoordinatorTests
             var request = Request();
             _ = joining.HandleAsync(request, Context(3, gone.Token)).AsTask();
             return new WeakReference(request);
+        }
+    }
+
+    /// <summary>An answer waits for the flush of what it tells. Its room is free once its client has gone, and the client can come again with the next request.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Answer_that_waits_for_a_flush_is_let_go_when_its_client_has_gone(bool isAboutSeveral)
+    {
+        var time = new FakeTimeProvider();
+        await using var scene = new ShardScene(time) { Flushes = false };
+        await using var coordinator = await LeadAsync(scene, time: time);
+        using var gone = new CancellationTokenSource();
+        var decided = new TaskCompletionSource<WeakReference>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _ = coordinator.AskAsync(
+            "g", static (shard, effects, now) => shard.CommitOffsets("g", -1, "", null, [new OffsetToCommit("orders", 0, 1, -1, "", Guid.Empty)], new ErrorCode[1], effects, now), error => error, Context(0)).AsTask();
+        Task? reading = isAboutSeveral
+            ? coordinator.ReadEachAsync(["g"], group => group, (_, _, _) => Build(), (_, _) => new object(), Context(0, gone.Token)).AsTask()
+            : coordinator.ReadAsync("g", (_, _) => Build(), _ => new object(), Context(0, gone.Token)).AsTask();
+        var answer = await decided.Task.WaitAsync(Patience);
+
+        await gone.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reading);
+        reading = null;
+        await Until.TrueAsync(
+            () =>
+            {
+                GC.Collect();
+                return Task.FromResult(!answer.IsAlive);
+            },
+            "the end of the answer's objects");
+
+        object Build()
+        {
+            var built = new object();
+            decided.SetResult(new WeakReference(built));
+            return built;
         }
     }
 

@@ -41,6 +41,9 @@ internal sealed class ShardScene : ITopicLookup, ITailMemory, IAsyncDisposable
     /// <summary>How often the shard has asked whether a topic exists. Upkeep asks once for each offset.</summary>
     public int Lookups { get; private set; }
 
+    /// <summary>False for a disk that stands still.</summary>
+    public bool Flushes { get; init; } = true;
+
     /// <summary>Whether flushed records are moved into segments.</summary>
     public bool Settles { get; set; } = true;
 
@@ -206,7 +209,11 @@ internal sealed class ShardScene : ITopicLookup, ITailMemory, IAsyncDisposable
     {
         while (!_closing.IsCancellationRequested)
         {
-            Log.Flush();
+            if (Flushes)
+            {
+                Log.Flush();
+            }
+
             if (Settles)
             {
                 Log.SettledOffset = Log.FlushedOffset;
