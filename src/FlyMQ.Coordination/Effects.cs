@@ -9,6 +9,9 @@ namespace FlyMQ.Coordination;
 /// </summary>
 public sealed class Effects
 {
+    /// <summary>Roughly the memory of an answer or of a member's entry in it, without the contents of its strings and arrays.</summary>
+    private const int ObjectBytes = 200;
+
     private List<string>? _touched;
 
     public List<CoordinatorRecord> Records { get; } = [];
@@ -32,10 +35,19 @@ public sealed class Effects
     internal void Touch(string entry) => (_touched ??= []).Add(entry);
 
     internal void Answer(Action<JoinGroupResponse> reply, JoinGroupResponse answer)
-        => Answer(() => reply(answer), error => reply(ClassicProtocol.Refused(answer.MemberId, error)));
+        => Answers.Add(new Answer(() => reply(answer), error => reply(ClassicProtocol.Refused(answer.MemberId, error)), BytesOf(answer)));
 
     internal void Answer(Action<SyncGroupResponse> reply, SyncGroupResponse answer)
-        => Answer(() => reply(answer), error => reply(new SyncGroupResponse { ErrorCode = error }));
+        => Answers.Add(new Answer(() => reply(answer), error => reply(new SyncGroupResponse { ErrorCode = error }), ObjectBytes + answer.Assignment.Length));
+
+    private static long BytesOf(JoinGroupResponse answer) =>
+        ObjectBytes + (sizeof(char) * (answer.MemberId.Length + answer.Leader.Length))
+        + answer.Members.Sum(m => (long)ObjectBytes + m.Metadata.Length + (sizeof(char) * (m.MemberId.Length + (m.GroupInstanceId?.Length ?? 0))));
 }
 
-public readonly record struct Answer(Action Give, Action<ErrorCode> Fail);
+/// <param name="Give">Gives the answer.</param>
+/// <param name="Fail">Answers with an error instead.</param>
+/// <param name="Bytes">
+/// The memory that the answer keeps until it is given, even if its client goes. That includes what it shares with its group, because the group may replace that meanwhile.
+/// </param>
+public readonly record struct Answer(Action Give, Action<ErrorCode> Fail, long Bytes = 0);

@@ -46,6 +46,9 @@ internal sealed partial class CoordinatorEvents(ILogger logger)
     [LoggerMessage(6010, LogLevel.Warning, "Refusing a request from {Remote} for now: too many large answers to OffsetFetch and DescribeGroups are being built. The client gets COORDINATOR_LOAD_IN_PROGRESS, and has to ask again.")]
     public partial void NoRoomForAnswer(IPEndPoint remote);
 
+    [LoggerMessage(6011, LogLevel.Warning, "Refusing a JoinGroup or SyncGroup for now: too many answers wait for a flush of {Topic}-{Partition}. The client gets COORDINATOR_NOT_AVAILABLE, and has to ask again.")]
+    public partial void NoRoomToWait(string topic, int partition);
+
     // Clients choose these names, and some are longer than a log line should be.
     private static string? Short(string? entry) => entry is { Length: > 100 } ? $"{entry[..100]}…" : entry;
 }

@@ -4,8 +4,8 @@ using FlyMQ.Protocol;
 namespace FlyMQ.Broker.Coordinators;
 
 /// <summary>
-/// Limits the memory of requests that wait for their turn, or for room in their shards' logs, of all shards together. They are decoded, so <c>RequestMemory</c> does not count them any more. An
-/// address gets no more once it holds as much as is free. Safe to use from any thread.
+/// Limits the memory of requests that wait for their turn, or for room in their shards' logs, of all shards together. They are decoded, so <c>RequestMemory</c> does not count them any more.
+/// Answers that wait for a flush count as waiting for the log. An address gets no more once it holds as much as is free. Safe to use from any thread.
 /// </summary>
 /// <param name="limit">The most that one address holds. All together hold twice as much, besides those that hold little.</param>
 internal sealed class ShardBacklogMemory(long limit = ShardBacklogMemory.MaxLimit)
@@ -27,9 +27,14 @@ internal sealed class ShardBacklogMemory(long limit = ShardBacklogMemory.MaxLimi
     private long _used;
 
     /// <returns>False when too much waits.</returns>
-    public bool TryTake<TShard>(in ShardWork<TShard> request)
+    public bool TryTake<TShard>(in ShardWork<TShard> request) => TryTake(request.Bytes, request.Network);
+
+    /// <param name="wanted">The memory that a request or an answer keeps while it waits.</param>
+    /// <param name="network">The address that it counts for. Null for the broker's own work.</param>
+    /// <returns>False when too much waits.</returns>
+    public bool TryTake(long wanted, IPAddress? network)
     {
-        var (bytes, address) = (Counted(request.Bytes), request.Network ?? IPAddress.None);
+        var (bytes, address) = (Counted(wanted), network ?? IPAddress.None);
         if (bytes == 0)
         {
             return true;
@@ -49,9 +54,11 @@ internal sealed class ShardBacklogMemory(long limit = ShardBacklogMemory.MaxLimi
         }
     }
 
-    public void GiveBack<TShard>(in ShardWork<TShard> request)
+    public void GiveBack<TShard>(in ShardWork<TShard> request) => GiveBack(request.Bytes, request.Network);
+
+    public void GiveBack(long taken, IPAddress? network)
     {
-        var (bytes, address) = (Counted(request.Bytes), request.Network ?? IPAddress.None);
+        var (bytes, address) = (Counted(taken), network ?? IPAddress.None);
         if (bytes == 0)
         {
             return;

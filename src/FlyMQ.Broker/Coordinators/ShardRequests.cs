@@ -1,3 +1,4 @@
+using System.Net;
 using FlyMQ.Coordination;
 using FlyMQ.Protocol;
 
@@ -7,9 +8,10 @@ namespace FlyMQ.Broker.Coordinators;
 /// Handles the requests of a shard: has the shard decide, appends the records of the decision, applies them, and answers when they are committed. Touched by the shard's owner only, apart from the answers.
 /// </summary>
 /// <param name="log">The shard's log.</param>
+/// <param name="waiting">Counts the answers that wait for their records to be committed.</param>
 /// <param name="commitTimeout">How long answers wait for their records to be committed.</param>
 /// <param name="events">The broker's log.</param>
-internal sealed class ShardRequests<TShard>(ShardLog log, TimeSpan commitTimeout, CoordinatorEvents events)
+internal sealed class ShardRequests<TShard>(ShardLog log, ShardBacklogMemory waiting, TimeSpan commitTimeout, CoordinatorEvents events)
     where TShard : class, ICoordinatorShard
 {
     /// <summary>Handles one request. A request that fails changes nothing for the others.</summary>
@@ -40,7 +42,7 @@ internal sealed class ShardRequests<TShard>(ShardLog log, TimeSpan commitTimeout
 
         if (error == ErrorCode.None)
         {
-            Give(effects.Answers);
+            Give(effects.Answers, work.Network);
         }
     }
 
@@ -120,7 +122,7 @@ internal sealed class ShardRequests<TShard>(ShardLog log, TimeSpan commitTimeout
     }
 
     // Also an answer without records may tell of something that is not committed yet.
-    private void Give(List<Answer> answers)
+    private void Give(List<Answer> answers, IPAddress? network)
     {
         if (answers.Count == 0)
         {
@@ -131,14 +133,37 @@ internal sealed class ShardRequests<TShard>(ShardLog log, TimeSpan commitTimeout
         if (committed.IsCompletedSuccessfully)
         {
             GiveAll(answers, committed.Result);
+            return;
         }
-        else
+
+        var bytes = 0L;
+        foreach (var answer in answers)
         {
-            _ = GiveLaterAsync(committed, answers);
+            bytes += answer.Bytes;
         }
+
+        if (!waiting.TryTake(bytes, network))
+        {
+            // A slow flush has the same outcome: the decision holds, and its clients ask again.
+            events.NoRoomToWait(log.Topic, log.Partition);
+            GiveAll(answers.FindAll(static answer => answer.Bytes > 0), ErrorCode.CoordinatorNotAvailable);
+            (answers, bytes) = (answers.FindAll(static answer => answer.Bytes == 0), 0);
+        }
+
+        _ = GiveLaterAsync(committed, answers, bytes, network);
     }
 
-    private static async Task GiveLaterAsync(ValueTask<ErrorCode> committed, List<Answer> answers) => GiveAll(answers, await committed.ConfigureAwait(false));
+    private async Task GiveLaterAsync(ValueTask<ErrorCode> committed, List<Answer> answers, long bytes, IPAddress? network)
+    {
+        try
+        {
+            GiveAll(answers, await committed.ConfigureAwait(false));
+        }
+        finally
+        {
+            waiting.GiveBack(bytes, network);
+        }
+    }
 
     /// <summary>Gives each answer, or its error.</summary>
     public static void GiveAll(List<Answer> answers, ErrorCode error)

@@ -92,7 +92,7 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
     /// <param name="newShard">Makes an empty shard.</param>
     /// <param name="topics">The cluster's topics.</param>
     /// <param name="tails">The memory that the shard's log shares with all others.</param>
-    /// <param name="backlogs">The memory of requests that wait for room in the log, shared with all other shards.</param>
+    /// <param name="backlogs">The memory of requests that wait for room in the log, and of answers that wait for its flush. It is shared with all other shards.</param>
     /// <param name="commitTimeout">How long answers wait for their records to be committed.</param>
     /// <param name="time">The clock.</param>
     /// <param name="events">The log.</param>
@@ -108,7 +108,7 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
         _time = time;
         _events = events;
         _log = new ShardLog(partition, epoch, time, events);
-        _requests = new ShardRequests<TShard>(_log, commitTimeout, events);
+        _requests = new ShardRequests<TShard>(_log, backlogs, commitTimeout, events);
         _compaction = new ShardCompaction(_log, events);
         _startedAt = time.GetTimestamp();
         _shard = newShard();

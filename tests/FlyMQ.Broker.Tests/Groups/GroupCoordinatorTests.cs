@@ -161,6 +161,66 @@ public sealed class GroupCoordinatorTests
         }
     }
 
+    /// <summary>A join appends nothing, so a full log does not slow it down. Each replaces the metadata that the answer before it keeps.</summary>
+    [Fact]
+    public async Task Answers_to_joins_that_wait_for_a_flush_keep_a_bounded_amount_of_replaced_metadata()
+    {
+        const int metadataBytes = 900_000, joins = 300;
+        var time = new FakeTimeProvider();
+        await using var scene = new ShardScene(time) { Flushes = false };
+        await using var coordinator = await LeadAsync(scene, time: time, options: new CoordinatorOptions { Groups = new() { InitialRebalanceDelayMs = 0 } });
+        var handler = new JoinGroupHandler(coordinator);
+        var memberId = (await Join("", 0).Answer.WaitAsync(Patience)).MemberId;
+        _ = coordinator.AskAsync(
+            "h", static (shard, effects, now) => shard.CommitOffsets("h", -1, "", null, [new OffsetToCommit("orders", 0, 1, -1, "", Guid.Empty)], new ErrorCode[1], effects, now), error => error, Context(0)).AsTask();
+
+        var joined = await JoinOftenAsync();
+
+        GC.Collect();
+        Assert.InRange(joined.Count(join => join.Metadata.IsAlive), 1, 2 * WorkLimits.Plenty.GroupBacklogBytes / metadataBytes);
+        Assert.Equal(ErrorCode.CoordinatorNotAvailable, (await joined[^1].Answer.WaitAsync(Patience)).ErrorCode);
+
+        // Answers that have timed out leave their memory to the next ones.
+        time.Advance(TimeSpan.FromSeconds(5));
+        await Task.WhenAll(joined.Select(join => join.Answer)).WaitAsync(Patience);
+        var last = Join(memberId, 0);
+        await DecidedAsync();
+        scene.Log.Flush();
+        Assert.Equal(metadataBytes, Assert.Single((await last.Answer.WaitAsync(Patience)).Members).Metadata.Length);
+
+        async Task<List<(Task<JoinGroupResponse> Answer, WeakReference Metadata)>> JoinOftenAsync()
+        {
+            List<(Task<JoinGroupResponse>, WeakReference)> all = [];
+            while (all.Count < joins)
+            {
+                all.Add(Join(memberId, all.Count + 1));
+                await DecidedAsync();
+            }
+
+            return all;
+        }
+
+        // The shard decides the requests of a group in order.
+        Task DecidedAsync()
+        {
+            var decided = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            _ = coordinator.ReadAsync("g", (_, _) => decided.TrySetResult(), _ => false, Context(0)).AsTask();
+            return decided.Task.WaitAsync(Patience);
+        }
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        (Task<JoinGroupResponse> Answer, WeakReference Metadata) Join(string member, int number)
+        {
+            var metadata = new byte[metadataBytes];
+            BitConverter.TryWriteBytes(metadata, number);
+            var request = new JoinGroupRequest
+            {
+                GroupId = "g", MemberId = member, SessionTimeoutMs = 10_000, RebalanceTimeoutMs = 60_000, ProtocolType = "other", Protocols = [new() { Name = "any", Metadata = metadata }],
+            };
+            return (handler.HandleAsync(request, Context(3)).AsTask(), new WeakReference(metadata));
+        }
+    }
+
     /// <summary>A follower may wait for its leader for minutes, and nobody counts the assignments that it brought along.</summary>
     [Fact]
     public async Task Assignments_of_a_follower_are_let_go_while_it_waits()
@@ -420,14 +480,14 @@ public sealed class GroupCoordinatorTests
         return rooms;
     }
 
-    internal static async Task<GroupCoordinator> LeadAsync(ShardScene scene, InMemoryMetadataQuorum? metadata = null, TimeProvider? time = null, WarningLog? log = null)
+    internal static async Task<GroupCoordinator> LeadAsync(ShardScene scene, InMemoryMetadataQuorum? metadata = null, TimeProvider? time = null, WarningLog? log = null, CoordinatorOptions? options = null)
     {
         metadata ??= new InMemoryMetadataQuorum(1);
         await metadata.ProposeAsync(new RegisterBroker(Guid.NewGuid(), 1, Guid.NewGuid(), [], null, StartFenced: false));
         await metadata.ProposeAsync(new CreateTopics(Guid.NewGuid(), [Topic("__consumer_offsets"), Topic("orders")]));
         scene.Partition.Lead(new LeaderEpoch(1));
         var coordinator = new GroupCoordinator(
-            metadata, scene, new CoordinatorOptions(), WorkLimits.Plenty, new GroupMetrics(new PartitionSet().Traffic), time ?? TimeProvider.System, log ?? new WarningLog(NullLogger.Instance));
+            metadata, scene, options ?? new CoordinatorOptions(), WorkLimits.Plenty, new GroupMetrics(new PartitionSet().Traffic), time ?? TimeProvider.System, log ?? new WarningLog(NullLogger.Instance));
         coordinator.OnLeadershipChanged(scene.Partition, leads: true);
         while ((await coordinator.ListAsync(Context(0))).Error is var error and not ErrorCode.None)
         {
