@@ -29,14 +29,20 @@ internal sealed class MetadataHandler(IMetadataQuorum metadata, NamedLeaders lea
         // If an entry of the request gives a topic id, the name in that entry is ignored. Two entries with the same id are one topic.
         var asked = request.Topics?.DistinctBy(t => (t.TopicId == Guid.Empty ? t.Name : null, t.TopicId), AskedTopicComparer.Instance).ToList();
         // Null means all topics. Version 0 cannot send null, and sends an empty list instead.
-        var all = asked is null || (context.Version == 0 && asked.Count == 0);
-        List<string> names = all ? [] : [.. asked!.Where(t => t.TopicId == Guid.Empty).Select(t => t.Name).OfType<string>()];
+        asked = context.Version == 0 && asked is [] ? null : asked;
+        List<string> names = asked is null ? [] : [.. asked.Where(t => t.TopicId == Guid.Empty).Select(t => t.Name).OfType<string>()];
         var refused = names.Where(name => !context.IsAllowed(AclOperation.Describe, Resource.Topic(name))).ToDictionary(name => name, _ => ErrorCode.TopicAuthorizationFailed, StringComparer.Ordinal);
         if (request.AllowAutoTopicCreation && autoCreate())
         {
             await CreateAsync(names.FindAll(name => !refused.ContainsKey(name)), refused, context).ConfigureAwait(false);
         }
 
+        return Answer(request, asked, refused, context);
+    }
+
+    /// <param name="asked">Null for all topics.</param>
+    private MetadataResponse Answer(MetadataRequest request, List<MetadataRequest.MetadataRequestTopic>? asked, Dictionary<string, ErrorCode> refused, RequestContext context)
+    {
         var image = metadata.Image;
         int OperationsOn(string topic) => request.IncludeTopicAuthorizedOperations ? context.IsAllowedWithoutAudit(AclOperation.Describe, Resource.Topic(topic)).Operations : Access.NotAsked;
         return new MetadataResponse
@@ -52,22 +58,22 @@ internal sealed class MetadataHandler(IMetadataQuorum metadata, NamedLeaders lea
                    select new MetadataResponse.MetadataResponseBroker { NodeId = broker.Id, Host = endpoint.Host, Port = endpoint.Port, Rack = broker.Rack },
             ],
             ClusterAuthorizedOperations = context.ClusterOperationsIf(request.IncludeClusterAuthorizedOperations),
-            Topics = all
+            Topics = asked is null
                 ? [.. SortedTopics.Of(image).Where(t => context.IsAllowedWithoutAudit(AclOperation.Describe, Resource.Topic(t.Name))).Select(t => Describe(image, t, OperationsOn(t.Name)))]
-                : [.. asked!.Select(t => t.TopicId == Guid.Empty ? Find(image, t.Name, OperationsOn, refused) : Find(image, t.TopicId, OperationsOn, context))],
+                : [.. asked.Select(t => t.TopicId == Guid.Empty ? Find(image, t.Name, OperationsOn, refused) : Find(image, t.TopicId, OperationsOn, context))],
         };
     }
 
     private async ValueTask CreateAsync(List<string> names, Dictionary<string, ErrorCode> refused, RequestContext context)
     {
-        var before = metadata.Image;
+        var missing = MissingOf(names);
         // If a request names too many new topics, none of them is created.
-        var tooMany = names.Count(name => before.TopicOrNull(name) is null) > CreateTopicsHandler.MaxPartitions;
+        var tooMany = missing.Count > CreateTopicsHandler.MaxPartitions;
         var began = context.Clock.GetTimestamp();
         foreach (var name in names)
         {
             // EnsureAsync is also called for existing topics. Another client may have just created one, and its partitions may not be ready.
-            var isNew = before.TopicOrNull(name) is null;
+            var isNew = missing.Contains(name);
             var error = isNew && !context.IsAllowedWithoutAudit(AclOperation.Create, Resource.Cluster) && !context.IsAllowed(AclOperation.Create, Resource.Topic(name)) ? ErrorCode.TopicAuthorizationFailed
                 : tooMany && isNew ? ErrorCode.PolicyViolation
                 : context.Clock.GetElapsedTime(began) > MaxCreationTime ? ErrorCode.LeaderNotAvailable
@@ -78,6 +84,12 @@ internal sealed class MetadataHandler(IMetadataQuorum metadata, NamedLeaders lea
                 refused[name] = error;
             }
         }
+    }
+
+    private HashSet<string> MissingOf(List<string> names)
+    {
+        var image = metadata.Image;
+        return names.Where(name => image.TopicOrNull(name) is null).ToHashSet(StringComparer.Ordinal);
     }
 
     // A client without the right to describe the topic learns that the id exists, but not the topic's name.

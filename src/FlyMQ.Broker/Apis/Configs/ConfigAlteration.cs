@@ -7,6 +7,7 @@ using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Protocol;
+using FlyMQ.Security.Audit;
 using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Broker.Apis.Configs;
@@ -25,54 +26,65 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
     /// <returns>One error per change, in order.</returns>
     public async ValueTask<IReadOnlyList<(ErrorCode Error, string? Message)>> AlterAsync(IReadOnlyList<ConfigChange> asked, bool validateOnly, RequestContext context)
     {
-        var image = metadata.Image;
-        List<ConfigChange> changes = [.. asked.Select(change => Canonical(change, image))];
-        var outcomes = new (ErrorCode Error, string? Message)[changes.Count];
-        var twice = changes.GroupBy(c => c.Resource).Where(g => g.Count() > 1).Select(g => g.Key).ToHashSet();
-        var wanted = new List<int>();
-        var unchanged = new List<int>();
-        var subscriptions = image.Subscriptions;
-        for (var i = 0; i < changes.Count; i++)
+        var outcomes = new (ErrorCode Error, string? Message)[asked.Count];
+        var (ofLoggers, wanted, unchanged) = Plan(asked, validateOnly, outcomes, context);
+        foreach (var (index, change) in ofLoggers)
         {
-            outcomes[i] = twice.Contains(changes[i].Resource) ? (ErrorCode.InvalidRequest, "The resource is named twice in one request.")
-                : ConfigResources.Refusal(context, AclOperation.AlterConfigs, changes[i].Resource) is { } refusal ? refusal
-                : Judge(image, changes[i], ref subscriptions);
-            if (outcomes[i].Error != ErrorCode.None)
-            {
-                continue;
-            }
-
-            if (changes[i].Resource.Type == ConfigResourceType.BrokerLogger)
-            {
-                outcomes[i] = await AlterLevelsAsync(changes[i], validateOnly, context).ConfigureAwait(false);
-            }
-            else if (!validateOnly)
-            {
-                (ChangesAnything(image, changes[i]) ? wanted : unchanged).Add(i);
-            }
+            outcomes[index] = await AlterLevelsAsync(change, validateOnly, context).ConfigureAwait(false);
         }
 
-        var recorded = await audited.RecordUnchangedAsync([.. unchanged.Select(i => ConfigAuditEvents.Altered(image, changes[i], context.Origin))], context.Aborted).ConfigureAwait(false);
-        unchanged.ForEach(i => outcomes[i] = (recorded.Error, recorded.Message));
+        var recorded = await audited.RecordUnchangedAsync([.. unchanged.Select(a => a.Event)], context.Aborted).ConfigureAwait(false);
+        unchanged.ForEach(a => outcomes[a.Index] = (recorded.Error, recorded.Message));
         if (wanted.Count == 0)
         {
             return outcomes;
         }
 
-        var result = await audited.ProposeAsync(
-            new AlterConfigs(newId(), [.. wanted.Select(i => changes[i])]), [.. wanted.Select(i => ConfigAuditEvents.Altered(image, changes[i], context.Origin))], context.Aborted).ConfigureAwait(false);
+        var result = await audited.ProposeAsync(new AlterConfigs(newId(), [.. wanted.Select(a => a.Change)]), [.. wanted.Select(a => a.Event)], context.Aborted).ConfigureAwait(false);
         for (var i = 0; i < wanted.Count; i++)
         {
-            outcomes[wanted[i]] = result.IsOk ? (result.Items[i].Error, result.Items[i].Message) : (result.Error, result.Message);
+            outcomes[wanted[i].Index] = result.IsOk ? (result.Items[i].Error, result.Items[i].Message) : (result.Error, result.Message);
         }
 
-        foreach (var change in wanted.Where(i => outcomes[i].Error == ErrorCode.None).Select(i => changes[i]))
+        foreach (var made in wanted.Where(a => outcomes[a.Index].Error == ErrorCode.None))
         {
-            WarnOfNoEffect(change);
+            WarnOfNoEffect(made.Change);
         }
 
         await local.WaitForAsync(metadata.Image.Version, context.Aborted).ConfigureAwait(false);
         return outcomes;
+    }
+
+    /// <summary>Judges all changes against one image, and sorts the valid ones by what has to be done. The others get their errors.</summary>
+    private (List<(int Index, ConfigChange Change)> OfLoggers, List<Accepted> Wanted, List<Accepted> Unchanged) Plan(
+        IReadOnlyList<ConfigChange> asked, bool validateOnly, (ErrorCode Error, string? Message)[] outcomes, RequestContext context)
+    {
+        var image = metadata.Image;
+        var twice = asked.GroupBy(c => c.Resource).Where(g => g.Count() > 1).Select(g => g.Key).ToHashSet();
+        var (ofLoggers, wanted, unchanged) = (new List<(int, ConfigChange)>(), new List<Accepted>(), new List<Accepted>());
+        var subscriptions = image.Subscriptions;
+        for (var i = 0; i < asked.Count; i++)
+        {
+            var change = Canonical(asked[i], image);
+            outcomes[i] = twice.Contains(change.Resource) ? (ErrorCode.InvalidRequest, "The resource is named twice in one request.")
+                : ConfigResources.Refusal(context, AclOperation.AlterConfigs, change.Resource) is { } refusal ? refusal
+                : Judge(image, change, ref subscriptions);
+            if (outcomes[i].Error != ErrorCode.None)
+            {
+                continue;
+            }
+
+            if (change.Resource.Type == ConfigResourceType.BrokerLogger)
+            {
+                ofLoggers.Add((i, change));
+            }
+            else if (!validateOnly)
+            {
+                (ChangesAnything(image, change) ? wanted : unchanged).Add(new Accepted(i, change, ConfigAuditEvents.Altered(image, change, context.Origin)));
+            }
+        }
+
+        return (ofLoggers, wanted, unchanged);
     }
 
     private async ValueTask<(ErrorCode Error, string? Message)> AlterLevelsAsync(ConfigChange change, bool validateOnly, RequestContext context)
@@ -191,4 +203,7 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
             }
         }
     }
+
+    /// <summary>A valid change, with its place in the request and its event for the audit trail.</summary>
+    private readonly record struct Accepted(int Index, ConfigChange Change, AuditEvent Event);
 }

@@ -7,6 +7,7 @@ using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Quotas;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Quotas;
+using FlyMQ.Security.Audit;
 using Entry = FlyMQ.Protocol.Messages.Quotas.AlterClientQuotasResponse.EntryData;
 
 namespace FlyMQ.Broker.Apis.Security;
@@ -26,36 +27,39 @@ internal sealed class AlterClientQuotasHandler(IMetadataQuorum metadata, Audited
             return new AlterClientQuotasResponse { Entries = request.Entries.ConvertAll(e => EntryOf(e, ErrorCode.ClusterAuthorizationFailed, null)) };
         }
 
-        var entries = new Entry[request.Entries.Count];
-        var changes = new List<(int Entry, QuotaChange Change)>();
-        var unchanged = new List<(int Entry, QuotaChange Change)>();
-        var image = metadata.Image;
-        var seen = new HashSet<QuotaEntity>();
-        for (var i = 0; i < entries.Length; i++)
-        {
-            var (change, refusal) = Judge(request.Entries[i]);
-            refusal ??= seen.Add(change!.Entity) ? null : $"Ignoring duplicate entity {change.Entity}";
-            entries[i] = EntryOf(request.Entries[i], refusal is null ? ErrorCode.None : ErrorCode.InvalidRequest, refusal);
-            if (refusal is null && !request.ValidateOnly)
-            {
-                (ChangesAnything(image, change!) ? changes : unchanged).Add((i, change!));
-            }
-        }
-
+        var (entries, changes, unchanged) = Plan(request, context.Origin);
         if (changes.Count > 0)
         {
             var result = await audited.ProposeAsync(
-                new AlterClientQuotas(newId(), [.. changes.Select(c => c.Change)]), [.. changes.Select(c => QuotaAuditEvents.Altered(image, c.Change, context.Origin))], context.Aborted).ConfigureAwait(false);
+                new AlterClientQuotas(newId(), [.. changes.Select(c => c.Change)]), [.. changes.Select(c => c.Event)], context.Aborted).ConfigureAwait(false);
             for (var i = 0; i < changes.Count; i++)
             {
-                var (error, message) = result.IsOk ? (result.Items[i].Error, result.Items[i].Message) : (result.Error, result.Message);
-                (entries[changes[i].Entry].ErrorCode, entries[changes[i].Entry].ErrorMessage) = (error, message);
+                (changes[i].Entry.ErrorCode, changes[i].Entry.ErrorMessage) = result.IsOk ? (result.Items[i].Error, result.Items[i].Message) : (result.Error, result.Message);
             }
         }
 
-        var recorded = await audited.RecordUnchangedAsync([.. unchanged.Select(c => QuotaAuditEvents.Altered(image, c.Change, context.Origin))], context.Aborted).ConfigureAwait(false);
-        unchanged.ForEach(c => (entries[c.Entry].ErrorCode, entries[c.Entry].ErrorMessage) = (recorded.Error, recorded.Message));
-        return new AlterClientQuotasResponse { Entries = [.. entries] };
+        var recorded = await audited.RecordUnchangedAsync([.. unchanged.Select(c => c.Event)], context.Aborted).ConfigureAwait(false);
+        unchanged.ForEach(c => (c.Entry.ErrorCode, c.Entry.ErrorMessage) = (recorded.Error, recorded.Message));
+        return new AlterClientQuotasResponse { Entries = entries };
+    }
+
+    private (List<Entry> Entries, List<Accepted> Changes, List<Accepted> Unchanged) Plan(AlterClientQuotasRequest request, AuditOrigin by)
+    {
+        var image = metadata.Image;
+        var seen = new HashSet<QuotaEntity>();
+        var (entries, changes, unchanged) = (new List<Entry>(request.Entries.Count), new List<Accepted>(), new List<Accepted>());
+        foreach (var asked in request.Entries)
+        {
+            var (change, refusal) = Judge(asked);
+            refusal ??= seen.Add(change!.Entity) ? null : $"Ignoring duplicate entity {change.Entity}";
+            entries.Add(EntryOf(asked, refusal is null ? ErrorCode.None : ErrorCode.InvalidRequest, refusal));
+            if (refusal is null && !request.ValidateOnly)
+            {
+                (ChangesAnything(image, change!) ? changes : unchanged).Add(new Accepted(entries[^1], change!, QuotaAuditEvents.Altered(image, change!, by)));
+            }
+        }
+
+        return (entries, changes, unchanged);
     }
 
     private static (QuotaChange? Change, string? Refusal) Judge(AlterClientQuotasRequest.EntryData asked)
@@ -86,4 +90,7 @@ internal sealed class AlterClientQuotasHandler(IMetadataQuorum metadata, Audited
         ErrorMessage = message,
         Entity = asked.Entity.ConvertAll(e => new AlterClientQuotasResponse.EntityData { EntityType = e.EntityType, EntityName = e.EntityName }),
     };
+
+    /// <summary>A valid change, with its entry in the answer and its event for the audit trail.</summary>
+    private readonly record struct Accepted(Entry Entry, QuotaChange Change, AuditEvent Event);
 }

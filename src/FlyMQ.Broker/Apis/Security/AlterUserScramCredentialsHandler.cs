@@ -6,6 +6,7 @@ using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Security;
+using FlyMQ.Security.Audit;
 using FlyMQ.Security.Users;
 using Result = FlyMQ.Protocol.Messages.Security.AlterUserScramCredentialsResponse.AlterUserScramCredentialsResult;
 
@@ -74,13 +75,13 @@ internal sealed class AlterUserScramCredentialsHandler(IMetadataQuorum metadata,
             return [];
         }
 
-        var image = metadata.Image;
-        var events = changes.Select(change => UserAuditEvents.Altered(image, change, context.Origin));
-        var result = await audited.ProposeAsync(new AlterScramCredentials(newId(), [.. changes]), [.. events], context.Aborted).ConfigureAwait(false);
+        var result = await audited.ProposeAsync(new AlterScramCredentials(newId(), [.. changes]), EventsOf(metadata.Image, changes, context.Origin), context.Aborted).ConfigureAwait(false);
         return result.IsOk
             ? result.Items.Select(item => ResultOf(item.Name, item.Error, item.Message))
             : changes.Select(change => ResultOf(change.User, result.Error, result.Message));
     }
+
+    private static List<AuditEvent> EventsOf(ClusterImage image, List<ScramChange> changes, AuditOrigin by) => changes.ConvertAll(change => UserAuditEvents.Altered(image, change, by));
 
     private static (ErrorCode Error, string Message)? Judge(ClusterImage image, AlterUserScramCredentialsRequest.ScramCredentialDeletion deletion) =>
         JudgeNames(deletion.Name, deletion.Mechanism)

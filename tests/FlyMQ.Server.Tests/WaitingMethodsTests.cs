@@ -1,0 +1,47 @@
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using FlyMQ.Broker;
+using FlyMQ.Metadata;
+using FlyMQ.Server.Options;
+
+namespace FlyMQ.Server.Tests;
+
+/// <summary>
+/// An image of the metadata keeps all that has been replaced since it was taken. So a thousand requests that wait with an image each can keep a thousand times what the limits allow.
+/// A method reads the image before it waits or afterwards, in a part that is not async.
+/// </summary>
+public sealed class WaitingMethodsTests
+{
+    /// <summary>Only one of each runs at a time: the making of the metrics page, and a step of the start.</summary>
+    private static readonly string[] Alone = ["GroupLags.<TakeAsync>", "LocalPartitions.<LeaveUnknownLogsAsync>"];
+
+    [Fact]
+    public void No_request_keeps_an_image_of_the_metadata_while_it_waits()
+    {
+        string[] keeping = [.. KeepersIn(typeof(WorkLimits).Assembly).Concat(KeepersIn(typeof(StateLimits).Assembly)).Except(Alone)];
+
+        Assert.True(keeping.Length == 0, $"These methods keep an image across an await:\n{string.Join('\n', keeping)}");
+    }
+
+    [Fact]
+    public void A_method_whose_lambda_uses_the_image_is_found()
+        => Assert.Equal([$"{nameof(WaitingMethodsTests)}.<{nameof(KeepsAsync)}>"], KeepersIn(typeof(WaitingMethodsTests).Assembly).Where(name => name.StartsWith(nameof(WaitingMethodsTests), StringComparison.Ordinal)));
+
+    // The lambda ends before the wait, but the compiler keeps its variables to the end of the method.
+    private static async Task<int> KeepsAsync(IMetadataQuorum metadata, List<string> names)
+    {
+        var image = metadata.Image;
+        var known = names.Count(name => image.TopicOrNull(name) is not null);
+        await Task.Yield();
+        return known + names.Count(name => name.Length == known);
+    }
+
+    private static IEnumerable<string> KeepersIn(Assembly assembly) =>
+        from type in assembly.GetTypes()
+        where type.IsAssignableTo(typeof(IAsyncStateMachine)) && Keeps(type, [])
+        select $"{type.DeclaringType!.Name}.{type.Name[..(type.Name.LastIndexOf('>') + 1)]}";
+
+    // A state machine has a field for each variable that lives across an await, or for the closure that holds the variable.
+    private static bool Keeps(Type type, HashSet<Type> seen) => seen.Add(type) && type.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic).Any(
+        field => field.FieldType == typeof(ClusterImage) || (field.FieldType.IsDefined(typeof(CompilerGeneratedAttribute)) && Keeps(field.FieldType, seen)));
+}
