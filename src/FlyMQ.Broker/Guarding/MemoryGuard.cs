@@ -51,11 +51,12 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
     // The oldest claim that waits only for other claims to end. Newer ones leave its bytes free, or a stream of them would keep it out.
     private Waiter? _next;
 
+    private long _excessBytes;
     private volatile bool _isLow;
     private volatile bool _isDisposed;
 
     // Only the one running watch touches these.
-    private long _restsUntil = long.MinValue, _slowUntil = long.MinValue, _quietUntil = long.MinValue;
+    private long _restsUntil = long.MinValue, _slowUntil = long.MinValue, _quietUntil = long.MinValue, _quietOfBrakeUntil = long.MinValue;
     private long _leftBytes;
 
     /// <summary>A guard that lets everything pass.</summary>
@@ -66,10 +67,18 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
 
     public bool IsLow => _isLow;
 
-    /// <summary>True if work was refused in the last minute, because it found no memory in time.</summary>
+    /// <summary>True while even a collection leaves no room for any claim. The heap is close to its end then.</summary>
+    public bool IsExhausted => ExcessBytes > 0;
+
+    /// <summary>True if work was refused in the last minute because it found no memory in time, or if the memory was exhausted.</summary>
     public bool HasRefused => time.GetTimestamp() < Volatile.Read(ref _lacksUntil);
 
     internal GuardEvents Events { get; } = new(logger);
+
+    internal TimeProvider Time => time;
+
+    /// <summary>How far the memory that stays after a collection is above the ceiling for claims.</summary>
+    internal long ExcessBytes => Volatile.Read(ref _excessBytes);
 
     /// <summary>The part of a limit that holds now: all of it, or a quarter while memory is low. No lock.</summary>
     public long LimitNow(long configured) => _isLow ? configured / 4 : configured;
@@ -94,7 +103,7 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
         var (now, next) = (time.GetTimestamp(), Volatile.Read(ref _nextLookAt));
         try
         {
-            if (now >= next && Interlocked.CompareExchange(ref _nextLookAt, After(LookInterval), next) == next && process.UsedBytes + Volatile.Read(ref _claimed) > _lowBytes)
+            if (now >= next && Interlocked.CompareExchange(ref _nextLookAt, After(LookInterval), next) == next && (IsExhausted || process.UsedBytes + Volatile.Read(ref _claimed) > _lowBytes))
             {
                 BeginWatch();
             }
@@ -239,6 +248,7 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
                     calmAt = After(Calm);
                 }
 
+                SetExcess(Math.Min(used, _leftBytes));
                 await Task.Delay(LookInterval, time).ConfigureAwait(false);
             }
         }
@@ -249,6 +259,23 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
         finally
         {
             _isLow = false;
+        }
+    }
+
+    // A watch that fails leaves the excess as it is, because it has probably failed for lack of memory. The next watch sets it again.
+    private void SetExcess(long neededBytes)
+    {
+        Volatile.Write(ref _excessBytes, Math.Max(0, neededBytes - _ceilingBytes));
+        if (!IsExhausted)
+        {
+            return;
+        }
+
+        Volatile.Write(ref _lacksUntil, After(WarningInterval));
+        if (time.GetTimestamp() >= _quietOfBrakeUntil)
+        {
+            _quietOfBrakeUntil = After(WarningInterval);
+            Events.Exhausted(neededBytes >> 20, limit >> 20);
         }
     }
 

@@ -392,6 +392,13 @@ internal sealed class ClientConnection
             await _answers.FlushIfOwnerAsync().ConfigureAwait(false);
         }
 
+        var brake = _services.ConnectionMemory.Brake;
+        if (brake.Holds(RequestDispatcher.KeyOf(frame), frame.Length) && !await brake.TryPassAsync(frame.Length, _client.Network, _givenUp.Token).ConfigureAwait(false))
+        {
+            Drop(frame, share);
+            return null;
+        }
+
         var line = answerBytes is null ? _memory.Turns.LineOf(RequestDispatcher.KeyOf(frame), frame.Length)
             : answerBytes > chargedBytes ? _memory.Turns.LineOfWideProduce(frame.Length)
             : null;

@@ -11,7 +11,7 @@ namespace FlyMQ.Broker.Network;
 /// Clients that hold blocks without need are disconnected then, until there is memory again. When it is full, new connections are refused.
 /// <para>Large requests and responses are not counted, because they have a limit of their own.</para>
 /// </remarks>
-internal sealed class ConnectionMemory(long limit, RequestMemory requests)
+internal sealed class ConnectionMemory(long limit, RequestMemory requests, WorkLimits? work = null)
 {
     /// <summary>About what a connection takes while its client does nothing.</summary>
     public const int BytesOfConnection = 16 << 10;
@@ -29,10 +29,14 @@ internal sealed class ConnectionMemory(long limit, RequestMemory requests)
     public ConnectionMemory(NetworkLimits limits, WorkLimits? work = null, MemoryGuard? guard = null)
         : this(
             limits.ConnectionMemoryBytes > 0 ? limits.ConnectionMemoryBytes : (work ?? WorkLimits.Plenty).ConnectionBytes,
-            new RequestMemory(limits.RequestMemoryBytes) { MaxResponseBytes = work?.AnswerBytes ?? int.MaxValue, Guard = guard ?? MemoryGuard.None }) =>
-        Claims = new RequestClaims(Requests.Guard, work ?? WorkLimits.Plenty);
+            new RequestMemory(limits.RequestMemoryBytes) { MaxResponseBytes = work?.AnswerBytes ?? int.MaxValue, Guard = guard ?? MemoryGuard.None },
+            work)
+    {
+    }
 
-    public RequestClaims Claims { get; } = new(MemoryGuard.None, WorkLimits.Plenty);
+    public RequestClaims Claims { get; } = new(requests.Guard, work ?? WorkLimits.Plenty);
+
+    public RequestBrake Brake { get; } = new(requests.Guard);
 
     /// <summary>The memory of large requests and responses.</summary>
     public RequestMemory Requests => requests;

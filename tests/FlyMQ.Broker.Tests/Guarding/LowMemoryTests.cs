@@ -194,6 +194,38 @@ public sealed class LowMemoryTests : IAsyncLifetime
         Assert.True(_broker.Guard.IsLow);
     }
 
+    [Fact]
+    public async Task Small_requests_are_slowed_down_while_the_memory_is_exhausted()
+    {
+        await _client.CommitAsync("readers", Topic, 1);
+        _broker.Process.NeededMb = 1301;
+        _broker.Guard.Start();
+        await _broker.PassTimeUntilAsync(Until.TrueAsync(() => Task.FromResult(_broker.Guard.IsExhausted), "exhausted memory"));
+
+        // The guard's clock stands still, and this request has more bytes than one step of the brake.
+        await using var flooding = await _broker.ConnectAsync();
+        var committing = flooding.AskAsync(
+            new OffsetCommitRequest
+            {
+                GroupId = "readers", GenerationIdOrMemberEpoch = -1,
+                Topics = [new() { Name = Topic, Partitions = [.. Enumerable.Range(0, 14).Select(i => new OffsetCommitRequest.OffsetCommitRequestPartition { PartitionIndex = i, CommittedOffset = 2, CommittedMetadata = new string('m', 4000) })] }],
+            },
+            8);
+        for (var i = 0; i < 20; i++)
+        {
+            await _client.AppendAsync(Topic, Batches.Of("a"));
+        }
+
+        Assert.False(committing.IsCompleted);
+        await _broker.PassTimeUntilAsync(committing);
+        Assert.All((await committing).Topics[0].Partitions, partition => Assert.Equal(ErrorCode.None, partition.ErrorCode));
+        Assert.True(_broker.Guard.IsExhausted);
+        Assert.True(_broker.Guard.HasRefused);
+
+        _broker.Process.NeededMb = 1300;
+        await _broker.PassTimeUntilAsync(Until.TrueAsync(() => Task.FromResult(!_broker.Guard.IsExhausted), "the end of exhaustion"));
+    }
+
     /// <summary>Asks while memory is full, sees that ordinary clients go on meanwhile, and then frees the memory.</summary>
     private async Task<T> WaitsForMemoryAsync<T>(Func<Client, Task<T>> ask)
     {

@@ -1,3 +1,4 @@
+using System.Net;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Guarding;
 using FlyMQ.Broker.Tests.Running;
@@ -280,6 +281,42 @@ public sealed class MemoryGuardTests : IDisposable
         await PassTimeUntilAsync(() => _process.Collections == 3);
 
         Assert.InRange(_time.GetElapsedTime(began), 2 * MemoryGuard.SlowInterval, TimeSpan.MaxValue);
+    }
+
+    [Fact]
+    public async Task Garbage_does_not_exhaust_the_memory()
+    {
+        (_process.NeededMb, _process.GarbageMb) = (1100, 300);
+        _guard.Look();
+
+        await PassTimeUntilAsync(() => _process.Collections == 2);
+
+        Assert.False(_guard.HasRefused);
+    }
+
+    [Theory]
+    [InlineData(1301, 52_428)]
+    [InlineData(1351, 13_107)]
+    public async Task The_brake_slows_a_flood_by_the_excess_and_lets_another_address_pass(int neededMb, int bytesOfStep)
+    {
+        const int flood = 30, bytes = 60_000;
+        _process.NeededMb = neededMb;
+        _guard.Look();
+        await PassTimeUntilAsync(() => _guard.IsExhausted);
+        var (brake, began) = (new RequestBrake(_guard), _time.GetTimestamp());
+        List<Task<bool>> flooding = [.. Enumerable.Range(0, flood).Select(_ => brake.TryPassAsync(bytes, IPAddress.Loopback, CancellationToken.None).AsTask())];
+        var other = PassAsync();
+
+        await PassTimeUntilAsync(() => flooding.TrueForAll(request => request.IsCompleted), stepMs: 10);
+
+        Assert.InRange(await other, 0, 5);
+        Assert.InRange(_time.GetElapsedTime(began), TimeSpan.FromMilliseconds(10 * (flood * bytes / bytesOfStep)), TimeSpan.MaxValue);
+
+        async Task<int> PassAsync()
+        {
+            await brake.TryPassAsync(bytes, IPAddress.Parse("127.0.0.2"), CancellationToken.None).ConfigureAwait(false);
+            return flooding.Count(request => request.IsCompleted);
+        }
     }
 
     private bool Fits(int mebibytes)

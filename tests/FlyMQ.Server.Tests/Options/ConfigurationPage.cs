@@ -84,6 +84,8 @@ internal static class ConfigurationPage
             - A large request waits until its memory is free. So do a search by time, a listing for administrators, and a batch that is compressed unusually well. After ten seconds a batch gets REQUEST_TIMED_OUT, and a search OFFSET_NOT_AVAILABLE. Other requests lose their connection, and the broker logs why.
             - Above five eighths of the memory, or while such a request waits, the broker logs "Memory is low". Requests, answers and tails then get a quarter of their limits, also of those that you have set.
               That slows producers down, and refuses none.
+            - If more than 13/16 of the memory stay in use after a collection, the broker logs "Memory is exhausted". Requests of up to 64 KiB then share 1.6 MiB a second for each 512 MiB of memory, and addresses take turns.
+              The rate falls to a sixty-fourth of that as the memory fills further. Produces do not count.
 
             A start loads all partitions and committed offsets, whatever the limits are. So a data folder that was filled on a large machine may not open on a small one. Nothing is lost:
             start the broker again with more memory.
