@@ -19,6 +19,7 @@ var memoryBytes = MemoryLimit.OfProcess();
 var output = new CommandOutput(Console.Out, Console.Error, environment) { MemoryBytes = memoryBytes, IsContainer = memoryBytes < MemoryLimit.OfMachine() };
 var code = await CommandLine.RunAsync(args, output, async (options, warnings) =>
 {
+    CrashDeadline.Watch();
     MemoryLimit.WidenHeap(memoryBytes);
     NativeHeap.Limit();
     CryptoLibrary.LoadAhead();

@@ -1,0 +1,43 @@
+using System.Runtime.ExceptionServices;
+using System.Runtime.InteropServices;
+
+namespace FlyMQ.Server.Running;
+
+/// <summary>
+/// Has the system end a process that crashes and does not end. The runtime needs memory to report an unhandled exception. If the heap is full, the report can fail halfway, and every
+/// crashing thread then waits for it for ever (docs/decisions/0036). A broker that has ended is started again, and one that hangs may not be.
+/// </summary>
+internal static partial class CrashDeadline
+{
+    /// <summary>The runtime has so long for its report, which may include a dump of the process.</summary>
+    internal const uint Seconds = 30;
+
+    private static int _isSet;
+
+    public static void Watch()
+    {
+        if (OperatingSystem.IsLinux())
+        {
+            // The first call looks the function up, which needs memory.
+            _ = Alarm(0);
+            ExceptionHandling.SetUnhandledExceptionHandler(OnUnhandled);
+        }
+    }
+
+    /// <summary>Asks for SIGALRM, which ends the process. Allocates nothing.</summary>
+    /// <returns>False, so that the crash goes on.</returns>
+    internal static bool OnUnhandled(Exception error)
+    {
+        // A later crash must not put the deadline off.
+        if (Interlocked.Exchange(ref _isSet, 1) == 0)
+        {
+            _ = Alarm(Seconds);
+        }
+
+        return false;
+    }
+
+    /// <returns>The seconds that were left of the alarm before.</returns>
+    [LibraryImport("libc", EntryPoint = "alarm")]
+    internal static partial uint Alarm(uint seconds);
+}
