@@ -23,6 +23,7 @@ internal sealed class SearchRunner(HeavyWork heavy, RequestContext context) : ID
     private readonly long _began = context.Clock.GetTimestamp();
     private KeptPlace? _place;
     private long _placeBytes;
+    private bool _hasLogged;
 
     // A claim of this size has failed, and the request does not wait for it again. At first it is more than any batch needs.
     private long _refusedBytes = 8L << 30;
@@ -73,7 +74,8 @@ internal sealed class SearchRunner(HeavyWork heavy, RequestContext context) : ID
     {
         if (!context.TryEndTurn())
         {
-            return _place is null || context.Clock.GetElapsedTime(_began) <= MaxTimeInTurn ? heavy.TryToSearch(bytes) : null;
+            var mayStart = _place is null || context.Clock.GetElapsedTime(_began) <= MaxTimeInTurn;
+            return (mayStart ? heavy.TryToSearch(bytes) : null) ?? Refuse("The request cannot wait, because too many others wait already.");
         }
 
         try
@@ -82,10 +84,20 @@ internal sealed class SearchRunner(HeavyWork heavy, RequestContext context) : ID
         }
         catch (NoMemoryException e)
         {
-            // The answer has no field for a message.
-            heavy.Guard.Events.SearchRefused(context.Client.Remote, e.Message);
             _refusedBytes = bytes;
-            return null;
+            return Refuse(e.Message);
         }
+    }
+
+    // The answer has no field for a message, so the reason is logged. Once is enough for a request, which may name thousands of partitions.
+    private HeavyWork.Place? Refuse(string reason)
+    {
+        if (!_hasLogged)
+        {
+            _hasLogged = true;
+            heavy.Guard.Events.SearchRefused(context.Client.Remote, reason);
+        }
+
+        return null;
     }
 }

@@ -1,3 +1,5 @@
+using FlyMQ.Coordination.Groups;
+
 namespace FlyMQ.Broker.Topics;
 
 /// <summary>The defaults of topics (configuration sections <c>topics</c> and <c>offsets</c>).</summary>
@@ -11,7 +13,7 @@ public sealed record TopicDefaults
 
     public short ReplicationFactor { get; init; } = 1;
 
-    public int OffsetsPartitions { get; init; } = 50;
+    public int OffsetsPartitions { get; init; } = GroupOptions.UsualShards;
 
     public short OffsetsReplicationFactor { get; init; } = 3;
 

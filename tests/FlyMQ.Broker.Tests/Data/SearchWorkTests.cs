@@ -1,11 +1,14 @@
 using System.Net;
 using FlyMQ.Broker.Apis.Data;
 using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Guarding;
+using FlyMQ.Broker.Tests.Security;
 using FlyMQ.Partitions;
 using FlyMQ.Partitions.Tests;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Records;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 
 namespace FlyMQ.Broker.Tests.Data;
@@ -57,7 +60,8 @@ public sealed class SearchWorkTests
         scene.Log.Flush();
         var all = new PartitionSet();
         all.Add(scene.Partition);
-        var heavy = new HeavyWork(places: 1);
+        using var log = new WarningLog(NullLogger.Instance);
+        var heavy = new HeavyWork(places: 1) { Guard = new MemoryGuard(long.MaxValue, process: null, TimeProvider.System, log) };
         var (place, turn) = (await heavy.WaitToSearchAsync(Client(1), bytes: 0, CancellationToken.None), new MemoryStream());
         var request = new ListOffsetsRequest { Topics = [new() { Name = scene.Log.Topic, Partitions = [new() { PartitionIndex = scene.Log.Id.Partition, CurrentLeaderEpoch = -1, Timestamp = 0 }] }] };
         var context = new RequestContext(Client(1), 7, "client", CancellationToken.None) { Bytes = 1000, Turn = new RequestTurn(turn, new MemoryBudget(freeBytes, takesLargerAlone: false)) };
@@ -66,6 +70,7 @@ public sealed class SearchWorkTests
         await Running.Until.TrueAsync(() => Task.FromResult(answering.IsCompleted || !turn.CanRead), "the answer, or the end of the turn");
         place.Dispose();
         Assert.Equal(expected, (await answering).Topics[0].Partitions[0].ErrorCode);
+        Assert.Equal(expected != ErrorCode.None, log.Lines.Any(line => line.StartsWith("Refusing a search by time from 10.0.0.1:4242: The request cannot wait", StringComparison.Ordinal)));
         // With a free place either is answered.
         Assert.Equal(0, (await new ListOffsetsHandler(all, heavy).HandleAsync(request, context)).Topics[0].Partitions[0].Offset);
     }
