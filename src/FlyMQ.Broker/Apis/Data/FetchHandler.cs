@@ -67,7 +67,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
             var isWaitRefused = round.ShouldWait && !await round.TryWaitAsync().ConfigureAwait(false);
             if (isWaitRefused)
             {
-                // The fetch is answered without waiting. Throttle the client, or it would ask again in a tight loop.
+                // The fetch is answered without waiting. Throttle the client so that it does not ask again in a tight loop.
                 context.Throttle(Math.Min(request.MaxWaitMs, MaxThrottleMs));
             }
 

@@ -28,14 +28,14 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
     }
 
     // New batches stay in memory until they are written to their segments. The memory for these batches is limited.
-    // When that memory is nearly full, a large request pauses for a set time. When it is full, every request waits until memory is freed.
+    // When that memory is nearly full, large requests are delayed by up to 40 ms to slow their producers down. When it is full, all requests wait until memory is freed.
     private async ValueTask ApplyBackPressureAsync(ProduceRequest request, RequestContext context)
     {
         var cancellation = ProduceRound.CancellationOf(request, context);
         if (services.Logs.PauseBefore(context.Bytes) is { Ticks: > 0 } pause)
         {
             var began = services.Time.GetTimestamp();
-            // If the client disconnects, stop waiting but do not throw. Its records should still be appended if there is enough memory.
+            // If the client disconnects, stop waiting but do not throw. A producer with acks=0 may disconnect right after sending, and its records should still be appended.
             await Task.Delay(pause, services.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             context.Times.Add(RequestStage.BackPressure, services.Time.GetElapsedTime(began));
         }
