@@ -34,11 +34,11 @@ public sealed class Effects
     /// <summary>To be called before the first change.</summary>
     internal void Touch(string entry) => (_touched ??= []).Add(entry);
 
-    internal void Answer(Action<JoinGroupResponse> reply, JoinGroupResponse answer)
-        => Answers.Add(new Answer(() => reply(answer), error => reply(ClassicProtocol.Refused(answer.MemberId, error)), BytesOf(answer)));
+    internal void Answer(Action<JoinGroupResponse> reply, JoinGroupResponse answer) => Answers.Add(
+        new Answer(() => reply(answer), error => reply(ClassicProtocol.Refused(answer.MemberId, error)), BytesOf(answer)) { IsRefusal = answer.ErrorCode != ErrorCode.None });
 
-    internal void Answer(Action<SyncGroupResponse> reply, SyncGroupResponse answer)
-        => Answers.Add(new Answer(() => reply(answer), error => reply(new SyncGroupResponse { ErrorCode = error }), ObjectBytes + answer.Assignment.Length));
+    internal void Answer(Action<SyncGroupResponse> reply, SyncGroupResponse answer) => Answers.Add(
+        new Answer(() => reply(answer), error => reply(new SyncGroupResponse { ErrorCode = error }), ObjectBytes + answer.Assignment.Length) { IsRefusal = answer.ErrorCode != ErrorCode.None });
 
     private static long BytesOf(JoinGroupResponse answer) =>
         ObjectBytes + (sizeof(char) * (answer.MemberId.Length + answer.Leader.Length))
@@ -50,4 +50,10 @@ public sealed class Effects
 /// <param name="Bytes">
 /// The memory that the answer keeps until it is given, even if its client goes. That includes what it shares with its group, because the group may replace that meanwhile.
 /// </param>
-public readonly record struct Answer(Action Give, Action<ErrorCode> Fail, long Bytes = 0);
+public readonly record struct Answer(Action Give, Action<ErrorCode> Fail, long Bytes = 0)
+{
+    /// <summary>
+    /// A refused join or sync promises nothing, so it does not wait for the commit. A time-out would hide its error: a client would miss its new member id, and its group would wait for it.
+    /// </summary>
+    public bool IsRefusal { get; init; }
+}

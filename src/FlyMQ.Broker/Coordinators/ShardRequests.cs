@@ -124,6 +124,20 @@ internal sealed class ShardRequests<TShard>(ShardLog log, ShardBacklogMemory wai
     // Also an answer without records may tell of something that is not committed yet.
     private void Give(List<Answer> answers, IPAddress? network)
     {
+        var bytes = 0L;
+        foreach (var answer in answers)
+        {
+            if (answer.IsRefusal)
+            {
+                answer.Give();
+            }
+            else
+            {
+                bytes += answer.Bytes;
+            }
+        }
+
+        answers.RemoveAll(static answer => answer.IsRefusal);
         if (answers.Count == 0)
         {
             return;
@@ -134,12 +148,6 @@ internal sealed class ShardRequests<TShard>(ShardLog log, ShardBacklogMemory wai
         {
             GiveAll(answers, committed.Result);
             return;
-        }
-
-        var bytes = 0L;
-        foreach (var answer in answers)
-        {
-            bytes += answer.Bytes;
         }
 
         if (!waiting.TryTake(bytes, network))

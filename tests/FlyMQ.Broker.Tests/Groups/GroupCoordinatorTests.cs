@@ -161,6 +161,32 @@ public sealed class GroupCoordinatorTests
         }
     }
 
+    /// <summary>After a time-out the client asked for another id, and its group waited a whole session for the first one.</summary>
+    [Fact]
+    public async Task A_new_member_gets_its_id_and_a_replaced_one_is_fenced_while_a_flush_stands_still()
+    {
+        var time = new FakeTimeProvider();
+        await using var scene = new ShardScene(time) { Flushes = false };
+        await using var coordinator = await LeadAsync(scene, time: time, options: new CoordinatorOptions { Groups = new() { InitialRebalanceDelayMs = 3000 } });
+        _ = coordinator.AskAsync(
+            "g", static (shard, effects, now) => shard.CommitOffsets("g", -1, "", null, [new OffsetToCommit("orders", 0, 1, -1, "", Guid.Empty)], new ErrorCode[1], effects, now), error => error, Context(0)).AsTask();
+
+        var unknown = await JoinAsync(instance: null);
+        var replaced = JoinAsync("reader-1");
+        _ = JoinAsync("reader-1");
+
+        Assert.Equal(ErrorCode.MemberIdRequired, unknown.ErrorCode);
+        Assert.StartsWith("client-", unknown.MemberId, StringComparison.Ordinal);
+        Assert.Equal(ErrorCode.FencedInstanceId, (await replaced).ErrorCode);
+
+        Task<JoinGroupResponse> JoinAsync(string? instance) => new JoinGroupHandler(coordinator).HandleAsync(
+            new JoinGroupRequest
+            {
+                GroupId = "g", GroupInstanceId = instance, SessionTimeoutMs = 10_000, RebalanceTimeoutMs = 60_000, ProtocolType = "other", Protocols = [new() { Name = "any", Metadata = [] }],
+            },
+            Context(5)).AsTask().WaitAsync(Patience);
+    }
+
     /// <summary>A join appends nothing, so a full log does not slow it down. Each replaces the metadata that the answer before it keeps.</summary>
     [Fact]
     public async Task Answers_to_joins_that_wait_for_a_flush_keep_a_bounded_amount_of_replaced_metadata()
@@ -310,8 +336,11 @@ public sealed class GroupCoordinatorTests
             Assert.True(monitor.TryTake(WorkLimits.Plenty.ListingBytes));
             Assert.Equal((ErrorCode.CoordinatorLoadInProgress, 0), await FetchAsync(5000));
             Assert.StartsWith("Refusing a request from ", Assert.Single(log.Lines), StringComparison.Ordinal);
-            // A consumer gets the reserve.
-            Assert.Equal((ErrorCode.None, 1000), await FetchAsync(1000));
+            // A consumer gets the reserve, and gives it back: these answers together take it twice.
+            for (var i = 0; i < WorkLimits.Plenty.ListingBytes / 2 / (1000 * 100); i++)
+            {
+                Assert.Equal((ErrorCode.None, 1000), await FetchAsync(1000));
+            }
         }
 
         var all = TakeAllRoom(coordinator);
