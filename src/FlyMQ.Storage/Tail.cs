@@ -1,3 +1,4 @@
+using System.Numerics;
 using FlyMQ.Records;
 using FlyMQ.Storage.Journal;
 using FlyMQ.Storage.Settling;
@@ -20,7 +21,12 @@ internal readonly record struct TailBatch(
 /// <summary>The batches of a log that are not in its segments yet, in order. Touched under the log's gate only.</summary>
 internal sealed class Tail(SmallSegments smallSegments)
 {
-    private TailBatch[] _ring = new TailBatch[8];
+    private const int FirstLength = 8;
+
+    /// <summary>A ring up to this length is kept.</summary>
+    private const int KeptLength = 64;
+
+    private TailBatch[] _ring = new TailBatch[FirstLength];
     private int _head;
     private int _newSegments;
 
@@ -38,14 +44,7 @@ internal sealed class Tail(SmallSegments smallSegments)
     {
         if (IsFull)
         {
-            var larger = new TailBatch[_ring.Length * 2];
-            for (var i = 0; i < Count; i++)
-            {
-                larger[i] = this[i];
-            }
-
-            _ring = larger;
-            _head = 0;
+            Resize(_ring.Length * 2);
         }
     }
 
@@ -66,17 +65,28 @@ internal sealed class Tail(SmallSegments smallSegments)
         }
     }
 
-    public void RemoveFirst()
+    /// <summary>Removes settled batches, and shrinks a ring that is mostly empty. No limit counts the rings, so a log must not keep that of its busiest moment.</summary>
+    public void RemoveFirst(int batches)
     {
-        Leaves(_ring[_head]);
-        _ring[_head] = default;
-        _head = (_head + 1) & (_ring.Length - 1);
-        Count--;
-        // An idle partition should not keep the ring of its busiest moment.
-        if (Count == 0 && _ring.Length > 64)
+        for (var i = 0; i < batches; i++)
         {
-            _ring = new TailBatch[8];
-            _head = 0;
+            Leaves(_ring[_head]);
+            _ring[_head] = default;
+            _head = (_head + 1) & (_ring.Length - 1);
+            Count--;
+        }
+
+        if (_ring.Length > KeptLength && Count < _ring.Length / 4)
+        {
+            try
+            {
+                // With room for one more, which a caller of MakeRoom may count on.
+                Resize(Math.Max(FirstLength, (int)BitOperations.RoundUpToPowerOf2((uint)Count + 1)));
+            }
+            catch (OutOfMemoryException)
+            {
+                // The large ring works as well, and the settler must go on.
+            }
         }
     }
 
@@ -108,6 +118,17 @@ internal sealed class Tail(SmallSegments smallSegments)
         }
 
         return low;
+    }
+
+    private void Resize(int length)
+    {
+        var ring = new TailBatch[length];
+        for (var i = 0; i < Count; i++)
+        {
+            ring[i] = this[i];
+        }
+
+        (_ring, _head) = (ring, 0);
     }
 
     private void Leaves(in TailBatch batch)

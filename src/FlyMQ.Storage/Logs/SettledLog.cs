@@ -367,11 +367,7 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
         metrics.Settled(bytes, isDirect);
         lock (state.Gate)
         {
-            for (var i = 0; i < batches.Length; i++)
-            {
-                state.Tail.RemoveFirst();
-            }
-
+            state.Tail.RemoveFirst(batches.Length);
             state.TailBytes -= bytes;
             segment.Records.Add(records);
             state.TailStartOffset = batches[^1].NextOffset;
