@@ -1,12 +1,13 @@
 using System.Net;
+using System.Runtime.InteropServices;
 using FlyMQ.Broker.Network;
 using FlyMQ.Protocol;
 
 namespace FlyMQ.Broker.Guarding;
 
 /// <summary>
-/// Slows small requests down while the memory is exhausted. It is the last defence, for memory that no limit counts. Such memory has always been kept by something that waits, and has grown with
-/// the bytes that clients sent meanwhile. The brake refuses nothing, and addresses take turns. Safe to call from any thread.
+/// Slows small requests down while the memory is exhausted. It is the last defence, for memory that no limit counts. Such memory is often kept by something that waits, and grows with
+/// the bytes that clients send meanwhile. The brake refuses nothing, and each waiting address gets the same number of bytes. Safe to call from any thread.
 /// </summary>
 internal sealed class RequestBrake(MemoryGuard guard)
 {
@@ -21,37 +22,80 @@ internal sealed class RequestBrake(MemoryGuard guard)
 
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(10);
 
-    private readonly Turns _turns = new();
-
-    // Only the request that has the turn touches this.
-    private long _owedBytes;
-
-    private long StepBytes => Math.Max(1, (guard.Limit / StepPart) >> (int)Math.Min(MaxHalvings, guard.ExcessBytes / (guard.Limit / HalvingPart)));
+    private readonly Lock _lock = new();
+    private readonly Dictionary<IPAddress, Line> _lines = [];
 
     /// <summary>Whether a request has to pass the brake now. A large request claims its memory instead, and the tails limit what produces take.</summary>
     public bool Holds(ApiKey api, long requestBytes) => guard.IsExhausted && api != ApiKey.Produce && requestBytes <= BlockPool.BlockBytes;
 
-    /// <summary>Waits for the request's turn, and then for as long as its bytes take.</summary>
+    /// <summary>Waits for the request's turn among those of its address, and then until the address has earned its bytes.</summary>
     /// <returns>False when the wait was cancelled.</returns>
     public async ValueTask<bool> TryPassAsync(long requestBytes, IPAddress client, CancellationToken cancellation)
     {
-        using var turn = await _turns.TryTakeAsync(requestBytes, client, cancellation).ConfigureAwait(false);
-        if (turn is null)
+        var line = Enter(client);
+        try
         {
-            return false;
-        }
-
-        // A timer cannot wait for one heartbeat's share of a step. So the request that completes a step waits for all of it.
-        _owedBytes += requestBytes;
-        for (var stepBytes = StepBytes; _owedBytes >= stepBytes; stepBytes = StepBytes)
-        {
-            _owedBytes -= stepBytes;
-            if (guard.IsExhausted)
+            using var turn = await line.Turns.TryTakeAsync(requestBytes, client, cancellation).ConfigureAwait(false);
+            while (turn is not null && line.EarnedBytes < requestBytes && guard.IsExhausted && !cancellation.IsCancellationRequested)
             {
                 await Task.Delay(Step, guard.Time, CancellationToken.None).ConfigureAwait(false);
+                line.EarnedBytes += BytesOfStep();
+            }
+
+            if (turn is null || cancellation.IsCancellationRequested)
+            {
+                return false;
+            }
+
+            line.EarnedBytes = Math.Max(0, line.EarnedBytes - requestBytes);
+            return true;
+        }
+        finally
+        {
+            Leave(client, line);
+        }
+    }
+
+    /// <summary>The bytes that one address earns in a step.</summary>
+    private double BytesOfStep()
+    {
+        var ofAll = (guard.Limit / StepPart) >> (int)Math.Min(MaxHalvings, guard.ExcessBytes / (guard.Limit / HalvingPart));
+        lock (_lock)
+        {
+            return Math.Max(1.0, ofAll) / _lines.Count;
+        }
+    }
+
+    private Line Enter(IPAddress client)
+    {
+        lock (_lock)
+        {
+            var line = CollectionsMarshal.GetValueRefOrAddDefault(_lines, client, out _) ??= new Line();
+            line.Requests++;
+            return line;
+        }
+    }
+
+    private void Leave(IPAddress client, Line line)
+    {
+        lock (_lock)
+        {
+            if (--line.Requests == 0)
+            {
+                _lines.Remove(client);
             }
         }
+    }
 
-        return true;
+    /// <summary>The waiting requests of one address.</summary>
+    private sealed class Line
+    {
+        public Turns Turns { get; } = new();
+
+        /// <summary>Touched under the brake's lock.</summary>
+        public int Requests { get; set; }
+
+        /// <summary>Only the request that has the turn touches this. What it leaves is for the next one, because a step is worth many heartbeats.</summary>
+        public double EarnedBytes { get; set; }
     }
 }

@@ -309,12 +309,13 @@ public sealed class MemoryGuardTests : IDisposable
 
         await PassTimeUntilAsync(() => flooding.TrueForAll(request => request.IsCompleted), stepMs: 10);
 
-        Assert.InRange(await other, 0, 5);
+        Assert.InRange(await other, 0, flood / 3);
         Assert.InRange(_time.GetElapsedTime(began), TimeSpan.FromMilliseconds(10 * (flood * bytes / bytesOfStep)), TimeSpan.MaxValue);
 
         async Task<int> PassAsync()
         {
-            await brake.TryPassAsync(bytes, IPAddress.Parse("127.0.0.2"), CancellationToken.None).ConfigureAwait(false);
+            // Together these heartbeats have fewer bytes than one request of the flood.
+            await Task.WhenAll(Enumerable.Range(0, 300).Select(_ => brake.TryPassAsync(100, IPAddress.Parse("127.0.0.2"), CancellationToken.None).AsTask())).ConfigureAwait(false);
             return flooding.Count(request => request.IsCompleted);
         }
     }
