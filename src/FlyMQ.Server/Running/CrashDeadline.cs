@@ -12,12 +12,16 @@ internal static partial class CrashDeadline
     /// <summary>The runtime has so long for its report, which may include a dump of the process.</summary>
     internal const uint Seconds = 30;
 
+    private const int AlarmSignal = 14;
+
     private static int _isSet;
 
     public static void Watch()
     {
         if (OperatingSystem.IsLinux())
         {
+            // The first process of a container gets no signal that has no handler. This handler needs nothing of the runtime, and the signal's number becomes the exit code.
+            _ = Handle(AlarmSignal, NativeLibrary.GetExport(NativeLibrary.GetMainProgramHandle(), "_exit"));
             // The first call looks the function up, which needs memory.
             _ = Alarm(0);
             ExceptionHandling.SetUnhandledExceptionHandler(OnUnhandled);
@@ -40,4 +44,7 @@ internal static partial class CrashDeadline
     /// <returns>The seconds that were left of the alarm before.</returns>
     [LibraryImport("libc", EntryPoint = "alarm")]
     internal static partial uint Alarm(uint seconds);
+
+    [LibraryImport("libc", EntryPoint = "signal")]
+    private static partial nint Handle(int signal, nint handler);
 }

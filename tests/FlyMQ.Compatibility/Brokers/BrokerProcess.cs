@@ -10,7 +10,7 @@ namespace FlyMQ.Compatibility.Brokers;
 /// </summary>
 internal sealed partial class BrokerProcess : IAsyncDisposable
 {
-    private const int SigKill = 9;
+    private const int SigKill = 9, SigAlarm = 14;
     private const int SigTerm = 15;
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(60);
     private readonly BrokerSettings _settings;
@@ -103,6 +103,14 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
     public async Task<int> StopAsync()
     {
         Signal(Pid, SigTerm);
+        return await ExitedAsync();
+    }
+
+    /// <summary>SIGALRM, as the broker gets it when a crash does not end it.</summary>
+    /// <returns>The exit code.</returns>
+    public async Task<int> AlarmAsync()
+    {
+        Signal(Pid, SigAlarm);
         return await ExitedAsync();
     }
 
