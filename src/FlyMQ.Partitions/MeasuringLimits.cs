@@ -17,7 +17,7 @@ public sealed record MeasuringLimits
     // Consumed records and bytes, commits, the lag's trend and the time to catch up.
     private const int OfGroup = 5;
 
-    /// <summary>No limits.</summary>
+    /// <summary>No limits but that on pairs.</summary>
     public static MeasuringLimits None { get; } = new();
 
     /// <summary>Topics that are measured one by one; those that come later are measured together.</summary>
@@ -28,6 +28,9 @@ public sealed record MeasuringLimits
 
     /// <summary>Series that topics, and groups that read them, may have: a topic, or the first fetch of a group from one, that would go past it is measured together with others.</summary>
     public long MaxSeries { get; init; } = long.MaxValue;
+
+    /// <summary>The pairs of a group and a topic that each table of counters tells apart. Further pairs are counted together. The default is for plenty of memory.</summary>
+    public int MaxPairs { get; init; } = 200_000;
 
     /// <summary>Whether each partition has series of its own; else a topic's are summed.</summary>
     public bool PartitionDetail { get; init; } = true;

@@ -1,9 +1,22 @@
 namespace FlyMQ.Partitions;
 
-/// <summary>How many series there may still be. Safe to call from any thread.</summary>
-internal sealed class SeriesBudget(long max)
+/// <summary>How many series there may still be, and how many pairs of a group and a topic. Safe to call from any thread.</summary>
+internal sealed class SeriesBudget(long max, int maxPairs = int.MaxValue)
 {
     private long _taken;
+    private int _pairs;
+
+    /// <summary>Takes the series of a group that reads a topic.</summary>
+    public bool TryTakePair(long series)
+    {
+        if (Interlocked.Increment(ref _pairs) <= maxPairs && TryTake(series))
+        {
+            return true;
+        }
+
+        Interlocked.Decrement(ref _pairs);
+        return false;
+    }
 
     public bool TryTake(long series)
     {
@@ -25,5 +38,9 @@ internal sealed class SeriesBudget(long max)
     /// <summary>For what cannot be refused.</summary>
     public void Take(long series) => Interlocked.Add(ref _taken, series);
 
-    public void Give(long series) => Interlocked.Add(ref _taken, -series);
+    public void Give(long series, int pairs)
+    {
+        Interlocked.Add(ref _taken, -series);
+        Interlocked.Add(ref _pairs, -pairs);
+    }
 }

@@ -58,11 +58,11 @@ public sealed class TopicTraffic
     /// <summary>Fetches of clients that belong to no group, or could belong to several.</summary>
     public ConsumedTraffic Unattributed { get; }
 
-    /// <summary>Fetched by the members of groups that came when there were too many series already.</summary>
+    /// <summary>Fetched by the members of groups for which there was no room.</summary>
     public ConsumedTraffic OtherGroups { get; }
 
     /// <summary>Fetched by the members of groups, by group.</summary>
-    public IEnumerable<KeyValuePair<string, ConsumedTraffic>> ByGroup => _byGroup.Where(g => !ReferenceEquals(g.Value, OtherGroups));
+    public IEnumerable<KeyValuePair<string, ConsumedTraffic>> ByGroup => _byGroup;
 
     /// <summary>Bytes written to deleted logs whose topic shares these counters with topics that are still there. Keeps the sum from falling.</summary>
     public long DepartedBytesWritten => Interlocked.Read(ref _departedBytesWritten);
@@ -98,7 +98,7 @@ public sealed class TopicTraffic
             if (_byGroup.TryRemove(group, out var consumed) && !_forgotten)
             {
                 _taken -= consumed.Series;
-                _series.Give(consumed.Series);
+                _series.Give(consumed.Series, pairs: 1);
             }
         }
     }
@@ -123,9 +123,8 @@ public sealed class TopicTraffic
     {
         lock (_growing)
         {
-            _forgotten = true;
-            _series.Give(_taken);
-            _taken = 0;
+            _series.Give(_taken, _forgotten ? 0 : _byGroup.Count);
+            (_forgotten, _taken) = (true, 0);
         }
     }
 
@@ -139,15 +138,10 @@ public sealed class TopicTraffic
             }
 
             var series = _limits.SeriesOfGroup(_partitions);
-            if (_forgotten)
+            if (_forgotten || !_series.TryTakePair(series))
             {
+                // The refusal is not remembered, because all groups times all topics would fill the memory.
                 return OtherGroups;
-            }
-
-            if (!_series.TryTake(series))
-            {
-                // Noted, so that it stays so, and is not asked again for each fetch.
-                return _byGroup[group] = OtherGroups;
             }
 
             _taken += series;

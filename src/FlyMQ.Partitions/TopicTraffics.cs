@@ -17,7 +17,7 @@ public sealed class TopicTraffics
     public TopicTraffics(MeasuringLimits limits)
     {
         Limits = limits;
-        _series = new SeriesBudget(limits.MaxSeries);
+        _series = new SeriesBudget(limits.MaxSeries, limits.MaxPairs);
         Other = new TopicTraffic(Guid.Empty, limits, _series, partitions: 1, taken: 0);
     }
 

@@ -52,6 +52,37 @@ public sealed class TopicTrafficTests
         Assert.Equal(Third, traffics.Of(Third, 10).TopicId);
     }
 
+    /// <summary>A topic remembered each group that it had no room for. Some hundred groups that read 4,000 topics filled a small broker.</summary>
+    [Fact]
+    public void Pairs_beyond_the_limit_take_no_memory_and_get_their_own_counters_when_others_go()
+    {
+        var traffics = new TopicTraffics(new MeasuringLimits { MaxPairs = 2 });
+        var (first, second) = (traffics.Of(First, 1), traffics.Of(Second, 1));
+        string[] groups = [.. Enumerable.Range(0, 1000).Select(i => $"g{i}")];
+        first.ConsumedBy("a");
+        first.ConsumedBy("b");
+        second.ConsumedBy("c");
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        foreach (var group in groups)
+        {
+            second.ConsumedBy(group).Fetched(1, 1);
+        }
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, groups.Length);
+        Assert.Equal(groups.Length, second.OtherGroups.Records);
+        traffics.ForgetGroup("a");
+        Assert.Equal(["g0"], OwnAfterFetches());
+        traffics.Forget(First);
+        Assert.Equal(["g0", "g1"], OwnAfterFetches());
+
+        IEnumerable<string> OwnAfterFetches()
+        {
+            Array.ForEach(groups, group => second.ConsumedBy(group));
+            return second.ByGroup.Select(g => g.Key).Order(StringComparer.Ordinal);
+        }
+    }
+
     [Fact]
     public void Groups_share_one_when_the_series_are_too_many_until_another_group_goes()
     {

@@ -14,9 +14,9 @@ internal sealed class GroupMetrics(TopicTraffics traffic) : IGroupListener
 
     public PartitionOwners Owners { get; init; } = new();
 
-    public GroupCommits Commits { get; } = new();
+    public GroupCommits Commits { get; } = new(traffic.Limits.MaxPairs);
 
-    public GroupLosses Losses { get; } = new();
+    public GroupLosses Losses { get; } = new(traffic.Limits.MaxPairs);
 
     public GroupCounters CountersOf(string group) => Measured.Of(group);
 

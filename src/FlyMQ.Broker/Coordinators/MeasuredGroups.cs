@@ -31,8 +31,9 @@ internal sealed class MeasuredGroups(int max)
         }
     }
 
-    /// <summary>The name under which a group is told of; null when there is no such group.</summary>
-    public string? LabelOf(string group) => !_byName.TryGetValue(group, out var counters) ? null : ReferenceEquals(counters, Other) ? GroupLabels.Other : group;
+    /// <summary>The name under which a group is told of; null when there is no such group. It is always the same string, so that tables do not keep a copy from each request.</summary>
+    public string? LabelOf(string group) =>
+        !_byName.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(group, out var name, out var counters) ? null : ReferenceEquals(counters, Other) ? GroupLabels.Other : name;
 
     /// <summary>The group is gone.</summary>
     /// <returns>True when it was counted by itself: nothing of it is left.</returns>

@@ -298,7 +298,7 @@ internal sealed class BrokerHost : IRunningBroker
         Topics = options.Topics,
         Groups = options.State.Limit(options.Groups),
         Producers = options.State.Limit(options.Producers),
-        Measuring = options.Metrics.Limits,
+        Measuring = options.State.Limit(options.Metrics.Limits),
         Telemetry = options.ClientMetrics.Limits,
         ClientMetrics = _clientMetrics,
         Tracing = _tracing?.Requests,

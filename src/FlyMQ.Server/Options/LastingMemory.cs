@@ -15,6 +15,9 @@ internal static class LastingMemory
     /// <summary>A shard beyond the usual ones, with its partition. That may come on top of the limit of partitions.</summary>
     private const int BytesOfShard = 20 << 10;
 
+    /// <summary>An estimate for a pair of a group and a topic, with its counters of fetches, commits and lost records.</summary>
+    private const int BytesOfPair = 800;
+
     /// <summary>The bytes with every limit reached at once. The sizes are measured, or the most that a limit allows.</summary>
     public static double MostBytes(BrokerOptions options)
     {
@@ -28,7 +31,7 @@ internal static class LastingMemory
         var shards = Math.Max(GroupOptions.UsualShards, options.Topics.OffsetsPartitions);
         var ofShards = (2.4 * shards * groups.Groups.ForOneOf(shards).UnusedBytes) + ((long)(shards - GroupOptions.UsualShards) * BytesOfShard);
         var ofGroups = (GroupsWithReserve * ((double)groups.OffsetMemoryBytes + groups.MemberMemoryBytes)) + ofShards + (100L * work.FirstOffsets) + (350L * work.LagPositions);
-        return ofLogs + ofMetadata + ofGroups;
+        return ofLogs + ofMetadata + ofGroups + ((long)BytesOfPair * state.Limit(options.Metrics.Limits).MaxPairs);
     }
 
     /// <summary>The warning for limits that leave no memory for requests; null if they fit. A machine that is too small anyway has a warning of its own.</summary>

@@ -41,6 +41,8 @@ internal sealed record StateLimits(long MemoryBytes)
     public CoordinatorOptions Limit(CoordinatorOptions groups) =>
         groups with { Groups = groups.Groups with { UnusedBytes = (int)Math.Clamp(MemoryBytes / 2048, 256 << 10, groups.Groups.UnusedBytes) } };
 
+    public MeasuringLimits Limit(MeasuringLimits measuring) => measuring with { MaxPairs = (int)Math.Min(measuring.MaxPairs, MemoryBytes / (64 << 10)) };
+
     public LogStoreOptions Limit(LogStoreOptions storage) => storage with
     {
         IndexMemoryBytes = Math.Min(storage.IndexMemoryBytes, MemoryBytes / 64),

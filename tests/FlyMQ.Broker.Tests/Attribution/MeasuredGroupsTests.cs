@@ -69,4 +69,13 @@ public sealed class MeasuredGroupsTests
         groups.Of(group);
         return groups.LabelOf(group);
     }
+
+    [Fact]
+    public void The_label_of_a_group_is_one_string_for_all_requests()
+    {
+        var (groups, name) = (new MeasuredGroups(max: 1), new string('g', 300));
+        groups.Of(name);
+
+        Assert.Same(name, groups.LabelOf(new string('g', 300)));
+    }
 }

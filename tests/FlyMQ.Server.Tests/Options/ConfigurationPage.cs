@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using FlyMQ.Broker;
+using FlyMQ.Partitions;
 using FlyMQ.Server.Options;
 
 namespace FlyMQ.Server.Tests.Options;
@@ -63,6 +64,7 @@ internal static class ConfigurationPage
             {{Row("segments, above which a log with three begins the next only when the last is full", memory => new StateLimits(memory).Limit(new Storage.LogStoreOptions { DataDir = "" }).SmallSegments)}}
             {{Row("KiB of unused member ids in each of 50 partitions of `__consumer_offsets`, about one id each; more partitions share that", memory => new StateLimits(memory).Limit(new Broker.Coordinators.CoordinatorOptions()).Groups.UnusedBytes >> 10)}}
             {{Row("positions of groups whose lag in time is known", memory => new WorkLimits(memory, Cores: 2).LagPositions)}}
+            {{Row("pairs of a group and a topic with their own counters of fetches, commits and lost records", memory => new StateLimits(memory).Limit(MeasuringLimits.None).MaxPairs)}}
             {{Row("idempotent producers before new ones are rationed, counted once in each partition that they write to", memory => new StateLimits(memory).ProducersOfNode)}}
             {{Row("idempotent producers that each partition accepts in any case", memory => new StateLimits(memory).Limit(new Partitions.ProducerOptions()).SureProducers)}}
             {{Row("idle connections without TLS, by the default of `network.connection_memory_bytes`; a fifth as many with TLS", memory => new WorkLimits(memory, Cores: 2).ConnectionBytes / (24 << 10))}}
@@ -84,7 +86,7 @@ internal static class ConfigurationPage
             - A large request waits until its memory is free. So do a search by time, a listing for administrators, and a batch that is compressed unusually well. After ten seconds a batch gets REQUEST_TIMED_OUT, and a search OFFSET_NOT_AVAILABLE. Other requests lose their connection, and the broker logs why.
             - Above five eighths of the memory, or while such a request waits, the broker logs "Memory is low". Requests, answers and tails then get a quarter of their limits, also of those that you have set.
               That slows producers down, and refuses none.
-            - If more than 13/16 of the memory stay in use after a collection, the broker logs "Memory is exhausted". Requests of up to 64 KiB then share 1.6 MiB a second for each 512 MiB of memory, and addresses take turns.
+            - If more than 13/16 of the memory stay in use after a collection, the broker logs "Memory is exhausted". Requests of up to 64 KiB then share 1.6 MiB a second for each 512 MiB of memory, in equal parts for each address.
               The rate falls to a sixty-fourth of that as the memory fills further. Produces do not count.
 
             A start loads all partitions and committed offsets, whatever the limits are. So a data folder that was filled on a large machine may not open on a small one. Nothing is lost:
