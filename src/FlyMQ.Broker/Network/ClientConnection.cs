@@ -392,14 +392,14 @@ internal sealed class ClientConnection
             await _answers.FlushIfOwnerAsync().ConfigureAwait(false);
         }
 
-        var brake = _services.ConnectionMemory.Brake;
-        if (brake.Holds(RequestDispatcher.KeyOf(frame), frame.Length) && !await brake.TryPassAsync(frame.Length, _client.Network, _givenUp.Token).ConfigureAwait(false))
+        var (brake, api) = (_services.ConnectionMemory.Brake, RequestDispatcher.KeyOf(frame));
+        if (brake.Holds(api, frame.Length) && !await brake.TryPassAsync(frame.Length, _client.Network, RequestTurns.OnlyAsks(api) ? _ending.Token : _givenUp.Token).ConfigureAwait(false))
         {
             Drop(frame, share);
             return null;
         }
 
-        var line = answerBytes is null ? _memory.Turns.LineOf(RequestDispatcher.KeyOf(frame), frame.Length)
+        var line = answerBytes is null ? _memory.Turns.LineOf(api, frame.Length)
             : answerBytes > chargedBytes ? _memory.Turns.LineOfWideProduce(frame.Length)
             : null;
         _leavesMuch = line is { LeavesMuch: true };

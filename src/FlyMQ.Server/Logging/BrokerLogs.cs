@@ -76,10 +76,29 @@ internal sealed class BrokerLogs : ILoggerFactory
 
     private void WriteAll()
     {
-        var buffer = new ArrayBufferWriter<byte>(WriteAtBytes);
-        var repeated = new RepeatedLines();
-        var told = 0L;
-        var lines = 0;
+        var (buffer, repeated) = (new ArrayBufferWriter<byte>(WriteAtBytes), new RepeatedLines());
+        var (told, lines) = (0L, 0);
+        while (true)
+        {
+            try
+            {
+                WriteUntilEnd(buffer, repeated, ref told, ref lines);
+                return;
+            }
+            catch (OutOfMemoryException)
+            {
+                // A moment without memory must not end this thread, and with it the process. The buffer may end in half a line.
+                Interlocked.Add(ref _dropped, lines);
+                buffer.ResetWrittenCount();
+                lines = 0;
+            }
+        }
+    }
+
+    /// <param name="told">The dropped lines that the log has reported.</param>
+    /// <param name="lines">The entries that have left the queue, and are not written yet.</param>
+    private void WriteUntilEnd(ArrayBufferWriter<byte> buffer, RepeatedLines repeated, ref long told, ref int lines)
+    {
         while (_queue.Reader.WaitToReadAsync().AsTask().GetAwaiter().GetResult())
         {
             while (_queue.Reader.TryRead(out var entry))
@@ -89,13 +108,13 @@ internal sealed class BrokerLogs : ILoggerFactory
                     continue;
                 }
 
+                lines++;
                 if (leftOut > 0)
                 {
                     _formatter.Write(LeftOut(entry, leftOut), buffer);
                 }
 
                 _formatter.Write(entry, buffer);
-                lines++;
                 if (buffer.WrittenCount >= WriteAtBytes)
                 {
                     TryFlush(buffer, ref lines);
@@ -126,23 +145,22 @@ internal sealed class BrokerLogs : ILoggerFactory
     /// <summary>Writes the buffer. Its lines are dropped when they cannot be written: the log may be a file on a disk that is full, and has room again later.</summary>
     private bool TryFlush(ArrayBufferWriter<byte> buffer, ref int lines)
     {
+        var isWritten = false;
         try
         {
             _output.Write(buffer.WrittenSpan);
             _output.Flush();
-            return true;
+            isWritten = true;
         }
         // A descriptor that is closed, or open only for reading, counts as denied access.
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             Interlocked.Add(ref _dropped, lines);
-            return false;
         }
-        finally
-        {
-            buffer.ResetWrittenCount();
-            lines = 0;
-        }
+
+        buffer.ResetWrittenCount();
+        lines = 0;
+        return isWritten;
     }
 
     private sealed class CategoryLogger(BrokerLogs logs, CategoryLevel category) : ILogger

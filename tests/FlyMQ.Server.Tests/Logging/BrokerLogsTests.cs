@@ -111,11 +111,12 @@ public sealed partial class BrokerLogsTests
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task The_log_goes_on_after_its_disk_was_full_and_counts_what_it_lacks(bool isClosedInstead)
+    [InlineData(typeof(IOException))]
+    [InlineData(typeof(UnauthorizedAccessException))]
+    [InlineData(typeof(InsufficientMemoryException))]
+    public async Task The_log_goes_on_after_its_disk_or_the_heap_was_full_and_counts_what_it_lacks(Type failure)
     {
-        using var stream = new FullOnceStream(isClosedInstead ? new UnauthorizedAccessException("Bad file descriptor") : new IOException("No space left on device"));
+        using var stream = new FullOnceStream((Exception)Activator.CreateInstance(failure)!);
         using (var logs = new BrokerLogs(stream, new LoggingOptions(), terminal: false, TimeProvider.System))
         {
             var logger = logs.CreateLogger("Disk");
