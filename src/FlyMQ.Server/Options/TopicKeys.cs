@@ -14,7 +14,7 @@ internal static class TopicKeys
         "auto_create", OptionTypes.Boolean, Creation.AutoCreate, "Whether a topic is created when a client asks for one that does not exist.", "auto.create.topics.enable");
 
     public static readonly OptionKey<bool> AllowDelete = Section.Key(
-        "allow_delete", OptionTypes.Boolean, Creation.AllowDelete, "Whether clients may delete topics.", "delete.topic.enable");
+        "allow_delete", OptionTypes.Boolean, Creation.AllowDelete, "Whether clients may delete topics. As in Kafka, that includes `__consumer_offsets`, and all committed offsets go with it.", "delete.topic.enable");
 
     public static readonly OptionKey<int> NumPartitions = Section.Key(
         "num_partitions", Whole(1, 100_000), Creation.NumPartitions, "The number of partitions of a topic that is created without a number.", "num.partitions");
