@@ -21,4 +21,7 @@ public sealed record CommandResult(ErrorCode Error, string? Message = null)
     public ImmutableArray<CommandItem> Items { get; init; } = [];
 
     public bool IsOk => Error == ErrorCode.None;
+
+    /// <summary>The outcome of one part of the command. If the command has failed or has no parts, that is the command's own outcome.</summary>
+    public (ErrorCode Error, string? Message) OutcomeOf(int item) => IsOk && !Items.IsEmpty ? (Items[item].Error, Items[item].Message) : (Error, Message);
 }

@@ -58,7 +58,7 @@ internal sealed class AuditedChanges(IMetadataQuorum metadata, IAuditTrail audit
         var made = new List<AuditEvent>();
         for (var i = 0; i < events.Count; i++)
         {
-            var (error, message) = ItemOf(result, i);
+            var (error, message) = result.OutcomeOf(i);
             var happened = error == ErrorCode.None ? events[i] : events[i] with { Result = AuditResult.Failure, Error = message ?? error.ToString() };
 
             // A command that timed out may still take effect. So its events are not folded like other failures.
@@ -78,7 +78,4 @@ internal sealed class AuditedChanges(IMetadataQuorum metadata, IAuditTrail audit
     private static CommandResult Unacknowledged(CommandResult result, string reason) => result.Items.IsEmpty
         ? new CommandResult(ErrorCode.PolicyViolation, reason)
         : result with { Items = [.. result.Items.Select(item => item.Error == ErrorCode.None ? item with { Error = ErrorCode.PolicyViolation, Message = reason } : item)] };
-
-    private static (ErrorCode Error, string? Message) ItemOf(CommandResult result, int item) =>
-        result.IsOk && !result.Items.IsEmpty ? (result.Items[item].Error, result.Items[item].Message) : (result.Error, result.Message);
 }

@@ -91,8 +91,7 @@ internal sealed class ElectLeadersHandler(IMetadataQuorum metadata, ILocalPartit
         var outcome = await metadata.ProposeAsync(new ElectLeaders(newId(), unclean, [.. wanted.Select(w => w.Id)]), cancellation).ConfigureAwait(false);
         for (var i = 0; i < wanted.Count; i++)
         {
-            wanted[i].Result.ErrorCode = outcome.IsOk ? outcome.Items[i].Error : outcome.Error;
-            wanted[i].Result.ErrorMessage = outcome.IsOk ? outcome.Items[i].Message : outcome.Message;
+            (wanted[i].Result.ErrorCode, wanted[i].Result.ErrorMessage) = outcome.OutcomeOf(i);
         }
 
         await local.WaitForAsync(metadata.Image.Version, cancellation).ConfigureAwait(false);

@@ -43,7 +43,7 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
         var result = await audited.ProposeAsync(new AlterConfigs(newId(), [.. wanted.Select(a => a.Change)]), [.. wanted.Select(a => a.Event)], context.Aborted).ConfigureAwait(false);
         for (var i = 0; i < wanted.Count; i++)
         {
-            outcomes[wanted[i].Index] = result.IsOk ? (result.Items[i].Error, result.Items[i].Message) : (result.Error, result.Message);
+            outcomes[wanted[i].Index] = result.OutcomeOf(i);
         }
 
         foreach (var made in wanted.Where(a => outcomes[a.Index].Error == ErrorCode.None))

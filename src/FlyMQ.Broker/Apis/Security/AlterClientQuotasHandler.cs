@@ -34,7 +34,7 @@ internal sealed class AlterClientQuotasHandler(IMetadataQuorum metadata, Audited
                 new AlterClientQuotas(newId(), [.. changes.Select(c => c.Change)]), [.. changes.Select(c => c.Event)], context.Aborted).ConfigureAwait(false);
             for (var i = 0; i < changes.Count; i++)
             {
-                (changes[i].Entry.ErrorCode, changes[i].Entry.ErrorMessage) = result.IsOk ? (result.Items[i].Error, result.Items[i].Message) : (result.Error, result.Message);
+                (changes[i].Entry.ErrorCode, changes[i].Entry.ErrorMessage) = result.OutcomeOf(i);
             }
         }
 

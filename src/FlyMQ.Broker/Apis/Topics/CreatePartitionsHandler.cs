@@ -82,8 +82,7 @@ internal sealed class CreatePartitionsHandler(IMetadataQuorum metadata, AuditedC
         var outcome = await changes.ProposeAsync(new CreatePartitions(newId(), [.. wanted.Select(w => w.Partitions)]), [.. events], cancellation).ConfigureAwait(false);
         for (var i = 0; i < wanted.Count; i++)
         {
-            wanted[i].Result.ErrorCode = outcome.IsOk ? outcome.Items[i].Error : outcome.Error;
-            wanted[i].Result.ErrorMessage = outcome.IsOk ? outcome.Items[i].Message : outcome.Message;
+            (wanted[i].Result.ErrorCode, wanted[i].Result.ErrorMessage) = outcome.OutcomeOf(i);
         }
 
         var version = metadata.Image.Version;

@@ -98,8 +98,7 @@ internal sealed class DeleteTopicsHandler(IMetadataQuorum metadata, AuditedChang
             new DeleteTopics(newId(), [.. wanted.Select(w => w.TopicId)]), [.. wanted.Select(w => TopicAuditEvents.Deleted(w.Name!, by))], cancellation).ConfigureAwait(false);
         for (var i = 0; i < wanted.Count; i++)
         {
-            wanted[i].ErrorCode = outcome.IsOk ? outcome.Items[i].Error : outcome.Error;
-            wanted[i].ErrorMessage = outcome.IsOk ? outcome.Items[i].Message : outcome.Message;
+            (wanted[i].ErrorCode, wanted[i].ErrorMessage) = outcome.OutcomeOf(i);
         }
 
         var version = metadata.Image.Version;
