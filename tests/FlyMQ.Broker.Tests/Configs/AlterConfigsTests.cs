@@ -236,6 +236,8 @@ public sealed class AlterConfigsTests(TestBroker broker) : IClassFixture<TestBro
 
     [Theory]
     [InlineData(Topic, "missing", "flush.ms", "5", ErrorCode.UnknownTopicOrPartition)]
+    [InlineData(Topic, "missing", "retention.ms", "x", ErrorCode.InvalidConfig)]
+    [InlineData(Topic, "missing", "no.such.key", "5", ErrorCode.InvalidConfig)]
     [InlineData(Broker, "8", "max.connections", "5", ErrorCode.InvalidRequest)]
     [InlineData(Broker, "7", "node.id", "5", ErrorCode.InvalidRequest)]
     [InlineData(Broker, "", "listeners", "PLAINTEXT://:1", ErrorCode.InvalidRequest)]

@@ -37,11 +37,12 @@ public sealed class ScramCredentialsTests(TestBroker broker) : IClassFixture<Tes
                 Deletions = [new() { Name = "nobody", Mechanism = 1 }, new() { Name = "twice", Mechanism = 1 }, new() { Name = "unknown", Mechanism = 3 }],
                 Upsertions =
                 [
-                    Upsertion("good"), Upsertion("twice"), Upsertion(""), Upsertion("none", 0), Upsertion("few", iterations: 4095), Upsertion("many", iterations: 16385),
+                    Upsertion("good"), Upsertion("twice"), Upsertion("again"), Upsertion("again", iterations: 1), Upsertion(""),
+                    Upsertion("none", 0), Upsertion("few", iterations: 4095), Upsertion("many", iterations: 16385),
                     Upsertion("short", salted: 31), Upsertion("salty", salt: 2000),
                 ],
             },
-            ("good", ErrorCode.None), ("nobody", ErrorCode.ResourceNotFound), ("twice", ErrorCode.DuplicateResource), ("unknown", ErrorCode.UnsupportedSaslMechanism),
+            ("good", ErrorCode.None), ("nobody", ErrorCode.ResourceNotFound), ("twice", ErrorCode.ResourceNotFound), ("unknown", ErrorCode.UnsupportedSaslMechanism), ("again", ErrorCode.DuplicateResource),
             ("", ErrorCode.UnacceptableCredential), ("none", ErrorCode.UnsupportedSaslMechanism), ("few", ErrorCode.UnacceptableCredential), ("many", ErrorCode.UnacceptableCredential),
             ("short", ErrorCode.UnacceptableCredential), ("salty", ErrorCode.UnacceptableCredential));
         await AlterAsync(client, new() { Deletions = [new() { Name = "good", Mechanism = 1 }] }, ("good", ErrorCode.None));

@@ -188,6 +188,11 @@ internal static class KnownDifferences
     [
         "A client-metrics subscription may have empty elements in its lists, and a pattern may contain `=`. Its list `match` can be appended to. Kafka refuses all three, and drops repeated elements.",
         "All subscriptions together have at most 64 patterns. Within one request, the patterns of its refused changes count too.",
+        "A list in a configuration keeps its repeated elements, such as `cleanup.policy=delete,delete`. Kafka shows each only once.",
+        "SUBTRACT removes every occurrence of an element from a list, and ignores spaces around it. Kafka removes only the first exact one.",
+        "A configuration request for broker `01` or `+1` is refused. Kafka accepts it for broker 1, but does not apply the change.",
+        "After DeleteRecords has emptied a log, OffsetForLeaderEpoch may still answer where an old epoch ended. Kafka answers the log's start.",
+        "The answer to OffsetCommit has the partitions in the order of the request. Kafka lists unknown partitions first.",
         "ListOffsets ignores a negative leader epoch. Kafka ignores only −1.",
         "A waiting fetch is answered early when DeleteRecords passes its offset, or when its limits keep it from reaching `min_bytes`. Kafka waits in these cases. It seems to answer early when a segment rolls.",
         "In a fetch session, a partition that has given records moves to the end of the order after the first fetch too. Kafka seems to move it only after later ones.",

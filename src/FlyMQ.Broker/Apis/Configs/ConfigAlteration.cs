@@ -118,7 +118,8 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
     {
         var resource = change.Resource;
         var (error, message) = ConfigResources.Check(image, configs.NodeId, (sbyte)resource.Type, resource.Name);
-        if (error != ErrorCode.None)
+        // Kafka judges the entries first, and says only then that their topic is unknown.
+        if (error is not (ErrorCode.None or ErrorCode.UnknownTopicOrPartition))
         {
             return (error, message);
         }
@@ -179,8 +180,10 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
         subscriptions = subscriptions.Max(then);
         var changed = change.Entries.Select(e => e.Key).ToHashSet(StringComparer.Ordinal);
         var problem = table.Problem(after.Where(kv => changed.Contains(kv.Key)))
-            ?? (resource.Type == ConfigResourceType.Topic ? InternalTopics.Problem(resource.Name, after, image.ConfigsOf(resource), image.TopicOrNull(resource.Name)!.Partitions[0].Replicas.Length) : null);
-        return problem is null ? (ErrorCode.None, null) : (WrongValue(resource.Type), problem);
+            ?? (resource.Type == ConfigResourceType.Topic && image.TopicOrNull(resource.Name) is { } topic
+                ? InternalTopics.Problem(resource.Name, after, image.ConfigsOf(resource), topic.Partitions[0].Replicas.Length)
+                : null);
+        return problem is null ? (error, message) : (WrongValue(resource.Type), problem);
     }
 
     // A change that changes nothing needs no entry in the metadata log.

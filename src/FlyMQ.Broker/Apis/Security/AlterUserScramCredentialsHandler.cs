@@ -36,13 +36,13 @@ internal sealed class AlterUserScramCredentialsHandler(IMetadataQuorum metadata,
         foreach (var ofUser in Asked(metadata.Image, request).GroupBy(a => a.User))
         {
             var (user, refusal, change) = ofUser.First();
-            if (ofUser.Skip(1).Any())
-            {
-                refused.Add(ResultOf(user, ErrorCode.DuplicateResource, "A user credential cannot be altered twice in the same request"));
-            }
-            else if (refusal is var (error, message))
+            if (refusal is var (error, message))
             {
                 refused.Add(ResultOf(user, error, message));
+            }
+            else if (ofUser.Skip(1).Any())
+            {
+                refused.Add(ResultOf(user, ErrorCode.DuplicateResource, "A user credential cannot be altered twice in the same request"));
             }
             else
             {
