@@ -124,7 +124,7 @@ public class FiguresTests
         var found = Enumerable.Range(0, assignment.Length + 1).Select(length =>
         {
             var search = new TopicSearch(["orders", "payments", "returns"]);
-            search.ReadAssignment(assignment.AsSpan(0, length));
+            search.ReadAssignment(assignment[..length]);
             return string.Join(' ', search.Found.Order(StringComparer.Ordinal));
         });
         Assert.Equal(["", "orders", "orders payments"], found.Distinct());
@@ -264,14 +264,60 @@ public class FiguresTests
         var clientId = new string('c', AssignedPartition.MaxClientIdLength);
         record.Value!.Members = [Member("a", clientId + "1"), Member("b", clientId + "2")];
         shard.Load(record, Now);
-        AssignedPartition[] ofEach = [new("orders", 7, clientId, "/h"), new("orders", 8, clientId, "/h"), new("payments", 1, clientId, "/h")];
+        AssignedPartition[] ofEach = [new("orders", 7, clientId, "/h"), new("payments", 1, clientId, "/h"), new("orders", 8, clientId, "/h")];
         Assert.Equal([.. ofEach, .. ofEach], AssignedOf(shard, "g"));
-        Assert.Equal([("orders", 7), ("orders", 8), ("payments", 1)], Assert.Single(shard.Figures()).Uncommitted);
+        Assert.Equal([("orders", 7), ("payments", 1), ("orders", 8)], Assert.Single(shard.Figures()).Uncommitted);
 
         Protocol.Messages.Coordinator.GroupMetadataValue.MemberMetadata Member(string id, string clientId) => new()
         {
             MemberId = id, ClientId = clientId, ClientHost = "/h", SessionTimeout = 1000, Assignment = record.Value!.Members[0].Assignment, Subscription = [],
         };
+    }
+
+    /// <summary>Such an assignment took 25 times its size while it was decoded. Some thirty groups filled the heap with that, and stored ones did so again at each start.</summary>
+    [Theory]
+    [InlineData(0, 64 << 10)]
+    [InlineData(1, 100_000 * 40)]
+    public void Unknown_topics_of_an_assignment_take_no_more_than_a_string_each(int partitionsOfEach, int maxBytes)
+    {
+        var scene = new Scene();
+        List<(string Name, int[])> unknown = [.. Enumerable.Range(0, 100_000).Select(i => ($"{i}", new int[partitionsOfEach]))];
+        unknown.ForEach(topic => scene.Topics[topic.Name] = null);
+        var shard = new GroupShard(new GroupOptions(), Guid.NewGuid);
+        shard.Load(Record("g", "consumer", Assignment([.. unknown, ("orders", [3])])), scene.Context);
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        shard.Prepare("g");
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, maxBytes);
+        Assert.Equal([new("orders", 3, "client", "/10.0.0.1")], AssignedOf(shard, "g"));
+    }
+
+    [Fact]
+    public void An_assignment_that_is_cut_off_within_its_topics_has_no_partitions()
+    {
+        const int userDataBytes = 4;
+        var whole = Assignment(("orders", [1, 2]), ("payments", [3]));
+        var shard = new GroupShard(new GroupOptions(), Guid.NewGuid);
+        for (var length = 0; length <= whole.Length; length++)
+        {
+            shard.Load(Record("g", "consumer", whole[..length]), Now);
+            Assert.Equal(length >= whole.Length - userDataBytes ? [1, 2, 3] : [], AssignedOf(shard, "g").Select(a => a.Partition));
+        }
+    }
+
+    [Fact]
+    public void A_group_is_charged_for_the_names_of_its_assigned_topics()
+    {
+        Assert.Equal(3 * 200, BytesWith(new string('t', 201)) - BytesWith("t"));
+
+        // A character takes one byte in the assignment, and two when it is decoded.
+        static long BytesWith(string topic)
+        {
+            var shard = new GroupShard(new GroupOptions(), Guid.NewGuid);
+            shard.Apply(Record("g", "consumer", Assignment((topic, [0, 1]))), Now, new Effects());
+            return Assert.Single(shard.Groups).Bytes;
+        }
     }
 
     /// <summary>A static member comes back with a request of a hundred bytes. What all members read was looked through each time, under a lock of all shards.</summary>

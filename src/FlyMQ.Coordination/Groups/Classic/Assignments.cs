@@ -8,6 +8,8 @@ internal sealed class Assignments
     // A partition is kept here, and each scrape makes a copy.
     private const int PartitionBytes = 32, AttributedBytes = 200;
 
+    private readonly long _nameBytes;
+
     /// <param name="assigned">As the members' assignments have them.</param>
     /// <param name="hasRoomFor">Whether so many bytes may be kept. A partition takes 4 in an assignment and 232 here. Without room the group's metrics say less. Nothing else may depend on them.</param>
     public Assignments(IEnumerable<AssignedPartition> assigned, Func<long, bool> hasRoomFor)
@@ -23,6 +25,7 @@ internal sealed class Assignments
             }
         }
 
+        _nameBytes = partitions.Select(one => one.Topic).Distinct(StringComparer.Ordinal).Sum(topic => (long)sizeof(char) * topic.Length);
         Attributed = attributed.Count > ClassicGroup.MaxAttributed ? [] : attributed;
         Partitions = [.. partitions];
         Attributed = hasRoomFor(Bytes) ? Attributed : [];
@@ -36,5 +39,5 @@ internal sealed class Assignments
     public IReadOnlyList<(string Topic, int Partition)> Partitions { get; }
 
     /// <summary>The memory that they take, about.</summary>
-    public long Bytes => ((long)Attributed.Count * AttributedBytes) + ((long)Partitions.Count * PartitionBytes);
+    public long Bytes => ((long)Attributed.Count * AttributedBytes) + ((long)Partitions.Count * PartitionBytes) + (Partitions.Count > 0 ? _nameBytes : 0);
 }

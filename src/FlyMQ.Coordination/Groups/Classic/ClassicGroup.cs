@@ -1,8 +1,6 @@
 using FlyMQ.Protocol;
-using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Coordinator;
 using FlyMQ.Protocol.Messages.Groups;
-using FlyMQ.Protocol.Wire;
 
 namespace FlyMQ.Coordination.Groups.Classic;
 
@@ -311,25 +309,7 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
     }
 
     private IEnumerable<AssignedPartition> ReadAssigned()
-    {
-        if (ProtocolType != ConsumerProtocol)
-        {
-            yield break;
-        }
-
-        foreach (var member in Members.Values)
-        {
-            var clientId = member.ClientId.Length > AssignedPartition.MaxClientIdLength ? member.ClientId[..AssignedPartition.MaxClientIdLength] : member.ClientId;
-            foreach (var topic in AssignmentOf(member).GroupBy(t => t.Topic, t => t.Partitions, StringComparer.Ordinal))
-            {
-                var partitions = _topics?.PartitionsOf(topic.Key) ?? 0;
-                foreach (var partition in topic.SelectMany(named => named).Where(p => p >= 0 && p < partitions).Distinct())
-                {
-                    yield return new AssignedPartition(topic.Key, partition, clientId, member.ClientHost);
-                }
-            }
-        }
-    }
+        => ProtocolType == ConsumerProtocol && _topics is not null ? Members.Values.SelectMany(new AssignmentReader(_topics).PartitionsOf) : [];
 
     public GroupMetadataValue ToValue(IReadOnlyDictionary<string, byte[]>? assignments, ShardContext context) => new()
     {
@@ -468,18 +448,6 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
         foreach (var name in member.Protocols.Select(p => p.Name).Distinct(StringComparer.Ordinal))
         {
             _offers.AddTo(name, change);
-        }
-    }
-
-    private static List<ConsumerProtocolAssignment.TopicPartition> AssignmentOf(Member member)
-    {
-        try
-        {
-            return member.Assignment.Length == 0 ? [] : VersionPrefixed.Decode<ConsumerProtocolAssignment>(member.Assignment).AssignedPartitions;
-        }
-        catch (MalformedMessageException)
-        {
-            return [];
         }
     }
 }
