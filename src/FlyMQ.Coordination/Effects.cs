@@ -35,7 +35,7 @@ public sealed class Effects
     internal void Touch(string entry) => (_touched ??= []).Add(entry);
 
     internal void Answer(Action<JoinGroupResponse> reply, JoinGroupResponse answer) => Answers.Add(
-        new Answer(() => reply(answer), error => reply(ClassicProtocol.Refused(answer.MemberId, error)), BytesOf(answer)) { IsRefusal = answer.ErrorCode != ErrorCode.None });
+        new Answer(() => reply(answer), error => reply(MemberAnswers.Refused(answer.MemberId, error)), BytesOf(answer)) { IsRefusal = answer.ErrorCode != ErrorCode.None });
 
     internal void Answer(Action<SyncGroupResponse> reply, SyncGroupResponse answer) => Answers.Add(
         new Answer(() => reply(answer), error => reply(new SyncGroupResponse { ErrorCode = error }), ObjectBytes + answer.Assignment.Length) { IsRefusal = answer.ErrorCode != ErrorCode.None });

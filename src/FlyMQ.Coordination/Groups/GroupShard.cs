@@ -56,7 +56,7 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
     {
         if (JoinProblem(request) is var error and not ErrorCode.None)
         {
-            effects.Answer(reply, ClassicProtocol.Refused(request.MemberId, error));
+            effects.Answer(reply, MemberAnswers.Refused(request.MemberId, error));
             return;
         }
 

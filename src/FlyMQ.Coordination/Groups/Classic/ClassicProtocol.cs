@@ -3,14 +3,9 @@ using FlyMQ.Protocol.Messages.Groups;
 
 namespace FlyMQ.Coordination.Groups.Classic;
 
-/// <summary>A JoinGroup request, without its wire form.</summary>
-public sealed record JoinRequest(
-    string GroupId, string MemberId, string? InstanceId, string ClientId, string ClientHost, int SessionTimeoutMs, int RebalanceTimeoutMs, string ProtocolType,
-    IReadOnlyList<(string Name, byte[] Metadata)> Protocols, bool RequiresKnownMemberId, bool KnowsSkipAssignment);
-
 /// <summary>
 /// The classic rebalance protocol: join, sync, heartbeat, leave, time-outs. The group's last record is replaced in
-/// <see cref="ClassicGroup.Apply"/>, and members, generation and protocol run ahead of it here. KIP-62, KIP-134 (initial delay), KIP-345 and KIP-814 (static members), KIP-394
+/// <see cref="ClassicGroup.Apply"/>, and members, generation and protocol run ahead of it here. KIP-62, KIP-345 and KIP-814 (static members), KIP-394
 /// (known member ids). Used by its shard's owner only.
 /// </summary>
 internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, Func<Guid> newId)
@@ -18,8 +13,8 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
     // A client that joins may take long to do so for the first time (Kafka's NEW_MEMBER_JOIN_TIMEOUT_MS).
     private const int NewMemberJoinTimeoutMs = 5 * 60 * 1000;
 
-    // How long a group waits at least before it looks again for static members that have not come back. A client may send a rebalance timeout of 0, and Kafka then looks again at once.
-    private const int MinWaitForStaticMs = 1000;
+    private readonly MemberRoom _room = new(options, memory);
+    private readonly Rebalances _rebalances = new(options);
 
     /// <summary>
     /// The ids that no member has used yet (KIP-394), of all groups of the shard. A client that comes back with a forgotten one hears UNKNOWN_MEMBER_ID and asks for another.
@@ -28,13 +23,13 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
 
     public void Join(ClassicGroup group, JoinRequest request, Action<JoinGroupResponse> reply, Effects effects, ShardContext context)
     {
-        void Refuse(ErrorCode error) => effects.Answer(reply, Refused(request.MemberId, error));
+        void Refuse(ErrorCode error) => effects.Answer(reply, MemberAnswers.Refused(request.MemberId, error));
 
         if (!group.CanTake(request.ProtocolType, request.Protocols))
         {
             Refuse(ErrorCode.InconsistentGroupProtocol);
         }
-        else if (RoomProblem(group, request, context) is var noRoom and not ErrorCode.None)
+        else if (_room.ProblemOf(group, request, context) is var noRoom and not ErrorCode.None)
         {
             Refuse(noRoom);
         }
@@ -48,7 +43,7 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
             {
                 Refuse(ErrorCode.UnknownMemberId);
             }
-            else if (IsFull(group))
+            else if (_room.IsFull(group))
             {
                 Refuse(ErrorCode.GroupMaxSizeReached);
                 ForgetPending(group, request.MemberId, effects, context);
@@ -104,13 +99,13 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
         member.Seen(context.NowMs);
         switch (group.State)
         {
-            case GroupState.CompletingRebalance when memberId == group.LeaderId && !HasRoomFor(group, assignments):
+            case GroupState.CompletingRebalance when memberId == group.LeaderId && !_room.HasRoomFor(group, assignments):
                 Refuse(ErrorCode.CoordinatorNotAvailable);
                 break;
             case GroupState.CompletingRebalance:
                 group.Synced(member);
                 // A client that asks again has given up the connection that waited.
-                EndSync(member, ErrorCode.RebalanceInProgress, effects);
+                MemberAnswers.EndSync(member, ErrorCode.RebalanceInProgress, effects);
                 member.AwaitingSync = reply;
                 if (memberId == group.LeaderId)
                 {
@@ -121,7 +116,7 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
                 break;
             case GroupState.Stable:
                 group.Synced(member);
-                effects.Answer(reply, Assigned(group, member));
+                effects.Answer(reply, MemberAnswers.Assigned(group, member));
                 break;
             default:
                 Refuse(ErrorCode.UnknownMemberId);
@@ -143,7 +138,7 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
             {
                 member.AwaitingSync = null;
                 member.Seen(context.NowMs);
-                effects.Answer(reply, Assigned(group, member));
+                effects.Answer(reply, MemberAnswers.Assigned(group, member));
             }
         }
     }
@@ -181,11 +176,11 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
 
         if (group.Members.Count < members)
         {
-            GoOnWithout(group, RebalanceReason.Leave, effects, context);
+            _rebalances.GoOnWithout(group, RebalanceReason.Leave, effects, context);
         }
         else if (group.Pending.Count < pending)
         {
-            GoOnWithoutPending(group, effects, context);
+            _rebalances.GoOnWithoutPending(group, effects, context);
         }
 
         return errors;
@@ -195,7 +190,7 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
     public void ForgetPending(ClassicGroup group, string memberId, Effects effects, ShardContext context)
     {
         group.Pending.Remove(memberId);
-        GoOnWithoutPending(group, effects, context);
+        _rebalances.GoOnWithoutPending(group, effects, context);
     }
 
     /// <summary>Removes members whose session has ended, and continues rebalances whose time is over without the missing members.</summary>
@@ -211,20 +206,7 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
             RemoveMember(group, member, RebalanceReason.HeartbeatExpired, effects, context);
         }
 
-        if (group.State == GroupState.PreparingRebalance && context.NowMs >= group.RebalanceDeadlineMs)
-        {
-            if (group is { InitialDelayLeftMs: { } left, MemberCameDuringDelay: true } && Math.Min(options.InitialRebalanceDelayMs, left) is > 0 and var delay)
-            {
-                group.MemberCameDuringDelay = false;
-                group.InitialDelayLeftMs = left - delay;
-                group.RebalanceDeadlineMs = context.NowMs + delay;
-            }
-            else
-            {
-                CompleteJoin(group, effects, context);
-            }
-        }
-
+        _rebalances.Tick(group, effects, context);
         if (context.NowMs >= group.SyncDeadlineMs)
         {
             foreach (var member in group.PendingSync.Select(id => group.Members.GetValueOrDefault(id)).OfType<Member>().ToList())
@@ -253,13 +235,10 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
     {
         foreach (var (_, member) in group.Members)
         {
-            EndJoin(member, error, effects);
-            EndSync(member, error, effects);
+            MemberAnswers.EndJoin(member, error, effects);
+            MemberAnswers.EndSync(member, error, effects);
         }
     }
-
-    public static JoinGroupResponse Refused(string memberId, ErrorCode error)
-        => new() { MemberId = memberId, ErrorCode = error, GenerationId = -1 };
 
     /// <summary>Checks that a member is known by its ids.</summary>
     public static ErrorCode IdentityProblem(ClassicGroup group, string memberId, string? instanceId)
@@ -284,16 +263,16 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
         {
             ReplaceStatic(group, group.Members[previous], memberId, request, reply, effects, context);
         }
-        else if (IsFull(group))
+        else if (_room.IsFull(group))
         {
-            effects.Answer(reply, Refused("", ErrorCode.GroupMaxSizeReached));
+            effects.Answer(reply, MemberAnswers.Refused("", ErrorCode.GroupMaxSizeReached));
         }
         else if (request.RequiresKnownMemberId && request.InstanceId is null)
         {
             // KIP-394: a client that gives up before it learns its id leaves nothing behind but this.
             group.Pending[memberId] = context.NowMs + request.SessionTimeoutMs;
             Unused.Add((group.Id, memberId), group.Id.Length + memberId.Length, keepsGroup: group is { Members.Count: 0, Pending.Count: 1 });
-            effects.Answer(reply, Refused(memberId, ErrorCode.MemberIdRequired));
+            effects.Answer(reply, MemberAnswers.Refused(memberId, ErrorCode.MemberIdRequired));
         }
         else
         {
@@ -301,35 +280,9 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
         }
     }
 
-    /// <summary>Whether there is room for what a member tells of itself, instead of what it told before.</summary>
-    private ErrorCode RoomProblem(ClassicGroup group, JoinRequest request, ShardContext context)
-    {
-        var before = group.Members.GetValueOrDefault(request.InstanceId is null ? request.MemberId : group.Instances.GetValueOrDefault(request.InstanceId, ""));
-        // A member keeps its assignment, and the ids of its first join unless it is replaced.
-        var told = before is not null && request.MemberId.Length > 0 ? request with { InstanceId = before.InstanceId, ClientId = before.ClientId, ClientHost = before.ClientHost } : request;
-        var member = NewMember(told, before?.Id ?? request.MemberId);
-        member.Assignment = before?.Assignment ?? [];
-        var others = group.MinRecordBytes - (before?.MinRecordBytes ?? 0);
-        var (bytesOfGroup, payer) = group.Members.Count == 0 ? (ClassicGroup.OverheadBytes, GroupMemory.PayerOf(request.ClientHost)) : (0, group.Payer);
-        return others + member.MinRecordBytes > context.MaxRecordBytes ? ErrorCode.GroupMaxSizeReached
-            : !memory.HasRoomFor(bytesOfGroup + member.Bytes - (before?.Bytes ?? 0), before is null ? MemoryClaim.New : MemoryClaim.Known, payer) ? ErrorCode.CoordinatorNotAvailable
-            : ErrorCode.None;
-    }
-
-    /// <summary>Whether there is room for new assignments instead of those that the members have.</summary>
-    private bool HasRoomFor(ClassicGroup group, IReadOnlyDictionary<string, byte[]> assignments)
-    {
-        var before = group.Members.Values.Sum(m => (long)m.Assignment.Length);
-        // The group's last record takes memory until the new assignments replace it. A group whose members are all new must not stand still because of that.
-        return memory.HasRoomFor(assignments.Values.Sum(a => (long)a.Length) - before, group.Recorded is { Members.Count: > 0 } ? MemoryClaim.Known : MemoryClaim.New, group.Payer);
-    }
-
-    // Member ids that were handed out but never used do not count towards the maximum. A client that lost our answer asks for a new id, and a refusal would be fatal to it.
-    private bool IsFull(ClassicGroup group) => group.Members.Count >= options.MaxSize;
-
     private void AddMember(ClassicGroup group, JoinRequest request, string memberId, Action<JoinGroupResponse> reply, Effects effects, ShardContext context)
     {
-        var member = NewMember(request, memberId);
+        var member = request.ToMember(memberId);
         member.IsNew = true;
         member.DeadlineMs = context.NowMs + NewMemberJoinTimeoutMs;
         member.AwaitingJoin = reply;
@@ -342,7 +295,7 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
 
         group.Add(member);
         group.MemberCameDuringDelay = true;
-        Rebalance(group, RebalanceReason.Join, effects, context);
+        _rebalances.Begin(group, RebalanceReason.Join, effects, context);
     }
 
     private void Rejoin(ClassicGroup group, Member member, JoinRequest request, Action<JoinGroupResponse> reply, Effects effects, ShardContext context)
@@ -353,23 +306,23 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
             case GroupState.CompletingRebalance when member.Matches(request.Protocols):
             case GroupState.Stable when member.Id != group.LeaderId && member.Matches(request.Protocols):
                 member.Seen(context.NowMs);
-                effects.Answer(reply, Joined(group, member));
+                effects.Answer(reply, MemberAnswers.Joined(group, member));
                 return;
             case GroupState.Empty or GroupState.Dead:
-                effects.Answer(reply, Refused(member.Id, ErrorCode.UnknownMemberId));
+                effects.Answer(reply, MemberAnswers.Refused(member.Id, ErrorCode.UnknownMemberId));
                 return;
             default:
                 var reason = member.Matches(request.Protocols) ? RebalanceReason.LeaderRejoined : RebalanceReason.MetadataChanged;
                 group.ChangeProtocols(member, request.Protocols);
-                Update(member, request);
-                EndJoin(member, ErrorCode.RebalanceInProgress, effects);
+                request.SetTimeoutsOf(member);
+                MemberAnswers.EndJoin(member, ErrorCode.RebalanceInProgress, effects);
                 member.AwaitingJoin = reply;
                 if (!member.IsNew)
                 {
                     member.Seen(context.NowMs);
                 }
 
-                Rebalance(group, reason, effects, context);
+                _rebalances.Begin(group, reason, effects, context);
                 return;
         }
     }
@@ -377,11 +330,11 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
     private void ReplaceStatic(ClassicGroup group, Member previous, string memberId, JoinRequest request, Action<JoinGroupResponse> reply, Effects effects, ShardContext context)
     {
         var wasLeader = group.LeaderId == previous.Id;
-        EndJoin(previous, ErrorCode.FencedInstanceId, effects);
-        EndSync(previous, ErrorCode.FencedInstanceId, effects);
+        MemberAnswers.EndJoin(previous, ErrorCode.FencedInstanceId, effects);
+        MemberAnswers.EndSync(previous, ErrorCode.FencedInstanceId, effects);
         var protocolBefore = group.Protocol;
         group.Remove(previous);
-        var member = NewMember(request, memberId);
+        var member = request.ToMember(memberId);
         member.Assignment = previous.Assignment;
         member.Seen(context.NowMs);
         group.Add(member);
@@ -395,7 +348,7 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
             // KIP-345: a static member that comes back changes nothing for the others, whatever its metadata says: consumers write there what they owned before.
             // The member is told of the group as it is, and a leader that its work is done already (KIP-814).
             effects.Records.Add(new GroupRecord(group.Id, group.ToValue(assignments: null, context)));
-            var answer = Joined(group, member);
+            var answer = MemberAnswers.Joined(group, member);
             if (wasLeader && !request.KnowsSkipAssignment)
             {
                 // An old client would assign anew if it believed it leads.
@@ -412,123 +365,13 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
         }
 
         member.AwaitingJoin = reply;
-        Rebalance(group, RebalanceReason.StaticMemberChanged, effects, context);
-    }
-
-    private static Member NewMember(JoinRequest request, string memberId)
-    {
-        var member = new Member { Id = memberId, InstanceId = request.InstanceId, ClientId = request.ClientId, ClientHost = request.ClientHost, Protocols = request.Protocols };
-        Update(member, request);
-        return member;
-    }
-
-    private static void Update(Member member, JoinRequest request)
-    {
-        member.SessionTimeoutMs = request.SessionTimeoutMs;
-        member.RebalanceTimeoutMs = request.RebalanceTimeoutMs < 0 ? request.SessionTimeoutMs : request.RebalanceTimeoutMs;
-    }
-
-    private void Rebalance(ClassicGroup group, RebalanceReason reason, Effects effects, ShardContext context)
-    {
-        if (group.State != GroupState.PreparingRebalance)
-        {
-            foreach (var member in group.Members.Values)
-            {
-                if (member.AwaitingSync is not null)
-                {
-                    // It sent no heartbeats while it waited.
-                    member.Seen(context.NowMs);
-                    EndSync(member, ErrorCode.RebalanceInProgress, effects);
-                }
-            }
-
-            group.PendingSync.Clear();
-            group.SyncDeadlineMs = long.MaxValue;
-            var rebalanceTimeoutMs = group.Members.Values.Max(m => m.RebalanceTimeoutMs);
-            if (group.State == GroupState.Empty)
-            {
-                group.MemberCameDuringDelay = false;
-                group.InitialDelayLeftMs = Math.Max(0, rebalanceTimeoutMs - options.InitialRebalanceDelayMs);
-                group.RebalanceDeadlineMs = context.NowMs + options.InitialRebalanceDelayMs;
-            }
-            else
-            {
-                group.InitialDelayLeftMs = null;
-                group.RebalanceDeadlineMs = context.NowMs + rebalanceTimeoutMs;
-            }
-
-            group.BeginRebalance(reason, context);
-        }
-
-        CompleteJoinWhenAll(group, effects, context);
-    }
-
-    private void CompleteJoinWhenAll(ClassicGroup group, Effects effects, ShardContext context)
-    {
-        var delayed = group.InitialDelayLeftMs is not null && context.NowMs < group.RebalanceDeadlineMs;
-        if (!delayed && group.AllJoined)
-        {
-            CompleteJoin(group, effects, context);
-        }
-    }
-
-    private void CompleteJoin(ClassicGroup group, Effects effects, ShardContext context)
-    {
-        foreach (var missing in group.Members.Values.Where(m => m.AwaitingJoin is null && !m.IsStatic).ToList())
-        {
-            group.Remove(missing);
-        }
-
-        if (group.Members.Count > 0 && group.NobodyJoins)
-        {
-            // Only static members are left, and none has come back yet: their sessions decide.
-            group.RebalanceDeadlineMs = context.NowMs + Math.Max(MinWaitForStaticMs, group.Members.Values.Max(m => m.RebalanceTimeoutMs));
-            return;
-        }
-
-        group.InitialDelayLeftMs = null;
-        group.RebalanceDeadlineMs = long.MaxValue;
-        group.Generation++;
-        if (group.Members.Count == 0)
-        {
-            BecomeEmpty(group, effects, context);
-            return;
-        }
-
-        if (group.LeaderId is null || group.Members.GetValueOrDefault(group.LeaderId)?.AwaitingJoin is null)
-        {
-            group.LeaderId = group.Members.Values.First(m => m.AwaitingJoin is not null).Id;
-        }
-
-        group.Protocol = group.SelectProtocol();
-        group.MoveTo(GroupState.CompletingRebalance, context);
-        group.SyncDeadlineMs = context.NowMs + group.Members.Values.Max(m => m.RebalanceTimeoutMs);
-        foreach (var member in group.Members.Values)
-        {
-            member.IsNew = false;
-            member.Seen(context.NowMs);
-            // Also a static member that has not joined, as in Kafka. Otherwise each rebalance would give a dead one a new session, and partitions that nobody reads.
-            group.PendingSync.Add(member.Id);
-            if (member.AwaitingJoin is { } reply)
-            {
-                member.AwaitingJoin = null;
-                effects.Answer(reply, Joined(group, member));
-            }
-        }
-    }
-
-    private static void BecomeEmpty(ClassicGroup group, Effects effects, ShardContext context)
-    {
-        group.Protocol = null;
-        group.LeaderId = null;
-        group.MoveTo(GroupState.Empty, context);
-        effects.Records.Add(new GroupRecord(group.Id, group.ToValue(assignments: null, context)));
+        _rebalances.Begin(group, RebalanceReason.StaticMemberChanged, effects, context);
     }
 
     private void RemoveMember(ClassicGroup group, Member member, RebalanceReason reason, Effects effects, ShardContext context)
     {
         Remove(group, member, effects);
-        GoOnWithout(group, reason, effects, context);
+        _rebalances.GoOnWithout(group, reason, effects, context);
     }
 
     private static ErrorCode Remove(ClassicGroup group, string memberId, string? instanceId, Effects effects)
@@ -564,71 +407,8 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
 
     private static void Remove(ClassicGroup group, Member member, Effects effects)
     {
-        EndJoin(member, ErrorCode.UnknownMemberId, effects);
-        EndSync(member, ErrorCode.UnknownMemberId, effects);
+        MemberAnswers.EndJoin(member, ErrorCode.UnknownMemberId, effects);
+        MemberAnswers.EndSync(member, ErrorCode.UnknownMemberId, effects);
         group.Remove(member);
     }
-
-    /// <summary>Called when members have been removed.</summary>
-    private void GoOnWithout(ClassicGroup group, RebalanceReason reason, Effects effects, ShardContext context)
-    {
-        switch (group.State)
-        {
-            case GroupState.Stable or GroupState.CompletingRebalance when group.Members.Count == 0:
-                group.Generation++;
-                group.SyncDeadlineMs = long.MaxValue;
-                BecomeEmpty(group, effects, context);
-                break;
-            case GroupState.Stable or GroupState.CompletingRebalance:
-                Rebalance(group, reason, effects, context);
-                break;
-            case GroupState.PreparingRebalance when group.Members.Count == 0 && group.Pending.Count == 0:
-                CompleteJoin(group, effects, context);
-                break;
-            case GroupState.PreparingRebalance:
-                CompleteJoinWhenAll(group, effects, context);
-                break;
-            default:
-                break;
-        }
-    }
-
-    private void GoOnWithoutPending(ClassicGroup group, Effects effects, ShardContext context)
-    {
-        if (group.State == GroupState.PreparingRebalance)
-        {
-            CompleteJoinWhenAll(group, effects, context);
-        }
-    }
-
-    private static void EndJoin(Member member, ErrorCode error, Effects effects)
-    {
-        if (member.AwaitingJoin is { } reply)
-        {
-            member.AwaitingJoin = null;
-            effects.Answer(reply, Refused(member.Id, error));
-        }
-    }
-
-    private static void EndSync(Member member, ErrorCode error, Effects effects)
-    {
-        if (member.AwaitingSync is { } reply)
-        {
-            member.AwaitingSync = null;
-            effects.Answer(reply, new SyncGroupResponse { ErrorCode = error });
-        }
-    }
-
-    private static JoinGroupResponse Joined(ClassicGroup group, Member member) => new()
-    {
-        MemberId = member.Id,
-        GenerationId = group.Generation,
-        ProtocolType = group.ProtocolType,
-        ProtocolName = group.Protocol,
-        Leader = group.LeaderId ?? "",
-        Members = member.Id == group.LeaderId ? group.ToldToLeader : [],
-    };
-
-    private static SyncGroupResponse Assigned(ClassicGroup group, Member member)
-        => new() { ProtocolType = group.ProtocolType, ProtocolName = group.Protocol, Assignment = member.Assignment };
 }
