@@ -43,6 +43,10 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     private readonly int _nodeId;
     private ClusterImage _image = ClusterImage.Empty;
     private volatile int _producerExpirationMs;
+
+    // Requests read these two: the partitions of the image that the loop has applied, and those of deleted topics whose logs are still there.
+    private long _followedPartitions;
+    private long _leavingPartitions;
     private IDisposable? _subscription;
     private Task _following = Task.CompletedTask;
 
@@ -96,7 +100,8 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     }
 
     public (ErrorCode Error, string Message)? RefusalOf(int partitions, ImageLimits limits) =>
-        limits.RefusalOfPartitions(_metadata.Image, partitions) ?? (_logs.RefusalOf(partitions) is { } refusal ? (ErrorCode.KafkaStorageError, refusal) : null);
+        limits.RefusalOfPartitions(_metadata.Image, partitions)
+        ?? ((RefusalWhileDeleting(partitions, limits) ?? _logs.RefusalOf(partitions)) is { } refusal ? (ErrorCode.KafkaStorageError, refusal) : null);
 
     /// <summary>Stops following and closes all partitions.</summary>
     public async ValueTask DisposeAsync()
@@ -113,6 +118,16 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
         }
 
         _progress.Dispose();
+    }
+
+    // A deleted partition takes memory until its log is gone, and clients can create logs faster than the disk deletes them.
+    private string? RefusalWhileDeleting(int added, ImageLimits limits)
+    {
+        var existing = _metadata.Image.PartitionCount;
+        var leaving = Math.Max(0, Volatile.Read(ref _followedPartitions) - existing) + Volatile.Read(ref _leavingPartitions);
+        return leaving == 0 || existing + leaving + added <= limits.Partitions
+            ? null
+            : $"There are {existing} partitions, {leaving} are still being deleted, and {added} more are asked for; accepted: at most {limits.Partitions} in all. Try again when the deletion is done.";
     }
 
     private void Post(Action step) => _steps.Writer.TryWrite(step);
@@ -153,6 +168,9 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
                 Delete(gone, version);
             }
         }
+
+        // After the deletions are counted, so that a request misses none of them.
+        Volatile.Write(ref _followedPartitions, _image.PartitionCount);
 
         // By name, so that of too many topics the same ones are measured one by one after a restart.
         foreach (var topic in change.Topics.Keys.Select(change.After.TopicOrNull).OfType<TopicImage>().OrderBy(t => t.Name, StringComparer.Ordinal))
@@ -216,24 +234,26 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
         _underWay.UnionWith(ids);
         _progress.Begin(topic.Id);
         var config = LogConfigOf(topic);
-        _files.Create(topic.Name, version, async () =>
+        // The piece may wait for long, so it must not keep the topic's image. Each change of the topic makes another one.
+        var (name, topicId) = (topic.Name, topic.Id);
+        _files.Create(name, version, async () =>
         {
             string? failure = null;
             try
             {
                 // A topic that was deleted meanwhile needs no logs.
-                if (_metadata.Image.TopicOrNull(topic.Id) is not null)
+                if (_metadata.Image.TopicOrNull(topicId) is not null)
                 {
-                    await _logs.CreateAsync(topic.Name, ids, config).ConfigureAwait(false);
+                    await _logs.CreateAsync(name, ids, config).ConfigureAwait(false);
                 }
             }
             catch (Exception e) when (e is IOException or InvalidDataException or UnauthorizedAccessException)
             {
                 failure = e.Message;
-                _events.CannotCreate(topic.Name, ids[0].Partition, ids[^1].Partition, e.Message);
+                _events.CannotCreate(name, ids[0].Partition, ids[^1].Partition, e.Message);
             }
 
-            Post(() => Created(topic.Id, ids, failure));
+            Post(() => Created(topicId, ids, failure));
         });
     }
 
@@ -372,6 +392,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     private void Delete(string topic, Guid topicId, TopicIdPartition[] ids, long version)
     {
         _progress.Begin(topicId);
+        Interlocked.Add(ref _leavingPartitions, ids.Length);
         _files.Delete(topic, version, async () =>
         {
             try
@@ -384,6 +405,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
                 _events.CannotDelete(topic, ids[0].Partition, ids[^1].Partition, e.Message);
             }
 
+            Interlocked.Add(ref _leavingPartitions, -ids.Length);
             _progress.End(topicId, failure: null);
         });
     }
@@ -392,10 +414,15 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     private async Task LeaveUnknownLogsAsync(ClusterImage image)
     {
         var unknown = _logs.Logs.Where(log => image.PartitionOrNull(log.Id) is null && log.Topic != CanaryTopic.Name).ToLookup(log => image.Deleted.Contains(log.Id.TopicId));
-        foreach (var ofTopic in unknown[true].GroupBy(log => log.Id.TopicId))
+        foreach (var log in unknown[true].DistinctBy(log => log.Id.TopicId))
         {
-            _events.DeletionFinished(ofTopic.First().Topic, ofTopic.Key);
-            await _logs.DeleteAsync([.. ofTopic.Select(log => log.Id)]).ConfigureAwait(false);
+            _events.DeletionFinished(log.Topic, log.Id.TopicId);
+        }
+
+        // Several topics at once, because each call flushes the folder of all topics.
+        foreach (var piece in unknown[true].Select(log => log.Id).Chunk(PieceLogs))
+        {
+            await _logs.DeleteAsync(piece).ConfigureAwait(false);
         }
 
         if (!unknown[false].Any())

@@ -140,6 +140,54 @@ public sealed class LocalPartitionsTests : IAsyncLifetime
         }
     }
 
+    /// <summary>A client created topics faster than the disk deleted them. After five minutes the broker held nine times its limit, and ended for lack of memory.</summary>
+    [Fact]
+    public async Task Partitions_count_towards_the_limit_until_their_logs_are_deleted()
+    {
+        var limits = ImageLimits.Plenty with { Partitions = 10 };
+        var (kept, deleted) = (await CreateAsync("kept"), await CreateAsync("lasting", 5));
+        Assert.Equal((null, null), (await FailureOfAsync(kept), await FailureOfAsync(deleted)));
+        var refusal = (
+            ErrorCode.KafkaStorageError,
+            "There are 2 partitions, 5 are still being deleted, and 4 more are asked for; accepted: at most 10 in all. Try again when the deletion is done.");
+
+        await _metadata.ProposeAsync(new DeleteTopics(Guid.NewGuid(), [deleted]));
+
+        // The loop may not have heard of the deletion yet.
+        Assert.Equal(ErrorCode.KafkaStorageError, _local.RefusalOf(4, limits)?.Error);
+        await _local.WaitForAsync(_metadata.Image.Version, TestContext.Current.CancellationToken);
+        Assert.Equal((null, refusal), (_local.RefusalOf(3, limits), _local.RefusalOf(4, limits)));
+        _logs.Release("lasting");
+        await FailureOfAsync(deleted);
+        Assert.Equal((null, ErrorCode.PolicyViolation), (_local.RefusalOf(8, limits), _local.RefusalOf(9, limits)?.Error));
+    }
+
+    [Fact]
+    public async Task Logs_that_wait_for_their_creation_keep_no_old_image_of_their_topic()
+    {
+        var topic = await CreateAsync("held", 1);
+        List<WeakReference> images = [];
+        for (var partitions = 1; partitions <= 50; partitions++)
+        {
+            images.Add(await GrowAsync(partitions));
+        }
+
+        GC.Collect();
+        var alive = images.Count(image => image.IsAlive);
+        _logs.Release("held");
+
+        Assert.InRange(alive, 0, 10);
+        Assert.Null(await FailureOfAsync(topic));
+        Assert.Equal(Enumerable.Range(0, 51), _partitions.All.Select(partition => partition.Id.Partition).Order());
+
+        async Task<WeakReference> GrowAsync(int from)
+        {
+            await _metadata.ProposeAsync(new CreatePartitions(Guid.NewGuid(), [new NewPartitions(topic, from, [[1]])]));
+            await _local.WaitForAsync(_metadata.Image.Version, TestContext.Current.CancellationToken);
+            return new WeakReference(_metadata.Image.TopicOrNull(topic));
+        }
+    }
+
     private async Task<Guid> CreateAsync(string topic, int partitions = 2)
     {
         var id = Guid.NewGuid();

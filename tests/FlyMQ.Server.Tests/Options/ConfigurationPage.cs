@@ -80,6 +80,7 @@ internal static class ConfigurationPage
             So set `network.max_connections` if a small container may get more than a few hundred busy clients.
 
             What clients leave in the broker for good, such as partitions and offsets, fits the memory even if all of its limits are reached. That holds for the defaults: if you raise one limit, lower another. The broker warns at its start if they do not fit.
+            Partitions of deleted topics count towards the limit until their logs are gone. New topics that do not fit meanwhile get KAFKA_STORAGE_ERROR, and can be asked for again.
             Full segments have no limit but the disk. Each takes about a KiB of memory.
             Requests take memory on top of it, so the broker [measures what it uses](decisions/0036-the-broker-measures-its-memory.md):
 
