@@ -208,9 +208,10 @@ internal sealed class GroupCoordinator : IAsyncDisposable
         }
         finally
         {
+            question.DropAnswer();
             if (terms.IsForAnswer)
             {
-                question.Drop();
+                question.DropDecision();
             }
         }
     }

@@ -43,9 +43,13 @@ internal sealed class Question<T>(Action<GroupShard, Effects, ShardContext, Ques
     /// <summary>The answer to a question that no shard gets.</summary>
     public ValueTask<T> Refuse(ErrorCode error) => ValueTask.FromResult(_failed!(error));
 
-    public void Drop()
+    /// <summary>Lets go of the request. The shard skips the question if it has not decided it yet.</summary>
+    public void DropDecision() => _decide = null;
+
+    /// <summary>Lets go of the answer, because nobody waits for it any more.</summary>
+    public void DropAnswer()
     {
-        (_decide, _failed) = (null, null);
+        _failed = null;
         // Not null, because the shard may be deciding just now, and must not store its result afterwards.
         Volatile.Write(ref _result, Dropped);
     }

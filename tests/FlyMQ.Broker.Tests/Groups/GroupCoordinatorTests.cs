@@ -125,20 +125,23 @@ public sealed class GroupCoordinatorTests
 
     /// <summary>An answer waits for the flush of what it tells. Its room is free once its client has gone, and the client can come again with the next request.</summary>
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Answer_that_waits_for_a_flush_is_let_go_when_its_client_has_gone(bool isAboutSeveral)
+    [InlineData("read")]
+    [InlineData("read several")]
+    [InlineData("leave")]
+    public async Task Answer_that_waits_for_a_flush_is_let_go_when_its_client_has_gone(string request)
     {
         var time = new FakeTimeProvider();
         await using var scene = new ShardScene(time) { Flushes = false };
         await using var coordinator = await LeadAsync(scene, time: time);
         using var gone = new CancellationTokenSource();
         var decided = new TaskCompletionSource<WeakReference>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _ = coordinator.AskAsync(
-            "g", static (shard, effects, now) => shard.CommitOffsets("g", -1, "", null, [new OffsetToCommit("orders", 0, 1, -1, "", Guid.Empty)], new ErrorCode[1], effects, now), error => error, Context(0)).AsTask();
-        Task? reading = isAboutSeveral
-            ? coordinator.ReadEachAsync(["g"], group => group, (_, _, _) => Build(), (_, _) => new object(), Context(0, gone.Token)).AsTask()
-            : coordinator.ReadAsync("g", (_, _) => Build(), _ => new object(), Context(0, gone.Token)).AsTask();
+        StartCommit(coordinator, "g");
+        Task? reading = request switch
+        {
+            "read" => coordinator.ReadAsync("g", (_, _) => Build(), _ => new object(), Context(0, gone.Token)).AsTask(),
+            "read several" => coordinator.ReadEachAsync(["g"], group => group, (_, _, _) => Build(), (_, _) => new object(), Context(0, gone.Token)).AsTask(),
+            _ => coordinator.AskAsync("g", (_, _, _) => Build(), _ => new object(), Context(0, gone.Token), endsWithClient: false).AsTask(),
+        };
         var answer = await decided.Task.WaitAsync(Patience);
 
         await gone.CancelAsync();
@@ -168,8 +171,7 @@ public sealed class GroupCoordinatorTests
         var time = new FakeTimeProvider();
         await using var scene = new ShardScene(time) { Flushes = false };
         await using var coordinator = await LeadAsync(scene, time: time, options: new CoordinatorOptions { Groups = new() { InitialRebalanceDelayMs = 3000 } });
-        _ = coordinator.AskAsync(
-            "g", static (shard, effects, now) => shard.CommitOffsets("g", -1, "", null, [new OffsetToCommit("orders", 0, 1, -1, "", Guid.Empty)], new ErrorCode[1], effects, now), error => error, Context(0)).AsTask();
+        StartCommit(coordinator, "g");
 
         var unknown = await JoinAsync(instance: null);
         var replaced = JoinAsync("reader-1");
@@ -197,8 +199,7 @@ public sealed class GroupCoordinatorTests
         await using var coordinator = await LeadAsync(scene, time: time, options: new CoordinatorOptions { Groups = new() { InitialRebalanceDelayMs = 0 } });
         var handler = new JoinGroupHandler(coordinator);
         var memberId = (await Join("", 0).Answer.WaitAsync(Patience)).MemberId;
-        _ = coordinator.AskAsync(
-            "h", static (shard, effects, now) => shard.CommitOffsets("h", -1, "", null, [new OffsetToCommit("orders", 0, 1, -1, "", Guid.Empty)], new ErrorCode[1], effects, now), error => error, Context(0)).AsTask();
+        StartCommit(coordinator, "h");
 
         var joined = await JoinOftenAsync();
 
@@ -245,6 +246,33 @@ public sealed class GroupCoordinatorTests
             };
             return (handler.HandleAsync(request, Context(3)).AsTask(), new WeakReference(metadata));
         }
+    }
+
+    [Fact]
+    public async Task Answers_to_syncs_that_wait_for_a_flush_are_counted_and_a_refused_sync_does_not_wait()
+    {
+        const int assignmentBytes = 900_000, syncs = 300;
+        var (time, log) = (new FakeTimeProvider(), new WarningLog(NullLogger.Instance));
+        await using var scene = new ShardScene(time) { Flushes = false };
+        await using var coordinator = await LeadAsync(scene, time: time, log: log, options: new CoordinatorOptions { Groups = new() { InitialRebalanceDelayMs = 0 } });
+        var join = new JoinGroupRequest { GroupId = "g", SessionTimeoutMs = 10_000, RebalanceTimeoutMs = 60_000, ProtocolType = "other", Protocols = [new() { Name = "any", Metadata = [] }] };
+        var member = await new JoinGroupHandler(coordinator).HandleAsync(join, Context(3));
+        var assignment = System.Security.Cryptography.RandomNumberGenerator.GetBytes(assignmentBytes);
+
+        // The first request appends the assignment, and all others ask for it again.
+        List<Task<SyncGroupResponse>> synced = [.. Enumerable.Range(0, syncs).Select(i => SyncAsync(member.GenerationId, i == 0 ? assignment : []))];
+
+        Assert.Equal(ErrorCode.IllegalGeneration, (await SyncAsync(member.GenerationId + 1, [])).ErrorCode);
+        Assert.Equal(ErrorCode.CoordinatorNotAvailable, (await synced[^1]).ErrorCode);
+        Assert.Contains(log.Lines, line => line.StartsWith("Refusing a JoinGroup or SyncGroup for now", StringComparison.Ordinal));
+        scene.Log.Flush();
+        var given = (await Task.WhenAll(synced)).Where(answer => answer.ErrorCode == ErrorCode.None).ToList();
+        Assert.InRange(given.Count, 1, 2 * WorkLimits.Plenty.GroupBacklogBytes / assignmentBytes);
+        Assert.All(given, answer => Assert.True(assignment.AsSpan().SequenceEqual(answer.Assignment)));
+
+        Task<SyncGroupResponse> SyncAsync(int generation, byte[] assigned) => new SyncGroupHandler(coordinator).HandleAsync(
+            new SyncGroupRequest { GroupId = "g", GenerationId = generation, MemberId = member.MemberId, Assignments = [new() { MemberId = member.MemberId, Assignment = assigned }] },
+            Context(3)).AsTask().WaitAsync(Patience);
     }
 
     /// <summary>A follower may wait for its leader for minutes, and nobody counts the assignments that it brought along.</summary>
@@ -525,6 +553,10 @@ public sealed class GroupCoordinatorTests
 
         return coordinator;
     }
+
+    /// <summary>Appends a record. While the scene does not flush, all later answers of the shard wait for it.</summary>
+    private static void StartCommit(GroupCoordinator coordinator, string group) => _ = coordinator.AskAsync(
+        group, (shard, effects, now) => shard.CommitOffsets(group, -1, "", null, [new OffsetToCommit("orders", 0, 1, -1, "", Guid.Empty)], new ErrorCode[1], effects, now), error => error, Context(0)).AsTask();
 
     private static NewTopic Topic(string name) =>
         new(Guid.NewGuid(), name, IsInternal: false, [[1]], ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal));
