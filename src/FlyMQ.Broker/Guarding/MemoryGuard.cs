@@ -272,20 +272,25 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
         }
 
         Volatile.Write(ref _lacksUntil, After(WarningInterval));
-        if (time.GetTimestamp() >= _quietOfBrakeUntil)
+        if (IsWarningDue(ref _quietOfBrakeUntil))
         {
-            _quietOfBrakeUntil = After(WarningInterval);
             Events.Exhausted(neededBytes >> 20, limit >> 20);
         }
     }
 
     private void Warn(long used)
     {
-        if (time.GetTimestamp() >= _quietUntil)
+        if (IsWarningDue(ref _quietUntil))
         {
-            _quietUntil = After(WarningInterval);
             Events.Low(used >> 20, limit >> 20);
         }
+    }
+
+    private bool IsWarningDue(ref long quietUntil)
+    {
+        var isDue = time.GetTimestamp() >= quietUntil;
+        quietUntil = isDue ? After(WarningInterval) : quietUntil;
+        return isDue;
     }
 
     // All clients stand still for it. So the guard does not repeat it at once for memory that has turned out to be needed.

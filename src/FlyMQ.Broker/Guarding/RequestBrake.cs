@@ -25,8 +25,8 @@ internal sealed class RequestBrake(MemoryGuard guard)
     private readonly Lock _lock = new();
     private readonly Dictionary<IPAddress, Line> _lines = [];
 
-    /// <summary>Whether a request has to pass the brake now. A large request claims its memory instead, and the tails limit what produces take.</summary>
-    public bool Holds(ApiKey api, long requestBytes) => guard.IsExhausted && api != ApiKey.Produce && requestBytes <= BlockPool.BlockBytes;
+    /// <summary>Whether the brake is for such a request. A large request claims its memory instead, and the tails limit what produces take.</summary>
+    public static bool Slows(ApiKey api, long requestBytes) => api != ApiKey.Produce && requestBytes <= BlockPool.BlockBytes;
 
     /// <summary>Waits for the request's turn among those of its address, and then until the address has earned its bytes.</summary>
     /// <returns>False when the wait was cancelled.</returns>

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Net.Sockets;
 using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Guarding;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Wire;
@@ -392,14 +393,13 @@ internal sealed class ClientConnection
             await _answers.FlushIfOwnerAsync().ConfigureAwait(false);
         }
 
-        var (brake, api) = (_services.ConnectionMemory.Brake, RequestDispatcher.KeyOf(frame));
-        if (brake.Holds(api, frame.Length) && !await brake.TryPassAsync(frame.Length, _client.Network, RequestTurns.OnlyAsks(api) ? _ending.Token : _givenUp.Token).ConfigureAwait(false))
+        if (_memory.Guard.IsExhausted && !await TryPassBrakeAsync(frame).ConfigureAwait(false))
         {
             Drop(frame, share);
             return null;
         }
 
-        var line = answerBytes is null ? _memory.Turns.LineOf(api, frame.Length)
+        var line = answerBytes is null ? _memory.Turns.LineOf(RequestDispatcher.KeyOf(frame), frame.Length)
             : answerBytes > chargedBytes ? _memory.Turns.LineOfWideProduce(frame.Length)
             : null;
         _leavesMuch = line is { LeavesMuch: true };
@@ -456,6 +456,21 @@ internal sealed class ClientConnection
         }
 
         return new AnswerQueue.Pending(dispatched, started.Answer, (answerBytes ?? 0) + started.ExtraBytes);
+    }
+
+    /// <returns>False when the request has to be dropped, because its client has gone.</returns>
+    private async ValueTask<bool> TryPassBrakeAsync(ReadOnlySequence<byte> frame)
+    {
+        var api = RequestDispatcher.KeyOf(frame);
+        if (!RequestBrake.Slows(api, frame.Length))
+        {
+            return true;
+        }
+
+        var hasPassed = await _services.ConnectionMemory.Brake.TryPassAsync(frame.Length, _client.Network, RequestTurns.OnlyAsks(api) ? _ending.Token : _givenUp.Token).ConfigureAwait(false);
+        // The connection has kept no thread while it waited.
+        _turnBegan = _time.GetTimestamp();
+        return hasPassed;
     }
 
     /// <returns>Null when the request was dropped. What its client sent after it is carried out all the same, such as a last commit.</returns>

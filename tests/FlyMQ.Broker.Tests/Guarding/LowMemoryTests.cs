@@ -221,6 +221,7 @@ public sealed class LowMemoryTests : IAsyncLifetime
         Assert.All((await committing).Topics[0].Partitions, partition => Assert.Equal(ErrorCode.None, partition.ErrorCode));
         Assert.True(_broker.Guard.IsExhausted);
         Assert.True(_broker.Guard.HasRefused);
+        Assert.Contains(_broker.Warnings.Lines, line => line.StartsWith("Memory is exhausted: 1301 of 1600 MiB", StringComparison.Ordinal));
 
         _broker.Process.NeededMb = 1300;
         await _broker.PassTimeUntilAsync(Until.TrueAsync(() => Task.FromResult(!_broker.Guard.IsExhausted), "the end of exhaustion"));

@@ -320,6 +320,25 @@ public sealed class MemoryGuardTests : IDisposable
         }
     }
 
+    [Fact]
+    public async Task A_request_that_is_cancelled_leaves_the_brake_before_it_has_earned_its_bytes()
+    {
+        _process.NeededMb = 1500;
+        _guard.Look();
+        await PassTimeUntilAsync(() => _guard.IsExhausted);
+        var brake = new RequestBrake(_guard);
+        using var gone = new CancellationTokenSource();
+        // The first has the turn, and needs more than 70 steps. The second waits for the turn.
+        Task<bool>[] abandoned = [.. Enumerable.Range(0, 2).Select(_ => brake.TryPassAsync(60_000, IPAddress.Loopback, gone.Token).AsTask())];
+        var next = brake.TryPassAsync(100, IPAddress.Loopback, CancellationToken.None).AsTask();
+
+        await gone.CancelAsync();
+        _time.Advance(TimeSpan.FromMilliseconds(10));
+
+        var passed = await Task.WhenAll([.. abandoned, next]).WaitAsync(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken);
+        Assert.Equal([false, false, true], passed);
+    }
+
     private bool Fits(int mebibytes)
     {
         using var claim = _guard.TryClaim(mebibytes * Mebi);
