@@ -6,6 +6,9 @@ internal sealed class SeriesBudget(long max, int maxPairs = int.MaxValue)
     private long _taken;
     private int _pairs;
 
+    /// <summary>Whether <see cref="TryTakePair"/> would succeed at this moment.</summary>
+    public bool HasRoomForPair(long series) => Volatile.Read(ref _pairs) < maxPairs && Volatile.Read(ref _taken) <= max - series;
+
     /// <summary>Takes the series of a group that reads a topic.</summary>
     public bool TryTakePair(long series)
     {

@@ -130,6 +130,12 @@ public sealed class TopicTraffic
 
     private ConsumedTraffic FirstBy(string group)
     {
+        // A group without room comes here for each partition that it fetches, so it must not take the lock.
+        if (!_series.HasRoomForPair(_limits.SeriesOfGroup(Volatile.Read(ref _partitions))))
+        {
+            return _byGroup.GetValueOrDefault(group, OtherGroups);
+        }
+
         lock (_growing)
         {
             if (_byGroup.TryGetValue(group, out var known))

@@ -1,6 +1,7 @@
 using FlyMQ.Broker.Coordinators;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Partitions;
+using FlyMQ.Records;
 
 namespace FlyMQ.Broker.Tests.Attribution;
 
@@ -62,6 +63,25 @@ public sealed class MeasuredGroupsTests
         Assert.Equal([(orders.TopicId, 2L)], metrics.Commits.Of("<other>"));
         Assert.Equal(["<other>"], orders.ByGroup.Select(g => g.Key));
         Assert.Equal(2, orders.ConsumedBy("<other>").Records);
+    }
+
+    [Fact]
+    public void Commits_and_losses_beyond_the_limit_on_pairs_are_counted_together()
+    {
+        var traffic = new TopicTraffics(new MeasuringLimits { MaxPairs = 1 });
+        var metrics = new GroupMetrics(traffic);
+        metrics.Changed("readers", []);
+        Guid[] topics = [Guid.NewGuid(), Guid.NewGuid(), Guid.NewGuid()];
+
+        foreach (var topic in topics)
+        {
+            traffic.Of(topic, partitions: 1);
+            metrics.Committed("readers", topic);
+            metrics.Losses.Count("readers", new TopicIdPartition(topic, 0), 10);
+        }
+
+        Assert.Equal([(topics[0], 1L), (Guid.Empty, 2L)], metrics.Commits.Of("readers"));
+        Assert.Equal([(new TopicIdPartition(topics[0], 0), 10L), (default, 20L)], metrics.Losses.Of("readers"));
     }
 
     private static string? LabelOf(MeasuredGroups groups, string group)

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using FlyMQ.Compatibility.Brokers;
@@ -12,7 +13,7 @@ namespace FlyMQ.Compatibility.Limits;
 public sealed class SmallContainer
 {
     private const string Topic = "large";
-    private const short CreateTopics = 19, Produce = 0, Fetch = 1, Metadata = 3, OffsetCommit = 8, MessageTooLarge = 10, PolicyViolation = 44;
+    private const short CreateTopics = 19, Produce = 0, Fetch = 1, Metadata = 3, OffsetCommit = 8, FindCoordinator = 10, MessageTooLarge = 10, PolicyViolation = 44;
     private static readonly string SmallHeap = $"DOTNET_GCHeapHardLimit={384 << 20:X}";
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
@@ -308,6 +309,40 @@ public sealed class SmallContainer
             // After correlation id, pause and count.
             return new FrameReader(await client.ReceiveAsync(Cancel)).Skip(4 + 4 + 4).Int16();
         }
+    }
+
+    [Fact]
+    public async Task Pairs_of_a_group_and_a_topic_have_counters_of_their_own_up_to_a_share_of_the_memory()
+    {
+        const int topics = 100, groups = 90, ownPairs = 8192;
+        await using var broker = await StartAsync();
+        using var client = await RawConnection.OpenAsync(broker.Port, Cancel);
+        using var http = new HttpClient();
+        for (var topic = 0; topic < topics; topic++)
+        {
+            Assert.Equal(0, (await CreateAsync(client, $"t{topic}", 1)).Int16());
+        }
+
+        for (var group = 0; group < groups; group++)
+        {
+            var id = $"g{group}";
+            var commit = Frames.Header(OffsetCommit, 2, 1).String(id).Int32(-1).String("").Int64(-1).Int32(topics)
+                .Each(topics, (frame, i) => frame.String($"t{i}").Int32(1).Int32(0).Int64(0).String("")).ToFrame();
+            await Until.TrueAsync("a commit", async () =>
+            {
+                // The first of these creates the topic of the offsets.
+                await client.SendAsync(Frames.Header(FindCoordinator, 0, 1).String(id).ToFrame(), Cancel);
+                await client.ReceiveAsync(Cancel);
+                await client.SendAsync(commit, Cancel);
+                // The answer ends with the error of its last partition.
+                return await client.ReceiveAsync(Cancel) is [.., 0, 0];
+            });
+        }
+
+        var commits = (await http.GetStringAsync($"http://127.0.0.1:{broker.MetricsPort}/metrics", Cancel)).Split('\n')
+            .Where(line => line.StartsWith("flymq_consumer_group_commits_total{", StringComparison.Ordinal))
+            .ToLookup(line => line.Contains("<other>", StringComparison.Ordinal), line => int.Parse(line.Split(' ')[1], CultureInfo.InvariantCulture));
+        Assert.Equal((ownPairs, (topics * groups) - ownPairs), (commits[false].Sum(), commits[true].Sum()));
     }
 
     [Fact]

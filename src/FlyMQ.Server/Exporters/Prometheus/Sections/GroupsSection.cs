@@ -40,7 +40,6 @@ internal sealed class GroupsSection(KafkaBroker broker) : IMetricsSection
         }
     }
 
-    private static string? NameOf(Guid topicId, TopicSnapshot topics) => topicId == Guid.Empty
-        ? (topics.HasRolledUp ? TopicSnapshot.Other : null)
-        : topics.Image.TopicOrNull(topicId)?.Name;
+    // The empty id stands for topics that are rolled up, and for pairs of a group and a topic that have found no room.
+    private static string? NameOf(Guid topicId, TopicSnapshot topics) => topicId == Guid.Empty ? TopicSnapshot.Other : topics.Image.TopicOrNull(topicId)?.Name;
 }
