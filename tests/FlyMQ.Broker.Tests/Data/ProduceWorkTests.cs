@@ -124,7 +124,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_request_is_appended_after_its_pause_or_when_its_client_goes(bool goes)
+    public async Task A_request_is_appended_after_its_pause_even_if_its_client_goes(bool goes)
     {
         var (scene, all, time) = (new Scene(), new PartitionSet(), new FakeTimeProvider());
         all.Add(scene.Partition);
@@ -137,9 +137,10 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         time.Advance(TimeSpan.FromMilliseconds(6));
         Assert.Equal(0, scene.Log.EndOffset.Value);
 
-        await (goes ? gone.CancelAsync() : Task.Run(() => time.Advance(TimeSpan.FromMilliseconds(1))));
+        await (goes ? gone.CancelAsync() : Task.CompletedTask);
+        time.Advance(TimeSpan.FromMilliseconds(1));
         await starting.WaitAsync(TimeSpan.FromSeconds(15));
-        Assert.Equal((2, TimeSpan.FromMilliseconds(goes ? 6 : 7)), (scene.Log.EndOffset.Value, context.Times[RequestStage.BackPressure]));
+        Assert.Equal((2, TimeSpan.FromMilliseconds(7)), (scene.Log.EndOffset.Value, context.Times[RequestStage.BackPressure]));
     }
 
     /// <summary>Each of 20 batches waited for a push of another client's metrics: ten seconds.</summary>

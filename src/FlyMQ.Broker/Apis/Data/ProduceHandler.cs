@@ -31,16 +31,14 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
     // When that memory is nearly full, large requests are delayed by up to 40 ms to slow their producers down. When it is full, all requests wait until memory is freed.
     private async ValueTask ApplyBackPressureAsync(ProduceRequest request, RequestContext context)
     {
-        var cancellation = ProduceRound.CancellationOf(request, context);
         if (services.Logs.PauseBefore(context.Bytes) is { Ticks: > 0 } pause)
         {
             var began = services.Time.GetTimestamp();
-            // If the client disconnects, stop waiting but do not throw. A producer with acks=0 may disconnect right after sending, and its records should still be appended.
-            await Task.Delay(pause, services.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(pause, services.Time).ConfigureAwait(false);
             context.Times.Add(RequestStage.BackPressure, services.Time.GetElapsedTime(began));
         }
 
-        var waiting = services.Logs.WaitForRoomAsync(cancellation);
+        var waiting = services.Logs.WaitForRoomAsync(ProduceRound.CancellationOf(request, context));
         if (!waiting.IsCompletedSuccessfully)
         {
             var began = services.Time.GetTimestamp();
