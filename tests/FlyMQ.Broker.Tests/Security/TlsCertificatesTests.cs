@@ -1,6 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using FlyMQ.Broker.Network;
 using FlyMQ.Security.Certificates;
+using FlyMQ.Tests;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 
@@ -13,6 +14,18 @@ public sealed class TlsCertificatesTests : IDisposable
     private readonly FakeTimeProvider _time = new();
 
     public void Dispose() => _files.Dispose();
+
+    /// <summary>Nothing else in this process turns the compression off. The machine's OpenSSL may be too old to compress, so the test reads the option.</summary>
+    [Fact]
+    public void A_broker_with_a_certificate_accepts_no_compressed_certificates()
+    {
+        const ulong noCompressedCertificates = 1UL << 33;
+        var file = _files.Issue("broker.pem", "CN=broker", TimeSpan.FromDays(30));
+
+        using var certificates = new TlsCertificates(new TlsOptions { CertificateFile = file, KeyFile = TestCertificates.KeyOf(file) }, new NetworkEvents(NullLogger.Instance), _time);
+
+        Assert.Equal(noCompressedCertificates, OpenSslContext.OptionsOfNew() & noCompressedCertificates);
+    }
 
     [Theory]
     [InlineData("no certificate")]

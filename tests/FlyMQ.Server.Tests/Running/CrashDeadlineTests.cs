@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using FlyMQ.Server.Running;
 
 namespace FlyMQ.Server.Tests.Running;
@@ -19,5 +20,14 @@ public sealed class CrashDeadlineTests
 
         Assert.InRange(first, 1u, CrashDeadline.Seconds);
         Assert.Equal((false, 0L, 0u), (isHandled, allocated, second));
+    }
+
+    /// <summary>The runtime accepts one handler, so it refuses a second one.</summary>
+    [Fact]
+    public void The_runtime_is_given_the_handler()
+    {
+        CrashDeadline.Watch();
+
+        Assert.Throws<InvalidOperationException>(() => ExceptionHandling.SetUnhandledExceptionHandler(_ => false));
     }
 }
