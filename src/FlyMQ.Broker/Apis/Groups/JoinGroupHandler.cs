@@ -10,8 +10,8 @@ namespace FlyMQ.Broker.Apis.Groups;
 
 /// <summary>
 /// Handles JoinGroup, and answers when all members of the group have joined.
-/// From JoinGroup v4 on, a new member's first request is answered at once, with only a member id. The member then sends a second JoinGroup with that id (KIP-394).
-/// A static member needs only one JoinGroup request, and can restart without causing a rebalance (KIP-345, KIP-814).
+/// In v4 and later, a new member joins in two steps (KIP-394). Its first JoinGroup is answered at once, with only a member id. The member then sends a second JoinGroup with that id.
+/// A static member joins in one step. It can also restart without causing a rebalance (KIP-345, KIP-814).
 /// </summary>
 internal sealed class JoinGroupHandler(GroupCoordinator groups) : IApiHandler<JoinGroupRequest, JoinGroupResponse>
 {
