@@ -1,10 +1,12 @@
+using FlyMQ.Partitions;
+
 namespace FlyMQ.Broker;
 
 /// <summary>Names that stand in the place of a group's.</summary>
 public static class GroupLabels
 {
     /// <summary>All groups that are counted together.</summary>
-    public const string Other = "<other>";
+    public const string Other = TopicTraffic.OtherGroupsLabel;
 
     /// <summary>Nobody in particular.</summary>
     public const string Unattributed = "<unattributed>";

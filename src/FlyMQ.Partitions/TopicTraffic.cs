@@ -10,6 +10,9 @@ namespace FlyMQ.Partitions;
 /// </summary>
 public sealed class TopicTraffic
 {
+    /// <summary>The label of all groups that are counted together.</summary>
+    public const string OtherGroupsLabel = "<other>";
+
     private readonly MeasuringLimits _limits;
     private readonly SeriesBudget _series;
     private readonly Lock _growing = new();
@@ -58,7 +61,7 @@ public sealed class TopicTraffic
     /// <summary>Fetches of clients that belong to no group, or could belong to several.</summary>
     public ConsumedTraffic Unattributed { get; }
 
-    /// <summary>Fetched by the members of groups for which there was no room.</summary>
+    /// <summary>Fetched by the members of groups that are rolled up, or for which there was no room.</summary>
     public ConsumedTraffic OtherGroups { get; }
 
     /// <summary>Fetched by the members of groups, by group.</summary>
@@ -77,8 +80,13 @@ public sealed class TopicTraffic
     }
 
     /// <param name="group">Null when it is not known whose fetch it was.</param>
-    public ConsumedTraffic ConsumedBy(string? group) =>
-        group is null ? Unattributed : _byGroup.TryGetValue(group, out var known) ? known : FirstBy(group);
+    public ConsumedTraffic ConsumedBy(string? group) => group switch
+    {
+        null => Unattributed,
+        // Counters of their own would be a second series with the same labels.
+        OtherGroupsLabel => OtherGroups,
+        _ => _byGroup.TryGetValue(group, out var known) ? known : FirstBy(group),
+    };
 
     /// <summary>The part of <see cref="Unattributed"/>'s records that belongs to no group for the given reason.</summary>
     public long UnattributedRecords(UnattributedReason reason) => Interlocked.Read(ref _unattributed[(int)reason]);

@@ -61,8 +61,9 @@ public sealed class MeasuredGroupsTests
         metrics.Committed("own", orders.TopicId);
         Assert.Empty(metrics.Commits.Of("own"));
         Assert.Equal([(orders.TopicId, 2L)], metrics.Commits.Of("<other>"));
-        Assert.Equal(["<other>"], orders.ByGroup.Select(g => g.Key));
-        Assert.Equal(2, orders.ConsumedBy("<other>").Records);
+        // The page shows both under the group's label, and must not have a series twice.
+        Assert.Empty(orders.ByGroup);
+        Assert.Equal(2, orders.OtherGroups.Records);
     }
 
     [Fact]
