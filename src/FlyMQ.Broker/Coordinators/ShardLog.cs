@@ -107,8 +107,7 @@ internal sealed class ShardLog(Partition partition, LeaderEpoch epoch, TimeProvi
         var limit = maySplit ? MaxRecordBytes : int.MaxValue;
         var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         var batches = new List<EncodedBatch>(1);
-        // A topic with a codec of its own would rewrite the batch, and might store far more bytes than the owner counts.
-        var compresses = partition.Rules.Compression is null && records.Count >= CompressedTombstones && records.TrueForAll(static record => record.IsTombstone);
+        var compresses = records.Count >= CompressedTombstones && records.TrueForAll(static record => record.IsTombstone);
         // Clients may read the topic, and gzip is the only codec that all of them have.
         var codec = compresses ? CompressionType.Gzip : CompressionType.None;
         var builder = new RecordBatchBuilder { Compression = codec };

@@ -13,6 +13,6 @@ public interface ILocalPartitions
     /// <returns>Why some could not be created; they are tried again. Null when all is done.</returns>
     ValueTask<string?> WaitForAsync(long imageVersion, Guid topicId, CancellationToken cancellation);
 
-    /// <summary>Why this node cannot take that many partitions more; null when it can. Partitions that are still being deleted count too. They and a full disk give an error that clients retry.</summary>
+    /// <summary>Why this node cannot take that many partitions more; null when it can. Partitions that are still being deleted count too. They and a full disk give KAFKA_STORAGE_ERROR, because the same request may succeed later.</summary>
     (ErrorCode Error, string Message)? RefusalOf(int partitions, ImageLimits limits);
 }

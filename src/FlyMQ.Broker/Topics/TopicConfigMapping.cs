@@ -42,6 +42,8 @@ public static class TopicConfigMapping
         {
             MaxMessageBytes = Math.Clamp(config.MaxMessageBytes, InternalTopics.LowestMaxMessageBytes, InternalTopics.HighestMaxMessageBytes),
             TimestampBeforeMaxMs = long.MaxValue, TimestampAfterMaxMs = long.MaxValue,
+            // A coordinator's append takes no turn at the codecs. One compressor at a high level takes tens of MiB, and each shard would have one.
+            Compression = null, CompressionLevel = null,
         }
         : RulesOf(config);
 

@@ -807,20 +807,6 @@ public class ShardRunnerTests
         await next.WaitForMemoryAsync(CancellationToken.None).AsTask().WaitAsync(TimeSpan.FromSeconds(30));
     }
 
-    /// <summary>The owner counts the bytes that it appends. A topic that decompressed them would hold many times more.</summary>
-    [Fact]
-    public async Task Tombstones_are_not_compressed_for_a_topic_that_has_a_codec_of_its_own()
-    {
-        await using var scene = new ShardScene(rules: new PartitionRules { Compression = CompressionType.None });
-        var log = new ShardLog(scene.Partition, new LeaderEpoch(1), TimeProvider.System, new CoordinatorEvents(NullLogger.Instance));
-        Assert.True(scene.Partition.Lead(new LeaderEpoch(1)));
-
-        var batch = Assert.Single(log.Encode([.. Enumerable.Range(0, 200).Select(p => new Coordination.Offsets.OffsetRecord("g", "orders", p, null))], maySplit: true));
-
-        Assert.Equal(ErrorCode.None, log.Append(batch));
-        Assert.Equal(scene.Log.SizeInBytes, log.Bytes);
-    }
-
     // A load has in memory what the log had in the past, so not all shards may load at once.
     [Fact]
     public async Task A_shard_loads_when_it_has_a_place()

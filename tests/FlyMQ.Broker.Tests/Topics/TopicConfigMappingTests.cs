@@ -1,6 +1,7 @@
 using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
+using FlyMQ.Records;
 
 namespace FlyMQ.Broker.Tests.Topics;
 
@@ -15,6 +16,19 @@ public sealed class TopicConfigMappingTests
         var config = new ConfigResolver(1, new Dictionary<string, string> { ["log.index.interval.bytes"] = configured }).TopicConfig(ClusterImage.Empty, null);
 
         Assert.Equal(interval, TopicConfigMapping.LogConfigOf(config, isInternal: false).IndexIntervalBytes);
+    }
+
+    /// <summary>With zstd at level 22 on the offsets, the commits of fifty groups got a broker of 512 MiB killed.</summary>
+    [Theory]
+    [InlineData(false, CompressionType.Zstd, 22)]
+    [InlineData(true, null, null)]
+    public void The_brokers_own_topics_do_not_compress_what_their_coordinators_write(bool isInternal, CompressionType? codec, int? level)
+    {
+        var defaults = new Dictionary<string, string> { ["compression.type"] = "zstd", ["compression.zstd.level"] = "22" };
+
+        var rules = TopicConfigMapping.RulesOf(new ConfigResolver(1, defaults).TopicConfig(ClusterImage.Empty, null), isInternal);
+
+        Assert.Equal((codec, level), (rules.Compression, rules.CompressionLevel));
     }
 
     /// <summary>Updates of one key pushed the only values of a hundred others out of the log. Kafka kept them, because it had compacted the updates.</summary>
