@@ -83,7 +83,7 @@ public static class BrokerConfigs
         Fixed("offsets.topic.replication.factor", Short, "3", AtLeast(1), "Replicas of __consumer_offsets, or one per node where there are fewer nodes."),
         Fixed("offsets.topic.segment.bytes", Int, "104857600", AtLeast(1), "The segment.bytes of __consumer_offsets."),
         Fixed("process.roles", List, "broker,controller", ListOf("broker", "controller"), "The roles of this node."),
-        new ConfigKey("producer.id.expiration.ms", Int, "86400000", AtLeast(1), "A producer id that wrote nothing for so long is forgotten, in milliseconds."),
+        new ConfigKey("producer.id.expiration.ms", Int, "86400000", AtLeast(1), "A producer id that wrote nothing for so long is forgotten, in milliseconds. Less than two minutes counts as two minutes."),
         Fixed("queued.max.request.bytes", Long, "-1", Any, "The most bytes of requests in flight, of all connections together."),
         Fixed("quota.window.num", Int, "11", AtLeast(1), "The windows that quotas of clients look back on."),
         Fixed("quota.window.size.seconds", Int, "1", AtLeast(1), "The length of such a window, in seconds."),

@@ -13,6 +13,11 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
 {
     private const int BatchesWithoutProducers = 16, BatchesOfSnapshot = 1024, BytesOfSnapshot = 16 << 20;
 
+    /// <summary>
+    /// A start after a crash brings back every producer that has written since the last checkpoint, which is about a minute old at most. They fit the memory only if they were all remembered at once.
+    /// </summary>
+    private const long MinExpirationMs = 120_000;
+
     private readonly Dictionary<long, ProducerState> _states = new(SeededComparer<long>.Instance);
     private ProducerState? _oldest;
     private ProducerState? _newest;
@@ -33,7 +38,7 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
     /// <summary>The size of <see cref="Snapshot"/> in its file. Awaited producers are not in it, and count too, because it takes time to pass them.</summary>
     private long SnapshotBytes => Math.Max(_snapshotEntries, Count) * ProducerSnapshotEntry.Size;
 
-    private long ExpirationMs => options.ChangedExpirationMs?.Invoke() is > 0 and var changed ? changed : (long)options.Expiration.TotalMilliseconds;
+    private long ExpirationMs => Math.Max(MinExpirationMs, options.ChangedExpirationMs?.Invoke() is > 0 and var changed ? changed : (long)options.Expiration.TotalMilliseconds);
 
     /// <summary>From a snapshot and every batch after it.</summary>
     public static ProducerStates Recover(ProducerOptions options, ProducerRoom room, RecoveredProducers recovered, long nowMs)
@@ -71,7 +76,7 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
         Expire(nowMs);
         foreach (var batch in recovered.Batches)
         {
-            // The log has the client's timestamps and not the time of arrival. Taking the present time remembers a producer for too long, which does no harm.
+            // The log has the client's timestamps and not the time of arrival. Taking the present time remembers a producer for too long, but never too briefly.
             Apply(batch, batch.BaseOffset, network: null, nowMs);
         }
     }

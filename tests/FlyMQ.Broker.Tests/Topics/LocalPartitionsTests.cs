@@ -92,6 +92,26 @@ public sealed class LocalPartitionsTests : IAsyncLifetime
             _partitions.Find(new TopicIdPartition(topic, partition))!.Append(new(Batches.OfProducer(producer, sequence, ["a"])), new AppendOptions(1) { Network = IPAddress.Loopback }).Error;
     }
 
+    /// <summary>With 100 ms, a client wrote under two million ids between two checkpoints. After a crash they all came back, and the broker did not start.</summary>
+    [Theory]
+    [InlineData("100", 120)]
+    [InlineData("300000", 300)]
+    public async Task A_changed_expiration_of_producers_holds_but_none_is_forgotten_within_two_minutes(string configuredMs, int rememberedSeconds)
+    {
+        var topic = await CreateAsync("orders");
+        await _metadata.ProposeAsync(new AlterConfigs(
+            Guid.NewGuid(), [new ConfigChange(new ConfigResource(ConfigResourceType.Broker, ""), ReplaceAll: false, [new ConfigEntryChange("producer.id.expiration.ms", ConfigOperation.Set, configuredMs)])]));
+        Assert.Null(await FailureOfAsync(topic));
+        Assert.Equal(ErrorCode.None, Append(sequence: 0));
+
+        _time.Advance(TimeSpan.FromSeconds(rememberedSeconds - 1));
+        Assert.Equal(ErrorCode.OutOfOrderSequenceNumber, Append(sequence: 7));
+        _time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Equal(ErrorCode.None, Append(sequence: 7));
+
+        ErrorCode Append(int sequence) => _partitions.Find(new TopicIdPartition(topic, 0))!.Append(new(Batches.OfProducer(901, sequence, ["a"])), new AppendOptions(1)).Error;
+    }
+
     /// <summary>A client changed a broker's setting faster than the node could apply it. Memory grew without end, and new topics waited behind all of it.</summary>
     [Fact]
     public async Task Changes_that_come_while_the_loop_is_busy_are_applied_as_one()
