@@ -379,8 +379,9 @@ internal sealed class PartitionLog : IPartitionLog
                 return;
             }
 
+            var former = State.StartOffset;
             State.StartOffset = startOffset;
-            State.Records.CountBelowStart();
+            State.Records.StartRaised(former);
         }
 
         Listener?.OnStartOffsetAdvanced(startOffset);

@@ -148,6 +148,27 @@ public sealed class RecordCountTests : IDisposable
         Assert.False(last.CountRecordsOnce());
     }
 
+    /// <summary>Each step counted all batches below it again. After a crash, 88,000 steps kept a broker from starting for a minute.</summary>
+    [Fact]
+    public async Task A_start_that_rises_in_the_tail_counts_only_the_batches_that_it_passes()
+    {
+        await using var store = Open();
+        var log = (PartitionLog)await FilledAsync(store, LogConfig.Default);
+        log.RaiseStart(new Offset(4));
+        // The first batch loses a record behind the tally's back. Only a tally that walks over it again notices that.
+        var tail = Enumerable.Range(0, log.State.Tail.Count).Select(_ => log.State.Tail.RemoveLast()).Reverse().ToList();
+        tail.ForEach(batch => log.State.Tail.Add(batch.BaseOffset == Offset.Zero ? batch with { Records = 2 } : batch));
+
+        long[] counts = [.. Enumerable.Range(5, 10).Select(start =>
+        {
+            log.RaiseStart(new Offset(start));
+            return log.RecordCount;
+        })];
+
+        // Offsets 6 and 13 are control batches.
+        Assert.Equal([7, 6, 6, 5, 4, 3, 2, 1, 0, 0], counts);
+    }
+
     private static void WithoutCounts(string path)
     {
         var lines = File.ReadAllText(path).Split('\n')[..^2];

@@ -37,6 +37,23 @@ internal sealed class RecordTally(LogState state, Action queueToCount)
     /// <summary>Under the gate. Batches came or went otherwise; <see cref="CountBelowStart"/> follows if they may lie below the start.</summary>
     public void Change(long records) => _records += records;
 
+    /// <summary>Under the gate. Within the tail it counts only the batches that the start has passed, because a client may raise the start once for each of a million.</summary>
+    public void StartRaised(Offset former)
+    {
+        var (tail, start) = (state.Tail, state.StartOffset);
+        if (tail.Count == 0 || former < tail[0].BaseOffset)
+        {
+            CountBelowStart();
+            return;
+        }
+
+        for (var i = tail.IndexOf(former); i < tail.Count && tail[i].BaseOffset < start; i++)
+        {
+            ref readonly var batch = ref tail[i];
+            _belowStart += RecordCount.Below(start, batch.BaseOffset, batch.NextOffset, batch.Records) - RecordCount.Below(former, batch.BaseOffset, batch.NextOffset, batch.Records);
+        }
+    }
+
     /// <summary>Under the gate, when the start or what lies below it has changed.</summary>
     public void CountBelowStart()
     {
