@@ -1,5 +1,6 @@
-using FlyMQ.Records;
 using FlyMQ.Files;
+using FlyMQ.Records;
+using FlyMQ.Storage.Logs;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Storage.Tests;
@@ -58,8 +59,27 @@ public sealed class FileRemovalTests : IDisposable
 
         _files.Turns.Release(All);
         await using var next = Open();
-        Assert.Empty(Deleted);
+        Assert.True(SpinWait.SpinUntil(() => !Deleted.Any(), TimeSpan.FromSeconds(30)));
         Assert.Null(next.Find(First));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_start_waits_for_the_removal_of_deleted_logs_only_if_it_may_need_their_room(bool needsRoom)
+    {
+        await Open().DisposeAsync();
+        Directory.CreateDirectory(Path.Combine(_folder, "topics", "orders-0.1-delete"));
+        var options = new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0, JournalBytes = needsRoom ? long.MaxValue : 64 << 20 };
+
+        var opening = Task.Run(() => LogStore.Open(_files, options, _ => LogConfig.Default, TimeProvider.System, NullLogger.Instance), TestContext.Current.CancellationToken);
+        _files.Removing.Wait(TestContext.Current.CancellationToken);
+        var opensMeanwhile = await Task.WhenAny(opening, Task.Delay(TimeSpan.FromSeconds(needsRoom ? 0.5 : 30), TestContext.Current.CancellationToken)) == opening;
+        _files.Turns.Release(All);
+
+        await using var store = await opening;
+        Assert.Equal(!needsRoom, opensMeanwhile);
+        Assert.True(SpinWait.SpinUntil(() => !Deleted.Any(), TimeSpan.FromSeconds(30)));
     }
 
     [Fact]
@@ -101,6 +121,16 @@ public sealed class FileRemovalTests : IDisposable
         await AppendAsync(store, Second);
         Assert.True(SpinWait.SpinUntil(() => !Deleted.Any(), TimeSpan.FromSeconds(30)));
         Assert.Equal(5, store.Find(Second)!.ReadAll(Offset.Zero)[0].Header.RecordCount);
+    }
+
+    [Fact]
+    public void Only_so_many_folders_wait_for_the_thread_and_segments_still_find_room()
+    {
+        // The thread never begins.
+        var removals = new FileRemovals(_files, new StorageEvents(NullLogger.Instance), _ => Task.CompletedTask);
+
+        Assert.Equal(10_000, Enumerable.Range(0, 20_000).Count(i => removals.TryAdd([$"orders-{i}-delete"])));
+        removals.RemoveSegment("0.log", () => Assert.Fail("The settler had to remove it."));
     }
 
     // Each batch has a segment, and its records are older than the topic keeps them.

@@ -11,7 +11,11 @@ namespace FlyMQ.Storage.Logs;
 /// <param name="onOwnThread">Starts a thread; null when whoever has something to remove does so itself.</param>
 internal sealed class FileRemovals(IFiles files, StorageEvents events, Func<Action, Task>? onOwnThread)
 {
-    private const int MaxWaiting = 100_000;
+    /// <summary>Clients can delete topics faster than the thread removes them. Beyond this a deletion waits for its files, and its partitions count towards their limit meanwhile.</summary>
+    private const int MaxWaitingForFolders = 10_000;
+
+    /// <summary>This is higher, because the settler has to remove the segments beyond it.</summary>
+    private const int MaxWaitingForSegments = 100_000;
 
     private readonly Lock _lock = new();
     private readonly Queue<Action> _waiting = new();
@@ -21,14 +25,14 @@ internal sealed class FileRemovals(IFiles files, StorageEvents events, Func<Acti
 
     /// <summary>Leaves folders to the thread.</summary>
     /// <returns>False when there is no thread, or too much waits for it. The caller then removes its own.</returns>
-    public bool TryAdd(List<string> folders) => TryAdd([.. folders.Select(folder => (Action)(() => Remove(folder)))]);
+    public bool TryAdd(List<string> folders) => TryAdd([.. folders.Select(folder => (Action)(() => Remove(folder)))], MaxWaitingForFolders);
 
     /// <summary>Removes the files of a segment, on the thread if there is one and it has not too much to do.</summary>
     /// <param name="path">The segment's log file.</param>
     /// <param name="delete">Deletes the files.</param>
     public void RemoveSegment(string path, Action delete)
     {
-        if (!TryAdd([Removal]))
+        if (!TryAdd([Removal], MaxWaitingForSegments))
         {
             Removal();
         }
@@ -84,7 +88,7 @@ internal sealed class FileRemovals(IFiles files, StorageEvents events, Func<Acti
         thread.GetAwaiter().GetResult();
     }
 
-    private bool TryAdd(Action[] removals)
+    private bool TryAdd(Action[] removals, int maxWaiting)
     {
         if (onOwnThread is null)
         {
@@ -93,7 +97,7 @@ internal sealed class FileRemovals(IFiles files, StorageEvents events, Func<Acti
 
         lock (_lock)
         {
-            if (_waiting.Count >= MaxWaiting)
+            if (_waiting.Count >= maxWaiting)
             {
                 return false;
             }

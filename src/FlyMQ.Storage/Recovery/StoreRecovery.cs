@@ -33,6 +33,7 @@ internal sealed class StoreRecovery
     private readonly long _started;
     private readonly Func<TopicIdPartition, string?> _topicOf;
     private readonly MissingLogs _missing;
+    private readonly List<string> _deleted = [];
     private bool _clean;
     private long _replayed;
 
@@ -129,6 +130,15 @@ internal sealed class StoreRecovery
         }
     }
 
+    /// <summary>Leaves the folders of deleted logs to the thread of removals. There may be tens of thousands, and clients need not wait for them.</summary>
+    public void RemoveDeletedLater()
+    {
+        if (!_removals.TryAdd(_deleted))
+        {
+            _deleted.ForEach(_removals.Remove);
+        }
+    }
+
     // On a small disk the journal leaves room for what it is there for.
     private long JournalBytes()
     {
@@ -139,6 +149,13 @@ internal sealed class StoreRecovery
     private void FindLogs(StoreCheckpoint checkpoint, Dictionary<TopicIdPartition, RaisedStart> starts, Func<TopicIdPartition, LogConfig> configOf, ManyAtOnce many)
     {
         var found = ListFolders();
+        if (_deleted.Count > 0 && (!_options.Threads || _files.FreeBytes(_options.DataDir) - _options.MinFreeBytes < _options.JournalBytes))
+        {
+            // The replay may need their room.
+            _deleted.ForEach(_removals.Remove);
+            _deleted.Clear();
+        }
+
         many.ForEach(found, folder => folder.TopicId = PartitionMetadataFile.Read(_files, folder.Path));
         var ofLogs = found.Where(folder => folder.TopicId is not null).GroupBy(folder => new TopicIdPartition(folder.TopicId!.Value, folder.Partition));
         // Somebody may have copied a folder. Then the last one counts, whichever thread is quicker.
@@ -158,7 +175,7 @@ internal sealed class StoreRecovery
         }
     }
 
-    /// <summary>The folders that are named like a log's. Those of deleted logs are removed, and strays are counted.</summary>
+    /// <summary>The folders that are named like a log's. Those of deleted logs are noted, and strays are counted.</summary>
     private List<FoundFolder> ListFolders()
     {
         List<FoundFolder> found = [];
@@ -167,7 +184,7 @@ internal sealed class StoreRecovery
             var (path, dash) = (Path.Combine(_topicsPath, name), name.LastIndexOf('-'));
             if (name.EndsWith(LogFileNames.DeletedSuffix, StringComparison.Ordinal))
             {
-                _removals.Remove(path);
+                _deleted.Add(path);
             }
             else if (!_strays.Found(name) && dash > 0 && int.TryParse(name.AsSpan(dash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var partition))
             {
