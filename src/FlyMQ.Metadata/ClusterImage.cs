@@ -106,5 +106,6 @@ public sealed record ClusterImage
 
     private static readonly ImmutableSortedDictionary<string, double> NoQuotas = ImmutableSortedDictionary.Create<string, double>(StringComparer.Ordinal);
 
-    internal static string Fold(string topic) => topic.Replace('.', '_');
+    /// <summary>Two topics collide if this is the same for their names.</summary>
+    public static string Fold(string topic) => topic.Replace('.', '_');
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using FlyMQ.Metadata;
 
 namespace FlyMQ.Broker.Topics;
 
@@ -26,8 +27,15 @@ internal static class InternalTopics
     private static readonly ImmutableHashSet<string> BrokersOnly =
         ImmutableHashSet.Create(StringComparer.Ordinal, "__transaction_state", "__share_group_state", "__cluster_metadata");
 
-    /// <summary>True for a topic that no client may create: it would lack what its coordinator expects of it.</summary>
-    public static bool IsMadeByBrokersOnly(string topic) => BrokersOnly.Contains(topic);
+    /// <summary>
+    /// Why no client may create a topic of this name; null when one may. A topic of the brokers would lack what its coordinator expects of it. A name that collides with one would keep the brokers from creating theirs.
+    /// </summary>
+    public static string? ProblemOfName(string topic) => ClusterImage.Fold(topic) switch
+    {
+        var own when own != topic && (own == TopicNames.ConsumerOffsets || BrokersOnly.Contains(own)) => $"Topic '{topic}' collides with the brokers' own topic {own}.",
+        var own when BrokersOnly.Contains(own) => $"Topic '{topic}' is one of the brokers' own: no client can create it.",
+        _ => null,
+    };
 
     /// <summary>The configuration that <c>__consumer_offsets</c> is created with. The creating client's own settings override it.</summary>
     public static ImmutableSortedDictionary<string, string> OffsetsConfigs(TopicDefaults defaults) => ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal)

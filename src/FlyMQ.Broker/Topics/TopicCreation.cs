@@ -26,7 +26,7 @@ internal sealed class TopicCreation(IMetadataQuorum metadata, TopicProposals pro
         return await _underWay.GetOrAdd(topic, name => new Lazy<Task<ErrorCode>>(() => CreateOnceAsync(name, by))).Value.WaitAsync(cancellation).ConfigureAwait(false);
     }
 
-    private static bool MayBeAskedFor(string topic) => TopicNames.IsValid(topic) && !InternalTopics.IsMadeByBrokersOnly(topic);
+    private static bool MayBeAskedFor(string topic) => TopicNames.IsValid(topic) && InternalTopics.ProblemOfName(topic) is null;
 
     // The creation itself says when it is over: its callers may have left by then.
     private async Task<ErrorCode> CreateOnceAsync(string topic, AuditOrigin by)

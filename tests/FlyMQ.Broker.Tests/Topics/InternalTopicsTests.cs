@@ -57,14 +57,18 @@ public sealed class InternalTopicsTests(TestBroker broker) : IClassFixture<TestB
         Assert.Contains("committed offsets", refused.ErrorMessage, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task The_state_of_transactions_is_no_topic_that_a_client_creates()
+    /// <summary>A topic whose name collided with that of the offsets kept all groups of a new broker from finding their coordinator.</summary>
+    [Theory]
+    [InlineData("__transaction_state")]
+    [InlineData("..transaction.state")]
+    [InlineData("__consumer.offsets")]
+    public async Task A_client_cannot_take_the_name_of_a_topic_that_the_brokers_need(string name)
     {
         await using var client = await broker.ConnectAsync();
-        var refused = Assert.Single((await client.AskAsync(new CreateTopicsRequest { Topics = [new() { Name = "__transaction_state", NumPartitions = 1, ReplicationFactor = 1 }] })).Topics);
+        var refused = Assert.Single((await client.AskAsync(new CreateTopicsRequest { Topics = [new() { Name = name, NumPartitions = 1, ReplicationFactor = 1 }] })).Topics);
         Assert.Equal(ErrorCode.InvalidTopicException, refused.ErrorCode);
-        var asked = Assert.Single((await client.AskAsync(new MetadataRequest { Topics = [new() { Name = "__transaction_state" }], AllowAutoTopicCreation = true })).Topics);
+        var asked = Assert.Single((await client.AskAsync(new MetadataRequest { Topics = [new() { Name = name }], AllowAutoTopicCreation = true })).Topics);
         Assert.NotEqual(ErrorCode.None, asked.ErrorCode);
-        Assert.Null(broker.Metadata.Image.TopicOrNull("__transaction_state"));
+        Assert.Null(broker.Metadata.Image.TopicOrNull(name));
     }
 }

@@ -121,14 +121,9 @@ internal sealed class CreateTopicsHandler(
     {
         (NewTopic?, CreatableTopicResult?) Refuse(ErrorCode error, string message) => (null, Refused(topic.Name, error, message));
 
-        if (TopicNames.Problem(topic.Name) is { } problem)
+        if ((TopicNames.Problem(topic.Name) ?? InternalTopics.ProblemOfName(topic.Name)) is { } problem)
         {
             return Refuse(ErrorCode.InvalidTopicException, problem);
-        }
-
-        if (InternalTopics.IsMadeByBrokersOnly(topic.Name))
-        {
-            return Refuse(ErrorCode.InvalidTopicException, $"Topic '{topic.Name}' is one of the brokers' own: no client can create it.");
         }
 
         if (image.TopicOrNull(topic.Name) is not null)
