@@ -14,9 +14,9 @@ using Microsoft.AspNetCore.Connections.Features;
 namespace FlyMQ.Broker.Network;
 
 /// <summary>
-/// One client's connection, which starts requests in order and answers them in order. It has two loops. The receive loop starts each request, and writes the answer if there is one at
-/// once. Otherwise it passes the request to the loop of the <see cref="AnswerQueue"/>, which waits for the answer. Meanwhile the receive loop may start further produces. Any other request waits until all
-/// before it are answered, so a connection holds only one such response.
+/// One client's connection, which starts requests in order and answers them in order. It has two loops. The receive loop gives each request to the <see cref="RequestStarter"/>, and writes the answer
+/// if there is one at once. Otherwise it passes the request to the loop of the <see cref="AnswerQueue"/>, which waits for the answer. Meanwhile the receive loop may start further produces.
+/// Any other request waits until all before it are answered, so a connection holds only one such response.
 /// </summary>
 internal sealed class ClientConnection
 {
@@ -31,8 +31,6 @@ internal sealed class ClientConnection
 
     private readonly ConnectionContext _connection;
     private readonly ClientInfo _client;
-    // Knows every API. While a session is over, only those by which the client can renew it.
-    private RequestDispatcher _dispatcher;
     private readonly NetworkLimits _limits;
     private readonly ConnectionServices _services;
     private readonly RequestMemory _memory;
@@ -41,6 +39,7 @@ internal sealed class ClientConnection
     private readonly ResponseWriter _output;
     private readonly AnswerQueue _answers;
     private readonly LargeRequestReader _large;
+    private readonly RequestStarter _starter;
     private readonly CancellationTokenSource _ending = new();
     private readonly CancellationTokenSource _receiving = new();
     private readonly CancellationTokenSource _givenUp = new();
@@ -48,10 +47,6 @@ internal sealed class ClientConnection
     private long _handled;
     private long _partReceivedAt;
     private long _lastActive;
-    private long _turnBegan;
-    // About the request that the receive loop has served last: whether the input is already past its frame, and whether it leaves many objects behind.
-    private bool _isFrameGivenBack;
-    private bool _leavesMuch;
     private volatile bool _draining;
     private volatile bool _failed;
     private volatile bool _stalled;
@@ -63,7 +58,7 @@ internal sealed class ClientConnection
         _client = client;
         _limits = limits;
         _services = services;
-        (_dispatcher, _memory, _events, _time) = (services.Dispatcher, services.Memory, services.Events, services.Time);
+        (_memory, _events, _time) = (services.Memory, services.Events, services.Time);
         client.Sasl?.Renewed = OnRenewed;
         client.GivenUp = _givenUp.Token;
         _lastActive = _time.GetTimestamp();
@@ -72,6 +67,7 @@ internal sealed class ClientConnection
         _answers = new AnswerQueue(_output, services.ConnectionMemory, limits.MaxInFlightRequests, _time, EndAsync, _ending.Token);
         var progress = new TransferProgress(_time, patience) { LongestPause = limits.LongestIdle };
         _large = new LargeRequestReader(this, connection.Transport.Input, _answers, _memory, progress, _ending.Token, _receiving.Token);
+        _starter = new RequestStarter(this, connection.Transport.Input, _answers, services, _ending.Token);
     }
 
     public ClientInfo Client => _client;
@@ -81,6 +77,9 @@ internal sealed class ClientConnection
 
     /// <summary>One side has ended the connection, or it has failed. Its loops are about to end.</summary>
     public bool IsEnding => _ending.IsCancellationRequested;
+
+    /// <summary>A request or the transport has failed, so the connection has to end.</summary>
+    public bool HasFailed => _failed;
 
     /// <summary>No further request is started.</summary>
     public bool IsDraining => _draining;
@@ -178,12 +177,42 @@ internal sealed class ClientConnection
     {
         if (_client.Sasl is { IsOver: true } sasl)
         {
-            Interlocked.Exchange(ref _dispatcher, _services.Gate!.Dispatcher);
+            _starter.Dispatcher = _services.Gate!.Dispatcher;
             if (!sasl.IsOver)
             {
                 // The client has renewed it at the same moment.
-                Interlocked.Exchange(ref _dispatcher, _services.Dispatcher);
+                _starter.Dispatcher = _services.Dispatcher;
             }
+        }
+    }
+
+    /// <summary>Drains the connection because a handler has asked for it.</summary>
+    public void Close(string reason)
+    {
+        _closeReason ??= reason;
+        _events.Closing(_client.ConnectionId, _client.Remote, _client.ClientId, reason);
+        Drain();
+    }
+
+    /// <summary>Notes that the connection has failed, and logs why unless the client has just gone.</summary>
+    public void Report(Exception e, string api)
+    {
+        _failed = true;
+        switch (e)
+        {
+            case CloseConnectionException or MalformedMessageException or RecordsGoneException:
+                _closeReason ??= e.Message;
+                _events.Closing(_client.ConnectionId, _client.Remote, _client.ClientId, e.Message);
+                break;
+            // The client has disconnected, which is no error.
+            case ConnectionResetException or ConnectionAbortedException or OperationCanceledException:
+            // TLS has exceptions of its own for that.
+            case IOException or ObjectDisposedException when _client.Protocol.IsEncrypted && (Socket is not { } socket || Peers.HasGone(socket)):
+                break;
+            default:
+                _closeReason ??= e.Message;
+                _events.RequestFailed(e, _client.ConnectionId, _client.Remote, _client.ClientId, api);
+                break;
         }
     }
 
@@ -192,7 +221,7 @@ internal sealed class ClientConnection
         var input = _connection.Transport.Input;
         // The bytes of the next request that an earlier read has examined. The pipe does not go back.
         var examined = 0L;
-        _turnBegan = _time.GetTimestamp();
+        _starter.BeginTurn();
         while (!_draining)
         {
             if (!input.TryRead(out var result))
@@ -201,7 +230,7 @@ internal sealed class ClientConnection
                 _client.MayWait = true;
                 await _answers.FlushIfOwnerAsync().ConfigureAwait(false);
                 result = await input.ReadAsync().ConfigureAwait(false);
-                _turnBegan = _time.GetTimestamp();
+                _starter.BeginTurn();
             }
 
             var arrivedAt = _time.GetTimestamp();
@@ -222,7 +251,7 @@ internal sealed class ClientConnection
                 }
 
                 examined = 0;
-                if (_isFrameGivenBack)
+                if (_starter.IsFrameGivenBack)
                 {
                     break;
                 }
@@ -230,9 +259,9 @@ internal sealed class ClientConnection
                 buffer = buffer.Slice(Frame.SizePrefix + size);
             }
 
-            if (_isFrameGivenBack)
+            if (_starter.IsFrameGivenBack)
             {
-                _isFrameGivenBack = false;
+                _starter.IsFrameGivenBack = false;
                 continue;
             }
 
@@ -286,19 +315,19 @@ internal sealed class ClientConnection
         using var share = _memory.Begin(_client.Network, size);
         Volatile.Write(ref _partReceivedAt, 0);
         // A request that breaks off leaves its blocks behind. For one that arrives, its line decides.
-        (_stalled, _leavesMuch) = (false, size > RequestTurns.OrdinaryProduceBytes);
+        (_stalled, _starter.LeavesMuch) = (false, size > RequestTurns.OrdinaryProduceBytes);
         try
         {
-            if (await _large.ReadAsync(size, share, _dispatcher).ConfigureAwait(false) is { } frame)
+            if (await _large.ReadAsync(size, share, _starter.Dispatcher).ConfigureAwait(false) is { } frame)
             {
                 await ServeAsync(frame, _time.GetTimestamp(), share).ConfigureAwait(false);
-                _isFrameGivenBack = false;
+                _starter.IsFrameGivenBack = false;
             }
         }
         finally
         {
             // A request that turns out malformed at its end leaves as much behind.
-            if (_leavesMuch)
+            if (_starter.LeavesMuch)
             {
                 _memory.Leftovers.Look();
             }
@@ -330,16 +359,16 @@ internal sealed class ClientConnection
         Volatile.Write(ref _handled, _handled + Frame.SizePrefix + frame.Length);
         try
         {
-            if (await StartAsync(frame, arrivedAt, share).ConfigureAwait(false) is { } started)
+            if (await _starter.StartAsync(frame, arrivedAt, share).ConfigureAwait(false) is { } started)
             {
                 await _answers.AddAsync(started).ConfigureAwait(false);
                 if (started.Request.Context is { ThrottleMs: > 0 and var pauseMs })
                 {
                     await _answers.FlushIfOwnerAsync().ConfigureAwait(false);
-                    if (!_isFrameGivenBack)
+                    if (!_starter.IsFrameGivenBack)
                     {
                         // The request is done, and thousands of clients may pause.
-                        GiveBack(frame, share);
+                        _starter.GiveBack(frame, share);
                     }
 
                     await PauseAsync(pauseMs).ConfigureAwait(false);
@@ -352,11 +381,11 @@ internal sealed class ClientConnection
             Volatile.Write(ref _handling, 0);
         }
 
-        if (_time.GetElapsedTime(_turnBegan) > Turn)
+        if (_starter.IsTurnOver)
         {
             await _answers.FlushIfOwnerAsync().ConfigureAwait(false);
             await _memory.Turns.Busy.YieldAsync(_client.Network);
-            _turnBegan = _time.GetTimestamp();
+            _starter.BeginTurn();
         }
     }
 
@@ -368,187 +397,6 @@ internal sealed class ClientConnection
     {
         using var interrupted = CancellationTokenSource.CreateLinkedTokenSource(_ending.Token, _receiving.Token);
         await Task.Delay(TimeSpan.FromMilliseconds(pauseMs), _time, interrupted.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
-    /// <param name="share">The memory that a large request is charged for. It is given back with the frame.</param>
-    /// <returns>Null when the request was dropped, or has failed and the connection has to end.</returns>
-    private async ValueTask<AnswerQueue.Pending?> StartAsync(ReadOnlySequence<byte> frame, long arrivedAt, RequestMemory.Share? share)
-    {
-        if (_answers.HasGap && RequestTurns.OnlyAsks(RequestDispatcher.KeyOf(frame)))
-        {
-            GiveBack(frame, share);
-            return null;
-        }
-
-        var chargedBytes = Math.Max(AnswerQueue.MaxBytes, frame.Length);
-        var answerBytes = _dispatcher.EstimateAnswerBytes(frame, chargedBytes);
-        if (!_answers.HasRoomFor(answerBytes))
-        {
-            await _answers.AllAnsweredAsync().ConfigureAwait(false);
-        }
-
-        if (answerBytes is null)
-        {
-            // The client may never take the earlier answers. A request that was done meanwhile would hold records and objects that nobody counts. Only the answers of produces are counted.
-            await _answers.FlushIfOwnerAsync().ConfigureAwait(false);
-        }
-
-        if (_memory.Guard.IsExhausted && !await TryPassBrakeAsync(frame).ConfigureAwait(false))
-        {
-            Drop(frame, share);
-            return null;
-        }
-
-        var line = answerBytes is null ? _memory.Turns.LineOf(RequestDispatcher.KeyOf(frame), frame.Length)
-            : answerBytes > chargedBytes ? _memory.Turns.LineOfWideProduce(frame.Length)
-            : null;
-        _leavesMuch = line is { LeavesMuch: true };
-        if ((line is null ? Dispatch(frame, arrivedAt, share, turn: null) : await DispatchInTurnAsync(line.Value, frame, arrivedAt, share).ConfigureAwait(false)) is not { } dispatched)
-        {
-            return null;
-        }
-
-        StartedRequest started;
-        if (dispatched.Started.IsCompletedSuccessfully)
-        {
-            started = dispatched.Started.Result;
-        }
-        else
-        {
-            // Earlier answers must not wait for this request.
-            await _answers.FlushIfOwnerAsync().ConfigureAwait(false);
-            try
-            {
-                started = await dispatched.Started.ConfigureAwait(false);
-                _turnBegan = _time.GetTimestamp();
-            }
-            catch (OperationCanceledException) when (IsEnding && !_failed && dispatched.Api.Key != ApiKey.Produce)
-            {
-                // The client has gone and waits for no answer. What it sent after this request is carried out all the same, as in Kafka: its last commit, and that it leaves its group.
-                // But no produce is written without the one before it, because the client will send both again.
-                (started, _answers.HasGap) = (default, true);
-            }
-            catch (Exception e)
-            {
-                // Earlier requests are still answered.
-                Report(e, dispatched.Api.Name);
-                return null;
-            }
-        }
-
-        if (dispatched.NeedsFrame && share is not null)
-        {
-            // The client may be slow to read the response.
-            GiveBack(frame, share);
-        }
-
-        if (started.CloseReason is { } reason)
-        {
-            _closeReason ??= reason;
-            _events.Closing(_client.ConnectionId, _client.Remote, _client.ClientId, reason);
-            Drain();
-        }
-
-        if (dispatched.Context is { } context)
-        {
-            context.Times.HandledAt = _time.GetTimestamp();
-            context.Quotas.Count(context, dispatched.Api.Key);
-        }
-
-        return new AnswerQueue.Pending(dispatched, started.Answer, (answerBytes ?? 0) + started.ExtraBytes);
-    }
-
-    /// <returns>False when the request has to be dropped, because its client has gone.</returns>
-    private async ValueTask<bool> TryPassBrakeAsync(ReadOnlySequence<byte> frame)
-    {
-        var api = RequestDispatcher.KeyOf(frame);
-        if (!RequestBrake.Slows(api, frame.Length))
-        {
-            return true;
-        }
-
-        var hasPassed = await _services.ConnectionMemory.Brake.TryPassAsync(frame.Length, _client.Network, RequestTurns.OnlyAsks(api) ? _ending.Token : _givenUp.Token).ConfigureAwait(false);
-        // The connection has kept no thread while it waited.
-        _turnBegan = _time.GetTimestamp();
-        return hasPassed;
-    }
-
-    /// <returns>Null when the request was dropped. What its client sent after it is carried out all the same, such as a last commit.</returns>
-    private async ValueTask<Dispatched?> DispatchInTurnAsync(RequestTurns.Line line, ReadOnlySequence<byte> frame, long arrivedAt, RequestMemory.Share? share)
-    {
-        // Earlier answers do not wait with it.
-        await _answers.FlushIfOwnerAsync().ConfigureAwait(false);
-        using var inLine = line.Enter(frame.Length, _client.Network, RequestDispatcher.KeyOf(frame));
-        for (var isSecond = false; ; isSecond = true)
-        {
-            var (turns, abandoned) = (isSecond ? line.Uncounted! : line.Turns, line.EndsWithClient ? _ending.Token : _givenUp.Token);
-            if (await turns.TryTakeAsync(frame.Length, _client.Network, abandoned).ConfigureAwait(false) is not { } taken)
-            {
-                return Drop(frame, share);
-            }
-
-            using var turn = new RequestTurn(taken, line.WaitingHandlers, _client.Network) { NeedsRoom = !isSecond && line.Uncounted is not null, IsSecond = isSecond };
-            if (Socket is not null)
-            {
-                // A turn that is free comes at once, on the thread that polls other clients' sockets too.
-                await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-            }
-
-            if (line.LeavesMuch)
-            {
-                // The request before this one may have let go of its objects, and wait for minutes until it is answered.
-                _memory.Leftovers.Look();
-            }
-
-            Dispatched dispatched;
-            try
-            {
-                using var claim = await _services.ConnectionMemory.Claims.ClaimAsync(RequestDispatcher.KeyOf(frame), frame.Length, _time.GetElapsedTime(arrivedAt), abandoned).ConfigureAwait(false);
-                // The connection has kept no thread while it waited.
-                _turnBegan = _time.GetTimestamp();
-                dispatched = Dispatch(frame, arrivedAt, share, turn);
-            }
-            catch (OperationCanceledException e) when (e.CancellationToken == abandoned)
-            {
-                return Drop(frame, share);
-            }
-
-            if (!dispatched.NeedsFrame)
-            {
-                inLine?.Dispose();
-            }
-
-            if (!turn.IsTurnedAway)
-            {
-                return await turn.EndAsync(dispatched).ConfigureAwait(false);
-            }
-        }
-    }
-
-    private Dispatched? Drop(in ReadOnlySequence<byte> frame, RequestMemory.Share? share)
-    {
-        _answers.HasGap = true;
-        GiveBack(frame, share);
-        return null;
-    }
-
-    private Dispatched Dispatch(in ReadOnlySequence<byte> frame, long arrivedAt, RequestMemory.Share? share, RequestTurn? turn)
-    {
-        var dispatched = _dispatcher.Start(frame, _client, arrivedAt, turn, _ending.Token);
-        if (!dispatched.NeedsFrame && (share is not null || !dispatched.Started.IsCompleted))
-        {
-            // The request is decoded, and may wait for days: a fetch for records, a member for its group.
-            GiveBack(frame, share);
-        }
-
-        return dispatched;
-    }
-
-    private void GiveBack(in ReadOnlySequence<byte> frame, RequestMemory.Share? share)
-    {
-        _connection.Transport.Input.AdvanceTo(frame.End);
-        _isFrameGivenBack = true;
-        share?.Dispose();
     }
 
     private async ValueTask EndAsync(Exception e, string api)
@@ -602,33 +450,12 @@ internal sealed class ClientConnection
     {
         if (succeeded)
         {
-            Interlocked.Exchange(ref _dispatcher, _services.Dispatcher);
+            _starter.Dispatcher = _services.Dispatcher;
         }
         else
         {
             _closeReason ??= _client.Sasl!.Failure;
             Drain();
-        }
-    }
-
-    private void Report(Exception e, string api)
-    {
-        _failed = true;
-        switch (e)
-        {
-            case CloseConnectionException or MalformedMessageException or RecordsGoneException:
-                _closeReason ??= e.Message;
-                _events.Closing(_client.ConnectionId, _client.Remote, _client.ClientId, e.Message);
-                break;
-            // The client has disconnected, which is no error.
-            case ConnectionResetException or ConnectionAbortedException or OperationCanceledException:
-            // TLS has exceptions of its own for that.
-            case IOException or ObjectDisposedException when _client.Protocol.IsEncrypted && (Socket is not { } socket || Peers.HasGone(socket)):
-                break;
-            default:
-                _closeReason ??= e.Message;
-                _events.RequestFailed(e, _client.ConnectionId, _client.Remote, _client.ClientId, api);
-                break;
         }
     }
 }
