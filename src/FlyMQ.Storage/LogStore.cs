@@ -448,7 +448,7 @@ public sealed class LogStore : ILogStore
         }
 
         _space.LookOnce();
-        recovery.RemoveDeletedLater();
+        _ = RemoveAsync(recovery.Deleted);
     }
 
     // A full disk may have kept the folder of a deleted log where it was. There may be room now.

@@ -24,12 +24,7 @@ internal sealed class TopicProposals(IMetadataQuorum metadata, AuditedChanges ch
         }
 
         var result = await changes.ProposeAsync(new CreateTopics(newId(), [.. topics]), [.. topics.Select(t => TopicAuditEvents.Created(t, by))], cancellation).ConfigureAwait(false);
-        if (!result.IsOk)
-        {
-            return [.. topics.Select(_ => (result.Error, result.Message))];
-        }
-
-        var outcomes = result.Items.Select(item => (item.Error, item.Message)).ToArray();
+        var outcomes = topics.Select((_, i) => result.OutcomeOf(i)).ToArray();
         var version = metadata.Image.Version;
         for (var i = 0; i < outcomes.Length; i++)
         {

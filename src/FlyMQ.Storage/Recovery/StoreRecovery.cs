@@ -33,7 +33,6 @@ internal sealed class StoreRecovery
     private readonly long _started;
     private readonly Func<TopicIdPartition, string?> _topicOf;
     private readonly MissingLogs _missing;
-    private readonly List<string> _deleted = [];
     private bool _clean;
     private long _replayed;
 
@@ -62,6 +61,9 @@ internal sealed class StoreRecovery
         _marker = Path.Combine(options.DataDir, StoreCheckpoint.CleanShutdown);
         _started = store.Time.GetTimestamp();
     }
+
+    /// <summary>The folders of deleted logs that are still there. There may be tens of thousands, and clients need not wait for their removal.</summary>
+    public List<string> Deleted { get; } = [];
 
     /// <summary>Opens the logs and replays the journal over them.</summary>
     /// <returns>The journal, to which nothing may be appended before <see cref="End"/>.</returns>
@@ -130,15 +132,6 @@ internal sealed class StoreRecovery
         }
     }
 
-    /// <summary>Leaves the folders of deleted logs to the thread of removals. There may be tens of thousands, and clients need not wait for them.</summary>
-    public void RemoveDeletedLater()
-    {
-        if (!_removals.TryAdd(_deleted))
-        {
-            _deleted.ForEach(_removals.Remove);
-        }
-    }
-
     // On a small disk the journal leaves room for what it is there for.
     private long JournalBytes()
     {
@@ -149,11 +142,11 @@ internal sealed class StoreRecovery
     private void FindLogs(StoreCheckpoint checkpoint, Dictionary<TopicIdPartition, RaisedStart> starts, Func<TopicIdPartition, LogConfig> configOf, ManyAtOnce many)
     {
         var found = ListFolders();
-        if (_deleted.Count > 0 && (!_options.Threads || _files.FreeBytes(_options.DataDir) - _options.MinFreeBytes < _options.JournalBytes))
+        if (Deleted.Count > 0 && (!_options.Threads || _files.FreeBytes(_options.DataDir) - _options.MinFreeBytes < _options.JournalBytes))
         {
             // The replay may need their room.
-            _deleted.ForEach(_removals.Remove);
-            _deleted.Clear();
+            Deleted.ForEach(_removals.Remove);
+            Deleted.Clear();
         }
 
         many.ForEach(found, folder => folder.TopicId = PartitionMetadataFile.Read(_files, folder.Path));
@@ -184,7 +177,7 @@ internal sealed class StoreRecovery
             var (path, dash) = (Path.Combine(_topicsPath, name), name.LastIndexOf('-'));
             if (name.EndsWith(LogFileNames.DeletedSuffix, StringComparison.Ordinal))
             {
-                _deleted.Add(path);
+                Deleted.Add(path);
             }
             else if (!_strays.Found(name) && dash > 0 && int.TryParse(name.AsSpan(dash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var partition))
             {

@@ -295,7 +295,7 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
 
     /// <summary>
     /// The partitions that each member reads, as the group's leader assigned them. Those that do not exist are left out, and a member has each of the others once, because a client can name a
-    /// quarter of a million in a MiB. Empty if the group is none of consumers, its assignments have an unknown format, there are more than <see cref="MaxAttributed"/>, or memory is short.
+    /// quarter of a million in a MiB. Empty if the group is none of consumers, there are more than <see cref="MaxAttributed"/>, or memory is short.
     /// </summary>
     public IReadOnlyList<AssignedPartition> Assigned => Assignments.Attributed;
 
