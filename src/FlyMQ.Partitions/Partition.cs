@@ -150,7 +150,7 @@ public sealed class Partition : ILogListener
             Publish(isLeader: true, epoch);
         }
 
-        _events.Leads(_view, producers);
+        _events.Leads(_view, producers, recovered?.States.LeftOut ?? 0);
         _watchers.Notify(this);
         return true;
     }

@@ -24,7 +24,17 @@ internal sealed partial class PartitionEvents(ILogger logger, string topic, int 
     [LoggerMessage(5005, LogLevel.Warning, "The broker does not lead {Topic}-{Partition} yet, because it cannot read what is known of the producers. It tries again. {Reason}")]
     private static partial void CannotLeadYet(ILogger logger, string topic, int partition, string reason);
 
-    public void Leads(ReadView view, int producers) => Leads(logger, topic, partition, view.LeaderEpoch, view.LogStartOffset, view.EndOffset, producers);
+    [LoggerMessage(5006, LogLevel.Warning, "The broker has no memory for all producers in the log of {Topic}-{Partition}, and forgets the {LeftOut} oldest. A batch that one of them sends again is stored twice.")]
+    private static partial void ProducersLeftOut(ILogger logger, string topic, int partition, int leftOut);
+
+    public void Leads(ReadView view, int producers, int leftOut)
+    {
+        Leads(logger, topic, partition, view.LeaderEpoch, view.LogStartOffset, view.EndOffset, producers);
+        if (leftOut > 0)
+        {
+            ProducersLeftOut(logger, topic, partition, leftOut);
+        }
+    }
 
     public void DeleteRecordsFailed(Exception exception) => DeleteRecordsFailed(logger, exception, topic, partition);
 

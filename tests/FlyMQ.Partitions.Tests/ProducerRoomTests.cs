@@ -1,6 +1,7 @@
 using System.Net;
 using FlyMQ.Protocol;
 using FlyMQ.Storage;
+using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Partitions.Tests;
 
@@ -179,6 +180,26 @@ public sealed class ProducerRoomTests
         Assert.InRange(new Scene(log: scene.Log.Reopen(), time: scene.Time, producers: Options).Partition.ActiveProducers, 400, 700);
     }
 
+    /// <summary>A start took every producer in the log, however many there were. When they did not fit, no start succeeded.</summary>
+    [Fact]
+    public void A_start_keeps_the_newest_producers_of_a_log_that_has_too_many_and_says_so()
+    {
+        const int written = 9000, kept = 8002;
+        var (larger, second) = (new Scene(), new Scene());
+        var offsets = Append(larger, 0, written, Honest);
+        Append(second, 0, 5, Honest);
+        larger.Log.Flush();
+        second.Log.Flush();
+        var (room, warnings) = (new ProducerRoom(), new Warnings());
+
+        var smaller = new Scene(log: larger.Log.Reopen(), time: larger.Time, producers: Options, room: room, logger: warnings);
+
+        Assert.Equal(Enumerable.Range(written - kept, kept), Known(smaller));
+        Assert.Equal(offsets[^kept..], Append(smaller, written - kept, kept, Honest));
+        Assert.Contains("forgets the 998 oldest", Assert.Single(warnings), StringComparison.Ordinal);
+        Assert.Equal([3, 4], Known(new Scene(log: second.Log.Reopen(), time: second.Time, producers: Options, room: room)));
+    }
+
     private static AppendOptions From(int host) => Scene.All with { Network = new IPAddress([10, 0, 0, (byte)host]) };
 
     private static byte[] Batch(long producer, int sequence = 0) => Scene.Batch(producer: producer, epoch: 0, sequence: sequence);
@@ -201,4 +222,14 @@ public sealed class ProducerRoomTests
     }
 
     private static IEnumerable<int> Known(Scene scene) => scene.Partition.Producers().Select(producer => (int)producer.ProducerId).Order();
+
+    private sealed class Warnings : List<string>, ILogger
+    {
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning;
+
+        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) => Add(formatter(state, exception));
+    }
 }

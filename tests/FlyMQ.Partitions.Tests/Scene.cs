@@ -2,6 +2,7 @@ using System.Buffers;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Storage;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 
@@ -15,11 +16,11 @@ internal sealed class Scene
 
     public Scene(
         PartitionRules? rules = null, MemoryLog? log = null, ProducerOptions? producers = null, FakeTimeProvider? time = null,
-        bool leads = true, ProducerRoom? room = null)
+        bool leads = true, ProducerRoom? room = null, ILogger? logger = null)
     {
         Time = time ?? new FakeTimeProvider(DateTimeOffset.FromUnixTimeMilliseconds(Start));
         Log = log ?? new MemoryLog();
-        Partition = new Partition(Log, rules ?? new PartitionRules(), producers ?? new ProducerOptions(), Time, NullLogger.Instance) { ProducerRoom = room ?? new ProducerRoom() };
+        Partition = new Partition(Log, rules ?? new PartitionRules(), producers ?? new ProducerOptions(), Time, logger ?? NullLogger.Instance) { ProducerRoom = room ?? new ProducerRoom() };
         if (leads)
         {
             Partition.Lead(new LeaderEpoch(1));

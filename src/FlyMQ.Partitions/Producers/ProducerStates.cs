@@ -14,9 +14,15 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
     private const int BatchesWithoutProducers = 16, BatchesOfSnapshot = 1024, BytesOfSnapshot = 16 << 20;
 
     /// <summary>
-    /// A start after a crash brings back every producer that has written since the last checkpoint, which is about a minute old at most. They fit the memory only if they were all remembered at once.
+    /// A start after a crash brings back every producer that has written since the last checkpoint, which is usually less than a minute old. They all fit if they were all remembered at once.
     /// </summary>
     private const long MinExpirationMs = 120_000;
+
+    /// <summary>
+    /// A start brings back at most so many times <see cref="ProducerOptions.MaxProducersOfNode"/>. That is twice what a running node remembers. The log has more only after a very old checkpoint,
+    /// or if it comes from a larger machine.
+    /// </summary>
+    private const long RecoveredFactor = 4;
 
     private readonly Dictionary<long, ProducerState> _states = new(SeededComparer<long>.Instance);
     private ProducerState? _oldest;
@@ -29,6 +35,9 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
     private int _forgottenSinceSnapshot;
 
     public int Count => _states.Count;
+
+    /// <summary>The producers that the start had no room for.</summary>
+    public int LeftOut { get; private set; }
 
     /// <summary>A start after a crash takes every producer in the log after the last snapshot for an active one. So without a new snapshot it would remember many more than there is room for.</summary>
     public bool HasForgottenMany => _forgottenSinceSnapshot > options.SureProducers + (Count / 8);
@@ -78,6 +87,11 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
         {
             // The log has the client's timestamps and not the time of arrival. Taking the present time remembers a producer for too long, but never too briefly.
             Apply(batch, batch.BaseOffset, network: null, nowMs);
+            // A forgotten producer's retry is appended twice. But a broker that runs out of memory here never starts again.
+            for (; room.Used > RecoveredFactor * options.MaxProducersOfNode && Count > options.SureProducers; LeftOut++)
+            {
+                Forget(_oldest!);
+            }
         }
     }
 
