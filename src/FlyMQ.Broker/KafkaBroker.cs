@@ -308,7 +308,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         var apis = new ApiRegistry(parts.Time, parts.Measuring.Buckets);
         var changes = new AuditedChanges(parts.Metadata, parts.Audit);
         var proposals = new TopicProposals(parts.Metadata, changes, _local, Guid.NewGuid);
-        var creation = new TopicCreation(parts.Metadata, proposals, parts.Topics, Guid.NewGuid);
+        var creation = new TopicCreation(parts.Metadata, proposals, parts.Topics, parts.Loggers.CreateLogger("FlyMQ.Topics"), Guid.NewGuid);
         var logLevels = new LoggerConfigs(parts.LogLevels);
         var alteration = new ConfigAlteration(parts.Metadata, changes, _local, parts.Configs, logLevels, parts.Loggers, Guid.NewGuid);
         var aclChanges = new AclChanges(changes);

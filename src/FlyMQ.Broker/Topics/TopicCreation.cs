@@ -4,13 +4,16 @@ using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Protocol;
 using FlyMQ.Security.Audit;
+using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Broker.Topics;
 
 /// <inheritdoc cref="ITopicCreation"/>
-internal sealed class TopicCreation(IMetadataQuorum metadata, TopicProposals proposals, TopicDefaults defaults, Func<Guid> newId) : ITopicCreation
+internal sealed class TopicCreation(IMetadataQuorum metadata, TopicProposals proposals, TopicDefaults defaults, ILogger logger, Func<Guid> newId) : ITopicCreation
 {
     private readonly ConcurrentDictionary<string, Lazy<Task<ErrorCode>>> _underWay = new(StringComparer.Ordinal);
+    private readonly TopicEvents _events = new(logger);
+    private ErrorCode _lastOfOffsets;
 
     public int NewPartitionsOf(string topic) =>
         _underWay.ContainsKey(topic) || metadata.Image.TopicOrNull(topic) is not null || !MayBeAskedFor(topic) || topic == TopicNames.ConsumerOffsets ? 0 : defaults.NumPartitions;
@@ -59,12 +62,19 @@ internal sealed class TopicCreation(IMetadataQuorum metadata, TopicProposals pro
 
         var configs = isOffsets ? InternalTopics.OffsetsConfigs(defaults) : ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
         var outcomes = await proposals.CreateAsync([new NewTopic(newId(), topic, isOffsets, assignments, configs)], isOffsets ? AuditOrigin.Broker : by, CancellationToken.None).ConfigureAwait(false);
-        if (outcomes[0].Error != ErrorCode.TopicAlreadyExists)
+        var (error, message) = outcomes[0];
+        if (error == ErrorCode.TopicAlreadyExists)
         {
-            return outcomes[0].Error;
+            await proposals.WaitForAsync(topic, CancellationToken.None).ConfigureAwait(false);
+            return ErrorCode.None;
         }
 
-        await proposals.WaitForAsync(topic, CancellationToken.None).ConfigureAwait(false);
-        return ErrorCode.None;
+        // Clients only hear that there is no coordinator, and they ask many times a second. So the log says why, once for each kind of error.
+        if (isOffsets && Interlocked.Exchange(ref _lastOfOffsets, error) != error && error != ErrorCode.None)
+        {
+            _events.CannotCreateOffsets(topic, message ?? error.ToString());
+        }
+
+        return error;
     }
 }

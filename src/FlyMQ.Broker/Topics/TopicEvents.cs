@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Broker.Topics;
 
-/// <summary>The log lines of <see cref="LocalPartitions"/> (ids 4500–4599).</summary>
+/// <summary>The log lines of <see cref="LocalPartitions"/> and <see cref="TopicCreation"/> (ids 4500–4599).</summary>
 internal sealed partial class TopicEvents(ILogger logger)
 {
     [LoggerMessage(4500, LogLevel.Critical, "The node could not follow the cluster's metadata.")]
@@ -19,4 +19,7 @@ internal sealed partial class TopicEvents(ILogger logger)
 
     [LoggerMessage(4504, LogLevel.Warning, "{Logs} logs that the metadata does not know could not all be set aside. They stay in the topics folder and are not served. {Message}")]
     public partial void CannotSetAside(int logs, string message);
+
+    [LoggerMessage(4505, LogLevel.Warning, "Consumer groups do not work yet, because {Topic} cannot be created. The next request for a coordinator tries again. {Message}")]
+    public partial void CannotCreateOffsets(string topic, string message);
 }

@@ -3,6 +3,7 @@ using System.Net;
 using FlyMQ.Broker.Apis.Cluster;
 using FlyMQ.Broker.Auditing;
 using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Tests.Security;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
@@ -10,6 +11,8 @@ using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Cluster;
 using FlyMQ.Security.Audit;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Broker.Tests.Topics;
 
@@ -21,7 +24,7 @@ public sealed class TopicCreationTests
         var metadata = new InMemoryMetadataQuorum(1);
         await metadata.ProposeAsync(new RegisterBroker(Guid.NewGuid(), 1, Guid.NewGuid(), [], null, StartFenced: false));
         var local = new SlowPartitions(metadata);
-        var creation = new TopicCreation(metadata, new TopicProposals(metadata, new AuditedChanges(metadata, NoAuditTrail.Instance), local, Guid.NewGuid), new TopicDefaults { NumPartitions = 1, ReplicationFactor = 1 }, Guid.NewGuid);
+        var creation = CreationOf(metadata, local);
         var first = creation.EnsureAsync("orders", AuditOrigin.Broker, CancellationToken.None).AsTask();
         Assert.NotNull(metadata.Image.TopicOrNull("orders"));
         var second = creation.EnsureAsync("orders", AuditOrigin.Broker, CancellationToken.None).AsTask();
@@ -39,7 +42,7 @@ public sealed class TopicCreationTests
         var metadata = new InMemoryMetadataQuorum(1);
         await metadata.ProposeAsync(new RegisterBroker(Guid.NewGuid(), 1, Guid.NewGuid(), [], null, StartFenced: false));
         var local = new SlowPartitions(metadata);
-        var creation = new TopicCreation(metadata, new TopicProposals(metadata, new AuditedChanges(metadata, NoAuditTrail.Instance), local, Guid.NewGuid), new TopicDefaults { NumPartitions = 1, ReplicationFactor = 1 }, Guid.NewGuid);
+        var creation = CreationOf(metadata, local);
         // Asked at another node, which knows the leader from the image alone.
         var handler = new MetadataHandler(metadata, new NamedLeaders(nodeId: 2, new PartitionSet()), creation, () => true);
         var first = AskAsync(1);
@@ -66,7 +69,7 @@ public sealed class TopicCreationTests
         await metadata.ProposeAsync(new RegisterBroker(Guid.NewGuid(), 1, Guid.NewGuid(), [], null, StartFenced: false));
         // The thread that sets this runs the rest of the creation, so the test knows when it is over.
         var local = new SlowPartitions(metadata) { Reached = new TaskCompletionSource() };
-        var creation = new TopicCreation(metadata, new TopicProposals(metadata, new AuditedChanges(metadata, NoAuditTrail.Instance), local, Guid.NewGuid), new TopicDefaults { NumPartitions = 1, ReplicationFactor = 1 }, Guid.NewGuid);
+        var creation = CreationOf(metadata, local);
         using var client = new CancellationTokenSource();
         var left = creation.EnsureAsync("orders", AuditOrigin.Broker, client.Token).AsTask();
         await client.CancelAsync();
@@ -91,10 +94,37 @@ public sealed class TopicCreationTests
 
         var local = new SlowPartitions(metadata);
         local.Reached.SetResult();
-        var creation = new TopicCreation(metadata, new TopicProposals(metadata, new AuditedChanges(metadata, NoAuditTrail.Instance), local, Guid.NewGuid), new TopicDefaults { NumPartitions = 1, ReplicationFactor = 1 }, Guid.NewGuid);
+        var creation = CreationOf(metadata, local);
         Assert.Equal(ErrorCode.PolicyViolation, await creation.EnsureAsync("orders", AuditOrigin.Broker, CancellationToken.None));
         Assert.Equal(ErrorCode.None, await creation.EnsureAsync("__consumer_offsets", AuditOrigin.Broker, CancellationToken.None));
     }
+
+    /// <summary>Older brokers accepted such a name. Then no group worked, and the log did not say why.</summary>
+    [Fact]
+    public async Task Log_says_once_why_the_topic_of_the_groups_cannot_be_created()
+    {
+        var metadata = new InMemoryMetadataQuorum(1);
+        await metadata.ProposeAsync(new RegisterBroker(Guid.NewGuid(), 1, Guid.NewGuid(), [], null, StartFenced: false));
+        var colliding = new NewTopic(Guid.NewGuid(), "__consumer.offsets", IsInternal: false, [[1]], ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal));
+        await metadata.ProposeAsync(new CreateTopics(Guid.NewGuid(), [colliding]));
+        var local = new SlowPartitions(metadata);
+        local.Reached.SetResult();
+        using var log = new WarningLog(NullLogger.Instance);
+        var creation = CreationOf(metadata, local, log);
+
+        for (var i = 0; i < 3; i++)
+        {
+            Assert.Equal(ErrorCode.InvalidTopicException, await creation.EnsureAsync("__consumer_offsets", AuditOrigin.Broker, CancellationToken.None));
+        }
+
+        await metadata.ProposeAsync(new DeleteTopics(Guid.NewGuid(), [colliding.TopicId]));
+        Assert.Equal(ErrorCode.None, await creation.EnsureAsync("__consumer_offsets", AuditOrigin.Broker, CancellationToken.None));
+        Assert.Matches(@"^Consumer groups do not work yet, because __consumer_offsets cannot be created\. .*__consumer\.offsets", Assert.Single(log.Lines));
+    }
+
+    private static TopicCreation CreationOf(IMetadataQuorum metadata, ILocalPartitions local, ILogger? logger = null) => new(
+        metadata, new TopicProposals(metadata, new AuditedChanges(metadata, NoAuditTrail.Instance), local, Guid.NewGuid), new TopicDefaults { NumPartitions = 1, ReplicationFactor = 1 },
+        logger ?? NullLogger.Instance, Guid.NewGuid);
 
     private sealed class SlowPartitions(IMetadataQuorum metadata) : ILocalPartitions
     {
