@@ -13,7 +13,8 @@ namespace FlyMQ.Compatibility.Limits;
 public sealed class SmallContainer
 {
     private const string Topic = "large";
-    private const short CreateTopics = 19, Produce = 0, Fetch = 1, Metadata = 3, OffsetCommit = 8, FindCoordinator = 10, MessageTooLarge = 10, PolicyViolation = 44;
+    private const short CreateTopics = 19, Produce = 0, Fetch = 1, Metadata = 3, OffsetCommit = 8, FindCoordinator = 10, JoinGroup = 11, SyncGroup = 14, MessageTooLarge = 10, PolicyViolation = 44;
+    private const sbyte TopicResource = 2, BrokerResource = 4;
     private static readonly string SmallHeap = $"DOTNET_GCHeapHardLimit={384 << 20:X}";
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
@@ -328,15 +329,7 @@ public sealed class SmallContainer
             var id = $"g{group}";
             var commit = Frames.Header(OffsetCommit, 2, 1).String(id).Int32(-1).String("").Int64(-1).Int32(topics)
                 .Each(topics, (frame, i) => frame.String($"t{i}").Int32(1).Int32(0).Int64(0).String("")).ToFrame();
-            await Until.TrueAsync("a commit", async () =>
-            {
-                // The first of these creates the topic of the offsets.
-                await client.SendAsync(Frames.Header(FindCoordinator, 0, 1).String(id).ToFrame(), Cancel);
-                await client.ReceiveAsync(Cancel);
-                await client.SendAsync(commit, Cancel);
-                // The answer ends with the error of its last partition.
-                return await client.ReceiveAsync(Cancel) is [.., 0, 0];
-            });
+            await CommitAsync(client, id, commit);
         }
 
         var commits = (await http.GetStringAsync($"http://127.0.0.1:{broker.MetricsPort}/metrics", Cancel)).Split('\n')
@@ -360,11 +353,8 @@ public sealed class SmallContainer
         const int topics = 10_000;
         await using var broker = await StartAsync();
         using var client = await RawConnection.OpenAsync(broker.Port, Cancel);
-        const sbyte brokers = 4, set = 0, validateOnly = 1;
-        var longest = string.Join(',', Enumerable.Repeat("delete", 4600));
-        await client.SendAsync(
-            Frames.Header(Frames.IncrementalAlterConfigs, 0, 1).Int32(1).Int8(brokers).String("").Int32(1).String("log.cleanup.policy").Int8(set).String(longest).Int8(0).ToFrame(), Cancel);
-        await client.ReceiveAsync(Cancel);
+        const sbyte validateOnly = 1;
+        await SetAsync(client, BrokerResource, "", "log.cleanup.policy", string.Join(',', Enumerable.Repeat("delete", 4600)));
 
         await client.SendAsync(
             Frames.FlexibleHeader(CreateTopics, 5, 2).CompactCount(topics).Each(topics, (frame, i) => frame.Compact($"t{i}").Int32(1).Int16(1).CompactCount(0).CompactCount(0).Int8(0))
@@ -398,6 +388,80 @@ public sealed class SmallContainer
         }
     }
 
+    /// <summary>Each of these assignments took 25 MiB when it was decoded, and again at each start.</summary>
+    [Fact]
+    public async Task Assignments_of_many_unknown_topics_take_little_memory_and_are_there_after_a_crash()
+    {
+        const int groups = 12, topics = 100_000;
+        await using var broker = await StartAsync();
+        var assignment = new FrameWriter().Int16(0).Int32(topics).Each(topics, (frame, i) => frame.Int16(3).Int8(1 + (i % 127)).Int8(1 + (i / 127 % 127)).Int8(1 + (i / 16129)).Int32(0)).Int32(-1).ToArray();
+        var before = ProcessFacts.ResidentBytes(broker.Pid);
+
+        var syncs = await Task.WhenAll(Enumerable.Range(1, groups).Select(async i =>
+        {
+            var group = $"g{i}";
+            using var client = await RawConnection.OpenAsync(broker.Port, IPAddress.Parse($"127.0.1.{i}"), Cancel);
+            var join = Frames.Header(JoinGroup, 1, 1).String(group).Int32(300_000).Int32(300_000).String("").String("consumer").Int32(1).String("range").Int32(0).ToFrame();
+            var joined = await AskGroupAsync(client, group, join);
+            var (generation, member) = (joined.Int32(), joined.SkipString().SkipString().String());
+            var sync = Frames.Header(SyncGroup, 0, 1).String(group).Int32(generation).String(member).Int32(1).String(member).Int32(assignment.Length).Raw(assignment).ToFrame();
+            Assert.Equal(assignment, (await AskGroupAsync(client, group, sync)).Bytes());
+            return (Group: group, Frame: sync);
+        }));
+        var whileRunning = (ProcessFacts.PeakResidentBytes(broker.Pid) - before) >> 20;
+        await broker.KillAsync();
+        await broker.StartAgainAsync();
+
+        using var again = await RawConnection.OpenAsync(broker.Port, Cancel);
+        foreach (var (group, sync) in syncs)
+        {
+            Assert.Equal(assignment, (await AskGroupAsync(again, group, sync)).Bytes());
+        }
+
+        var atStart = (ProcessFacts.PeakResidentBytes(broker.Pid) - before) >> 20;
+        TestContext.Current.TestOutputHelper?.WriteLine($"{whileRunning} MiB more while it ran, {atStart} MiB after the start");
+        Assert.InRange(Math.Max(whileRunning, atStart), 0, 120);
+    }
+
+    /// <summary>Each shard ran a compressor of its own, and the commits of fifty groups got the broker killed.</summary>
+    [Fact]
+    public async Task Commits_are_not_compressed_when_a_client_sets_a_codec_for_their_topic()
+    {
+        await using var broker = await StartAsync();
+        using var client = await RawConnection.OpenAsync(broker.Port, Cancel);
+        Assert.Equal(0, (await CreateAsync(client, Topic, 1)).Int16());
+        await CommitAsync(client, "g", CommitOf("first"));
+        await SetAsync(client, TopicResource, "__consumer_offsets", "compression.type", "zstd");
+        var metadata = new string('m', 4000);
+
+        await CommitAsync(client, "g", CommitOf(metadata));
+
+        // The shard of "g". A fetch of this version would be refused a batch in zstd.
+        await client.SendAsync(Frames.FetchFrom(1, "__consumer_offsets", 'g' % 50, 0), Cancel);
+        Assert.Contains(metadata, System.Text.Encoding.ASCII.GetString(await client.ReceiveAsync(Cancel)), StringComparison.Ordinal);
+
+        static byte[] CommitOf(string metadata) =>
+            Frames.Header(OffsetCommit, 2, 1).String("g").Int32(-1).String("").Int64(-1).Int32(1).String(Topic).Int32(1).Int32(0).Int64(0).String(metadata).ToFrame();
+    }
+
+    /// <summary>With such an expiration, a flood of producers was never refused. The start after a crash had no memory for them.</summary>
+    [Fact]
+    public async Task A_tiny_expiration_of_producers_does_not_make_the_broker_forget_them_at_once()
+    {
+        await using var broker = await StartAsync();
+        using var client = await RawConnection.OpenAsync(broker.Port, Cancel);
+        Assert.Equal(0, (await CreateAsync(client, Topic, 1)).Int16());
+        await SetAsync(client, BrokerResource, "", "producer.id.expiration.ms", "1");
+        var batch = Frames.IdempotentBatch(1, 0, 0, "once"u8.ToArray());
+
+        Assert.Equal(0, await ProduceAsync(client, batch));
+        await Task.Delay(50, Cancel);
+        Assert.Equal(0, await ProduceAsync(client, batch));
+
+        await client.SendAsync(Frames.FetchFrom(1, Topic, 0, 0), Cancel);
+        Assert.Equal(1, (await client.ReceiveAsync(Cancel)).AsSpan().Count("once"u8));
+    }
+
     private static Task<BrokerProcess> StartAsync(Dictionary<string, string>? configs = null)
     {
         SuiteEnvironment.OnlyFlyMQ();
@@ -422,6 +486,36 @@ public sealed class SmallContainer
             Cancel);
         // After correlation id, pause and topic.
         return new FrameReader(await client.ReceiveAsync(Cancel)).Skip(4 + 4 + 4).SkipString();
+    }
+
+    private static async Task SetAsync(RawConnection client, sbyte type, string resource, string key, string value)
+    {
+        const sbyte set = 0;
+        await client.SendAsync(Frames.Header(Frames.IncrementalAlterConfigs, 0, 1).Int32(1).Int8(type).String(resource).Int32(1).String(key).Int8(set).String(value).Int8(0).ToFrame(), Cancel);
+        // After correlation id, pause and count.
+        Assert.Equal(0, new FrameReader(await client.ReceiveAsync(Cancel)).Skip(4 + 4 + 4).Int16());
+    }
+
+    // The answer ends with the error of its last partition.
+    private static Task<byte[]> CommitAsync(RawConnection client, string group, byte[] commit) => UntilAcceptedAsync(client, group, commit, answer => answer is [.., 0, 0]);
+
+    /// <returns>The answer, after its correlation id and its error.</returns>
+    private static async Task<FrameReader> AskGroupAsync(RawConnection client, string group, byte[] request) =>
+        new FrameReader(await UntilAcceptedAsync(client, group, request, answer => answer is [_, _, _, _, 0, 0, ..])).Skip(4 + 2);
+
+    /// <summary>Repeats a request until the group's coordinator is there and accepts it.</summary>
+    private static async Task<byte[]> UntilAcceptedAsync(RawConnection client, string group, byte[] request, Func<byte[], bool> isAccepted)
+    {
+        byte[] answer = [];
+        await Until.TrueAsync($"an answer for the group {group}", async () =>
+        {
+            // The first of these creates the topic of the offsets.
+            await client.SendAsync(Frames.Header(FindCoordinator, 0, 1).String(group).ToFrame(), Cancel);
+            await client.ReceiveAsync(Cancel);
+            await client.SendAsync(request, Cancel);
+            return isAccepted(answer = await client.ReceiveAsync(Cancel));
+        });
+        return answer;
     }
 
     private static async Task<short> ProduceAsync(RawConnection client, byte[] batch, int partition = 0)
