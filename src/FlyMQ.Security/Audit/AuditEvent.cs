@@ -8,7 +8,8 @@ namespace FlyMQ.Security.Audit;
 /// <param name="Result">How it ended.</param>
 public sealed record AuditEvent(AuditType Type, AuditOrigin Origin, string Resource, string Action, AuditResult Result = AuditResult.Success)
 {
-    private const int MaxRefusedChanges = 16;
+    /// <summary>A refused request names this many of its changes, and no further one once they have this many characters. Thousands of such events may wait.</summary>
+    private const int MaxRefusedChanges = 16, MaxRefusedCharacters = 1024;
 
     /// <summary>The SASL mechanism, or <c>SSL</c> for a client certificate.</summary>
     public string? Mechanism { get; init; }
@@ -28,9 +29,16 @@ public sealed record AuditEvent(AuditType Type, AuditOrigin Origin, string Resou
     internal (int Number, int Of)? Part { get; init; }
 
     /// <summary>The same event with its first changes and the number of the others, for a request that was refused. It changed nothing, and its event waits without room of its own.</summary>
-    internal AuditEvent WithFewChanges() => Changes.Count <= MaxRefusedChanges
-        ? this
-        : this with { Changes = [.. Changes.Take(MaxRefusedChanges), new AuditChange($"and {Changes.Count - MaxRefusedChanges} more", null, null)] };
+    internal AuditEvent WithFewChanges()
+    {
+        var named = 0;
+        for (var characters = 0L; named < Math.Min(Changes.Count, MaxRefusedChanges) && characters < MaxRefusedCharacters; named++)
+        {
+            characters += (long)Changes[named].Key.Length + (Changes[named].Old?.Length ?? 0) + (Changes[named].New?.Length ?? 0);
+        }
+
+        return named == Changes.Count ? this : this with { Changes = [.. Changes.Take(named), new AuditChange($"and {Changes.Count - named} more", null, null)] };
+    }
 
     /// <summary>The same event with the texts that the trail will have. Thousands may wait, and clients choose their texts.</summary>
     internal AuditEvent WithShortTexts() => new(

@@ -24,6 +24,9 @@ public sealed record AuditOptions
     /// <summary>The number of lines after which a signed checkpoint follows.</summary>
     public int CheckpointLines { get; init; } = 1000;
 
+    /// <summary>The memory of all large changes whose lines are not on disk yet. Small changes have as much again, so that large ones do not keep them out.</summary>
+    public long WaitingChangeBytes { get; init; } = 64 << 20;
+
     /// <summary>The file of the private key that signs checkpoints. It is created if there is none. Null: <c>audit.key</c> in <see cref="Folder"/>, which also gets the public key.</summary>
     public string? KeyFile { get; init; }
 

@@ -37,7 +37,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
     private readonly Thread _archiver;
     private readonly Action<ChainHead> _onSigned;
     private readonly Queue<Queued> _queue = [];
-    private readonly ChangeMemory _memory = new();
+    private readonly ChangeMemory _memory;
 
     /// <summary>The changes whose callers wait for the disk.</summary>
     private readonly HashSet<Room> _waiting = [];
@@ -61,6 +61,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
         _onSigned = signed;
         _head = known;
         _options = options;
+        _memory = new ChangeMemory(options.WaitingChangeBytes);
         _time = time;
         _events = new AuditTrailEvents(logger);
         _writer = new TrailWriter(files, options, nodeId, time, known);
@@ -217,7 +218,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
     /// <returns>Null once all lines are on disk. Else the reason why they are not.</returns>
     private Task<string?> WriteAsync(Room room, IReadOnlyList<AuditEvent> events)
     {
-        var lines = EventLines.Of(events);
+        var lines = LinesOf(room, events);
         lock (_gate)
         {
             var failure = _failure;
@@ -245,6 +246,26 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
 
             _waiting.Add(room);
             return room.Written.Task;
+        }
+    }
+
+    private List<AuditEvent> LinesOf(Room room, IReadOnlyList<AuditEvent> events)
+    {
+        try
+        {
+            return EventLines.Of(events);
+        }
+        catch
+        {
+            // The heap may be full. The change is made, so the trail has to say that lines are missing.
+            lock (_gate)
+            {
+                Lose(events.Count);
+                _memory.GiveBack(room.Bytes);
+                Monitor.Pulse(_gate);
+            }
+
+            throw;
         }
     }
 

@@ -206,7 +206,7 @@ internal sealed class BrokerHost : IRunningBroker
         if (options.Audit.Enabled)
         {
             _auditHeads = new AuditHeads(_metadata, _nodeId, new AuditHeadEvents(loggers.CreateLogger("FlyMQ.Audit")));
-            _audit = AuditTrail.Start(OsFiles.Instance, options.Audit, _nodeId, time, loggers.CreateLogger("FlyMQ.Audit"), _auditHeads.Known, _auditHeads.Keep);
+            _audit = AuditTrail.Start(OsFiles.Instance, options.State.Limit(options.Audit), _nodeId, time, loggers.CreateLogger("FlyMQ.Audit"), _auditHeads.Known, _auditHeads.Keep);
             if (_hasNewAdmin)
             {
                 _audit.Record(new AuditEvent(AuditType.UserCreate, AuditOrigin.Broker, Principal.User(AdminUser.Name).ToString(), "Create"));

@@ -1,6 +1,7 @@
 using FlyMQ.Broker.Coordinators;
 using FlyMQ.Metadata;
 using FlyMQ.Partitions;
+using FlyMQ.Security.Audit;
 using FlyMQ.Storage;
 
 namespace FlyMQ.Server.Options;
@@ -42,6 +43,9 @@ internal sealed record StateLimits(long MemoryBytes)
         groups with { Groups = groups.Groups with { UnusedBytes = (int)Math.Clamp(MemoryBytes / 2048, 256 << 10, groups.Groups.UnusedBytes) } };
 
     public MeasuringLimits Limit(MeasuringLimits measuring) => measuring with { MaxPairs = (int)Math.Min(measuring.MaxPairs, MemoryBytes / (64 << 10)) };
+
+    /// <summary>Changes wait for as long as the trail's disk is slow or full, whether their clients do or not.</summary>
+    public AuditOptions Limit(AuditOptions audit) => audit with { WaitingChangeBytes = Math.Clamp(MemoryBytes / 128, 4 << 20, audit.WaitingChangeBytes) };
 
     public LogStoreOptions Limit(LogStoreOptions storage) => storage with
     {

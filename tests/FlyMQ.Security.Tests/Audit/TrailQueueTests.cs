@@ -68,6 +68,60 @@ public sealed class TrailQueueTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_refused_change_with_long_texts_names_only_a_few_of_them()
+    {
+        Trail.Record(TrailFolder.Event("refused") with { Result = AuditResult.Failure, Changes = [.. Enumerable.Range(0, 16).Select(i => new AuditChange($"k{i}", null, new string('v', 510)))] });
+        await StopAsync();
+        var line = Assert.Single(_folder.Lines(), l => l.Contains("Topic:refused", StringComparison.Ordinal));
+        Assert.Equal((true, false, true), (line.Contains("\"k1\"", StringComparison.Ordinal), line.Contains("\"k2\"", StringComparison.Ordinal), line.Contains("and 14 more", StringComparison.Ordinal)));
+    }
+
+    /// <summary>Such changes took three times their room, and the room was the same for every broker. Requests that changed nothing ended a small one.</summary>
+    [Theory]
+    [InlineData(15_000, 0)]
+    [InlineData(1, 15_000)]
+    public void Changes_with_long_texts_take_no_more_memory_than_the_trail_has_for_them(int nameLength, int clientIdLength)
+    {
+        const int limit = 4 << 20;
+        _folder.Options = _folder.Options with { WaitingChangeBytes = limit };
+        var trail = Trail;
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var texts = 0L;
+        for (var i = 0; i < 10_000; i++)
+        {
+            AuditEvent[] events = [new(AuditType.TopicCreate, new AuditOrigin("alice", "10.0.0.7", new string('c', clientIdLength)), new string('n', nameLength), "Create")];
+            using var room = trail.TakeRoom(events);
+            if (room is null)
+            {
+                break;
+            }
+
+            // The hash of a long text needs its bytes for a moment.
+            texts += nameLength + clientIdLength;
+            _ = room.RecordOnDiskAsync(events).AsTask();
+        }
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before - texts, limit / 2, limit * 5 / 4);
+    }
+
+    [Fact]
+    public async Task A_change_whose_lines_cannot_be_made_is_counted_as_lost_and_gives_its_room_back()
+    {
+        using (var room = Trail.TakeRoom(Huge())!)
+        {
+            await Assert.ThrowsAsync<NullReferenceException>(async () => await room.RecordOnDiskAsync([TrailFolder.Event("one"), TrailFolder.Event("broken") with { Changes = [default] }]));
+        }
+
+        using (var next = Trail.TakeRoom(Huge()))
+        {
+            Assert.NotNull(next);
+        }
+
+        await StopAsync();
+        Assert.Single(_folder.Lines(), l => l.Contains("\"lost_events\":\"2\"", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void A_large_change_gets_no_room_while_another_one_has_it_and_small_ones_do()
     {
         using (var first = Trail.TakeRoom(Huge()))
@@ -174,7 +228,7 @@ public sealed class TrailQueueTests : IAsyncDisposable
     }
 
     /// <summary>Events that count for more than all room. They share one text.</summary>
-    private static List<AuditEvent> Huge() => [.. Enumerable.Repeat(TrailFolder.Event(new string('x', 32 << 10)), (int)(ChangeMemory.Limit >> 16))];
+    private List<AuditEvent> Huge() => [.. Enumerable.Repeat(TrailFolder.Event(new string('x', 32 << 10)), (int)(_folder.Options.WaitingChangeBytes >> 16))];
 
     private static async Task UntilAsync(Func<bool> condition)
     {

@@ -52,7 +52,10 @@ internal static class EventLines
         var (key, old, now, continues) = (0, 0, 0, false);
         do
         {
-            yield return new AuditChange(NextPiece(change.Key, ref key)!, NextPiece(change.Old, ref old), NextPiece(change.New, ref now)) { Continues = continues };
+            var before = NextPiece(change.Old, ref old);
+            // A long name of a resource is both texts, and one copy is enough.
+            (var after, now) = ReferenceEquals(change.Old, change.New) ? (before, old) : (NextPiece(change.New, ref now), now);
+            yield return new AuditChange(NextPiece(change.Key, ref key)!, before, after) { Continues = continues };
             continues = true;
         }
         while (key < change.Key.Length || old < change.Old?.Length || now < change.New?.Length);
