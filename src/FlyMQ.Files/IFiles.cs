@@ -51,6 +51,9 @@ public interface IFiles
     /// <summary>Bytes that may still be written to the file system that holds <paramref name="path"/>.</summary>
     long FreeBytes(string path);
 
+    /// <summary>Files and folders that may still be made there. <see cref="long.MaxValue"/> if the file system has no fixed number of inodes.</summary>
+    long FreeInodes(string path);
+
     /// <summary>Takes the exclusive lock of a folder, until disposed or the process ends.</summary>
     /// <returns>Null when another process holds it.</returns>
     IDisposable? TryLock(string path);

@@ -77,6 +77,13 @@ internal static partial class LibC
     /// <summary>True when <see cref="SyncFileRange"/> reports each error of a file that any earlier write to the disk met.</summary>
     public static bool KeepsWriteErrors(SafeHandle file) => Fstatfs(file, out var found) == 0 && found.Type is Ext4 or Xfs;
 
+    /// <inheritdoc cref="IFiles.FreeInodes"/>
+    public static long FreeInodes(string path) =>
+        Statfs(path, out var found) != 0 ? throw Failure("statfs", path) : found.Inodes == 0 ? long.MaxValue : (long)Math.Min(found.FreeInodes, long.MaxValue);
+
+    [LibraryImport("libc", EntryPoint = "statfs", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
+    private static partial int Statfs(string path, out FileSystem found);
+
     [LibraryImport("libc", EntryPoint = "fstatfs", SetLastError = true)]
     private static partial int Fstatfs(SafeHandle descriptor, out FileSystem found);
 
@@ -113,6 +120,6 @@ internal static partial class LibC
     private readonly record struct Limits(ulong Soft, ulong Hard);
 
     /// <summary>The beginning of Linux's <c>struct statfs</c>, with room for the rest.</summary>
-    [StructLayout(LayoutKind.Sequential, Size = 256)]
-    private readonly record struct FileSystem(uint Type);
+    [StructLayout(LayoutKind.Explicit, Size = 256)]
+    private readonly record struct FileSystem([field: FieldOffset(0)] uint Type, [field: FieldOffset(40)] ulong Inodes, [field: FieldOffset(48)] ulong FreeInodes);
 }

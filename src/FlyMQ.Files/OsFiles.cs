@@ -129,6 +129,8 @@ public sealed class OsFiles : IFiles
 
     public long FreeBytes(string path) => new DriveInfo(path).AvailableFreeSpace;
 
+    public long FreeInodes(string path) => LibC.FreeInodes(path);
+
     public IDisposable? TryLock(string path)
     {
         var descriptor = LibC.Open(path, LibC.ReadWrite | LibC.Create | LibC.CloseOnExec, 0b110_100_100);

@@ -36,9 +36,6 @@ public interface ILogStore : ITailMemory, IAsyncDisposable
     /// <exception cref="IOException">Not all could be set aside; those that were not are still in <see cref="Logs"/>.</exception>
     ValueTask SetAsideAsync(IReadOnlyCollection<TopicIdPartition> ids);
 
-    /// <summary>True while appends are refused with <see cref="LogFault.StorageFull"/> (<c>storage.min_free_bytes</c>, no room for the journal at all, or none for segments while the tails are full).</summary>
-    bool IsFull { get; }
-
     /// <summary>Why that many logs more cannot be created now, in a sentence; null when there is room for them.</summary>
     string? RefusalOf(int newLogs);
 
@@ -65,13 +62,19 @@ public interface ILogStore : ITailMemory, IAsyncDisposable
     ValueTask CloseCleanlyAsync(CancellationToken cancellation);
 }
 
-/// <summary>The memory that the tails of all logs share. Safe to use from any thread.</summary>
+/// <summary>The memory that the tails of all logs share, and the room on the disk behind it. Safe to use from any thread.</summary>
 public interface ITailMemory
 {
-    /// <summary>True while producers wait for the settler to give some of it back.</summary>
+    /// <summary>True while producers wait for the settler to give memory back.</summary>
     bool TailsAreFull { get; }
 
-    /// <summary>True while records cannot leave it because the disk has no room for them, whatever <c>storage.min_free_bytes</c> is.</summary>
+    /// <summary>True while appends are refused with <see cref="LogFault.StorageFull"/> (<c>storage.min_free_bytes</c>, no room for the journal at all, or none for segments while the tails are full).</summary>
+    bool IsFull { get; }
+
+    /// <summary>True while the disk has less than a quarter of <c>storage.min_free_bytes</c>, and less than 256 MiB. Logs that may use the reserve should then append only what makes room.</summary>
+    bool IsReserveLow { get; }
+
+    /// <summary>True while records cannot leave the tails because the disk has no room for them, whatever <c>storage.min_free_bytes</c> is.</summary>
     bool LacksRoom { get; }
 
     /// <summary>Has the settler take its next turn now. Otherwise that turn is up to half a second away, or five seconds in an idle store.</summary>

@@ -75,6 +75,9 @@ public interface IPartitionLog
     /// <summary>The newest producer snapshot at or below <see cref="EndOffset"/>, and every batch header from its offset on: what recovery needs.</summary>
     RecoveredProducers RecoverProducers();
 
+    /// <summary>Any thread. The next batch begins a new segment. A start after a crash may put it into the old one.</summary>
+    void EndSegment();
+
     /// <summary>Writer. Durable when it returns. An offset at or below <see cref="StartOffset"/> changes nothing.</summary>
     ValueTask AdvanceStartOffsetAsync(Offset startOffset);
 

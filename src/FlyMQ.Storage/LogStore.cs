@@ -68,6 +68,8 @@ public sealed class LogStore : ILogStore
 
     public bool IsFull => _space.IsFull || Journal.LacksRoom || (_queue.LacksRoom && _room.IsTaken);
 
+    public bool IsReserveLow => _space.IsReserveLow;
+
     /// <summary>
     /// True while the journal cannot be written and what waits for it has filled the memory that tails may take (<c>storage.tail_memory_bytes</c>): then nobody
     /// appends, for memory is all that records would go to.

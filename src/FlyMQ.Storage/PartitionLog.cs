@@ -175,6 +175,14 @@ internal sealed class PartitionLog : IPartitionLog
         return new RecoveredProducers(offset, producers, offset >= EndOffset ? [] : new LogContents(State).HeadersFrom(offset));
     }
 
+    public void EndSegment()
+    {
+        lock (State.Gate)
+        {
+            State.NextSegment.End();
+        }
+    }
+
     public async ValueTask AdvanceStartOffsetAsync(Offset startOffset)
     {
         if (startOffset <= StartOffset)

@@ -23,6 +23,12 @@ internal sealed partial class StorageEvents(ILogger logger)
     [LoggerMessage(3005, LogLevel.Warning, "Less than {MinFreeBytes} bytes are free in {Folder}: produces are refused until there is room again (storage.min_free_bytes).")]
     public partial void StorageFull(long minFreeBytes, string folder);
 
+    [LoggerMessage(3020, LogLevel.Warning, "Less than {Inodes} inodes are free in {Folder}: produces are refused until files are deleted.")]
+    public partial void FewInodes(long inodes, string folder);
+
+    [LoggerMessage(3021, LogLevel.Warning, "Less than {Bytes} bytes are free in {Folder}: commits of offsets and changes of groups are refused too, until there is more room.")]
+    public partial void ReserveLow(long bytes, string folder);
+
     [LoggerMessage(3006, LogLevel.Information, "There is room again in {Folder}: produces are accepted.")]
     public partial void StorageHasRoom(string folder);
 

@@ -111,6 +111,11 @@ internal sealed class MemoryLog : IPartitionLog
         return new RecoveredProducers(offset, producers, _batches.Where(batch => batch.Header.BaseOffset >= offset).Select(batch => batch.Header));
     }
 
+    public void EndSegment()
+    {
+        // This log has no segments.
+    }
+
     public async ValueTask AdvanceStartOffsetAsync(Offset startOffset)
     {
         Calls.Add($"AdvanceStartOffset {startOffset}");

@@ -33,5 +33,7 @@ internal abstract class ForwardedFiles : IFiles
 
     public long FreeBytes(string path) => OsFiles.Instance.FreeBytes(path);
 
+    public long FreeInodes(string path) => OsFiles.Instance.FreeInodes(path);
+
     public IDisposable? TryLock(string path) => OsFiles.Instance.TryLock(path);
 }

@@ -280,6 +280,8 @@ public sealed class OpenFilesTests : IDisposable
 
         public long FreeBytes(string path) => OsFiles.Instance.FreeBytes(path);
 
+        public long FreeInodes(string path) => OsFiles.Instance.FreeInodes(path);
+
         public IDisposable? TryLock(string path) => OsFiles.Instance.TryLock(path);
 
         private void CheckHandles(string path)

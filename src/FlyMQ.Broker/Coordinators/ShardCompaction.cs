@@ -18,6 +18,9 @@ internal sealed class ShardCompaction(ShardLog log, CoordinatorEvents events)
     /// <summary>How many times larger than its shard's records a log may be, and how large at least. It is loaded in less than a second then.</summary>
     private const int Excess = 4, MinBytes = 32 << 20;
 
+    /// <summary>The same for an early compaction, because fifty logs of the usual size take more than the disk's reserve. The higher factor keeps the copies of all shards within that reserve.</summary>
+    private const int EarlyExcess = 8, EarlyBytes = 1 << 20;
+
     /// <summary>A shard that has given back this much memory, and a third of what it had, is compacted too. Other shards may take that memory, but a load would need it again.</summary>
     private const int FreedBytes = 8 << 20;
 
@@ -31,7 +34,7 @@ internal sealed class ShardCompaction(ShardLog log, CoordinatorEvents events)
     private readonly Queue<CoordinatorRecord> _records = new();
     private Task<ErrorCode> _deletion = Task.FromResult(ErrorCode.None);
     private State _state;
-    private long _nextAtBytes = MinBytes;
+    private long _bytesAfterLast;
     private bool _hasFailed;
 
     private enum State
@@ -70,12 +73,14 @@ internal sealed class ShardCompaction(ShardLog log, CoordinatorEvents events)
     public bool WaitsForSettler => _state != State.Deleting;
 
     /// <summary>Begins a compaction if it is time for one, and does a small part of it.</summary>
-    public Progress Step(ICoordinatorShard shard)
+    /// <param name="shard">The shard.</param>
+    /// <param name="needsRoom">The disk has only its reserve left.</param>
+    public Progress Step(ICoordinatorShard shard, bool needsRoom = false)
     {
         log.PeakMemoryBytes = Math.Max(log.PeakMemoryBytes, shard.MemoryBytes);
         if (_state == State.Idle)
         {
-            var isLong = log.Bytes >= _nextAtBytes && log.Bytes >= Excess * shard.RecordBytes;
+            var isLong = IsLong(shard, MinBytes, Excess) || (needsRoom && IsLong(shard, EarlyBytes, EarlyExcess));
             var hasShrunk = !_hasFailed && log.PeakMemoryBytes - shard.MemoryBytes > Math.Max(FreedBytes, shard.MemoryBytes / 2);
             if (!(isLong || hasShrunk) || log.HasUnread)
             {
@@ -106,11 +111,15 @@ internal sealed class ShardCompaction(ShardLog log, CoordinatorEvents events)
         }
 
         Reset();
-        (_nextAtBytes, _hasFailed) = (MinBytes, false);
+        (_bytesAfterLast, _hasFailed) = (0, false);
     }
+
+    private bool IsLong(ICoordinatorShard shard, int grownBytes, int excess) => log.Bytes >= _bytesAfterLast + grownBytes && log.Bytes >= excess * shard.RecordBytes;
 
     private void Begin(ICoordinatorShard shard)
     {
+        // The disk gets back whole segments only, so the copies must not share one with the old records.
+        log.EndSegment();
         _state = State.Appending;
         _old = (log.Required, log.Bytes, log.PeakMemoryBytes);
         _unsettled = (log.Required, 0);
@@ -211,7 +220,7 @@ internal sealed class ShardCompaction(ShardLog log, CoordinatorEvents events)
 
         Reset();
         _hasFailed = error != ErrorCode.None;
-        _nextAtBytes = log.Bytes + MinBytes;
+        _bytesAfterLast = log.Bytes;
         return Progress.None;
     }
 

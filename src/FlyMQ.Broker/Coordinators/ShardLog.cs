@@ -170,6 +170,9 @@ internal sealed class ShardLog(Partition partition, LeaderEpoch epoch, TimeProvi
         return _unsettledBytes >= bytes;
     }
 
+    /// <inheritdoc cref="Storage.IPartitionLog.EndSegment"/>
+    public void EndSegment() => partition.Log.EndSegment();
+
     /// <summary>Has the log start at an offset. Later records say all that those before it have said.</summary>
     public async Task<ErrorCode> DeleteBelowAsync(Offset start) => (await partition.DeleteRecordsAsync(start, AppendOrigin.Coordinator).ConfigureAwait(false)).Error;
 

@@ -428,7 +428,7 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
         ShardCompaction.Progress progress;
         do
         {
-            progress = _compaction.Step(_shard);
+            progress = _compaction.Step(_shard, needsRoom: _tails is { IsFull: true, LacksRoom: false });
         }
         while (progress == ShardCompaction.Progress.GoesOn && !IsAsked && !IsSliceOver);
 
@@ -528,12 +528,12 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
         if (NowMs >= _looksForRoomAtMs)
         {
             // A fenced log is never settled, and refuses the request.
-            if (_log.IsFenced || !_log.HasUnsettled(_tails.TailsAreFull ? UnsettledBytesWhenFull : UnsettledBytes))
+            if (_log.IsFenced || !(_tails.IsReserveLow || _log.HasUnsettled(_tails.TailsAreFull ? UnsettledBytesWhenFull : UnsettledBytes)))
             {
                 return true;
             }
 
-            if (_tails.LacksRoom)
+            if (_tails.LacksRoom || _tails.IsReserveLow)
             {
                 // The disk is full, perhaps for hours.
                 _backlog.RefuseAll(ErrorCode.CoordinatorNotAvailable);

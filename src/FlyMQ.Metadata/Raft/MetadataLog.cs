@@ -1,6 +1,7 @@
 using System.Buffers;
 using DotNext.IO;
 using DotNext.Net.Cluster.Consensus.Raft.StateMachine;
+using FlyMQ.Files;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Encoding;
 using LogEntry = DotNext.Net.Cluster.Consensus.Raft.StateMachine.LogEntry;
@@ -14,7 +15,7 @@ namespace FlyMQ.Metadata.Raft;
 internal sealed class MetadataLog : SimpleStateMachine
 {
     /// <summary>Others write to the same disk while a snapshot is written.</summary>
-    private const long SnapshotMargin = 16 * 1024 * 1024;
+    private const long SnapshotMargin = 16 * 1024 * 1024, SnapshotInodes = 100;
 
     private const string Unfinished = "*.tmp";
 
@@ -110,7 +111,8 @@ internal sealed class MetadataLog : SimpleStateMachine
     {
         try
         {
-            return new DriveInfo(_options.Folder).AvailableFreeSpace > SnapshotMargin + Volatile.Read(ref _snapshotBytes) + (2 * _bytesSinceSnapshot);
+            return OsFiles.Instance.FreeBytes(_options.Folder) > SnapshotMargin + Volatile.Read(ref _snapshotBytes) + (2 * _bytesSinceSnapshot)
+                && OsFiles.Instance.FreeInodes(_options.Folder) > SnapshotInodes;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

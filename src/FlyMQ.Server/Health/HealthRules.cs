@@ -79,7 +79,7 @@ internal static class HealthRules
     private static Problem? StorageProblem(HealthFacts facts, HealthLimits limits) => facts switch
     {
         { Serving.StorageLacksRoom: true } => new Problem("storage_full", "The disk has no room left, or a quota is used up: produces are refused until there is some."),
-        { Serving.StorageFull: true } => new Problem("storage_full", "The disk has too little room (storage.min_free_bytes): produces are refused until there is more."),
+        { Serving.StorageFull: true } => new Problem("storage_full", "The disk has too little room (storage.min_free_bytes), or too few inodes: produces are refused until there is more."),
         { Probe.Full: true } => new Problem("storage_full", $"The data folder cannot be written for want of room: {OneLine(facts.Probe.Error ?? "")}"),
         { Probe.Error: { } error } => new Problem("storage_failed", $"The data folder cannot be written: {OneLine(error)}"),
         _ when SilentDiskProblem(facts, limits) is { } silent => silent,

@@ -9,6 +9,7 @@ internal sealed class NextSegment
 {
     private long _bytes;
     private long _firstTimestampMs = -1;
+    private bool _isEnded;
 
     /// <summary>The first offset of the segment that new batches belong to.</summary>
     public Offset BaseOffset { get; private set; }
@@ -27,12 +28,16 @@ internal sealed class NextSegment
     /// <param name="onlyBySize">There are enough small segments.</param>
     public bool IsDue(LogConfig config, int size, Offset next, long timestampMs, bool onlyBySize) =>
         _bytes > 0
-        && (_bytes + size > config.SegmentBytes
+        && (_isEnded
+            || _bytes + size > config.SegmentBytes
             || next - BaseOffset > int.MaxValue
             || (!onlyBySize && (IsIndexFull(config) || IsBeyondSegmentTime(config, timestampMs))));
 
     /// <summary>New batches belong to a segment without any.</summary>
     public void Begin(Offset baseOffset) => Restore(baseOffset, bytes: 0, firstTimestampMs: -1);
+
+    /// <summary>The segment takes no further batch, unless it is empty.</summary>
+    public void End() => _isEnded = _bytes > 0;
 
     public void Add(int size, long timestampMs)
     {
@@ -44,7 +49,7 @@ internal sealed class NextSegment
         _bytes += size;
     }
 
-    public void Restore(Offset baseOffset, long bytes, long firstTimestampMs) => (BaseOffset, _bytes, _firstTimestampMs) = (baseOffset, bytes, firstTimestampMs);
+    public void Restore(Offset baseOffset, long bytes, long firstTimestampMs) => (BaseOffset, _bytes, _firstTimestampMs, _isEnded) = (baseOffset, bytes, firstTimestampMs, false);
 
     /// <summary>The log was cut: new batches belong to an older segment, or to this one, which is shorter.</summary>
     public void CutTo(Offset baseOffset, long bytes) => (BaseOffset, _bytes) = (baseOffset, bytes);

@@ -22,7 +22,7 @@ internal static class RetentionRules
                 break;
             }
 
-            var belowStart = segmentEnd <= start && !isLast;
+            var belowStart = segmentEnd <= start;
             var tooOld = config is { Delete: true, RetentionMs: >= 0 } && segment.IsOlderThan(nowMs - config.RetentionMs);
             var tooMuch = config is { Delete: true, RetentionBytes: >= 0 } && remaining - segment.Size >= config.RetentionBytes && !isLast;
             if (!belowStart && !tooOld && !tooMuch)

@@ -59,6 +59,8 @@ internal sealed class HandleSparingFiles(IFiles files, Func<bool> closeOne) : IF
 
     public long FreeBytes(string path) => files.FreeBytes(path);
 
+    public long FreeInodes(string path) => files.FreeInodes(path);
+
     public IDisposable? TryLock(string path) => Try(() => files.TryLock(path));
 
     private void Try(Action action) => Try(() =>

@@ -14,6 +14,9 @@ internal sealed class Settler : IDisposable
 {
     private static readonly TimeSpan SettleInterval = TimeSpan.FromMilliseconds(500), IdleInterval = TimeSpan.FromSeconds(5), IdleFileInterval = TimeSpan.FromMinutes(5), LeftFolderInterval = TimeSpan.FromMinutes(1);
 
+    /// <summary>On a full disk, somebody waits for the room of deleted records.</summary>
+    private static readonly TimeSpan FullRetentionInterval = TimeSpan.FromSeconds(2);
+
     /// <summary>The time that the settler spends on queued work before it settles again. Thousands of deletions follow one another for seconds, and the tails would fill meanwhile.</summary>
     private static readonly TimeSpan WorkSlice = TimeSpan.FromMilliseconds(50);
 
@@ -64,6 +67,7 @@ internal sealed class Settler : IDisposable
         _jobs =
         [
             new Job(_store.Time, _retentionInterval, ExpireAll),
+            new Job(_store.Time, FullRetentionInterval, ExpireIfFull),
             new Job(_store.Time, IdleInterval, _chunks.TrimUnused),
             new Job(_store.Time, IdleFileInterval, CloseIdleFilesOnce),
             new Job(_store.Time, LeftFolderInterval, _store.DeleteLeftFoldersOnce),
@@ -297,6 +301,14 @@ internal sealed class Settler : IDisposable
                 WakeOnce();
                 return;
             }
+        }
+    }
+
+    private void ExpireIfFull()
+    {
+        if (_store.IsFull || _store.LacksRoom)
+        {
+            ExpireAll();
         }
     }
 

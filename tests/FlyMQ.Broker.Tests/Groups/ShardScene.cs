@@ -53,6 +53,10 @@ internal sealed class ShardScene : ITopicLookup, ITailMemory, IAsyncDisposable
     /// <summary>Whether the disk has no room for segments.</summary>
     public bool LacksRoom { get; set; }
 
+    public bool IsFull { get; set; }
+
+    public bool IsReserveLow { get; set; }
+
     /// <summary>Whether all topics have been deleted.</summary>
     public bool TopicsAreGone { get; set; }
 

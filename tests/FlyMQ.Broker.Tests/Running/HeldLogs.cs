@@ -42,6 +42,8 @@ internal sealed class HeldLogs(LogStore logs) : ILogStore
 
     public bool IsFull => logs.IsFull;
 
+    public bool IsReserveLow => logs.IsReserveLow;
+
     public string? Failure => logs.Failure;
 
     public bool TailsAreFull => Room is { Task.IsCompleted: false } || logs.TailsAreFull;

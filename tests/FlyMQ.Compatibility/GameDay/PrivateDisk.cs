@@ -12,9 +12,9 @@ internal sealed class PrivateDisk : IAsyncDisposable
     public const int Megabytes = 200;
     private readonly Process _holder;
 
-    private PrivateDisk()
+    private PrivateDisk(string options)
     {
-        _holder = Process.Start(new ProcessStartInfo(Programs.Require("unshare"), ["-m", "sh", "-c", $"mount -t tmpfs -o size={Megabytes}m flymq-test \"$0\" && echo mounted && exec cat", Folder])
+        _holder = Process.Start(new ProcessStartInfo(Programs.Require("unshare"), ["-m", "sh", "-c", $"mount -t tmpfs -o size={Megabytes}m{options} flymq-test \"$0\" && echo mounted && exec cat", Folder])
         {
             RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true,
         })!;
@@ -29,9 +29,9 @@ internal sealed class PrivateDisk : IAsyncDisposable
     /// <summary>The beginning of the command line of a program that is to see the disk.</summary>
     public IReadOnlyList<string> Enter => [Programs.Require("nsenter"), "-m", "-t", $"{_holder.Id}"];
 
-    public static async Task<PrivateDisk> MountAsync()
+    public static async Task<PrivateDisk> MountAsync(int? inodes = null)
     {
-        var disk = new PrivateDisk();
+        var disk = new PrivateDisk(inodes is null ? "" : $",nr_inodes={inodes}");
         if (await disk._holder.StandardOutput.ReadLineAsync() is null)
         {
             await disk.DisposeAsync();

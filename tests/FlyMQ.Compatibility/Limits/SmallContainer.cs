@@ -6,6 +6,7 @@ using FlyMQ.Compatibility.Hostile;
 using FlyMQ.Compatibility.Processes;
 using FlyMQ.Compatibility.Scenarios;
 using FlyMQ.Compatibility.Wire;
+using static FlyMQ.Compatibility.Wire.RawRequests;
 
 namespace FlyMQ.Compatibility.Limits;
 
@@ -13,8 +14,7 @@ namespace FlyMQ.Compatibility.Limits;
 public sealed class SmallContainer
 {
     private const string Topic = "large";
-    private const short CreateTopics = 19, Produce = 0, Fetch = 1, Metadata = 3, OffsetCommit = 8, FindCoordinator = 10, JoinGroup = 11, SyncGroup = 14, MessageTooLarge = 10, PolicyViolation = 44;
-    private const sbyte TopicResource = 2, BrokerResource = 4;
+    private const short CreateTopics = 19, Produce = 0, Fetch = 1, Metadata = 3, OffsetCommit = 8, JoinGroup = 11, SyncGroup = 14, MessageTooLarge = 10, PolicyViolation = 44;
     private static readonly string SmallHeap = $"DOTNET_GCHeapHardLimit={384 << 20:X}";
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
@@ -420,7 +420,7 @@ public sealed class SmallContainer
 
         var atStart = (ProcessFacts.PeakResidentBytes(broker.Pid) - before) >> 20;
         TestContext.Current.TestOutputHelper?.WriteLine($"{whileRunning} MiB more while it ran, {atStart} MiB after the start");
-        Assert.InRange(Math.Max(whileRunning, atStart), 0, 120);
+        Assert.InRange(Math.Max(whileRunning, atStart), 0, 100);
     }
 
     /// <summary>Each shard ran a compressor of its own, and the commits of fifty groups got the broker killed.</summary>
@@ -476,47 +476,6 @@ public sealed class SmallContainer
            where fields[1].EndsWith($":{port:X4}", StringComparison.Ordinal)
            select Convert.ToInt64(fields[4].Split(':')[0], 16),
     ];
-
-    /// <returns>The answer, from its error on.</returns>
-    private static async Task<FrameReader> CreateAsync(RawConnection client, string topic, int partitions, params (string Key, string Value)[] configs)
-    {
-        await client.SendAsync(
-            Frames.Header(CreateTopics, 2, 1).Int32(1).String(topic).Int32(partitions).Int16(1).Int32(0)
-                .Int32(configs.Length).Each(configs.Length, (frame, i) => frame.String(configs[i].Key).String(configs[i].Value)).Int32(120_000).Int8(0).ToFrame(),
-            Cancel);
-        // After correlation id, pause and topic.
-        return new FrameReader(await client.ReceiveAsync(Cancel)).Skip(4 + 4 + 4).SkipString();
-    }
-
-    private static async Task SetAsync(RawConnection client, sbyte type, string resource, string key, string value)
-    {
-        const sbyte set = 0;
-        await client.SendAsync(Frames.Header(Frames.IncrementalAlterConfigs, 0, 1).Int32(1).Int8(type).String(resource).Int32(1).String(key).Int8(set).String(value).Int8(0).ToFrame(), Cancel);
-        // After correlation id, pause and count.
-        Assert.Equal(0, new FrameReader(await client.ReceiveAsync(Cancel)).Skip(4 + 4 + 4).Int16());
-    }
-
-    // The answer ends with the error of its last partition.
-    private static Task<byte[]> CommitAsync(RawConnection client, string group, byte[] commit) => UntilAcceptedAsync(client, group, commit, answer => answer is [.., 0, 0]);
-
-    /// <returns>The answer, after its correlation id and its error.</returns>
-    private static async Task<FrameReader> AskGroupAsync(RawConnection client, string group, byte[] request) =>
-        new FrameReader(await UntilAcceptedAsync(client, group, request, answer => answer is [_, _, _, _, 0, 0, ..])).Skip(4 + 2);
-
-    /// <summary>Repeats a request until the group's coordinator is there and accepts it.</summary>
-    private static async Task<byte[]> UntilAcceptedAsync(RawConnection client, string group, byte[] request, Func<byte[], bool> isAccepted)
-    {
-        byte[] answer = [];
-        await Until.TrueAsync($"an answer for the group {group}", async () =>
-        {
-            // The first of these creates the topic of the offsets.
-            await client.SendAsync(Frames.Header(FindCoordinator, 0, 1).String(group).ToFrame(), Cancel);
-            await client.ReceiveAsync(Cancel);
-            await client.SendAsync(request, Cancel);
-            return isAccepted(answer = await client.ReceiveAsync(Cancel));
-        });
-        return answer;
-    }
 
     private static async Task<short> ProduceAsync(RawConnection client, byte[] batch, int partition = 0)
     {

@@ -58,6 +58,8 @@ internal sealed class Machine(SimulatedDisk disk) : IFiles
 
     public long FreeBytes(string path) => Do(() => disk.FreeBytes(path));
 
+    public long FreeInodes(string path) => disk.FreeInodes(path);
+
     public IDisposable? TryLock(string path) => disk.TryLock(path);
 
     private async Task EndAfterAsync(Task work)

@@ -62,6 +62,10 @@ internal sealed class CoordinatorScenario : ITopicLookup, ITailMemory
 
     public bool LacksRoom => false;
 
+    public bool IsFull => false;
+
+    public bool IsReserveLow => false;
+
     public void SettleSoon()
     {
     }

@@ -92,6 +92,8 @@ internal sealed class PlantedLog(PartitionLog log, Plant plant) : IPartitionLog
 
     public RecoveredProducers RecoverProducers() => log.RecoverProducers();
 
+    public void EndSegment() => log.EndSegment();
+
     public ValueTask AdvanceStartOffsetAsync(Offset startOffset) => log.AdvanceStartOffsetAsync(startOffset);
 
     public ValueTask TruncateAsync(Offset offset) => log.TruncateAsync(offset);

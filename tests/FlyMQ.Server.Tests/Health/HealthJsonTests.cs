@@ -41,7 +41,7 @@ public sealed class HealthJsonTests
         var storage = Render(Well with { Serving = Serving with { StorageFull = true } })["checks"]!["storage"]!;
         Assert.Equal("unhealthy", (string?)storage["status"]);
         Assert.Equal("storage_full", (string?)storage["reason"]);
-        Assert.Equal("The disk has too little room (storage.min_free_bytes): produces are refused until there is more.", (string?)storage["message"]);
+        Assert.Equal("The disk has too little room (storage.min_free_bytes), or too few inodes: produces are refused until there is more.", (string?)storage["message"]);
     }
 
     [Fact]

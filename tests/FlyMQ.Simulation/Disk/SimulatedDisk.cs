@@ -290,6 +290,8 @@ internal sealed class SimulatedDisk(Random random) : IFiles
         return Math.Max(0, Capacity - UsedBytes);
     }
 
+    public long FreeInodes(string path) => long.MaxValue;
+
     public IDisposable? TryLock(string path) => throw new NotSupportedException("The store takes no lock.");
 
     // What others write meanwhile needs another flush.

@@ -1,0 +1,179 @@
+using System.Globalization;
+using FlyMQ.Compatibility.Brokers;
+using FlyMQ.Compatibility.GameDay;
+using FlyMQ.Compatibility.Scenarios;
+using FlyMQ.Compatibility.Wire;
+using static FlyMQ.Compatibility.Wire.RawRequests;
+
+namespace FlyMQ.Compatibility.Health;
+
+/// <summary>A broker whose disk has only its reserve left. The broker must not use that up by itself, because it cannot start without room.</summary>
+public sealed class DiskReserve
+{
+    private const string Topic = "orders";
+    private const int ReserveMb = 100, Partitions = 8;
+    private const short OffsetCommit = 8, OffsetFetch = 9, DeleteRecords = 21, CoordinatorNotAvailable = 15, StorageError = 56;
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    /// <summary>Commits filled the reserve to the last byte. Then no topic could be deleted, and the broker did not start again.</summary>
+    [Fact]
+    public async Task Groups_commit_more_than_the_reserve_holds_and_the_broker_starts_again()
+    {
+        // Each commit has 32 KB, so all have twice the reserve.
+        const int groups = 8, commits = 800;
+        await using var disk = await PrivateDisk.MountAsync();
+        await using var broker = await StartAsync(disk);
+        using (var client = await RawConnection.OpenAsync(broker.Port, Cancel))
+        {
+            Assert.Equal(0, (await CreateAsync(client, Topic, Partitions)).Int16());
+            await CommitAsync(client, "g0", CommitOf("g0", 0));
+            await FillAsync(disk, leftMb: ReserveMb - 10);
+            await Until.TrueAsync("a refused produce", async () => await ProduceAsync(client, [1]) == StorageError);
+        }
+
+        await Task.WhenAll(Enumerable.Range(0, groups).Select(async group =>
+        {
+            using var client = await RawConnection.OpenAsync(broker.Port, Cancel);
+            for (var offset = 1; offset <= commits; offset++)
+            {
+                await CommitAsync(client, $"g{group}", CommitOf($"g{group}", offset));
+            }
+        }));
+        await broker.KillAsync();
+        await broker.StartAgainAsync();
+
+        using var again = await RawConnection.OpenAsync(broker.Port, Cancel);
+        for (var group = 0; group < groups; group++)
+        {
+            Assert.Equal(commits, await CommittedAsync(again, $"g{group}"));
+        }
+    }
+
+    [Fact]
+    public async Task Commits_leave_the_last_quarter_of_the_reserve_alone()
+    {
+        await using var disk = await PrivateDisk.MountAsync();
+        await using var broker = await StartAsync(disk);
+        using var client = await RawConnection.OpenAsync(broker.Port, Cancel);
+        Assert.Equal(0, (await CreateAsync(client, Topic, Partitions)).Int16());
+        await CommitAsync(client, "g", CommitOf("g", 1));
+
+        var ballast = await FillAsync(disk, leftMb: (ReserveMb / 4) - 5);
+        await broker.UntilLoggedAsync("commits of offsets and changes of groups are refused too");
+
+        await client.SendAsync(CommitOf("g", 2), Cancel);
+        Assert.Equal([0, CoordinatorNotAvailable], (await client.ReceiveAsync(Cancel))[^2..].Select(b => (short)b));
+        Assert.Equal(1, await CommittedAsync(client, "g"));
+        File.Delete(ballast);
+        await CommitAsync(client, "g", CommitOf("g", 3));
+        Assert.Equal(3, await CommittedAsync(client, "g"));
+    }
+
+    /// <summary>The last segment stayed, and most partitions have no other. So the runbook's way out of a full disk freed nothing.</summary>
+    [Theory]
+    [InlineData(-1)]
+    [InlineData(7)]
+    public async Task Deleting_all_records_of_a_partition_makes_room_for_new_ones(long producer)
+    {
+        await using var disk = await PrivateDisk.MountAsync();
+        await using var broker = await StartAsync(disk);
+        using var client = await RawConnection.OpenAsync(broker.Port, Cancel);
+        Assert.Equal(0, (await CreateAsync(client, Topic, 1)).Int16());
+        var written = 0;
+        for (; written < 40; written++)
+        {
+            Assert.Equal(0, await ProduceAsync(client, new byte[1_000_000], producer, written));
+        }
+
+        await Until.TrueAsync("a full segment", () => Directory.GetFiles($"{disk.FromOutside}/topics/{Topic}-0", "*.log").Sum(file => new FileInfo(file).Length) > written * 1_000_000L);
+        await FillAsync(disk, leftMb: ReserveMb - 20);
+        await broker.UntilLoggedAsync("produces are refused");
+
+        await client.SendAsync(Frames.Header(DeleteRecords, 0, 1).Int32(1).String(Topic).Int32(1).Int32(0).Int64(-1).Int32(30_000).ToFrame(), Cancel);
+        Assert.Equal([0, 0], (await client.ReceiveAsync(Cancel))[^2..]);
+
+        await Until.TrueAsync("an accepted produce", async () => await ProduceAsync(client, "after the deletion"u8.ToArray(), producer, written) == 0);
+        await broker.KillAsync();
+        await broker.StartAgainAsync();
+        using var again = await RawConnection.OpenAsync(broker.Port, Cancel);
+        await again.SendAsync(Frames.FetchFrom(1, Topic, 0, written), Cancel);
+        Assert.Equal(1, (await again.ReceiveAsync(Cancel)).AsSpan().Count("after the deletion"u8));
+    }
+
+    /// <summary>A snapshot of the metadata found no inode, which ended the broker.</summary>
+    [Fact]
+    public async Task A_disk_without_inodes_is_a_full_disk()
+    {
+        await using var disk = await PrivateDisk.MountAsync(inodes: 1500);
+        await using var broker = await StartAsync(disk, snapshotEvery: 5);
+        using var client = await RawConnection.OpenAsync(broker.Port, Cancel);
+        Assert.Equal(0, (await CreateAsync(client, Topic, 1)).Int16());
+        var tooWide = await CreateAsync(client, "wide", 200);
+        Assert.Equal(StorageError, tooWide.Int16());
+        Assert.Matches("^The disk is full: [0-9]+ inodes are free in .*, and 200 new partition.s. need 2200.", tooWide.String());
+        var others = Directory.CreateDirectory(Path.Combine(disk.FromOutside, "others"));
+        Assert.Throws<IOException>(() =>
+        {
+            for (var i = 0; i < 1500; i++)
+            {
+                File.Create(Path.Combine(others.FullName, $"{i}")).Dispose();
+            }
+        });
+
+        for (var i = 1; i <= 30; i++)
+        {
+            await SetAsync(client, TopicResource, Topic, "retention.ms", $"{i}000000");
+        }
+
+        await broker.UntilLoggedAsync("Less than 1000 inodes are free");
+        Assert.Equal(StorageError, await ProduceAsync(client, [1]));
+        others.Delete(recursive: true);
+        await Until.TrueAsync("an accepted produce", async () => await ProduceAsync(client, [1]) == 0);
+    }
+
+    private static Task<BrokerProcess> StartAsync(PrivateDisk disk, int snapshotEvery = 10_000)
+    {
+        SuiteEnvironment.OnlyFlyMQ();
+        return BrokerProcess.StartAsync(new BrokerSettings
+        {
+            Wrapper = disk.Enter,
+            FlyMQ = new Dictionary<string, string>
+            {
+                ["data_dir"] = disk.Folder,
+                ["storage.min_free_bytes"] = $"{ReserveMb << 20}",
+                ["storage.journal_file_bytes"] = $"{4 << 20}",
+                ["storage.journal_bytes"] = $"{8 << 20}",
+                ["storage.tail_memory_bytes"] = $"{16 << 20}",
+                ["metadata.snapshot_every_commands"] = snapshotEvery.ToString(CultureInfo.InvariantCulture),
+            },
+        });
+    }
+
+    /// <returns>The file of another program that has taken the room.</returns>
+    private static async Task<string> FillAsync(PrivateDisk disk, int leftMb)
+    {
+        var ballast = Path.Combine(disk.FromOutside, "ballast");
+        await File.WriteAllBytesAsync(ballast, new byte[new DriveInfo(disk.FromOutside).AvailableFreeSpace - (leftMb << 20)], Cancel);
+        return ballast;
+    }
+
+    private static byte[] CommitOf(string group, long offset) => Frames.Header(OffsetCommit, 2, 1).String(group).Int32(-1).String("").Int64(-1).Int32(1).String(Topic).Int32(Partitions)
+        .Each(Partitions, (frame, i) => frame.Int32(i).Int64(offset).String(new string('m', 4000))).ToFrame();
+
+    private static async Task<long> CommittedAsync(RawConnection client, string group)
+    {
+        var fetch = Frames.Header(OffsetFetch, 2, 1).String(group).Int32(1).String(Topic).Int32(1).Int32(Partitions - 1).ToFrame();
+        // The answer ends with the group's error. The offset comes after correlation id, topic and partition.
+        return new FrameReader(await UntilAcceptedAsync(client, group, fetch, answer => answer is [.., 0, 0])).Skip(4 + 4).SkipString().Skip(4 + 4).Int64();
+    }
+
+    private static async Task<short> ProduceAsync(RawConnection client, byte[] value, long producer = -1, int sequence = -1)
+    {
+        await client.SendAsync(Frames.ProduceTo(1, Topic, 0, Frames.AcksAll, producer < 0 ? Frames.Batch(value) : Frames.IdempotentBatch(producer, 0, sequence, value)), Cancel);
+        // After correlation id, topic and partition.
+        var error = new FrameReader(await client.ReceiveAsync(Cancel)).Skip(4 + 4).SkipString().Skip(4 + 4).Int16();
+        // Clients of version 3 do not know KAFKA_STORAGE_ERROR, and get NOT_LEADER_OR_FOLLOWER for it.
+        return error == 6 ? StorageError : error;
+    }
+}
