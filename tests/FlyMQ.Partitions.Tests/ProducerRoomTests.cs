@@ -181,8 +181,10 @@ public sealed class ProducerRoomTests
     }
 
     /// <summary>A start took every producer in the log, however many there were. When they did not fit, no start succeeded.</summary>
-    [Fact]
-    public void A_start_keeps_the_newest_producers_of_a_log_that_has_too_many_and_says_so()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_start_keeps_the_newest_producers_of_a_log_that_has_too_many_and_says_so(bool hasSnapshot)
     {
         const int written = 9000, kept = 8002;
         var (larger, second) = (new Scene(), new Scene());
@@ -190,6 +192,11 @@ public sealed class ProducerRoomTests
         Append(second, 0, 5, Honest);
         larger.Log.Flush();
         second.Log.Flush();
+        if (hasSnapshot)
+        {
+            larger.Partition.Close();
+        }
+
         var (room, warnings) = (new ProducerRoom(), new Warnings());
 
         var smaller = new Scene(log: larger.Log.Reopen(), time: larger.Time, producers: Options, room: room, logger: warnings);

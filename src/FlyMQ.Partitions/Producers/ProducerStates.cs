@@ -14,13 +14,14 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
     private const int BatchesWithoutProducers = 16, BatchesOfSnapshot = 1024, BytesOfSnapshot = 16 << 20;
 
     /// <summary>
-    /// A start after a crash brings back every producer that has written since the last checkpoint, which is usually less than a minute old. They all fit if they were all remembered at once.
+    /// A start after a crash brings back every producer since the last checkpoint, which is usually less than a minute old. Producers are kept for longer than that. So these were all in memory
+    /// together before, and they fit again.
     /// </summary>
     private const long MinExpirationMs = 120_000;
 
     /// <summary>
-    /// A start brings back at most so many times <see cref="ProducerOptions.MaxProducersOfNode"/>. That is twice what a running node remembers. The log has more only after a very old checkpoint,
-    /// or if it comes from a larger machine.
+    /// A running node remembers up to twice <see cref="ProducerOptions.MaxProducersOfNode"/>, and a start allows twice that. The logs have more only after a very old checkpoint, or if they come
+    /// from a larger machine.
     /// </summary>
     private const long RecoveredFactor = 4;
 
@@ -79,6 +80,7 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
             else
             {
                 Append(ProducerState.From(entry), network: null);
+                LeaveOutOldest();
             }
         }
 
@@ -87,11 +89,16 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
         {
             // The log has the client's timestamps and not the time of arrival. Taking the present time remembers a producer for too long, but never too briefly.
             Apply(batch, batch.BaseOffset, network: null, nowMs);
-            // A forgotten producer's retry is appended twice. But a broker that runs out of memory here never starts again.
-            for (; room.Used > RecoveredFactor * options.MaxProducersOfNode && Count > options.SureProducers; LeftOut++)
-            {
-                Forget(_oldest!);
-            }
+            LeaveOutOldest();
+        }
+    }
+
+    // A forgotten producer's retry is appended twice. But a broker that runs out of memory here never starts again.
+    private void LeaveOutOldest()
+    {
+        for (; room.Used > RecoveredFactor * options.MaxProducersOfNode && Count > options.SureProducers; LeftOut++)
+        {
+            Forget(_oldest!);
         }
     }
 
