@@ -15,7 +15,7 @@ internal sealed class AuditedChanges(IMetadataQuorum metadata, IAuditTrail audit
     /// <param name="events">An event for each item of the command. A command without items can have any number of events. The cluster's answer becomes their result.</param>
     /// <param name="cancellation">The client is gone, or its time is over.</param>
     /// <returns>
-    /// The cluster's answer. <see cref="ErrorCode.PolicyViolation"/> stands for a change that was refused, or must not be acknowledged, because the trail cannot be written. Clients do
+    /// The cluster's answer. <see cref="ErrorCode.PolicyViolation"/> stands for a change that was refused, or must not be acknowledged, because the trail cannot record it. Clients do
     /// not repeat it, and show its message. <see cref="ErrorCode.RequestTimedOut"/> also stands for a change whose events find no room. The broker's own changes are never refused.
     /// </returns>
     public async ValueTask<CommandResult> ProposeAsync(MetadataCommand command, IReadOnlyList<AuditEvent> events, CancellationToken cancellation) =>
@@ -51,7 +51,9 @@ internal sealed class AuditedChanges(IMetadataQuorum metadata, IAuditTrail audit
         using var room = audit.TakeRoom(events);
         if (room is null)
         {
-            return new CommandResult(ErrorCode.RequestTimedOut, "The audit trail has no room for the events of this change. Nothing was changed; try again later.");
+            return audit.ProblemOfSize(events) is { } problem
+                ? new CommandResult(ErrorCode.PolicyViolation, problem)
+                : new CommandResult(ErrorCode.RequestTimedOut, "The audit trail has no room for the events of this change. Nothing was changed; try again later.");
         }
 
         var result = await change().ConfigureAwait(false);

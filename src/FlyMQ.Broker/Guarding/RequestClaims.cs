@@ -14,7 +14,7 @@ internal sealed class RequestClaims(MemoryGuard guard, WorkLimits limits)
     /// <exception cref="NoMemoryException">The bytes did not fit in time.</exception>
     public async ValueTask<IDisposable> ClaimAsync(ApiKey api, long requestBytes, TimeSpan waited, CancellationToken abandoned)
     {
-        var bytes = (requestBytes > BlockPool.BlockBytes ? MostBytesOfObjects(requestBytes) : 0) + (ListsMuch(api) ? limits.ListingBytes : 0);
+        var bytes = (requestBytes > BlockPool.BlockBytes ? MostBytesOfObjects(api, requestBytes) : 0) + (ListsMuch(api) ? limits.ListingBytes : 0);
         return bytes == 0 && ListsForEveryClient(api)
             ? await guard.ClaimOrGoOnAsync(limits.ListingBytes / 2, waited, abandoned).ConfigureAwait(false)
             : await guard.ClaimAsync(bytes, waited, abandoned).ConfigureAwait(false);
@@ -26,6 +26,10 @@ internal sealed class RequestClaims(MemoryGuard guard, WorkLimits limits)
     /// <summary>Whether ordinary clients or their monitoring need the answer. Low memory only slows its handler down. Encoding a large answer needs a claim of its own, which can fail.</summary>
     private static bool ListsForEveryClient(ApiKey api) => api is ApiKey.Metadata or ApiKey.OffsetFetch or ApiKey.DescribeGroups or ApiKey.ListGroups;
 
+    /// <summary>Whether the handler copies the request's names into audit events, even those that name nothing.</summary>
+    private static bool CopiesNames(ApiKey api) => api is ApiKey.AlterConfigs or ApiKey.IncrementalAlterConfigs or ApiKey.AlterClientQuotas or ApiKey.AlterUserScramCredentials;
+
     // Each byte may become a character or an element.
-    private long MostBytesOfObjects(long requestBytes) => (sizeof(char) * requestBytes) + (Math.Min(requestBytes, limits.RequestElements) * RequestContext.ElementBytes);
+    private long MostBytesOfObjects(ApiKey api, long requestBytes) =>
+        (sizeof(char) * requestBytes * (CopiesNames(api) ? 2 : 1)) + (Math.Min(requestBytes, limits.RequestElements) * RequestContext.ElementBytes);
 }

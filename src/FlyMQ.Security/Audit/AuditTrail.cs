@@ -139,6 +139,11 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
     public IAuditRoom? TakeRoom(IReadOnlyList<AuditEvent> events, bool freesDisk = false) => TakeRoom(events, freesDisk, isOwn: events.All(e => e.Origin == AuditOrigin.Broker));
 
     /// <inheritdoc/>
+    public string? ProblemOfSize(IReadOnlyList<AuditEvent> events) => ChangeMemory.BytesOf(events) is var bytes && bytes > _memory.MaxOfOne
+        ? string.Create(CultureInfo.InvariantCulture, $"The audit events of this request take {bytes} bytes; accepted: at most {_memory.MaxOfOne}. Nothing was changed; send several smaller requests.")
+        : null;
+
+    /// <inheritdoc/>
     public async ValueTask<string?> RecordOnDiskAsync(AuditEvent happened)
     {
         using var room = TakeRoom([happened], freesDisk: false, isOwn: true)!;
@@ -196,7 +201,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
         lock (_gate)
         {
             var fits = _memory.Fits(bytes);
-            var isAllowed = !_stopping && (fits || (goesOn && _failure is not null));
+            var isAllowed = !_stopping && bytes <= _memory.MaxOfOne && (fits || (goesOn && _failure is not null));
             if (!isAllowed && !isOwn)
             {
                 return null;
@@ -261,8 +266,12 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
             lock (_gate)
             {
                 Lose(events.Count);
-                _memory.GiveBack(room.Bytes);
-                Monitor.Pulse(_gate);
+                // During a stop the room stays taken, so that the end does not count as clean.
+                if (!_stopping)
+                {
+                    _memory.GiveBack(room.Bytes);
+                    Monitor.Pulse(_gate);
+                }
             }
 
             throw;
@@ -557,7 +566,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
 
     private static AuditEvent LossEvent(long events) => new(AuditType.TrailRepair, AuditOrigin.Broker, "AuditTrail:" + TrailNames.Current, "Resume", AuditResult.Failure)
     {
-        Error = "Events were lost because too many waited to be written.",
+        Error = "Events were lost because too many waited to be written, or memory ran out.",
         Notes = [new("lost_events", events.ToString(CultureInfo.InvariantCulture))],
     };
 

@@ -15,8 +15,11 @@ public interface IAuditTrail
     /// <summary>Takes room for all events of an administrative change. Take it before the change is made, so that the trail need not drop any of them.</summary>
     /// <param name="events">The events that the change will have at most.</param>
     /// <param name="freesDisk">The change makes room on the disk. It is treated as with <c>audit.on_failure=continue</c>, because the trail may need that room.</param>
-    /// <returns>Null when too many events wait, or the broker stops. The change must not be made then. The broker's own changes always get room.</returns>
+    /// <returns>Null when too many events wait, these are too large, or the broker stops. The change must not be made then. The broker's own changes always get room.</returns>
     IAuditRoom? TakeRoom(IReadOnlyList<AuditEvent> events, bool freesDisk = false);
+
+    /// <summary>The reason why <see cref="TakeRoom"/> will never have room for these events; null if it may.</summary>
+    string? ProblemOfSize(IReadOnlyList<AuditEvent> events);
 
     /// <summary>Records one of the broker's own few changes, which are never refused. A client's change needs <see cref="TakeRoom"/>.</summary>
     /// <returns>

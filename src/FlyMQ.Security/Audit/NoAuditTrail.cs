@@ -11,6 +11,8 @@ public sealed class NoAuditTrail : IAuditTrail, IAuditRoom
 
     public string? Refusal => null;
 
+    public string? ProblemOfSize(IReadOnlyList<AuditEvent> events) => null;
+
     public void Record(AuditEvent happened)
     {
     }

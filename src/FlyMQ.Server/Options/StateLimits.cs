@@ -44,7 +44,7 @@ internal sealed record StateLimits(long MemoryBytes)
 
     public MeasuringLimits Limit(MeasuringLimits measuring) => measuring with { MaxPairs = (int)Math.Min(measuring.MaxPairs, MemoryBytes / (64 << 10)) };
 
-    /// <summary>Changes wait for as long as the trail's disk is slow or full, whether their clients do or not.</summary>
+    /// <summary>The events of a change stay in memory until the trail is written, even after their client has gone.</summary>
     public AuditOptions Limit(AuditOptions audit) => audit with { WaitingChangeBytes = Math.Clamp(MemoryBytes / 128, 4 << 20, audit.WaitingChangeBytes) };
 
     public LogStoreOptions Limit(LogStoreOptions storage) => storage with

@@ -12,6 +12,8 @@ internal sealed class HeldTrail : IAuditTrail
 
     public string? Refusal { get; set; }
 
+    public string? ProblemOfSize(IReadOnlyList<AuditEvent> events) => null;
+
     /// <summary>The answer to those who wait for their event. Completed: it is on disk at once.</summary>
     public Task<string?> Written { get; set; } = Task.FromResult<string?>(null);
 

@@ -25,6 +25,8 @@ public sealed class AccessControlTests : IAuditTrail
 
     string? IAuditTrail.Refusal => null;
 
+    string? IAuditTrail.ProblemOfSize(IReadOnlyList<AuditEvent> events) => null;
+
     [Fact]
     public async Task A_right_holds_from_the_next_request_on_and_until_it_is_taken_away()
     {

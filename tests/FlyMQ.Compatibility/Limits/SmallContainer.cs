@@ -423,6 +423,29 @@ public sealed class SmallContainer
         Assert.InRange(Math.Max(whileRunning, atStart), 0, 100);
     }
 
+    /// <summary>The audit trail took one change of any size. Five times this request, which changes nothing, filled the heap.</summary>
+    [Fact]
+    public async Task A_change_whose_audit_events_are_too_large_is_refused_and_half_of_it_is_accepted()
+    {
+        const sbyte clientMetrics = 16;
+        await using var broker = await StartAsync();
+        using var client = await RawConnection.OpenAsync(broker.Port, Cancel);
+
+        var refused = await ChangeAsync(resources: 12_000);
+
+        Assert.Equal(PolicyViolation, refused.Int16());
+        Assert.Contains("accepted: at most 33554432. Nothing was changed; send several smaller requests.", refused.String(), StringComparison.Ordinal);
+        Assert.Equal(0, (await ChangeAsync(resources: 6000)).Int16());
+
+        async Task<FrameReader> ChangeAsync(int resources)
+        {
+            await client.SendAsync(
+                Frames.Header(Frames.IncrementalAlterConfigs, 0, 1).Int32(resources).Each(resources, (frame, i) => frame.Int8(clientMetrics).String($"{i:d520}").Int32(0)).Int8(0).ToFrame(), Cancel);
+            // After correlation id, pause and count.
+            return new FrameReader(await client.ReceiveAsync(Cancel)).Skip(4 + 4 + 4);
+        }
+    }
+
     /// <summary>Each shard ran a compressor of its own, and the commits of fifty groups got the broker killed.</summary>
     [Fact]
     public async Task Commits_are_not_compressed_when_a_client_sets_a_codec_for_their_topic()

@@ -72,7 +72,7 @@ internal static class ConfigurationPage
             {{Row("MiB of one answer, without its records", memory => new WorkLimits(memory, Cores: 2).AnswerBytes >> 20)}}
             {{Row("Mi characters of text in an answer to DescribeConfigs, CreateTopics or DeleteAcls", memory => new WorkLimits(memory, Cores: 2).AnswerTextLength >> 20)}}
             {{Row("MiB of one address's requests that wait for the group coordinator", memory => new WorkLimits(memory, Cores: 2).GroupBacklogBytes >> 20)}}
-            {{Row("MiB of small changes that wait for the audit trail, and as much of large ones", memory => new StateLimits(memory).Limit(new Security.Audit.AuditOptions { Folder = "" }).WaitingChangeBytes >> 20)}}
+            {{Row("MiB of changes that wait for the audit trail; small and large ones each have this much", memory => new StateLimits(memory).Limit(new Security.Audit.AuditOptions { Folder = "" }).WaitingChangeBytes >> 20)}}
             {{Row("elements in all arrays of a request", memory => new WorkLimits(memory, Cores: 2).RequestElements)}}
             {{Row("MiB of a decompressed batch", memory => new WorkLimits(memory, Cores: 2).OpenedBytes >> 20)}}
             {{Row("MiB that a batch may grow to when the broker changes its compression", memory => new WorkLimits(memory, Cores: 2).RewrittenBytes >> 20)}}

@@ -5,10 +5,13 @@ namespace FlyMQ.Security.Audit.Writing;
 internal sealed class ChangeMemory(long limit)
 {
     private const long SmallBytes = 64 << 10;
-    private const int EventOverhead = 400, ChangeOverhead = 100;
+    private const int EventOverhead = 400, ChangeOverhead = 100, LongTextOverhead = 1500;
 
     private long _small;
     private long _large;
+
+    /// <summary>The most bytes of one change. Its lines are made all at once.</summary>
+    public long MaxOfOne => 8 * limit;
 
     /// <summary>Whether every change that has taken room has its lines on disk, or was not made.</summary>
     public bool IsUnused => _small == 0 && _large == 0;
@@ -24,8 +27,8 @@ internal sealed class ChangeMemory(long limit)
 
     public void GiveBack(long bytes) => Used(bytes) -= bytes;
 
-    // The lines have a long text once more, in pieces.
-    private static long BytesOf(string? text) => sizeof(char) * (text?.Length ?? 0L) * (text?.Length > ShortText.MaxCharacters ? 2 : 1);
+    // A long text counts twice, because the lines hold a copy of it in pieces. They may also hold its short form.
+    private static long BytesOf(string? text) => text?.Length > ShortText.MaxCharacters ? (2L * sizeof(char) * text.Length) + LongTextOverhead : sizeof(char) * (text?.Length ?? 0);
 
     private ref long Used(long bytes) => ref bytes <= SmallBytes ? ref _small : ref _large;
 }

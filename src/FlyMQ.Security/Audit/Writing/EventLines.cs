@@ -53,7 +53,7 @@ internal static class EventLines
         do
         {
             var before = NextPiece(change.Old, ref old);
-            // A long name of a resource is both texts, and one copy is enough.
+            // For the long name of a resource, Old and New are the same string, so they share their pieces.
             (var after, now) = ReferenceEquals(change.Old, change.New) ? (before, old) : (NextPiece(change.New, ref now), now);
             yield return new AuditChange(NextPiece(change.Key, ref key)!, before, after) { Continues = continues };
             continues = true;
