@@ -51,7 +51,7 @@ public sealed class LogStore : ILogStore
         Files = new HandleSparingFiles(files, SpareHandle);
         _chunks = new ChunkPool(options.ChunkBytes, maxKeptBytes: Math.Max(2L * options.ChunkBytes, options.TailMemoryBytes));
         _room = new TailRoom(_chunks, options.TailMemoryBytes) { LimitNow = options.LimitNow, MinLimitBytes = 8L * options.ChunkBytes };
-        _space = new SpaceWatch(Files, options, Events);
+        _space = new SpaceWatch(Files, options, Events, () => (_logs.Count, SmallSegments.Count));
         _strays = new StrayLogs(Files, TopicsPath);
         _folders = new LogFolders(Files, TopicsPath, Events);
         Removals = new FileRemovals(Files, Events, options.Threads ? OnOwnThreadAsync : null);
@@ -527,7 +527,7 @@ public sealed class LogStore : ILogStore
         // A log that is set aside takes nothing of the journal along: its files hold everything.
         if (!TryCheckpoint())
         {
-            throw new IOException(Failure ?? $"There is no room in {_options.DataDir} to settle the journal: {Files.FreeBytes(_options.DataDir)} bytes are free.");
+            throw new IOException(Failure ?? $"There is no room in {_options.DataDir} to settle the journal: {SpaceWatch.Describe(Files, _options.DataDir)}.");
         }
 
         foreach (var id in ids)

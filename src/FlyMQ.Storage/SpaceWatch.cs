@@ -6,7 +6,11 @@ namespace FlyMQ.Storage;
 /// <summary>
 /// Watches the free space and the free inodes of the disk. The store refuses appends of clients when only the reserve is left (<c>storage.min_free_bytes</c>). The settler looks; any thread may ask.
 /// </summary>
-internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageEvents events)
+/// <param name="files">The file system.</param>
+/// <param name="options">The data folder and the reserve.</param>
+/// <param name="events">The log.</param>
+/// <param name="count">Counts the logs and the segments of the store.</param>
+internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageEvents events, Func<(int Logs, int Segments)> count)
 {
     /// <summary>The disk space of an empty log: a block for its folder and for each file in it.</summary>
     private const long NewLogBytes = 16 * 1024;
@@ -14,7 +18,8 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
     /// <summary>A log's folder, and the files that it has with one segment.</summary>
     private const long NewLogInodes = 6;
 
-    private const long MinFreeInodes = 1000;
+    /// <summary>The inodes that have to stay free. A log makes its next segment and its side files some time after an append, and a segment gets its two indexes at a checkpoint or a stop.</summary>
+    private const long InodesOfStore = 1000, InodesOfLog = 6, InodesOfSegment = 2;
 
     private volatile bool _isFull;
     private volatile bool _isReserveLow;
@@ -27,6 +32,11 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
     /// <summary>The last part of the reserve. It has to hold the batches that are not settled yet, the audit trail's lines, and the checkpoint of a start.</summary>
     private long LastBytes => Math.Min(options.MinFreeBytes / 4, 256 << 20);
 
+    /// <summary>Says what a disk has left. It names the inodes only if they are scarce.</summary>
+    public static string Describe(IFiles files, string folder) => files.FreeInodes(folder) is < InodesOfStore and var inodes
+        ? string.Create(CultureInfo.InvariantCulture, $"{files.FreeBytes(folder)} bytes and {inodes} inodes are free")
+        : string.Create(CultureInfo.InvariantCulture, $"{files.FreeBytes(folder)} bytes are free");
+
     /// <summary>Looks whether there is room.</summary>
     public void LookOnce()
     {
@@ -36,15 +46,15 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
         }
 
         var (bytes, inodes) = (files.FreeBytes(options.DataDir), files.FreeInodes(options.DataDir));
-        var (wasFull, wasLow) = (_isFull, _isReserveLow);
-        (_isFull, _isReserveLow) = (bytes < options.MinFreeBytes || inodes < MinFreeInodes, bytes < LastBytes);
+        var (wasFull, wasLow, minInodes) = (_isFull, _isReserveLow, InodesNeeded(newLogs: 0));
+        (_isFull, _isReserveLow) = (bytes < options.MinFreeBytes || inodes < minInodes, bytes < LastBytes);
         if (_isFull && !wasFull && bytes < options.MinFreeBytes)
         {
             events.StorageFull(options.MinFreeBytes, options.DataDir);
         }
         else if (_isFull && !wasFull)
         {
-            events.FewInodes(MinFreeInodes, options.DataDir);
+            events.FewInodes(minInodes, options.DataDir);
         }
         else if (wasFull && !_isFull)
         {
@@ -54,6 +64,10 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
         if (_isReserveLow && !wasLow)
         {
             events.ReserveLow(LastBytes, options.DataDir);
+        }
+        else if (wasLow && !_isReserveLow)
+        {
+            events.ReserveHasRoom(options.DataDir);
         }
     }
 
@@ -68,9 +82,15 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
                 $"The disk is full: {bytes} bytes are free in {options.DataDir}, and {newLogs} new partition(s) need {neededBytes} (storage.min_free_bytes is {options.MinFreeBytes}). Try again when there is room.");
         }
 
-        var (inodes, neededInodes) = (files.FreeInodes(options.DataDir), (newLogs * NewLogInodes) + MinFreeInodes);
+        var (inodes, neededInodes) = (files.FreeInodes(options.DataDir), InodesNeeded(newLogs));
         return inodes < neededInodes
             ? string.Create(CultureInfo.InvariantCulture, $"The disk is full: {inodes} inodes are free in {options.DataDir}, and {newLogs} new partition(s) need {neededInodes}. Try again when there is room.")
             : null;
+    }
+
+    private long InodesNeeded(int newLogs)
+    {
+        var (logs, segments) = count();
+        return options.MinFreeBytes == 0 ? 0 : InodesOfStore + (logs * InodesOfLog) + (segments * InodesOfSegment) + (newLogs * (NewLogInodes + InodesOfLog + InodesOfSegment));
     }
 }

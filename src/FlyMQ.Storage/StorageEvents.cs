@@ -29,6 +29,9 @@ internal sealed partial class StorageEvents(ILogger logger)
     [LoggerMessage(3021, LogLevel.Warning, "Less than {Bytes} bytes are free in {Folder}: commits of offsets and changes of groups are refused too, until there is more room.")]
     public partial void ReserveLow(long bytes, string folder);
 
+    [LoggerMessage(3022, LogLevel.Information, "There is room for groups again in {Folder}: commits of offsets are accepted.")]
+    public partial void ReserveHasRoom(string folder);
+
     [LoggerMessage(3006, LogLevel.Information, "There is room again in {Folder}: produces are accepted.")]
     public partial void StorageHasRoom(string folder);
 

@@ -18,8 +18,11 @@ internal sealed class ShardCompaction(ShardLog log, CoordinatorEvents events)
     /// <summary>How many times larger than its shard's records a log may be, and how large at least. It is loaded in less than a second then.</summary>
     private const int Excess = 4, MinBytes = 32 << 20;
 
-    /// <summary>The same for an early compaction, because fifty logs of the usual size take more than the disk's reserve. The higher factor keeps the copies of all shards within that reserve.</summary>
+    /// <summary>The limits while the disk is full. Fifty logs of 32 MiB would exceed its reserve. With a factor of 8, a log below that size copies 4 MiB at most.</summary>
     private const int EarlyExcess = 8, EarlyBytes = 1 << 20;
+
+    /// <summary>While the reserve is low, a shard with more bytes of records copies nothing. Its copies could take the room that a start needs.</summary>
+    private const int SmallShardBytes = 256 << 10;
 
     /// <summary>A shard that has given back this much memory, and a third of what it had, is compacted too. Other shards may take that memory, but a load would need it again.</summary>
     private const int FreedBytes = 8 << 20;
@@ -75,14 +78,16 @@ internal sealed class ShardCompaction(ShardLog log, CoordinatorEvents events)
     /// <summary>Begins a compaction if it is time for one, and does a small part of it.</summary>
     /// <param name="shard">The shard.</param>
     /// <param name="needsRoom">The disk has only its reserve left.</param>
-    public Progress Step(ICoordinatorShard shard, bool needsRoom = false)
+    /// <param name="isReserveLow">See <see cref="Storage.ITailMemory.IsReserveLow"/>.</param>
+    public Progress Step(ICoordinatorShard shard, bool needsRoom = false, bool isReserveLow = false)
     {
         log.PeakMemoryBytes = Math.Max(log.PeakMemoryBytes, shard.MemoryBytes);
+        var mayCopy = !isReserveLow || shard.RecordBytes <= SmallShardBytes;
         if (_state == State.Idle)
         {
             var isLong = IsLong(shard, MinBytes, Excess) || (needsRoom && IsLong(shard, EarlyBytes, EarlyExcess));
             var hasShrunk = !_hasFailed && log.PeakMemoryBytes - shard.MemoryBytes > Math.Max(FreedBytes, shard.MemoryBytes / 2);
-            if (!(isLong || hasShrunk) || log.HasUnread)
+            if (!(isLong || hasShrunk) || log.HasUnread || !mayCopy)
             {
                 return Progress.None;
             }
@@ -92,7 +97,7 @@ internal sealed class ShardCompaction(ShardLog log, CoordinatorEvents events)
 
         return _state switch
         {
-            State.Appending => AppendMore(shard),
+            State.Appending => mayCopy ? AppendMore(shard) : Progress.Waits,
             State.Settling => DeleteOnceSettled(),
             _ => _deletion.IsCompleted ? End(_deletion.Result) : Progress.Waits,
         };

@@ -39,8 +39,8 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
     private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(5);
 
     /// <summary>
-    /// The bytes of the log that may wait for the settler, and how many when the tails of all logs are full. They take memory that producers need. There are fifty shards, and each may have
-    /// a record more.
+    /// The bytes of the log that may wait for the settler, and how many when the tails of all logs or the disk are full. They take memory that producers need, and room that a start needs.
+    /// There are fifty shards, and each may have a record more.
     /// </summary>
     private const int UnsettledBytes = 4 << 20, UnsettledBytesWhenFull = 1 << 20;
 
@@ -428,7 +428,7 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
         ShardCompaction.Progress progress;
         do
         {
-            progress = _compaction.Step(_shard, needsRoom: _tails is { IsFull: true, LacksRoom: false });
+            progress = _compaction.Step(_shard, needsRoom: _tails is { IsFull: true, LacksRoom: false }, _tails.IsReserveLow);
         }
         while (progress == ShardCompaction.Progress.GoesOn && !IsAsked && !IsSliceOver);
 
@@ -528,7 +528,7 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
         if (NowMs >= _looksForRoomAtMs)
         {
             // A fenced log is never settled, and refuses the request.
-            if (_log.IsFenced || !(_tails.IsReserveLow || _log.HasUnsettled(_tails.TailsAreFull ? UnsettledBytesWhenFull : UnsettledBytes)))
+            if (_log.IsFenced || !(_tails.IsReserveLow || _log.HasUnsettled(_tails.TailsAreFull || _tails.IsFull ? UnsettledBytesWhenFull : UnsettledBytes)))
             {
                 return true;
             }

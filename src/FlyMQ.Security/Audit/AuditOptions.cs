@@ -27,6 +27,9 @@ public sealed record AuditOptions
     /// <summary>The memory of all large changes whose lines are not on disk yet. Small changes have as much again, so that large ones do not keep them out.</summary>
     public long WaitingChangeBytes { get; init; } = 64 << 20;
 
+    /// <summary>The broker's data folder, and the bytes that the trail should leave free there if it is on the same disk. Null: the trail may fill any disk.</summary>
+    public (string Folder, long MinFreeBytes)? SparedDisk { get; init; }
+
     /// <summary>The file of the private key that signs checkpoints. It is created if there is none. Null: <c>audit.key</c> in <see cref="Folder"/>, which also gets the public key.</summary>
     public string? KeyFile { get; init; }
 

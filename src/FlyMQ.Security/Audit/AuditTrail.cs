@@ -30,6 +30,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
     private readonly TrailWriter _writer;
     private readonly TrailArchives _archives;
     private readonly RunningMark _mark;
+    private readonly DiskAllowance _allowance;
     private readonly RepeatedEvents _repeated = new();
     private readonly Dictionary<AuditType, FrequentEvents> _frequent = new() { [AuditType.AccessGranted] = new(), [AuditType.AuthSuccess] = new(), [AuditType.AuthLogout] = new() };
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -67,6 +68,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
         _writer = new TrailWriter(files, options, nodeId, time, known);
         _archives = new TrailArchives(files, options, time);
         _mark = new RunningMark(files, options.Folder);
+        _allowance = new DiskAllowance(files, options);
         _archiver = new Thread(KeepArchives) { Name = "flymq-audit-archives", IsBackground = true };
     }
 
@@ -402,6 +404,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
             _mark.Set();
             do
             {
+                _allowance.Require(_writer.Written.Bytes);
                 var written = _writer.Append([.. batch.Select(line => line.Entry)]);
                 Publish();
                 if (_failure is not null)

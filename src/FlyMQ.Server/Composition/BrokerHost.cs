@@ -206,7 +206,9 @@ internal sealed class BrokerHost : IRunningBroker
         if (options.Audit.Enabled)
         {
             _auditHeads = new AuditHeads(_metadata, _nodeId, new AuditHeadEvents(loggers.CreateLogger("FlyMQ.Audit")));
-            _audit = AuditTrail.Start(OsFiles.Instance, options.State.Limit(options.Audit), _nodeId, time, loggers.CreateLogger("FlyMQ.Audit"), _auditHeads.Known, _auditHeads.Keep);
+            // The trail stops at about half of the reserve, and groups at a quarter.
+            var audit = options.State.Limit(options.Audit) with { SparedDisk = (options.DataDir, Math.Min(options.Storage.MinFreeBytes / 2, 512 << 20)) };
+            _audit = AuditTrail.Start(OsFiles.Instance, audit, _nodeId, time, loggers.CreateLogger("FlyMQ.Audit"), _auditHeads.Known, _auditHeads.Keep);
             if (_hasNewAdmin)
             {
                 _audit.Record(new AuditEvent(AuditType.UserCreate, AuditOrigin.Broker, Principal.User(AdminUser.Name).ToString(), "Create"));

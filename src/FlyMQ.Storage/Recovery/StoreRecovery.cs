@@ -324,7 +324,7 @@ internal sealed class StoreRecovery
     }
 
     private IOException NotSettled() =>
-        new(_store.Failure ?? $"There is no room in {_options.DataDir} to recover: {_files.FreeBytes(_options.DataDir)} bytes are free. Nothing is lost; make room and start again.");
+        new(_store.Failure ?? $"There is no room in {_options.DataDir} to recover: {SpaceWatch.Describe(_files, _options.DataDir)}. Nothing is lost; make room and start again.");
 
     // A truncation cuts files only after a checkpoint. The next start does not replay what that covers, so the salvage has to be on disk before.
     private bool Cover(in JournalRecord record, JournalSalvage salvage)

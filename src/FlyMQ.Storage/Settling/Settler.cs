@@ -14,7 +14,7 @@ internal sealed class Settler : IDisposable
 {
     private static readonly TimeSpan SettleInterval = TimeSpan.FromMilliseconds(500), IdleInterval = TimeSpan.FromSeconds(5), IdleFileInterval = TimeSpan.FromMinutes(5), LeftFolderInterval = TimeSpan.FromMinutes(1);
 
-    /// <summary>On a full disk, somebody waits for the room of deleted records.</summary>
+    /// <summary>How often retention runs while the disk is full. An operator who has deleted records waits for their room.</summary>
     private static readonly TimeSpan FullRetentionInterval = TimeSpan.FromSeconds(2);
 
     /// <summary>The time that the settler spends on queued work before it settles again. Thousands of deletions follow one another for seconds, and the tails would fill meanwhile.</summary>
@@ -30,6 +30,7 @@ internal sealed class Settler : IDisposable
     private readonly ManualResetEventSlim _sleepEnds = new();
     private readonly ChunkPool _chunks;
     private readonly TimeSpan _retentionInterval;
+    private readonly SpaceWatch _space;
     private readonly Job _watchSpace;
     private Job[] _jobs = [];
     private Task _preparing = Task.CompletedTask;
@@ -50,6 +51,7 @@ internal sealed class Settler : IDisposable
         TimeSpan retentionInterval)
     {
         (_store, _logs, _queue, _checkpoints, _checkpointer, _chunks, _retentionInterval) = (store, logs, queue, checkpoints, checkpointer, chunks, retentionInterval);
+        _space = space;
         _watchSpace = new Job(store.Time, SettleInterval, space.LookOnce);
         Pace = new SettlePace(() => store.Journal.WrittenBytes, () => store.Room.Pressure, () => IsPaced, () => _sleepEnds.Wait(1));
     }
@@ -260,6 +262,12 @@ internal sealed class Settler : IDisposable
             if (!IsPaced || !WantsCheckpoint)
             {
                 _queue.SettleOnce(Pace);
+            }
+
+            if (_space.IsFull)
+            {
+                // Groups could write the last quarter of the reserve between two ordinary looks.
+                _space.LookOnce();
             }
 
             if (_store.LacksRoom)

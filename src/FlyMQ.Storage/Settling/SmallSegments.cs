@@ -18,6 +18,9 @@ internal sealed class SmallSegments(int max)
     private int _count;
     private int _toMake;
 
+    /// <summary>The segments of all logs, small or not.</summary>
+    public int Count => Volatile.Read(ref _count);
+
     /// <param name="ofLog">The number of segments that the log has.</param>
     /// <param name="waitsForOne">The settler has yet to make another segment of the log.</param>
     public bool MayBegin(int ofLog, bool waitsForOne) =>

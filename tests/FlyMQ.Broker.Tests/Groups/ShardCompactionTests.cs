@@ -30,6 +30,39 @@ public class ShardCompactionTests
         Assert.Equal([$"AdvanceStartOffset {Scene.Commits * Partitions}"], scene.Log.Calls);
     }
 
+    [Theory]
+    [InlineData(10, false, false, false)]
+    [InlineData(7, true, false, false)]
+    [InlineData(10, true, false, true)]
+    [InlineData(10, true, true, false)]
+    public void A_log_of_a_few_MB_is_compacted_on_a_full_disk_that_has_room_for_the_copies(int commits, bool needsRoom, bool isReserveLow, bool begins)
+    {
+        var scene = new Scene();
+        // Each takes a MB.
+        for (var offset = 0; offset < commits; offset++)
+        {
+            scene.Commit(offset);
+        }
+
+        Assert.Equal(begins, scene.Compaction.Step(scene.Shard, needsRoom, isReserveLow) != ShardCompaction.Progress.None);
+    }
+
+    /// <summary>The copies of one large shard filled the disk to the last byte, and did so again after each start.</summary>
+    [Fact]
+    public void A_compaction_pauses_while_the_reserve_is_low()
+    {
+        var scene = new Scene();
+        scene.Fill();
+        Assert.Equal(ShardCompaction.Progress.GoesOn, scene.Compaction.Step(scene.Shard));
+        var end = scene.Log.EndOffset;
+
+        Assert.Equal(ShardCompaction.Progress.Waits, scene.Compaction.Step(scene.Shard, needsRoom: true, isReserveLow: true));
+        Assert.Equal(end, scene.Log.EndOffset);
+
+        scene.Compact();
+        Assert.Equal((Scene.Commits + 1) * Partitions, scene.Log.EndOffset.Value);
+    }
+
     /// <summary>Otherwise a crash would lose the newer offsets, and the older ones would be deleted.</summary>
     [Fact]
     public void Old_offsets_that_were_replaced_meanwhile_stay_until_the_newer_ones_are_flushed()

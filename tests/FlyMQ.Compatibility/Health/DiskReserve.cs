@@ -12,7 +12,7 @@ public sealed class DiskReserve
 {
     private const string Topic = "orders";
     private const int ReserveMb = 100, Partitions = 8;
-    private const short OffsetCommit = 8, OffsetFetch = 9, DeleteRecords = 21, CoordinatorNotAvailable = 15, StorageError = 56;
+    private const short OffsetCommit = 8, OffsetFetch = 9, DeleteRecords = 21, CoordinatorNotAvailable = 15, PolicyViolation = 44, StorageError = 56;
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -68,6 +68,34 @@ public sealed class DiskReserve
         File.Delete(ballast);
         await CommitAsync(client, "g", CommitOf("g", 3));
         Assert.Equal(3, await CommittedAsync(client, "g"));
+        await broker.UntilLoggedAsync("There is room for groups again");
+    }
+
+    [Fact]
+    public async Task Changes_with_long_names_do_not_fill_the_reserve_through_the_audit_trail()
+    {
+        await using var disk = await PrivateDisk.MountAsync();
+        await using var broker = await StartAsync(disk);
+        using var client = await RawConnection.OpenAsync(broker.Port, Cancel);
+        Assert.Equal(0, (await CreateAsync(client, Topic, Partitions)).Int16());
+        await CommitAsync(client, "g", CommitOf("g", 1));
+        var ballast = await FillAsync(disk, leftMb: (ReserveMb / 2) + 5);
+        // Its lines take some 400 KB.
+        var change = Frames.LimitProducer(new string('\u0001', 30_000), 1_000_000);
+
+        await Until.TrueAsync("a refused change", async () => await ChangeAsync() == PolicyViolation);
+
+        Assert.InRange(new DriveInfo(disk.FromOutside).AvailableFreeSpace >> 20, ReserveMb / 4, ReserveMb / 2);
+        await CommitAsync(client, "g", CommitOf("g", 2));
+        File.Delete(ballast);
+        await Until.TrueAsync("an accepted change", async () => await ChangeAsync() == 0);
+
+        async Task<short> ChangeAsync()
+        {
+            await client.SendAsync(change, Cancel);
+            // After correlation id, pause and count.
+            return new FrameReader(await client.ReceiveAsync(Cancel)).Skip(4 + 4 + 4).Int16();
+        }
     }
 
     /// <summary>The last segment stayed, and most partitions have no other. So the runbook's way out of a full disk freed nothing.</summary>
@@ -111,7 +139,7 @@ public sealed class DiskReserve
         Assert.Equal(0, (await CreateAsync(client, Topic, 1)).Int16());
         var tooWide = await CreateAsync(client, "wide", 200);
         Assert.Equal(StorageError, tooWide.Int16());
-        Assert.Matches("^The disk is full: [0-9]+ inodes are free in .*, and 200 new partition.s. need 2200.", tooWide.String());
+        Assert.Matches("^The disk is full: [0-9]+ inodes are free in .*, and 200 new partition.s. need 38[0-9][0-9].", tooWide.String());
         var others = Directory.CreateDirectory(Path.Combine(disk.FromOutside, "others"));
         Assert.Throws<IOException>(() =>
         {
@@ -126,10 +154,40 @@ public sealed class DiskReserve
             await SetAsync(client, TopicResource, Topic, "retention.ms", $"{i}000000");
         }
 
-        await broker.UntilLoggedAsync("Less than 1000 inodes are free");
+        await broker.UntilLoggedAsync("inodes are free in");
         Assert.Equal(StorageError, await ProduceAsync(client, [1]));
         others.Delete(recursive: true);
         await Until.TrueAsync("an accepted produce", async () => await ProduceAsync(client, [1]) == 0);
+    }
+
+    /// <summary>A partition gets most of its files after its creation, and some only at a stop. The stop took the last inodes, and no start succeeded.</summary>
+    [Fact]
+    public async Task A_broker_starts_again_with_as_many_partitions_as_its_inodes_allow()
+    {
+        const int partitions = 50;
+        await using var disk = await PrivateDisk.MountAsync(inodes: 4000);
+        await using var broker = await StartAsync(disk);
+        var topics = 0;
+        using (var client = await RawConnection.OpenAsync(broker.Port, Cancel))
+        {
+            while ((await CreateAsync(client, $"t{topics}", partitions)).Int16() == 0)
+            {
+                topics++;
+            }
+
+            for (var i = 0; i < topics * partitions; i++)
+            {
+                await client.SendAsync(Frames.ProduceTo(1, $"t{i / partitions}", i % partitions, Frames.AcksAll, Frames.Batch("the only record"u8.ToArray())), Cancel);
+                await client.ReceiveAsync(Cancel);
+            }
+        }
+
+        Assert.Equal(0, await broker.StopAsync());
+        await broker.StartAgainAsync();
+
+        using var again = await RawConnection.OpenAsync(broker.Port, Cancel);
+        await again.SendAsync(Frames.FetchFrom(1, "t0", 0, 0), Cancel);
+        Assert.Equal(1, (await again.ReceiveAsync(Cancel)).AsSpan().Count("the only record"u8));
     }
 
     private static Task<BrokerProcess> StartAsync(PrivateDisk disk, int snapshotEvery = 10_000)

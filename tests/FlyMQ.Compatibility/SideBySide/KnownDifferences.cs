@@ -221,6 +221,7 @@ internal static class KnownDifferences
         "DescribeGroups shows the members' old assignments during a rebalance. Kafka shows none. A tied vote on the group's protocol may end differently.",
         "A fetch that both names and forgets a partition forgets it. Kafka keeps it in some cases.",
         "`retention.bytes=0` keeps the last segment. Kafka deletes it.",
+        "When DeleteRecords has deleted all records of a partition, the next run of retention removes its last segment too. Kafka keeps that file.",
         "While the broker is short of memory, a client that pauses for 15 s in the middle of a request is disconnected. So is one that sends a large request very slowly, or whose request finds no memory for 10 s (a batch gets REQUEST_TIMED_OUT instead). With `acks=0` its records are lost. Kafka waits for `connections.max.idle.ms`.",
         "Topics are not compacted yet. With `cleanup.policy=compact,delete` only `retention.ms` deletes records. `retention.bytes` is ignored there, because old values of one key would push out the only values of others.",
         "A segment with old records and records without a timestamp stays until the append of these is old too. Kafka goes by the old timestamps.",

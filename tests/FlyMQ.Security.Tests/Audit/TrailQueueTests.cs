@@ -183,6 +183,27 @@ public sealed class TrailQueueTests : IAsyncDisposable
         Assert.Equal(["Topic:cut"], Topics());
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_trail_writes_only_a_few_MiB_more_to_a_disk_that_the_broker_is_short_of(bool isSameDisk)
+    {
+        _folder.Options = _folder.Options with { SparedDisk = (isSameDisk ? Path.GetTempPath() : "/proc", long.MaxValue) };
+        _disk.Release();
+        AuditEvent[] change = [TrailFolder.Event("orders") with { Changes = [new("key", null, new string('v', 1 << 20))] }];
+
+        var (acknowledged, failure) = (0, (string?)null);
+        while (acknowledged < 12 && failure is null)
+        {
+            using var room = Trail.TakeRoom(change)!;
+            failure = await room.RecordOnDiskAsync(change);
+            acknowledged += failure is null ? 1 : 0;
+        }
+
+        Assert.Equal(isSameDisk ? (7, true) : (12, false), (acknowledged, failure?.Contains("the broker needs them to start", StringComparison.Ordinal) ?? false));
+        Assert.Null(_folder.Verify().Problem);
+    }
+
     [Fact]
     public async Task A_user_who_logs_in_again_and_again_cannot_fill_the_trail()
     {
