@@ -56,7 +56,7 @@ internal sealed partial class StorageEvents(ILogger logger)
     [LoggerMessage(3011, LogLevel.Warning, "Cannot delete {Path}: {Message}")]
     public partial void CannotDelete(string path, string message);
 
-    [LoggerMessage(3012, LogLevel.Warning, "The index {Path} does not fit its segment and is built anew.")]
+    [LoggerMessage(3012, LogLevel.Warning, "The indexes of {Path} are missing or damaged, and are built anew from that file.")]
     public partial void IndexRebuilt(string path);
 
     [LoggerMessage(3014, LogLevel.Information, "Segments can be written again.")]

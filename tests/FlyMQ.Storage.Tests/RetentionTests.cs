@@ -20,6 +20,43 @@ public sealed class RetentionTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
+    /// <summary>Retention believed the index, and deleted the young record without a word.</summary>
+    [Theory]
+    [InlineData("zeros", false)]
+    [InlineData("empty", false)]
+    [InlineData("cut", false)]
+    [InlineData("zeros", true)]
+    [InlineData("cut", true)]
+    public async Task A_damaged_time_index_hides_no_young_record(string damage, bool isLast)
+    {
+        const int entryBytes = 12, young = 10;
+        var config = LogConfig.Default with { RetentionMs = 60_000, IndexIntervalBytes = 1 };
+        await using (var store = Open())
+        {
+            var written = await store.CreateAsync(Orders, "orders", config);
+            Append(store, written, young, StartMs - 100_000);
+            Append(store, written, 1, StartMs);
+            Append(store, written, 10, StartMs - 100_000);
+            if (!isLast)
+            {
+                written.EndSegment();
+                Append(store, written, 1, StartMs + 1);
+            }
+
+            await store.CloseCleanlyAsync(default);
+        }
+
+        var path = Path.Combine("topics", "orders-0", $"{0:d20}.timeindex");
+        var index = await File.ReadAllBytesAsync(Path.Combine(_folder, path), TestContext.Current.CancellationToken);
+        WriteFile(path, damage switch { "zeros" => new byte[entryBytes], "empty" => [], _ => index[..^entryBytes] });
+
+        await using var again = Open();
+        var log = again.Find(Orders)!;
+        (log.Config, log.HighWatermark) = (config, log.EndOffset);
+        Assert.Equal(0, log.ApplyRetention());
+        Assert.Equal(new Offset(young), log.FindByTimestamp(StartMs, log.EndOffset)?.Offset);
+    }
+
     [Fact]
     public async Task A_segment_goes_when_its_newest_record_is_too_old_the_last_one_too()
     {
@@ -285,7 +322,7 @@ public sealed class RetentionTests : IDisposable
     private void ForgetAppendTimes()
     {
         var path = Path.Combine(_folder, "log-checkpoint");
-        var text = Regex.Replace(File.ReadAllText(path)[..^9], "( 0:[0-9]+):[0-9]+\n", "$1\n");
+        var text = Regex.Replace(File.ReadAllText(path)[..^9], "( 0:[0-9]+):[0-9]+:-1\n", "$1\n");
         File.WriteAllText(path, string.Create(CultureInfo.InvariantCulture, $"{text}{Crc32C.Compute(Encoding.UTF8.GetBytes(text)):x8}\n"));
     }
 

@@ -158,7 +158,7 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
             Entries: last?.SavedEntries ?? default,
             SegmentFirstTimestampMs: firstTimestampMs,
             NoProducersBelow: Offset.Min(snapshots.NoneBelow, recoveryPoint),
-            Notes: [.. segments.Select(s => new SegmentNote(s.BaseOffset, s.Records.IsExact ? s.Records.Value : -1, s.UntimedAppendMs))]);
+            Notes: [.. segments.Select(s => new SegmentNote(s.BaseOffset, s.Records.IsExact ? s.Records.Value : -1, s.UntimedAppendMs, s.NotedMaxTimestampMs))]);
     }
 
     /// <summary>The entries of a segment's indexes that are on disk for sure.</summary>

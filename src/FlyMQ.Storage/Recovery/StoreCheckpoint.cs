@@ -61,12 +61,12 @@ internal sealed record StoreCheckpoint(
     // At the end of the line, so that versions without it can read the line. Records are counted again in checkpoints that they write.
     private static string NotesOf(in LogCheckpoint log) => log.Notes.Count == 0
         ? ""
-        : " " + string.Join(',', log.Notes.Select(n => string.Create(CultureInfo.InvariantCulture, $"{n.Base}:{n.Records}{(n.UntimedAppendMs < 0 ? "" : $":{n.UntimedAppendMs}")}")));
+        : " " + string.Join(',', log.Notes.Select(n => string.Create(CultureInfo.InvariantCulture, $"{n.Base}:{n.Records}:{n.UntimedAppendMs}:{n.MaxTimestampMs}")));
 
     private static SegmentNote[] NotesIn(string text) =>
     [
         .. text.Split(',').Select(note => Array.ConvertAll(note.Split(':'), n => long.Parse(n, CultureInfo.InvariantCulture)))
-            .Select(note => new SegmentNote(new Offset(note[0]), note[1], note.Length > 2 ? note[2] : -1)),
+            .Select(note => new SegmentNote(new Offset(note[0]), note[1], note.Length > 2 ? note[2] : -1, note.Length > 3 ? note[3] : -1)),
     ];
 
     private static StoreCheckpoint Decode(byte[] bytes, string path)
@@ -114,7 +114,7 @@ internal sealed record StoreCheckpoint(
 /// <param name="SegmentFirstTimestampMs">The timestamp of that segment's first batch, for rolling by time; −1 when it is empty.</param>
 /// <param name="NoProducersBelow">No idempotent producer was known when the log ended here; 0 when nothing is said.</param>
 /// <param name="Notes">
-/// All segments, with facts that no file of theirs tells; of the last segment, those about its <paramref name="SegmentBytes"/>. Older versions left out segments without such facts.
+/// All segments, with facts that no file of theirs tells for sure; of the last segment, those about its <paramref name="SegmentBytes"/>. Older versions left out segments without such facts.
 /// </param>
 internal readonly record struct LogCheckpoint(
     Offset StartOffset, Offset HighWatermark, Offset RecoveryPoint, Offset SegmentBase, long SegmentBytes, IndexEntries Entries,
@@ -134,4 +134,5 @@ internal readonly record struct LogCheckpoint(
 /// <param name="Base">The segment's base offset.</param>
 /// <param name="Records">The number of records; −1 while they are not counted.</param>
 /// <param name="UntimedAppendMs">The latest append of a batch without a timestamp, ms since 1970; −1 if there is none.</param>
-internal readonly record struct SegmentNote(Offset Base, long Records, long UntimedAppendMs);
+/// <param name="MaxTimestampMs">The greatest timestamp of its batches; −1 if none has one, or it is not known.</param>
+internal readonly record struct SegmentNote(Offset Base, long Records, long UntimedAppendMs, long MaxTimestampMs);

@@ -59,6 +59,9 @@ internal sealed class Segment
     /// <summary>The greatest timestamp of the batches settled. By the settler; −1 before it has looked.</summary>
     public long MaxTimestampMs => _indexes.MaxTimestampMs;
 
+    /// <inheritdoc cref="SegmentIndexes.NotedMaxTimestampMs"/>
+    public long NotedMaxTimestampMs { get => _indexes.NotedMaxTimestampMs; set => _indexes.NotedMaxTimestampMs = value; }
+
     /// <summary>The latest append of a batch without a timestamp, ms since 1970; −1 if there is none. The checkpoint keeps it. Written by the settler.</summary>
     public long UntimedAppendMs { get; set; } = -1;
 

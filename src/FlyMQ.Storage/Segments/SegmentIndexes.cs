@@ -30,6 +30,7 @@ internal sealed class SegmentIndexes
     private int _cuts;
     private int _bytes;
     private long _greatestInFiles = Unknown;
+    private long _notedMaxTimestampMs = -1;
     private long _bytesSinceEntry = long.MaxValue;
 
     /// <param name="segment">The segment that the indexes are of.</param>
@@ -57,6 +58,15 @@ internal sealed class SegmentIndexes
 
     /// <summary>The greatest timestamp of the batches settled, and the last offset of the first batch that has it. By the settler; −1 before <see cref="Load"/>.</summary>
     public long MaxTimestampMs { get; private set; } = -1;
+
+    /// <summary>
+    /// The greatest timestamp as checkpoints keep it; −1 if it is not known. The time index has no checksum. If it ends below this, it is damaged, and retention would delete young records.
+    /// </summary>
+    public long NotedMaxTimestampMs
+    {
+        get => Math.Max(MaxTimestampMs, Volatile.Read(ref _notedMaxTimestampMs));
+        set => Volatile.Write(ref _notedMaxTimestampMs, value);
+    }
 
     private Offset OffsetOfMaxTimestamp { get; set; }
 
@@ -120,7 +130,7 @@ internal sealed class SegmentIndexes
                 return known;
             }
 
-            if (TimeFile.ReadEnd(count: null) is { } end)
+            if (TimeFile.ReadEnd(count: null) is { } end && !LacksGreatest(end))
             {
                 known = end.Last?.TimestampMs ?? -1;
                 Volatile.Write(ref _greatestInFiles, known);
@@ -272,7 +282,7 @@ internal sealed class SegmentIndexes
                 TimeFile.CountBelow(_areWhole ? null : _saved.Times, lastOffset, static (entry, last) => entry.LastOffset <= last));
             (_areWhole, _isLogDamaged) = (false, false);
             Volatile.Write(ref _cuts, _cuts + 1);
-            MaxTimestampMs = -1;
+            MaxTimestampMs = NotedMaxTimestampMs = -1;
             _bytesSinceEntry = long.MaxValue;
             Keep(null);
         }
@@ -364,10 +374,10 @@ internal sealed class SegmentIndexes
             var ends = OffsetFile.ReadEnd(_areWhole ? null : _saved.Offsets) is { } offsets && TimeFile.ReadEnd(_areWhole ? null : _saved.Times) is { } times
                 ? Complete(log, new IndexEnds(offsets, times))
                 : null;
-            if (ends is null)
+            if (ends is null || (ends.DamagedAt < 0 && LacksGreatest(ends.Times)))
             {
                 ends = Complete(log, new IndexEnds(new(), new()))!;
-                SayRebuilt();
+                NoteRebuilt(ends);
             }
 
             _saved = new IndexEntries(ends.Offsets.Written, ends.Times.Written);
@@ -394,7 +404,7 @@ internal sealed class SegmentIndexes
             }
 
             var ends = Complete(log, new IndexEnds(new(), new(), ReplacesFiles: true))!;
-            SayRebuilt();
+            NoteRebuilt(ends);
             if (!_files.Indexes.IsOver && (claimed == 0 || ends.DamagedAt != claimed))
             {
                 Keep(ends);
@@ -422,8 +432,16 @@ internal sealed class SegmentIndexes
         return IndexBuilder.Complete(_segment, use.File, ends);
     }
 
-    private void SayRebuilt()
+    private bool LacksGreatest(IndexEnd<TimeEntry> times) => (times.Last?.TimestampMs ?? -1) < Volatile.Read(ref _notedMaxTimestampMs);
+
+    private void NoteRebuilt(IndexEnds ends)
     {
+        if (ends.DamagedAt < 0)
+        {
+            // The log has the last word. Otherwise a note that is too high would cause a rebuild after each start.
+            NotedMaxTimestampMs = ends.Times.Last?.TimestampMs ?? -1;
+        }
+
         // A last reader of a deleted segment finds no index either.
         if (!_segment.IsUnlinked)
         {
