@@ -361,7 +361,11 @@ public sealed class Partition : ILogListener
             }
 
             _closed = true;
-            KeepProducers();
+            if (Log.HasRoomForCleanStop)
+            {
+                KeepProducers();
+            }
+
             _producers.End();
             Publish(isLeader: false, _view.LeaderEpoch);
             _acks.FailAll(ErrorCode.NotLeaderOrFollower);

@@ -76,6 +76,8 @@ public sealed class LogStore : ILogStore
     /// </summary>
     internal bool IsOutOfMemory => Journal.LacksRoom && _room.IsTaken;
 
+    internal bool HasRoomForCleanStop => _space.HasRoomForCleanStop;
+
     internal TailRoom Room => _room;
 
     internal CacheBypass CacheBypass { get; }
@@ -558,6 +560,14 @@ public sealed class LogStore : ILogStore
         _settler.RunWork();
         if (Failure is not null || Journal.LacksRoom)
         {
+            return;
+        }
+
+        _space.LookOnce();
+        if (!HasRoomForCleanStop)
+        {
+            Events.NoCleanStop(_options.DataDir);
+            TryCheckpoint();
             return;
         }
 

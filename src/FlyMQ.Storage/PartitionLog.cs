@@ -107,6 +107,8 @@ internal sealed class PartitionLog : IPartitionLog
 
     internal SegmentFiles Files { get; }
 
+    public bool HasRoomForCleanStop => _store.HasRoomForCleanStop;
+
     internal string Folder => Files.Folder;
 
     /// <summary>True after <see cref="Freeze"/>. The log is read as far as it goes.</summary>

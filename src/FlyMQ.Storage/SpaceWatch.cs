@@ -15,6 +15,9 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
     /// <summary>The disk space of an empty log: a block for its folder and for each file in it.</summary>
     private const long NewLogBytes = 16 * 1024;
 
+    /// <summary>A clean stop writes two indexes and a snapshot of producers for each log, and each takes a block.</summary>
+    private const long StopBytesOfLog = 12 * 1024;
+
     /// <summary>A log's folder, and the files that it has with one segment.</summary>
     private const long NewLogInodes = 6;
 
@@ -23,11 +26,15 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
 
     private volatile bool _isFull;
     private volatile bool _isReserveLow;
+    private volatile bool _hasRoomForCleanStop = true;
 
     public bool IsFull => _isFull;
 
     /// <inheritdoc cref="ITailMemory.IsReserveLow"/>
     public bool IsReserveLow => _isReserveLow;
+
+    /// <inheritdoc cref="IPartitionLog.HasRoomForCleanStop"/>
+    public bool HasRoomForCleanStop => _hasRoomForCleanStop;
 
     /// <summary>The last part of the reserve. It has to hold the batches that are not settled yet, the audit trail's lines, and the checkpoint of a start.</summary>
     private long LastBytes => Math.Min(options.MinFreeBytes / 4, 256 << 20);
@@ -48,6 +55,7 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
         var (bytes, inodes) = (files.FreeBytes(options.DataDir), files.FreeInodes(options.DataDir));
         var (wasFull, wasLow, minInodes) = (_isFull, _isReserveLow, InodesNeeded(newLogs: 0));
         (_isFull, _isReserveLow) = (bytes < options.MinFreeBytes || inodes < minInodes, bytes < LastBytes);
+        _hasRoomForCleanStop = bytes >= (count().Logs * StopBytesOfLog) + (LastBytes / 2);
         if (_isFull && !wasFull && bytes < options.MinFreeBytes)
         {
             events.StorageFull(options.MinFreeBytes, options.DataDir);

@@ -190,6 +190,40 @@ public sealed class DiskReserve
         Assert.Equal(1, (await again.ReceiveAsync(Cancel)).AsSpan().Count("the only record"u8));
     }
 
+    /// <summary>A stop wrote an index and a snapshot for each partition, until no byte was left for the next start.</summary>
+    [Fact]
+    public async Task A_stop_leaves_the_last_bytes_to_the_next_start()
+    {
+        const int partitions = 1000;
+        await using var disk = await PrivateDisk.MountAsync();
+        await using var broker = await StartAsync(disk);
+        var batch = Frames.IdempotentBatch(7, 0, 0, "the only record"u8.ToArray());
+        using (var client = await RawConnection.OpenAsync(broker.Port, Cancel))
+        {
+            Assert.Equal(0, (await CreateAsync(client, Topic, partitions)).Int16());
+            for (var i = 0; i < partitions; i++)
+            {
+                await client.SendAsync(Frames.ProduceTo(1, Topic, i, Frames.AcksAll, batch), Cancel);
+                await client.ReceiveAsync(Cancel);
+            }
+        }
+
+        // This start ends with a checkpoint, so the records and their epochs have their blocks.
+        await broker.KillAsync();
+        await broker.StartAgainAsync();
+        var ballast = await FillAsync(disk, leftMb: 3);
+        await broker.UntilLoggedAsync("commits of offsets and changes of groups are refused too");
+
+        Assert.Equal(0, await broker.StopAsync());
+        await broker.StartAgainAsync();
+
+        File.Delete(ballast);
+        using var again = await RawConnection.OpenAsync(broker.Port, Cancel);
+        await Until.TrueAsync("an accepted retry", async () => await ProduceAsync(again, "the only record"u8.ToArray(), producer: 7, sequence: 0) == 0);
+        await again.SendAsync(Frames.FetchFrom(1, Topic, 0, 0), Cancel);
+        Assert.Equal(1, (await again.ReceiveAsync(Cancel)).AsSpan().Count("the only record"u8));
+    }
+
     private static Task<BrokerProcess> StartAsync(PrivateDisk disk, int snapshotEvery = 10_000)
     {
         SuiteEnvironment.OnlyFlyMQ();
