@@ -18,8 +18,8 @@ internal sealed class ShardCompaction(ShardLog log, CoordinatorEvents events)
     /// <summary>How many times larger than its shard's records a log may be, and how large at least. It is loaded in less than a second then.</summary>
     private const int Excess = 4, MinBytes = 32 << 20;
 
-    /// <summary>The limits while the disk is full. Fifty logs of 32 MiB would exceed its reserve. With a factor of 8, a log below that size copies 4 MiB at most.</summary>
-    private const int EarlyExcess = 8, EarlyBytes = 1 << 20;
+    /// <summary>The limits while the disk is full. With the usual ones, the logs would use up its reserve before they are compacted.</summary>
+    private const int EarlyExcess = 2, EarlyBytes = 1 << 20;
 
     /// <summary>While the reserve is low, a shard with more bytes of records copies nothing. Its copies could take the room that a start needs.</summary>
     private const int SmallShardBytes = 256 << 10;

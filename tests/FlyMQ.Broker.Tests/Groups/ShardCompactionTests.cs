@@ -32,8 +32,8 @@ public class ShardCompactionTests
 
     [Theory]
     [InlineData(10, false, false, false)]
-    [InlineData(7, true, false, false)]
-    [InlineData(10, true, false, true)]
+    [InlineData(1, true, false, false)]
+    [InlineData(3, true, false, true)]
     [InlineData(10, true, true, false)]
     public void A_log_of_a_few_MB_is_compacted_on_a_full_disk_that_has_room_for_the_copies(int commits, bool needsRoom, bool isReserveLow, bool begins)
     {
