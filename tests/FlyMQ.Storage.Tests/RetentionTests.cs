@@ -1,9 +1,10 @@
 using System.Buffers;
+using System.Buffers.Binary;
 using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
-using FlyMQ.Records;
 using FlyMQ.Files;
+using FlyMQ.Records;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 
@@ -25,8 +26,8 @@ public sealed class RetentionTests : IDisposable
     [InlineData("zeros", false)]
     [InlineData("empty", false)]
     [InlineData("cut", false)]
-    [InlineData("zeros", true)]
-    [InlineData("cut", true)]
+    [InlineData("older", false)]
+    [InlineData("older", true)]
     public async Task A_damaged_time_index_hides_no_young_record(string damage, bool isLast)
     {
         const int entryBytes = 12, young = 10;
@@ -48,7 +49,8 @@ public sealed class RetentionTests : IDisposable
 
         var path = Path.Combine("topics", "orders-0", $"{0:d20}.timeindex");
         var index = await File.ReadAllBytesAsync(Path.Combine(_folder, path), TestContext.Current.CancellationToken);
-        WriteFile(path, damage switch { "zeros" => new byte[entryBytes], "empty" => [], _ => index[..^entryBytes] });
+        BinaryPrimitives.WriteInt64BigEndian(index.AsSpan(^entryBytes), StartMs - 90_000);
+        WriteFile(path, damage switch { "zeros" => new byte[entryBytes], "empty" => [], "cut" => index[..^entryBytes], _ => index });
 
         await using var again = Open();
         var log = again.Find(Orders)!;
