@@ -31,9 +31,10 @@ public sealed class UnflushedSnapshot
                 }
             });
             Assert.True(end is IOException or SocketException, $"the connection did not end: {end}");
+            // Before strace is told to end: it can hang when it detaches from a process that is ending.
+            Assert.NotEqual(0, await broker.ExitedAsync());
         }
 
-        Assert.NotEqual(0, await broker.ExitedAsync());
         Assert.Contains("could not flush the snapshot", await File.ReadAllTextAsync(broker.LogFile, cancel), StringComparison.Ordinal);
         Assert.All(Directory.GetFiles(Path.Combine(broker.DataFolder, "metadata", "snapshots")), file => Assert.EndsWith(".tmp", file, StringComparison.Ordinal));
         await broker.StartAgainAsync();

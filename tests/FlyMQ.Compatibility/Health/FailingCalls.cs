@@ -57,6 +57,9 @@ internal sealed class FailingCalls : IAsyncDisposable
         {
             // Not killed: it has to let go of the broker's threads.
             BrokerProcess.Terminate(_strace.Id);
+            // If the broker ends just then, strace 6.1 waits for its main thread, which Linux reports only after strace has waited for the others.
+            using var patience = new CancellationTokenSource(Patience);
+            await using var kill = patience.Token.Register(_strace.Kill);
             await _strace.WaitForExitAsync(CancellationToken.None);
         }
 
