@@ -1,7 +1,7 @@
 using System.Net;
 using FlyMQ.Protocol;
 using FlyMQ.Storage;
-using Microsoft.Extensions.Logging;
+using FlyMQ.Tests;
 
 namespace FlyMQ.Partitions.Tests;
 
@@ -197,7 +197,7 @@ public sealed class ProducerRoomTests
             larger.Partition.Close();
         }
 
-        var (room, warnings) = (new ProducerRoom(), new Warnings());
+        var (room, warnings) = (new ProducerRoom(), new LoggedLines());
 
         var smaller = new Scene(log: larger.Log.Reopen(), time: larger.Time, producers: Options, room: room, logger: warnings);
 
@@ -229,14 +229,4 @@ public sealed class ProducerRoomTests
     }
 
     private static IEnumerable<int> Known(Scene scene) => scene.Partition.Producers().Select(producer => (int)producer.ProducerId).Order();
-
-    private sealed class Warnings : List<string>, ILogger
-    {
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning;
-
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) => Add(formatter(state, exception));
-    }
 }

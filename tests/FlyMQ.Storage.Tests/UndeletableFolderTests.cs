@@ -1,9 +1,8 @@
-using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 using FlyMQ.Records;
 using FlyMQ.Files;
-using Microsoft.Extensions.Logging;
+using FlyMQ.Tests;
 
 namespace FlyMQ.Storage.Tests;
 
@@ -13,7 +12,7 @@ public sealed partial class UndeletableFolderTests : IDisposable
 {
     private static readonly TopicIdPartition Orders = new(new Guid("00000000-0000-4000-8000-00000000abcd"), 0);
     private readonly string _folder = Directory.CreateTempSubdirectory("flymq-undeletable-").FullName;
-    private readonly Lines _log = new();
+    private readonly LoggedLines _log = new();
 
     // Only its owner may look into a temporary folder.
     public UndeletableFolderTests() => File.SetUnixFileMode(_folder, (UnixFileMode)0b111_101_101);
@@ -30,10 +29,10 @@ public sealed partial class UndeletableFolderTests : IDisposable
 
         var folder = Assert.Single(Folders());
         await store.DisposeAsync();
-        _log.Written.Clear();
+        _log.Clear();
         store = Open(new ProtectedFiles());
         Assert.Equal([folder], Folders());
-        Assert.Contains(_log.Written, l => l.StartsWith($"Cannot delete {folder}: ", StringComparison.Ordinal));
+        Assert.Contains(_log, l => l.StartsWith($"Cannot delete {folder}: ", StringComparison.Ordinal));
         Assert.Empty(store.Logs);
         await store.DisposeAsync();
 
@@ -53,7 +52,7 @@ public sealed partial class UndeletableFolderTests : IDisposable
         var store = Open(new ProtectedFiles());
 
         Assert.Equal([folder], Folders());
-        Assert.Contains(_log.Written, l => l.StartsWith($"Cannot delete {folder}: ", StringComparison.Ordinal));
+        Assert.Contains(_log, l => l.StartsWith($"Cannot delete {folder}: ", StringComparison.Ordinal));
         // No log is made in what is left there.
         await Assert.ThrowsAsync<IOException>(async () => await store.CreateAsync(Orders, "orders", LogConfig.Default));
         await store.DisposeAsync();
@@ -63,19 +62,6 @@ public sealed partial class UndeletableFolderTests : IDisposable
 
     private LogStore Open(IFiles files) => LogStore.Open(
         files, new LogStoreOptions { DataDir = _folder, Threads = false, MinFreeBytes = 0 }, _ => LogConfig.Default, TimeProvider.System, _log);
-
-    private sealed class Lines : ILogger
-    {
-        public ConcurrentQueue<string> Written { get; } = new();
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => true;
-
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-            Written.Enqueue(formatter(state, exception));
-    }
 
     /// <summary>Deletes folders as a user who may not delete the files in them.</summary>
     private sealed partial class ProtectedFiles : ForwardedFiles

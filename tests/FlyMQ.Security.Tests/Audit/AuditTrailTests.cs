@@ -2,7 +2,8 @@ using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using FlyMQ.Files;
 using FlyMQ.Security.Audit;
-using Microsoft.Extensions.Logging;
+using FlyMQ.Security.Audit.Writing;
+using FlyMQ.Tests;
 
 namespace FlyMQ.Security.Tests.Audit;
 
@@ -10,7 +11,7 @@ public sealed class AuditTrailTests : IDisposable
 {
     private readonly TrailFolder _folder = new();
     private readonly List<ChainHead> _signed = [];
-    private readonly ConcurrentQueue<string> _warnings = [];
+    private readonly LoggedLines _warnings = new();
 
     public void Dispose() => _folder.Dispose();
 
@@ -97,7 +98,7 @@ public sealed class AuditTrailTests : IDisposable
                 await Task.Delay(20);
             }
 
-            for (var i = 0; i < AuditTrail.MaxQueued + 7; i++)
+            for (var i = 0; i < TrailQueue.MaxQueued + 7; i++)
             {
                 trail.Record(TrailFolder.Event("t"));
             }
@@ -111,7 +112,7 @@ public sealed class AuditTrailTests : IDisposable
         }
 
         var lines = _folder.Lines();
-        Assert.Equal(AuditTrail.MaxQueued, lines.Count(l => l.Contains("topic.create", StringComparison.Ordinal)));
+        Assert.Equal(TrailQueue.MaxQueued, lines.Count(l => l.Contains("topic.create", StringComparison.Ordinal)));
         Assert.Contains("\"lost_events\":\"7\"", Assert.Single(lines, l => l.Contains("audit.repair", StringComparison.Ordinal)), StringComparison.Ordinal);
         Assert.All(lines, AuditSchema.Check);
     }
@@ -190,16 +191,5 @@ public sealed class AuditTrailTests : IDisposable
         }
     }
 
-    private AuditTrail Start(TrailFolder? folder = null) => AuditTrail.Start(OsFiles.Instance, (folder ?? _folder).Options, nodeId: 1, TimeProvider.System, new Warnings(_warnings), ChainHead.Start, _signed.Add);
-
-    /// <summary>Keeps what an operator would be warned of.</summary>
-    private sealed class Warnings(ConcurrentQueue<string> lines) : ILogger
-    {
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning;
-
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) => lines.Enqueue(formatter(state, exception));
-    }
+    private AuditTrail Start(TrailFolder? folder = null) => AuditTrail.Start(OsFiles.Instance, (folder ?? _folder).Options, nodeId: 1, TimeProvider.System, _warnings, ChainHead.Start, _signed.Add);
 }

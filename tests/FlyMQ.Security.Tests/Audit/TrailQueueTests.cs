@@ -24,7 +24,7 @@ public sealed class TrailQueueTests : IAsyncDisposable
     [Fact]
     public async Task A_change_with_very_many_events_loses_none_and_pushes_no_others_out()
     {
-        List<AuditEvent> events = [.. Enumerable.Range(0, 3 * AuditTrail.MaxQueued).Select(i => TrailFolder.Event($"t{i}"))];
+        List<AuditEvent> events = [.. Enumerable.Range(0, 3 * TrailQueue.MaxQueued).Select(i => TrailFolder.Event($"t{i}"))];
         using var room = Trail.TakeRoom(events)!;
         var written = room.RecordOnDiskAsync(events);
         Trail.Record(TrailFolder.Event("meanwhile"));
@@ -229,7 +229,7 @@ public sealed class TrailQueueTests : IAsyncDisposable
         await FailAsync();
         var denied = TrailFolder.Event("secret", AuditResult.Denied);
         Trail.Record(denied);
-        for (var i = 1; i < AuditTrail.MaxQueued; i++)
+        for (var i = 1; i < TrailQueue.MaxQueued; i++)
         {
             Trail.Record(TrailFolder.Event("t"));
         }

@@ -6,7 +6,7 @@ using FlyMQ.Security.Audit.Reading;
 namespace FlyMQ.Security.Audit.Writing;
 
 /// <summary>Writes lines to <c>audit.log</c> and archives it when it is full or of another day. Used by one thread.</summary>
-/// <remarks>Methods throw an <see cref="IOException"/> when the disk fails. The events do not count as written then, and the caller tries again with the same ones.</remarks>
+/// <remarks>Methods throw an <see cref="IOException"/> when the disk fails, and may run out of memory. The events do not count as written then, and the caller tries again with the same ones.</remarks>
 internal sealed class TrailWriter : IDisposable
 {
     /// <summary>A write takes no more lines once it has this size.</summary>
@@ -386,7 +386,7 @@ internal sealed class TrailWriter : IDisposable
                 Leave("The file was moved.", now);
             }
         }
-        catch (IOException)
+        catch
         {
             _failed = true;
             throw;
