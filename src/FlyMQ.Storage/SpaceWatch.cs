@@ -24,6 +24,7 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
     /// <summary>The inodes that have to stay free. A log makes its next segment and its side files some time after an append, and a segment gets its two indexes at a checkpoint or a stop.</summary>
     private const long InodesOfStore = 1000, InodesOfLog = 6, InodesOfSegment = 2;
 
+    private readonly DiskReserve _reserve = new(options.MinFreeBytes);
     private volatile bool _isFull;
     private volatile bool _isReserveLow;
     private volatile bool _hasRoomForCleanStop = true;
@@ -35,9 +36,6 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
 
     /// <inheritdoc cref="IPartitionLog.HasRoomForCleanStop"/>
     public bool HasRoomForCleanStop => _hasRoomForCleanStop;
-
-    /// <summary>The last part of the reserve. It has to hold the batches that are not settled yet, the audit trail's lines, and the checkpoint of a start.</summary>
-    private long LastBytes => Math.Min(options.MinFreeBytes / 4, 256 << 20);
 
     /// <summary>Says what a disk has left. It names the inodes only if they are scarce.</summary>
     public static string Describe(IFiles files, string folder) => files.FreeInodes(folder) is < InodesOfStore and var inodes
@@ -53,9 +51,10 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
         }
 
         var (bytes, inodes) = (files.FreeBytes(options.DataDir), files.FreeInodes(options.DataDir));
-        var (wasFull, wasLow, minInodes) = (_isFull, _isReserveLow, InodesNeeded(newLogs: 0));
-        (_isFull, _isReserveLow) = (bytes < options.MinFreeBytes || inodes < minInodes, bytes < LastBytes);
-        _hasRoomForCleanStop = bytes >= (count().Logs * StopBytesOfLog) + (LastBytes / 2);
+        var (logs, segments) = count();
+        var (wasFull, wasLow, minInodes) = (_isFull, _isReserveLow, InodesNeeded(logs, segments, newLogs: 0));
+        (_isFull, _isReserveLow) = (bytes < options.MinFreeBytes || inodes < minInodes, bytes < _reserve.Groups);
+        _hasRoomForCleanStop = bytes >= (logs * StopBytesOfLog) + _reserve.CleanStop;
         if (_isFull && !wasFull && bytes < options.MinFreeBytes)
         {
             events.StorageFull(options.MinFreeBytes, options.DataDir);
@@ -71,7 +70,7 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
 
         if (_isReserveLow && !wasLow)
         {
-            events.ReserveLow(LastBytes, options.DataDir);
+            events.ReserveLow(_reserve.Groups, options.DataDir);
         }
         else if (wasLow && !_isReserveLow)
         {
@@ -90,15 +89,13 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
                 $"The disk is full: {bytes} bytes are free in {options.DataDir}, and {newLogs} new partition(s) need {neededBytes} (storage.min_free_bytes is {options.MinFreeBytes}). Try again when there is room.");
         }
 
-        var (inodes, neededInodes) = (files.FreeInodes(options.DataDir), InodesNeeded(newLogs));
+        var (logs, segments) = count();
+        var (inodes, neededInodes) = (files.FreeInodes(options.DataDir), InodesNeeded(logs, segments, newLogs));
         return inodes < neededInodes
             ? string.Create(CultureInfo.InvariantCulture, $"The disk is full: {inodes} inodes are free in {options.DataDir}, and {newLogs} new partition(s) need {neededInodes}. Try again when there is room.")
             : null;
     }
 
-    private long InodesNeeded(int newLogs)
-    {
-        var (logs, segments) = count();
-        return options.MinFreeBytes == 0 ? 0 : InodesOfStore + (logs * InodesOfLog) + (segments * InodesOfSegment) + (newLogs * (NewLogInodes + InodesOfLog + InodesOfSegment));
-    }
+    private long InodesNeeded(int logs, int segments, int newLogs) =>
+        options.MinFreeBytes == 0 ? 0 : InodesOfStore + (logs * InodesOfLog) + (segments * InodesOfSegment) + (newLogs * (NewLogInodes + InodesOfLog + InodesOfSegment));
 }

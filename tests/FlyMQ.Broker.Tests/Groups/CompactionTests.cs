@@ -141,6 +141,30 @@ public class CompactionTests
     }
 
     [Fact]
+    public async Task Neither_a_compaction_nor_a_commit_appends_while_the_reserve_is_low()
+    {
+        await using var scene = new ShardScene(rules: Rules);
+        scene.Lead();
+        await scene.LoadedAsync();
+        await FillAsync(scene, settles: false);
+        scene.IsReserveLow = true;
+        Assert.Equal(ErrorCode.CoordinatorNotAvailable, await scene.CommitAsync("g1", 2));
+        var end = scene.Log.EndOffset;
+
+        // From now on the compaction does not wait for the settler, and each request gives it a turn.
+        scene.Log.SettledOffset = new Offset(long.MaxValue);
+        for (var i = 0; i < 100; i++)
+        {
+            await scene.StateAsync("g1");
+        }
+
+        Assert.Equal(end, scene.Log.EndOffset);
+        (scene.IsReserveLow, scene.Settles) = (false, true);
+        await Until.TrueAsync(() => Task.FromResult(scene.Log.StartOffset > Offset.Zero), "the end of the compaction");
+        Assert.Equal(1, await scene.CommittedAsync("g1"));
+    }
+
+    [Fact]
     public async Task A_log_whose_records_still_count_is_left_alone()
     {
         await using var scene = new ShardScene(rules: Rules);

@@ -443,11 +443,12 @@ public class ShardRunnerTests
 
     /// <summary>Each of these requests appends half a MiB, as a static member of a large group does with a hundred bytes when it comes back.</summary>
     [Theory]
-    [InlineData(false, 4 << 20)]
-    [InlineData(true, 1 << 20)]
-    public async Task Requests_that_append_wait_while_much_of_the_log_is_in_no_segment_and_heartbeats_go_on(bool tailsAreFull, int maxBytes)
+    [InlineData(false, false, 4 << 20)]
+    [InlineData(true, false, 1 << 20)]
+    [InlineData(false, true, 1 << 20)]
+    public async Task Requests_that_append_wait_while_much_of_the_log_is_in_no_segment_and_heartbeats_go_on(bool tailsAreFull, bool diskIsFull, int maxBytes)
     {
-        await using var scene = new ShardScene { Settles = false, TailsAreFull = tailsAreFull };
+        await using var scene = new ShardScene { Settles = false, TailsAreFull = tailsAreFull, IsFull = diskIsFull };
         scene.Lead();
         await scene.LoadedAsync();
         var member = await scene.JoinAsync("g", "a", "");
