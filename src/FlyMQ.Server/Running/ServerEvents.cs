@@ -15,7 +15,7 @@ internal sealed partial class ServerEvents(ILogger logger)
     [LoggerMessage(7002, LogLevel.Information, "{Signal}: answering the requests in flight and closing, within {TimeoutMs} ms; a second signal ends at once")]
     private static partial void Stopping(ILogger logger, string signal, int timeoutMs);
 
-    [LoggerMessage(7003, LogLevel.Information, "Stopped cleanly after {ElapsedMs} ms")]
+    [LoggerMessage(7003, LogLevel.Information, "Stopped after {ElapsedMs} ms")]
     private static partial void Stopped(ILogger logger, long elapsedMs);
 
     [LoggerMessage(7004, LogLevel.Error, "Not closed within {TimeoutMs} ms: ending as it is; the next start recovers")]

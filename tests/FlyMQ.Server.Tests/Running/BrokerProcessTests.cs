@@ -44,7 +44,7 @@ public sealed class BrokerProcessTests : IDisposable
         Assert.Equal(1, broker.Stops);
         Assert.True(broker.Disposed);
         Assert.Contains("SIGTERM: answering the requests in flight", log, StringComparison.Ordinal);
-        Assert.Contains("Stopped cleanly after", log, StringComparison.Ordinal);
+        Assert.Contains("Stopped after", log, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -145,7 +145,7 @@ public sealed class BrokerProcessTests : IDisposable
         {
             var (code, log) = await Run(Options, (_, _, _, _, _) => Task.FromResult<IRunningBroker>(new FakeBroker()));
             Assert.Equal(0, code);
-            Assert.Contains("Stopped cleanly after", log, StringComparison.Ordinal);
+            Assert.Contains("Stopped after", log, StringComparison.Ordinal);
         }
         finally
         {

@@ -81,7 +81,7 @@ public sealed class ProgramTests
             while (!line.Contains("Ready after", StringComparison.Ordinal));
 
             using var kill = Process.Start("kill", ["-TERM", process.Id.ToString(CultureInfo.InvariantCulture)]);
-            Assert.Contains("Stopped cleanly after", await process.StandardError.ReadToEndAsync(patience.Token), StringComparison.Ordinal);
+            Assert.Contains("Stopped after", await process.StandardError.ReadToEndAsync(patience.Token), StringComparison.Ordinal);
         }
         finally
         {
