@@ -189,8 +189,7 @@ internal sealed class ClientConnection
     /// <summary>Drains the connection because a handler has asked for it.</summary>
     public void Close(string reason)
     {
-        _closeReason ??= reason;
-        _events.Closing(_client.ConnectionId, _client.Remote, _client.ClientId, reason);
+        NoteClosing(reason);
         Drain();
     }
 
@@ -201,8 +200,7 @@ internal sealed class ClientConnection
         switch (e)
         {
             case CloseConnectionException or MalformedMessageException or RecordsGoneException:
-                _closeReason ??= e.Message;
-                _events.Closing(_client.ConnectionId, _client.Remote, _client.ClientId, e.Message);
+                NoteClosing(e.Message);
                 break;
             // The client has disconnected, which is no error.
             case ConnectionResetException or ConnectionAbortedException or OperationCanceledException:
@@ -214,6 +212,12 @@ internal sealed class ClientConnection
                 _events.RequestFailed(e, _client.ConnectionId, _client.Remote, _client.ClientId, api);
                 break;
         }
+    }
+
+    private void NoteClosing(string reason)
+    {
+        _closeReason ??= reason;
+        _events.Closing(_client.ConnectionId, _client.Remote, _client.ClientId, reason);
     }
 
     private async Task ReceiveAsync()

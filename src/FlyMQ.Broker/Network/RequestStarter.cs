@@ -13,7 +13,7 @@ namespace FlyMQ.Broker.Network;
 /// <param name="connection">The connection.</param>
 /// <param name="input">Holds the frames of the requests.</param>
 /// <param name="answers">The answers that are not sent yet.</param>
-/// <param name="services">What all connections share.</param>
+/// <param name="services">The services that all connections share.</param>
 /// <param name="ending">One side has ended the connection.</param>
 internal sealed class RequestStarter(ClientConnection connection, PipeReader input, AnswerQueue answers, ConnectionServices services, CancellationToken ending)
 {

@@ -262,9 +262,7 @@ public sealed class DiskReserve
 
     private static async Task<short> ProduceAsync(RawConnection client, byte[] value, long producer = -1, int sequence = -1)
     {
-        await client.SendAsync(Frames.ProduceTo(1, Topic, 0, Frames.AcksAll, producer < 0 ? Frames.Batch(value) : Frames.IdempotentBatch(producer, 0, sequence, value)), Cancel);
-        // After correlation id, topic and partition.
-        var error = new FrameReader(await client.ReceiveAsync(Cancel)).Skip(4 + 4).SkipString().Skip(4 + 4).Int16();
+        var error = await RawRequests.ProduceAsync(client, Topic, producer < 0 ? Frames.Batch(value) : Frames.IdempotentBatch(producer, 0, sequence, value));
         // Clients of version 3 do not know KAFKA_STORAGE_ERROR, and get NOT_LEADER_OR_FOLLOWER for it.
         return error == 6 ? StorageError : error;
     }

@@ -40,10 +40,5 @@ public sealed class CodecMemory
         TestContext.Current.TestOutputHelper?.WriteLine($"{ProcessFacts.DataBytes(broker.Pid) >> 20} MiB, and {before >> 20} MiB before");
     }
 
-    private static async Task ProduceAsync(RawConnection client, int valueBytes)
-    {
-        await client.SendAsync(Frames.ProduceTo(1, Topic, 0, Frames.AcksAll, Frames.Batch(new byte[valueBytes])), Cancel);
-        // After correlation id, topic and partition.
-        Assert.Equal(0, new FrameReader(await client.ReceiveAsync(Cancel)).Skip(4 + 4).SkipString().Skip(4 + 4).Int16());
-    }
+    private static async Task ProduceAsync(RawConnection client, int valueBytes) => Assert.Equal(0, await RawRequests.ProduceAsync(client, Topic, Frames.Batch(new byte[valueBytes])));
 }

@@ -57,12 +57,12 @@ public sealed class Saturation
         Assert.Empty(before.Of("flymq_topic_producers_active"));
 
         var first = Frames.IdempotentBatch(4711, 0, 0, new byte[100]);
-        await ProduceAsync(client, first);
-        await ProduceAsync(client, first);
-        await ProduceAsync(client, Frames.IdempotentBatch(4711, 0, 5, new byte[100]));
-        await ProduceAsync(client, Frames.IdempotentBatch(4711, 2, 0, new byte[100]));
-        await ProduceAsync(client, Frames.IdempotentBatch(4711, 1, 0, new byte[100]));
-        await ProduceAsync(client, Frames.IdempotentBatch(4712, 0, 0, new byte[100]));
+        await RawRequests.ProduceAsync(client, Topic, first);
+        await RawRequests.ProduceAsync(client, Topic, first);
+        await RawRequests.ProduceAsync(client, Topic, Frames.IdempotentBatch(4711, 0, 5, new byte[100]));
+        await RawRequests.ProduceAsync(client, Topic, Frames.IdempotentBatch(4711, 2, 0, new byte[100]));
+        await RawRequests.ProduceAsync(client, Topic, Frames.IdempotentBatch(4711, 1, 0, new byte[100]));
+        await RawRequests.ProduceAsync(client, Topic, Frames.IdempotentBatch(4712, 0, 0, new byte[100]));
         // Both ends of a move are counted, but not at one moment: until all is settled they may differ.
         await UntilAsync(broker, s => s["flymq_storage_unsettled_bytes"] == 0);
         var after = await Scrape.OfAsync(broker.MetricsPort);
@@ -116,7 +116,7 @@ public sealed class Saturation
         {
             for (var i = 0; i < batches; i++)
             {
-                await ProduceAsync(client, Frames.Batch(new byte[1_000_000]));
+                await RawRequests.ProduceAsync(client, Topic, Frames.Batch(new byte[1_000_000]));
             }
 
             var healthy = await Scrape.OfAsync(broker.MetricsPort);
@@ -171,12 +171,6 @@ public sealed class Saturation
         await connection.SendAsync(Frames.MetadataOf(1, Topic), Cancel);
         await connection.ReceiveAsync(Cancel);
         return connection;
-    }
-
-    private static async Task ProduceAsync(RawConnection connection, byte[] batch)
-    {
-        await connection.SendAsync(Frames.ProduceTo(1, Topic, 0, Frames.AcksAll, batch), Cancel);
-        await connection.ReceiveAsync(Cancel);
     }
 
     private static async Task<RawConnection> ServedAsync(BrokerProcess broker)

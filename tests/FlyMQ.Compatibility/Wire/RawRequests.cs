@@ -21,6 +21,14 @@ internal static class RawRequests
         return new FrameReader(await client.ReceiveAsync(Cancel)).Skip(4 + 4 + 4).SkipString();
     }
 
+    /// <returns>Kafka's error code, as clients of version 3 get it.</returns>
+    public static async Task<short> ProduceAsync(RawConnection client, string topic, byte[] batch)
+    {
+        await client.SendAsync(Frames.ProduceTo(1, topic, 0, Frames.AcksAll, batch), Cancel);
+        // After correlation id, topic and partition.
+        return new FrameReader(await client.ReceiveAsync(Cancel)).Skip(4 + 4).SkipString().Skip(4 + 4).Int16();
+    }
+
     public static async Task SetAsync(RawConnection client, sbyte type, string resource, string key, string value)
     {
         const sbyte set = 0;
