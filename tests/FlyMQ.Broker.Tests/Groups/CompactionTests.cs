@@ -120,7 +120,16 @@ public class CompactionTests
         scene.Lead();
         await scene.LoadedAsync();
         await FillAsync(scene, settles: false);
-        await Until.TrueAsync(() => Task.FromResult(scene.Log.FlushedOffset == scene.Log.EndOffset), "the flush of what was appended");
+        await Until.TrueAsync(
+            async () =>
+            {
+                // The first request gives the compaction a turn, which is over when the second one is answered.
+                var committed = scene.Partition.View.HighWatermark;
+                await scene.StateAsync("g0");
+                await scene.StateAsync("g0");
+                return scene.Log.EndOffset == committed;
+            },
+            "a compaction that waits only for the settler");
         var batches = new List<int>();
         var requests = new List<Task<ErrorCode>>();
         await scene.AskAsync(null, (_, _, _) =>
