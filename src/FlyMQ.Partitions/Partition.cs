@@ -361,11 +361,7 @@ public sealed class Partition : ILogListener
             }
 
             _closed = true;
-            if (Log.HasRoomForCleanStop)
-            {
-                KeepProducers();
-            }
-
+            KeepProducers();
             _producers.End();
             Publish(isLeader: false, _view.LeaderEpoch);
             _acks.FailAll(ErrorCode.NotLeaderOrFollower);

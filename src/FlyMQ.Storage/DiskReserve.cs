@@ -6,9 +6,12 @@ public readonly record struct DiskReserve(long Produces)
 {
     public long AuditTrail => Math.Min(Produces / 2, 512 << 20);
 
+    /// <summary>Snapshots of producers that only make a start quicker. Those that let segments go are always written.</summary>
+    public long Snapshots => AuditTrail;
+
     /// <summary>Groups stop last. What is left has to hold the batches that are not settled yet, the audit trail's lines, and the checkpoint of a start.</summary>
     public long Groups => Math.Min(Produces / 4, 256 << 20);
 
-    /// <summary>A clean stop writes its optional files only if they leave this much.</summary>
+    /// <summary>A clean stop writes its indexes only if they leave this much.</summary>
     public long CleanStop => Groups / 2;
 }

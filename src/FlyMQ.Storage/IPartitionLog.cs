@@ -53,9 +53,6 @@ public interface IPartitionLog
     /// <summary>The reason why this log accepts no more appends, with file and position of any damage; null while it is in service.</summary>
     string? FenceReason { get; }
 
-    /// <summary>Any thread. False when the files of a clean stop would take the room that the next start needs. Those files only make that start quicker.</summary>
-    bool HasRoomForCleanStop { get; }
-
     /// <summary>Takes no more records until the next start, and tells the listener.</summary>
     void Fence(string reason);
 

@@ -76,7 +76,7 @@ public sealed class LogStore : ILogStore
     /// </summary>
     internal bool IsOutOfMemory => Journal.LacksRoom && _room.IsTaken;
 
-    internal bool HasRoomForCleanStop => _space.HasRoomForCleanStop;
+    internal SpaceWatch Space => _space;
 
     internal TailRoom Room => _room;
 
@@ -563,18 +563,19 @@ public sealed class LogStore : ILogStore
             return;
         }
 
-        _space.LookOnce();
-        if (!HasRoomForCleanStop)
-        {
-            Events.NoCleanStop(_options.DataDir);
-            TryCheckpoint();
-            return;
-        }
-
         foreach (var log in _logs.Values)
         {
             QueueToSettle(log);
             _checkpointer.Add(log);
+        }
+
+        // Records and snapshots come first, because only the disk knows how much they take.
+        _queue.SettleOnce();
+        if (!_space.HasRoomForCleanStop())
+        {
+            Events.NoCleanStop(_options.DataDir);
+            TryCheckpoint();
+            return;
         }
 
         // Nothing in the journal is needed any more: the next start reads none of it.

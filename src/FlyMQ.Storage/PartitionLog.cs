@@ -34,7 +34,7 @@ internal sealed class PartitionLog : IPartitionLog
         Config = config;
         Files = new SegmentFiles(store.Files, folder, store.LogFiles, store.Metrics) { Indexes = store.Indexes, Removals = store.Removals, IndexRebuilt = store.Events.IndexRebuilt };
         State = new LogState(store.SmallSegments, () => store.QueueToCount(this));
-        Snapshots = new ProducerSnapshots(Files);
+        Snapshots = new ProducerSnapshots(Files, store.Space);
         Settled = new SettledLog(this, State, Snapshots, store.Metrics);
         SideFiles = new SideFiles(State, Files, Snapshots);
         _search = new LogSearch(State, Metrics, store.Time);
@@ -106,8 +106,6 @@ internal sealed class PartitionLog : IPartitionLog
     internal ProducerSnapshots Snapshots { get; }
 
     internal SegmentFiles Files { get; }
-
-    public bool HasRoomForCleanStop => _store.HasRoomForCleanStop;
 
     internal string Folder => Files.Folder;
 

@@ -15,7 +15,7 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
     /// <summary>The disk space of an empty log: a block for its folder and for each file in it.</summary>
     private const long NewLogBytes = 16 * 1024;
 
-    /// <summary>A clean stop writes two indexes and a snapshot of producers for each log, and each takes a block.</summary>
+    /// <summary>A clean stop writes two indexes for each log, and may write its epochs. Each takes a block.</summary>
     private const long StopBytesOfLog = 12 * 1024;
 
     /// <summary>A log's folder, and the files that it has with one segment.</summary>
@@ -27,15 +27,11 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
     private readonly DiskReserve _reserve = new(options.MinFreeBytes);
     private volatile bool _isFull;
     private volatile bool _isReserveLow;
-    private volatile bool _hasRoomForCleanStop = true;
 
     public bool IsFull => _isFull;
 
     /// <inheritdoc cref="ITailMemory.IsReserveLow"/>
     public bool IsReserveLow => _isReserveLow;
-
-    /// <inheritdoc cref="IPartitionLog.HasRoomForCleanStop"/>
-    public bool HasRoomForCleanStop => _hasRoomForCleanStop;
 
     /// <summary>Says what a disk has left. It names the inodes only if they are scarce.</summary>
     public static string Describe(IFiles files, string folder) => files.FreeInodes(folder) is < InodesOfStore and var inodes
@@ -54,7 +50,6 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
         var (logs, segments) = count();
         var (wasFull, wasLow, minInodes) = (_isFull, _isReserveLow, InodesNeeded(logs, segments, newLogs: 0));
         (_isFull, _isReserveLow) = (bytes < options.MinFreeBytes || inodes < minInodes, bytes < _reserve.Groups);
-        _hasRoomForCleanStop = bytes >= (logs * StopBytesOfLog) + _reserve.CleanStop;
         if (_isFull && !wasFull && bytes < options.MinFreeBytes)
         {
             events.StorageFull(options.MinFreeBytes, options.DataDir);
@@ -78,6 +73,12 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
         }
     }
 
+    /// <summary>Asks the disk. False if a snapshot of producers would take room that others need more.</summary>
+    public bool HasRoomForSnapshot(long bytes) => Leaves(_reserve.Snapshots, bytes);
+
+    /// <summary>Asks the disk. False if the indexes of a clean stop would take the room that the next start needs. They only make that start quicker.</summary>
+    public bool HasRoomForCleanStop() => Leaves(_reserve.CleanStop, count().Logs * StopBytesOfLog);
+
     /// <inheritdoc cref="ILogStore.RefusalOf"/>
     public string? RefusalOf(int newLogs)
     {
@@ -95,6 +96,8 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
             ? string.Create(CultureInfo.InvariantCulture, $"The disk is full: {inodes} inodes are free in {options.DataDir}, and {newLogs} new partition(s) need {neededInodes}. Try again when there is room.")
             : null;
     }
+
+    private bool Leaves(long free, long bytes) => options.MinFreeBytes == 0 || files.FreeBytes(options.DataDir) - bytes >= free;
 
     private long InodesNeeded(int logs, int segments, int newLogs) =>
         options.MinFreeBytes == 0 ? 0 : InodesOfStore + (logs * InodesOfLog) + (segments * InodesOfSegment) + (newLogs * (NewLogInodes + InodesOfLog + InodesOfSegment));

@@ -32,7 +32,7 @@ internal sealed partial class StorageEvents(ILogger logger)
     [LoggerMessage(3022, LogLevel.Information, "There is room for groups again in {Folder}: commits of offsets are accepted.")]
     public partial void ReserveHasRoom(string folder);
 
-    [LoggerMessage(3023, LogLevel.Warning, "There is too little room in {Folder} for the indexes and snapshots of a clean stop. The next start recovers as after a crash.")]
+    [LoggerMessage(3023, LogLevel.Warning, "There is too little room in {Folder} for the indexes of a clean stop. The next start recovers as after a crash.")]
     public partial void NoCleanStop(string folder);
 
     [LoggerMessage(3006, LogLevel.Information, "There is room again in {Folder}: produces are accepted.")]

@@ -26,7 +26,6 @@ internal sealed class MemoryLog : IPartitionLog
 
     public string? FenceReason { get; set; }
 
-    public bool HasRoomForCleanStop => true;
     public ILogListener? Listener { get; set; }
 
     /// <summary>The end of what is in segments, as far as a test has any.</summary>

@@ -9,7 +9,7 @@ namespace FlyMQ.Storage.Recovery;
 /// The producer snapshots of one log: on disk, and taken but not written yet. Taken under the log's gate, written by the settler, and flushed with the next
 /// checkpoint. For one that is torn an older one and the log make up.
 /// </summary>
-internal sealed class ProducerSnapshots(SegmentFiles files)
+internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space)
 {
     private readonly Lock _lock = new();
     private readonly List<Offset> _onDisk = [];
@@ -59,7 +59,9 @@ internal sealed class ProducerSnapshots(SegmentFiles files)
     }
 
     /// <summary>Settler. Writes the newest snapshot of what is settled. Older ones that were not written yet are superfluous.</summary>
-    public void WriteUpTo(Offset settled)
+    /// <param name="settled">The end of what is settled.</param>
+    /// <param name="freesSegments">Segments can be deleted only after it. Any other snapshot waits while the disk is nearly full.</param>
+    public void WriteUpTo(Offset settled, bool freesSegments)
     {
         (Offset Offset, IReadOnlyList<ProducerSnapshotEntry> Producers) newest;
         lock (_lock)
@@ -77,6 +79,11 @@ internal sealed class ProducerSnapshots(SegmentFiles files)
                 _pending.RemoveAll(p => p.Offset <= newest.Offset);
                 return;
             }
+        }
+
+        if (!freesSegments && !space.HasRoomForSnapshot((long)newest.Producers.Count * ProducerSnapshotEntry.Size))
+        {
+            return;
         }
 
         var bytes = ProducerSnapshotFile.Encode(newest.Producers);

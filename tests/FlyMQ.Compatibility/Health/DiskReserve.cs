@@ -12,7 +12,7 @@ public sealed class DiskReserve
 {
     private const string Topic = "orders";
     private const int ReserveMb = 100, Partitions = 8;
-    private const short OffsetCommit = 8, OffsetFetch = 9, DeleteRecords = 21, CoordinatorNotAvailable = 15, PolicyViolation = 44, StorageError = 56;
+    private const short OffsetCommit = 8, OffsetFetch = 9, DeleteRecords = 21, CoordinatorNotAvailable = 15, PolicyViolation = 44, OutOfOrderSequence = 45, StorageError = 56;
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -222,6 +222,40 @@ public sealed class DiskReserve
         await Until.TrueAsync("an accepted retry", async () => await ProduceAsync(again, "the only record"u8.ToArray(), producer: 7, sequence: 0) == 0);
         await again.SendAsync(Frames.FetchFrom(1, Topic, 0, 0), Cancel);
         Assert.Equal(1, (await again.ReceiveAsync(Cancel)).AsSpan().Count("the only record"u8));
+    }
+
+    /// <summary>A stop counted one block for each snapshot of producers. These take 23 KB.</summary>
+    [Fact]
+    public async Task A_stop_leaves_the_last_bytes_however_many_producers_there_are()
+    {
+        const int partitions = 300, producers = 100, batches = 5;
+        await using var disk = await PrivateDisk.MountAsync();
+        await using var broker = await StartAsync(disk);
+        using (var client = await RawConnection.OpenAsync(broker.Port, Cancel))
+        {
+            Assert.Equal(0, (await CreateAsync(client, Topic, partitions)).Int16());
+            for (var i = 0; i < producers * batches; i++)
+            {
+                var batch = Frames.IdempotentBatch(i / batches, 0, i % batches, [1]);
+                await client.SendAsync(ProduceTo(Topic, partitions).Each(partitions, (frame, p) => frame.Int32(p).Int32(batch.Length).Raw(batch)).ToFrame(), Cancel);
+                await client.ReceiveAsync(Cancel);
+            }
+        }
+
+        // This start ends with a checkpoint. So the next one does not delete the snapshots of the stop, which would make room.
+        await broker.KillAsync();
+        await broker.StartAgainAsync();
+        var ballast = await FillAsync(disk, leftMb: 17);
+
+        Assert.Equal(0, await broker.StopAsync());
+        Assert.InRange(new DriveInfo(disk.FromOutside).AvailableFreeSpace, (ReserveMb << 20) / 8, 17 << 20);
+        await broker.StartAgainAsync();
+
+        File.Delete(ballast);
+        using var again = await RawConnection.OpenAsync(broker.Port, Cancel);
+        // The partition knows the producer although it has no snapshot.
+        await Until.TrueAsync("a refused gap in the sequence", async () => await ProduceAsync(again, [2], producer: producers - 1, sequence: batches + 1) == OutOfOrderSequence);
+        await Until.TrueAsync("an accepted batch", async () => await ProduceAsync(again, [2], producer: producers - 1, sequence: batches) == 0);
     }
 
     private static Task<BrokerProcess> StartAsync(PrivateDisk disk, int snapshotEvery = 10_000)

@@ -14,7 +14,7 @@ namespace FlyMQ.Compatibility.Limits;
 public sealed class SmallContainer
 {
     private const string Topic = "large";
-    private const short CreateTopics = 19, Produce = 0, Fetch = 1, Metadata = 3, OffsetCommit = 8, JoinGroup = 11, SyncGroup = 14, MessageTooLarge = 10, PolicyViolation = 44;
+    private const short CreateTopics = 19, Fetch = 1, Metadata = 3, OffsetCommit = 8, JoinGroup = 11, SyncGroup = 14, MessageTooLarge = 10, PolicyViolation = 44;
     private static readonly string SmallHeap = $"DOTNET_GCHeapHardLimit={384 << 20:X}";
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
@@ -502,17 +502,14 @@ public sealed class SmallContainer
 
     private static async Task<short> ProduceAsync(RawConnection client, byte[] batch, int partition = 0)
     {
-        await client.SendAsync(ProduceTo(1).Int32(partition).Int32(batch.Length).Raw(batch).ToFrame(), Cancel);
+        await client.SendAsync(ProduceTo(Topic, 1).Int32(partition).Int32(batch.Length).Raw(batch).ToFrame(), Cancel);
         // After correlation id, topic and partition.
         return new FrameReader(await client.ReceiveAsync(Cancel)).Skip(4 + 4).SkipString().Skip(4 + 4).Int16();
     }
 
-    private static byte[] FromNewProducers(int firstId, int partitions) => ProduceTo(partitions).Each(partitions, (frame, i) =>
+    private static byte[] FromNewProducers(int firstId, int partitions) => ProduceTo(Topic, partitions).Each(partitions, (frame, i) =>
     {
         var batch = Frames.IdempotentBatch(firstId + i, 0, 0, [1]);
         frame.Int32(i).Int32(batch.Length).Raw(batch);
     }).ToFrame();
-
-    // Version 7 is the first that allows zstd.
-    private static FrameWriter ProduceTo(int partitions) => Frames.Header(Produce, 7, 1).String(null).Int16(Frames.AcksAll).Int32(120_000).Int32(1).String(Topic).Int32(partitions);
 }

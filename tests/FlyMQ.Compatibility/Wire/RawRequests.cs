@@ -6,7 +6,7 @@ namespace FlyMQ.Compatibility.Wire;
 internal static class RawRequests
 {
     public const sbyte TopicResource = 2, BrokerResource = 4;
-    private const short FindCoordinator = 10, CreateTopics = 19;
+    private const short Produce = 0, FindCoordinator = 10, CreateTopics = 19;
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -20,6 +20,9 @@ internal static class RawRequests
         // After correlation id, pause and topic.
         return new FrameReader(await client.ReceiveAsync(Cancel)).Skip(4 + 4 + 4).SkipString();
     }
+
+    /// <summary>The beginning of a produce of version 7, the first that allows zstd. Index, size and batch of each partition have to follow.</summary>
+    public static FrameWriter ProduceTo(string topic, int partitions) => Frames.Header(Produce, 7, 1).String(null).Int16(Frames.AcksAll).Int32(120_000).Int32(1).String(topic).Int32(partitions);
 
     /// <returns>Kafka's error code, as clients of version 3 get it.</returns>
     public static async Task<short> ProduceAsync(RawConnection client, string topic, byte[] batch)

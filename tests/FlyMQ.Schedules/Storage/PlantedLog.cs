@@ -44,8 +44,6 @@ internal sealed class PlantedLog(PartitionLog log, Plant plant) : IPartitionLog
 
     public string? FenceReason => log.FenceReason;
 
-    public bool HasRoomForCleanStop => log.HasRoomForCleanStop;
-
     public void Fence(string reason) => log.Fence(reason);
 
     public ILogListener? Listener
