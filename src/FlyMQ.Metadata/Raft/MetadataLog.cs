@@ -19,24 +19,30 @@ internal sealed class MetadataLog : SimpleStateMachine
 
     private const string Unfinished = "*.tmp";
 
+    /// <summary>A start applies all commands after the last snapshot again. Their number and size do not tell how long that takes: appending to a long list takes 50 bytes and milliseconds.</summary>
+    private static readonly TimeSpan MaxReplay = TimeSpan.FromSeconds(2);
+
     // Unfinished snapshots of earlier processes that could not be removed.
     private readonly HashSet<string> _left = new(StringComparer.Ordinal);
     private readonly RaftOptions _options;
     private readonly string _folder;
+    private readonly TimeProvider _time;
     private readonly MetadataEvents _events;
     private readonly Action<string, Exception> _fatal;
     private readonly ImageSubscribers _subscribers;
     private ClusterImage _image = ClusterImage.Empty;
     private long _commandsSinceSnapshot;
     private long _bytesSinceSnapshot;
+    private TimeSpan _workSinceSnapshot;
     private long _snapshotBytes;
     private bool _failed;
 
-    public MetadataLog(RaftOptions options, string folder, MetadataEvents events, Action<string, Exception> fatal)
+    public MetadataLog(RaftOptions options, string folder, TimeProvider time, MetadataEvents events, Action<string, Exception> fatal)
         : base(new DirectoryInfo(folder))
     {
         _options = options;
         _folder = folder;
+        _time = time;
         _events = events;
         _fatal = fatal;
         _subscribers = new ImageSubscribers(Fail);
@@ -85,6 +91,7 @@ internal sealed class MetadataLog : SimpleStateMachine
             return ValueTask.FromResult(false);
         }
 
+        var began = _time.GetTimestamp();
         try
         {
             Apply(payload, entry.Context as Proposal);
@@ -95,14 +102,16 @@ internal sealed class MetadataLog : SimpleStateMachine
             return ValueTask.FromResult(false);
         }
 
+        _commandsSinceSnapshot++;
         _bytesSinceSnapshot += payload.Length;
-        if ((++_commandsSinceSnapshot < _options.SnapshotEveryCommands && _bytesSinceSnapshot < _options.SnapshotEveryBytes) || !HasRoomForSnapshot())
+        _workSinceSnapshot += _time.GetElapsedTime(began);
+        var isDue = _commandsSinceSnapshot >= _options.SnapshotEveryCommands || _bytesSinceSnapshot >= _options.SnapshotEveryBytes || _workSinceSnapshot >= MaxReplay;
+        if (!isDue || !HasRoomForSnapshot())
         {
             return ValueTask.FromResult(false);
         }
 
-        _commandsSinceSnapshot = 0;
-        _bytesSinceSnapshot = 0;
+        (_commandsSinceSnapshot, _bytesSinceSnapshot, _workSinceSnapshot) = (0, 0, TimeSpan.Zero);
         return ValueTask.FromResult(true);
     }
 

@@ -99,7 +99,7 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
         options.Validate();
         var started = time.GetTimestamp();
         var events = new MetadataEvents(loggers.CreateLogger("FlyMQ.Metadata"));
-        var state = new MetadataLog(options, Path.Combine(options.Folder, "snapshots"), events, fatal);
+        var state = new MetadataLog(options, Path.Combine(options.Folder, "snapshots"), time, events, fatal);
         state.RemoveUnfinishedSnapshots();
         // Before the log is built: it asks the state machine where its snapshot ends.
         await state.RestoreAsync(cancellation).ConfigureAwait(false);

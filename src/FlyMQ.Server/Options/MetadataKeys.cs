@@ -29,7 +29,7 @@ internal static class MetadataKeys
         "proposal_timeout_ms", Whole(1), Defaults.ProposalTimeoutMs, "How long a change of metadata may take. After that the client is told that the outcome is unknown.");
 
     public static readonly OptionKey<int> SnapshotEveryCommands = Section.Key(
-        "snapshot_every_commands", Whole(1), Defaults.SnapshotEveryCommands, "A snapshot is written after this many changes, or after snapshot_every_bytes.");
+        "snapshot_every_commands", Whole(1), Defaults.SnapshotEveryCommands, "A snapshot is written after this many changes, or after snapshot_every_bytes. It is also written when the changes took 2 seconds to apply.");
 
     public static readonly OptionKey<long> SnapshotEveryBytes = Section.Key(
         "snapshot_every_bytes", Long(1), Defaults.SnapshotEveryBytes, "A snapshot is written after this many bytes of changes, or after snapshot_every_commands.");

@@ -12,9 +12,9 @@ public sealed class SingleNodeTests
 {
     private readonly Some _some = new();
 
-    private static Task<RaftMetadataQuorum> Start(TempFolder folder, int snapshotEvery = 10_000, int maxPending = 1024, ILoggerFactory? loggers = null, long maxPendingBytes = 16 << 20) => RaftMetadataQuorum.StartAsync(
+    private static Task<RaftMetadataQuorum> Start(TempFolder folder, int snapshotEvery = 10_000, int maxPending = 1024, ILoggerFactory? loggers = null, long maxPendingBytes = 16 << 20, TimeProvider? time = null) => RaftMetadataQuorum.StartAsync(
         new RaftOptions { NodeId = 1, Folder = folder.Path, Listen = FreePort.Next(), SnapshotEveryCommands = snapshotEvery, MaxPendingProposals = maxPending, MaxPendingBytes = maxPendingBytes },
-        TimeProvider.System,
+        time ?? TimeProvider.System,
         loggers ?? NullLoggerFactory.Instance,
         (reason, error) => throw new InvalidOperationException(reason, error));
 
@@ -63,6 +63,26 @@ public sealed class SingleNodeTests
         Assert.InRange(results.Count(result => result.IsOk), 1, 20);
         Assert.True((await small).IsOk);
         Assert.True((await quorum.ProposeAsync(_some.Topic("later", partitions))).IsOk);
+    }
+
+    // 136 small commands that changed long lists made every later start take 11 seconds.
+    [Fact]
+    public async Task A_few_commands_that_take_long_to_apply_are_followed_by_a_snapshot()
+    {
+        using var folder = new TempFolder();
+        using var log = new SnapshotLog(Path.Combine(folder.Path, "snapshots"));
+        await using (var quorum = await Start(folder, loggers: log, time: new SlowMachine()))
+        {
+            await quorum.ProposeAsync(_some.Broker(1));
+            for (var i = 0; i < 20; i++)
+            {
+                Assert.True((await quorum.ProposeAsync(_some.Topic($"topic-{i}", [1]))).IsOk);
+            }
+        }
+
+        Assert.NotEmpty(log.Unfinished);
+        await using var again = await Start(folder);
+        Assert.Equal(20, again.Image.Topics.Count);
     }
 
     [Theory]
@@ -199,5 +219,13 @@ public sealed class SingleNodeTests
         var second = await quorum.ProposeAsync(command);
 
         Assert.Equal((0, 0, 1000), (first.Value, second.Value, quorum.Image.NextProducerId));
+    }
+
+    /// <summary>Whatever is timed with this clock takes half a second longer.</summary>
+    private sealed class SlowMachine : TimeProvider
+    {
+        private long _skipped;
+
+        public override long GetTimestamp() => base.GetTimestamp() + Interlocked.Add(ref _skipped, TimestampFrequency / 2);
     }
 }
