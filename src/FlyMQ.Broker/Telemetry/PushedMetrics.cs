@@ -18,7 +18,7 @@ internal sealed class PushedMetrics(IReadOnlyList<string> wanted, int maxSeries)
     /// <summary>Points of metrics that no subscription asks this client for.</summary>
     public int Unasked { get; private set; }
 
-    /// <summary>Points past the client's own limit.</summary>
+    /// <summary>Points past the client's own limit, or after as many repeated ones.</summary>
     public int PastLimit { get; private set; }
 
     /// <summary>Points with the labels of another one: told twice, or told apart only by what labels leave out.</summary>
@@ -44,29 +44,24 @@ internal sealed class PushedMetrics(IReadOnlyList<string> wanted, int maxSeries)
 
     public void CountUnasked() => Unasked++;
 
-    /// <param name="key">Which series.</param>
+    /// <summary>Asked before a value's key is made, because a push of 150 bytes can unpack to 100,000 values. Counts the value if it is past the limit.</summary>
     /// <param name="value">One that is not a number says that there is none yet, and is left out.</param>
-    /// <param name="isDelta">Whether it is to be added to what was told before. We ask for totals, but a client was perhaps asked by another broker.</param>
-    public void Add(in SeriesKey key, double value, bool isDelta = false)
+    public bool Admits(double value)
     {
         if (!double.IsFinite(value))
         {
-            return;
+            return false;
         }
 
-        if (_values.ContainsKey(key))
-        {
-            Repeated++;
-        }
-        else if (_values.Count >= maxSeries)
-        {
-            PastLimit++;
-        }
-        else
-        {
-            _values.Add(key, new PushedValue(value, isDelta));
-        }
+        var isPastLimit = _values.Count >= maxSeries || Repeated >= maxSeries;
+        PastLimit += isPastLimit ? 1 : 0;
+        return !isPastLimit;
     }
+
+    /// <param name="key">Which series.</param>
+    /// <param name="value">A value that <see cref="Admits"/> has accepted.</param>
+    /// <param name="isDelta">Whether it is to be added to what was told before. We ask for totals, but a client was perhaps asked by another broker.</param>
+    public void Add(in SeriesKey key, double value, bool isDelta) => Repeated += _values.TryAdd(key, new PushedValue(value, isDelta)) ? 0 : 1;
 
     private static List<byte[]> Shortest(IReadOnlyList<string> prefixes)
     {

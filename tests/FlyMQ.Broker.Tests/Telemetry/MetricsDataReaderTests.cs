@@ -2,6 +2,7 @@ using System.Text;
 using FlyMQ.Broker.Telemetry;
 using FlyMQ.Broker.Telemetry.Otlp;
 using FlyMQ.Records;
+using FlyMQ.Tests;
 
 namespace FlyMQ.Broker.Tests.Telemetry;
 
@@ -191,6 +192,23 @@ public sealed class MetricsDataReaderTests
 
         var pushed = Read(Otlp.MetricsData(Otlp.Gauge("m", Otlp.Message(1, Otlp.Fixed(4, 1.0), Otlp.Message(7, Otlp.Text(1, "deep"), Otlp.Message(2, value))))));
         Assert.Equal(["m{,,,deep=} 1"], Texts(pushed));
+    }
+
+    // Each quantile takes two bytes. Making and hashing all their labels held up other clients' searches for seconds.
+    [Theory]
+    [InlineData(false, 1, 1000)]
+    [InlineData(true, 1000, 0)]
+    public void Labels_are_not_made_for_values_past_the_limit(bool differ, int series, int repeated)
+    {
+        const int points = 2000, quantiles = 64;
+        var text = new string('x', 200);
+        var data = Otlp.MetricsData(Otlp.Metric(text, Otlp.Message(11, [.. Enumerable.Range(0, points).Select(point => Otlp.Message(
+            1, [Otlp.Attribute(7, "z", differ ? $"{point}{text}" : text), .. Enumerable.Range(0, quantiles).Select(q => differ ? Otlp.Message(6, Otlp.Fixed(1, q / 64.0)) : Otlp.Message(6))]))])));
+
+        var pushed = Read(data);
+
+        Assert.Equal((series, repeated, (points * quantiles) - series - repeated), (pushed.Values.Count, pushed.Repeated, pushed.PastLimit));
+        Assert.InRange(Allocations.Of(() => Read(data)), 0, 16 << 20);
     }
 
     private static byte[] Eight(long value) => Otlp.Fixed(1, value)[1..];

@@ -229,9 +229,9 @@ internal static class MetricsDataReader
                 }
             }
 
-            if (value is { } number && !reader.IsMalformed)
+            if (!reader.IsMalformed)
             {
-                pushed.Add(attributes.KeyOf(name!, isCounter), number, isDelta);
+                Keep("", value, isCounter, isDelta);
             }
 
             return !reader.IsMalformed;
@@ -272,7 +272,7 @@ internal static class MetricsDataReader
                 for (var i = 0; i < counts.Count; i++)
                 {
                     upTo += counts[i];
-                    pushed.Add(attributes.KeyOf($"{name}.bucket", isCounter: true, ("le", i < bounds.Count ? Text(bounds[i]) : "+Inf")), upTo, isDelta);
+                    Keep(".bucket", upTo, isCounter: true, isDelta, ("le", i < bounds.Count ? bounds[i] : double.PositiveInfinity));
                 }
             }
 
@@ -304,17 +304,18 @@ internal static class MetricsDataReader
             Keep(".sum", sum, isCounter: true, isDelta: false);
             foreach (var (quantile, value) in quantiles)
             {
-                pushed.Add(attributes.KeyOf(name!, isCounter: false, ("quantile", Text(quantile))), value);
+                Keep("", value, isCounter: false, isDelta: false, ("quantile", quantile));
             }
 
             return true;
         }
 
-        private void Keep(string suffix, double? value, bool isCounter, bool isDelta)
+        private void Keep(string suffix, double? value, bool isCounter, bool isDelta, (string Name, double Value)? further = null)
         {
-            if (value is { } number)
+            if (value is { } number && pushed.Admits(number))
             {
-                pushed.Add(attributes.KeyOf(name + suffix, isCounter), number, isDelta);
+                (string, string)? label = further is var (key, bound) ? (key, double.IsPositiveInfinity(bound) ? "+Inf" : Text(bound)) : null;
+                pushed.Add(attributes.KeyOf(name + suffix, isCounter, label), number, isDelta);
             }
         }
 
