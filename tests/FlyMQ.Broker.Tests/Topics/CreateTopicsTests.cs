@@ -38,6 +38,16 @@ public sealed class CreateTopicsTests(CreateTopicsTests.ThreePartitionsBroker br
     }
 
     [Fact]
+    public async Task The_last_value_of_a_repeated_key_counts()
+    {
+        await using var client = await broker.ConnectAsync();
+        var topic = New("repeated-key");
+        topic.Configs.AddRange([new() { Name = "retention.ms", Value = "soon" }, new() { Name = "retention.ms", Value = "-1" }]);
+        Assert.Equal(ErrorCode.None, (await CreateAsync(client, topic)).ErrorCode);
+        Assert.Equal("-1", broker.Metadata.Image.TopicOrNull("repeated-key")!.Configs["retention.ms"]);
+    }
+
+    [Fact]
     public async Task Topic_is_judged_and_not_created_when_the_request_is_only_validated()
     {
         await using var client = await broker.ConnectAsync();

@@ -141,12 +141,9 @@ internal sealed class CreateTopicsHandler(
             return Refuse(ErrorCode.InvalidConfig, $"Null value not supported for topic configs: {empty.Name}");
         }
 
-        if (topic.Configs.GroupBy(c => c.Name, StringComparer.Ordinal).FirstOrDefault(g => g.Count() > 1) is { } repeated)
-        {
-            return Refuse(ErrorCode.InvalidConfig, $"The configuration {repeated.Key} is given twice.");
-        }
-
-        var given = topic.Configs.Select(c => KeyValuePair.Create(c.Name, TopicConfigs.Table.Canonical(c.Name, c.Value!))).ToList();
+        // As in Kafka, the last value of a key counts.
+        var given = Enumerable.Reverse(topic.Configs).DistinctBy(c => c.Name, StringComparer.Ordinal).Reverse()
+            .Select(c => KeyValuePair.Create(c.Name, TopicConfigs.Table.Canonical(c.Name, c.Value!))).ToList();
         if (TopicConfigs.Table.Problem(given) is { } invalid)
         {
             return Refuse(ErrorCode.InvalidConfig, invalid);
