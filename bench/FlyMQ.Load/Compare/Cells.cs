@@ -23,6 +23,8 @@ internal static class Cells
         new DiskCell("disk", "the disk alone, 1 MiB flushed at a time", true),
         new BareCell("bare-1p", "journal and segments without a broker, 1 file", 1),
         new BareCell("bare-1000p", "journal and segments without a broker, 1,000 files", 1000),
+        new NoJournalCell("no-journal-1p", "segments flushed without a journal or a broker, 1 file", 1, Sustained),
+        new NoJournalCell("no-journal-1000p", "segments flushed without a journal or a broker, 1,000 files", 1000, Sustained),
         new KillCell("kill", "ready after kill -9 under load, 1,000 partitions", true, Sustained with { Partitions = 1000 }),
         new StartCell("start", "start to the first acknowledged record, then idle", true, Sustained),
     ];

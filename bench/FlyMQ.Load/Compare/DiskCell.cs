@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Runtime.InteropServices;
 using FlyMQ.Files;
 
@@ -14,35 +13,16 @@ internal sealed class DiskCell(string name, string title, bool quick) : Cell(nam
     public override unsafe Figures Measure(Contestant contestant)
     {
         var path = Path.Combine(contestant.Work, "disk");
-        var piece = new Span<byte>(NativeMemory.AlignedAlloc(PieceBytes, PageBytes), PieceBytes);
+        var piece = NativeMemory.AlignedAlloc(PieceBytes, PageBytes);
         try
         {
-            Random.Shared.NextBytes(piece);
+            Random.Shared.NextBytes(new Span<byte>(piece, PieceBytes));
             using var file = OsFiles.Instance.Open(path, FileOpenMode.CreateNew, FileAccessHint.DirectDataSync);
-            WarmMemory.Prepare(contestant.Plan);
-            var (began, latencies) = (Stopwatch.GetTimestamp(), new List<long>());
-            while (Stopwatch.GetElapsedTime(began).TotalSeconds < contestant.Plan.Seconds)
-            {
-                contestant.Interrupted.ThrowIfCancellationRequested();
-                var before = Stopwatch.GetTimestamp();
-                file.Write(piece, (long)latencies.Count * PieceBytes);
-                latencies.Add(Stopwatch.GetTimestamp() - before);
-            }
-
-            var result = new Result(latencies.Count, [.. latencies.Order()]);
-            return new Figures
-            {
-                MegabytesPerSecond = result.Records * PieceBytes / 1e6 / Stopwatch.GetElapsedTime(began).TotalSeconds,
-                P50Ms = result.LatencyMs(0.5), P99Ms = result.LatencyMs(0.99), SlowestMs = result.LatencyMs(1),
-            };
+            return FlushedRounds.Measure(contestant, PieceBytes, round => file.Write(new Span<byte>(piece, PieceBytes), round * PieceBytes));
         }
         finally
         {
-            fixed (byte* memory = piece)
-            {
-                NativeMemory.AlignedFree(memory);
-            }
-
+            NativeMemory.AlignedFree(piece);
             File.Delete(path);
         }
     }

@@ -1,0 +1,42 @@
+using System.Globalization;
+using FlyMQ.Files;
+
+namespace FlyMQ.Load.Compare;
+
+/// <summary>
+/// The writes of a broker that has no journal, and flushes its segments before it answers. A round appends all requests that the load has in flight, each to another file. One <c>syncfs</c> flushes
+/// them. The next round's requests cost nothing here, because there is no network and no broker.
+/// </summary>
+internal sealed class NoJournalCell(string name, string title, int segments, Settings load) : Cell(name, title, quick: false)
+{
+    public override bool IsOfBroker => false;
+
+    public override Figures Measure(Contestant contestant)
+    {
+        var folder = Directory.CreateDirectory(Path.Combine(contestant.Work, "no-journal")).FullName;
+        var (requests, batch) = (load.Connections * load.InFlight, new byte[load.BatchRecords * load.RecordBytes]);
+        Random.Shared.NextBytes(batch);
+        var files = new List<IFile>();
+        try
+        {
+            files.AddRange(Enumerable.Range(0, segments).Select(i => OsFiles.Instance.Open(Path.Combine(folder, i.ToString(CultureInfo.InvariantCulture)), FileOpenMode.CreateNew)));
+            OsFiles.Instance.SyncAll(folder);
+            return FlushedRounds.Measure(contestant, requests * batch.Length, round =>
+            {
+                for (var request = round * requests; request < (round + 1) * requests; request++)
+                {
+                    var (file, position) = (files[(int)(request % segments)], request / segments * batch.Length);
+                    file.Write(batch, position);
+                    file.StartWriteBack(position, batch.Length);
+                }
+
+                OsFiles.Instance.SyncAll(folder);
+            });
+        }
+        finally
+        {
+            files.ForEach(file => file.Dispose());
+            Directory.Delete(folder, recursive: true);
+        }
+    }
+}
