@@ -53,7 +53,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
         ? $"Administrative changes are refused while the audit trail cannot be written (audit.on_failure=block). {failure}"
         : null;
 
-    /// <summary>Events that were lost because too many waited.</summary>
+    /// <summary>Events that were lost because too many waited, memory ran out, or the trail had stopped.</summary>
     public long LostEvents => _queue.LostEvents;
 
     /// <summary>Writes that failed. Their events are written later.</summary>
@@ -245,8 +245,8 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
             _events.Behind(reason);
         }
 
-        FailedWrites++;
         _queue.Fail(reason);
+        FailedWrites++;
     }
 
     private void Pause()

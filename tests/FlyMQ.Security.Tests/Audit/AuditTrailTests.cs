@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using FlyMQ.Files;
 using FlyMQ.Security.Audit;
-using FlyMQ.Security.Audit.Writing;
 using FlyMQ.Tests;
 
 namespace FlyMQ.Security.Tests.Audit;

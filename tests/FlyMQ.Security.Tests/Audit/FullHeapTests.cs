@@ -28,12 +28,8 @@ public sealed class FullHeapTests : IDisposable
             Assert.Null(await trail.RecordOnDiskAsync(TrailFolder.Event("before")));
             Volatile.Write(ref _isFull, 1);
             await trail.RecordOnDiskAsync(TrailFolder.Event("meanwhile"));
-            for (var end = DateTime.UtcNow + Patience; (trail.FailedWrites == 0 || trail.Refusal is not null) && DateTime.UtcNow < end;)
-            {
-                await Task.Delay(20, TestContext.Current.CancellationToken);
-            }
-
-            await trail.RecordOnDiskAsync(TrailFolder.Event("after"));
+            Assert.True(SpinWait.SpinUntil(() => trail.FailedWrites > 0 && trail.Refusal is null, Patience), trail.Refusal);
+            Assert.Null(await trail.RecordOnDiskAsync(TrailFolder.Event("after")));
         }
 
         Assert.Contains("The broker is out of memory.", Assert.Single(_warnings), StringComparison.Ordinal);

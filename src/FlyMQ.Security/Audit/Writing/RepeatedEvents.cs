@@ -59,12 +59,14 @@ internal sealed class RepeatedEvents
     {
         while (_windows.TryPeek(out var window) && (all || window.Until <= now))
         {
+            var counted = _counted[window.Key];
+            var entry = counted.Repeats is { } repeats ? new TrailEntry(counted.Event, now, repeats) : null;
             _windows.Dequeue();
-            _counted.Remove(window.Key, out var counted);
+            _counted.Remove(window.Key);
             CountAddress(window.Key, -1);
-            if (counted!.Repeats is { } repeats)
+            if (entry is not null)
             {
-                yield return new TrailEntry(counted.Event, now, repeats);
+                yield return entry;
             }
         }
     }

@@ -140,6 +140,14 @@ internal sealed class TrailWriter : IDisposable
             isLeft = _file is null;
         }
 
+        // Not a part of the recovery, so that it is tried again if memory runs out here.
+        if (_known.Seq > Head.Seq)
+        {
+            // The chain goes on after the line that the cluster knows. So the verification misses those that were cut.
+            _repairs.Add(Repair(now, "Resume", $"The trail ended at line {Head.Seq}, but line {_known.Seq} had been signed. The lines between were removed."));
+            Head = _known;
+        }
+
         if (_failed)
         {
             OpenAgain(now);
@@ -204,12 +212,6 @@ internal sealed class TrailWriter : IDisposable
         }
 
         _recovered = true;
-        if (_known.Seq > Head.Seq)
-        {
-            // The chain goes on after the line that the cluster knows. So the verification misses those that were cut.
-            _repairs.Add(Repair(now, "Resume", $"The trail ended at line {Head.Seq}, but line {_known.Seq} had been signed. The lines between were removed."));
-            Head = _known;
-        }
     }
 
     // Written only if it is another one: a full disk may still have room for lines.
@@ -313,8 +315,8 @@ internal sealed class TrailWriter : IDisposable
 
     private void Leave(string reason, DateTimeOffset now)
     {
-        Close();
         _repairs.Add(Repair(now, "Reopen", reason));
+        Close();
     }
 
     private void Close()
@@ -380,10 +382,13 @@ internal sealed class TrailWriter : IDisposable
                 _file.Flush();
             }
 
-            _length += _batch.WrittenCount;
             if (place == FilePlace.Moved)
             {
                 Leave("The file was moved.", now);
+            }
+            else
+            {
+                _length += _batch.WrittenCount;
             }
         }
         catch

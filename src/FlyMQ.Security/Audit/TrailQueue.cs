@@ -1,6 +1,7 @@
 using System.Globalization;
+using FlyMQ.Security.Audit.Writing;
 
-namespace FlyMQ.Security.Audit.Writing;
+namespace FlyMQ.Security.Audit;
 
 /// <summary>
 /// The events that wait for the disk, and the changes that wait for their events. Any thread may add events. Only the writer's thread takes batches and reports what became of them.
@@ -128,7 +129,7 @@ internal sealed class TrailQueue(AuditOptions options, TimeProvider time)
         }
     }
 
-    /// <summary>Waits for events, and adds them to the batch. After a failure it does not wait, because only a write can end the failure.</summary>
+    /// <summary>Waits for events, and adds them to the batch. After a failure it does not wait, so that the writer tries again even without an event.</summary>
     /// <param name="hasRepairs">The writer has lines of its own to write.</param>
     /// <returns>False when the trail ends and nothing is left to write.</returns>
     public bool TakeBatch(bool hasRepairs)
@@ -167,7 +168,7 @@ internal sealed class TrailQueue(AuditOptions options, TimeProvider time)
 
     public TrailEntry[] BatchEntries() => [.. _batch.Select(line => line.Entry)];
 
-    /// <summary>Takes the first lines out of the batch because they are on disk. Frees their room, and answers the callers that wait for them.</summary>
+    /// <summary>Takes the first lines out of the batch because they are on disk. Frees their room, answers the callers that wait for them, and ends a failure.</summary>
     public void Release(int written)
     {
         lock (_gate)
@@ -216,42 +217,10 @@ internal sealed class TrailQueue(AuditOptions options, TimeProvider time)
     /// <returns>Null once all lines are on disk. Else the reason why they are not.</returns>
     private Task<string?> WriteAsync(Room room, IReadOnlyList<AuditEvent> events)
     {
-        var lines = LinesOf(room, events);
-        lock (_gate)
-        {
-            var failure = _failure;
-            if (_stopping)
-            {
-                // The room stays taken, so that the end does not count as clean.
-                Lose(events.Count);
-                return Task.FromResult<string?>(failure ?? "The broker stops.");
-            }
-
-            if (failure is not null && !room.Fits)
-            {
-                Lose(events.Count);
-                _memory.GiveBack(room.Bytes);
-                return Task.FromResult<string?>(failure);
-            }
-
-            _queue.Enqueue(_newest = new Queued(lines, time.GetUtcNow(), Repeats: null, room));
-            Monitor.Pulse(_gate);
-            if (failure is not null && room.GoesOn)
-            {
-                // The trail is tried again once a second. The change does not wait for that.
-                return Task.FromResult<string?>(failure);
-            }
-
-            _waiting.Add(room);
-            return room.Written.Task;
-        }
-    }
-
-    private List<AuditEvent> LinesOf(Room room, IReadOnlyList<AuditEvent> events)
-    {
         try
         {
-            return EventLines.Of(events);
+            Enqueue(room, events.Count, EventLines.Of(events));
+            return room.Written.Task;
         }
         catch
         {
@@ -271,6 +240,43 @@ internal sealed class TrailQueue(AuditOptions options, TimeProvider time)
         }
     }
 
+    // Nothing allocates after the queue has taken the lines, so an exception means that it has not.
+    private void Enqueue(Room room, int events, List<AuditEvent> lines)
+    {
+        lock (_gate)
+        {
+            var failure = _failure;
+            if (_stopping)
+            {
+                // The room stays taken, so that the end does not count as clean.
+                Lose(events);
+                room.Written.SetResult(failure ?? "The broker stops.");
+                return;
+            }
+
+            if (failure is not null && !room.Fits)
+            {
+                Lose(events);
+                _memory.GiveBack(room.Bytes);
+                room.Written.SetResult(failure);
+                return;
+            }
+
+            _waiting.EnsureCapacity(_waiting.Count + 1);
+            Add(new Queued(lines, time.GetUtcNow(), Repeats: null, room));
+            Monitor.Pulse(_gate);
+            if (failure is not null && room.GoesOn)
+            {
+                // The trail is tried again once a second. The change does not wait for that.
+                room.Written.SetResult(failure);
+            }
+            else
+            {
+                _waiting.Add(room);
+            }
+        }
+    }
+
     private void Enqueue(AuditEvent happened, DateTimeOffset now)
     {
         if (_stopping || _ordinary >= MaxQueued)
@@ -285,10 +291,22 @@ internal sealed class TrailQueue(AuditOptions options, TimeProvider time)
 
     private void Add(TrailEntry entry)
     {
-        var queued = new Queued(entry.Event.Changes.Count == 0 ? [entry.Event] : EventLines.Of([entry.Event]), entry.Time, entry.Repeats, Room: null);
+        try
+        {
+            Add(new Queued(entry.Event.Changes.Count == 0 ? [entry.Event] : EventLines.Of([entry.Event]), entry.Time, entry.Repeats, Room: null));
+            _ordinary++;
+        }
+        catch (OutOfMemoryException)
+        {
+            Lose(1);
+            throw;
+        }
+    }
+
+    private void Add(Queued queued)
+    {
         _queue.Enqueue(queued);
         _newest = queued;
-        _ordinary++;
     }
 
     private void Lose(int events)
