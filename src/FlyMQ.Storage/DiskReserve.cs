@@ -6,7 +6,7 @@ public readonly record struct DiskReserve(long Produces)
 {
     public long AuditTrail => Math.Min(Produces / 2, 512 << 20);
 
-    /// <summary>Snapshots of producers that only make a start quicker. Those that let segments go are always written.</summary>
+    /// <summary>Snapshots of producers that only make a start quicker. Those that free more than they take may go below it.</summary>
     public long Snapshots => AuditTrail;
 
     /// <summary>Groups stop last. What is left has to hold the batches that are not settled yet, the audit trail's lines, and the checkpoint of a start.</summary>

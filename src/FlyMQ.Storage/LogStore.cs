@@ -571,7 +571,7 @@ public sealed class LogStore : ILogStore
 
         // Records and snapshots come first, because only the disk knows how much they take.
         _queue.SettleOnce();
-        if (!_space.HasRoomForCleanStop())
+        if (!_space.HasRoomForCleanStop(Indexes.Bytes))
         {
             Events.NoCleanStop(_options.DataDir);
             TryCheckpoint();

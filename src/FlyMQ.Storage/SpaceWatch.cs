@@ -12,11 +12,13 @@ namespace FlyMQ.Storage;
 /// <param name="count">Counts the logs and the segments of the store.</param>
 internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageEvents events, Func<(int Logs, int Segments)> count)
 {
-    /// <summary>The disk space of an empty log: a block for its folder and for each file in it.</summary>
-    private const long NewLogBytes = 16 * 1024;
+    private const long BlockBytes = 4096;
 
-    /// <summary>A clean stop writes two indexes for each log, and may write its epochs. Each takes a block.</summary>
-    private const long StopBytesOfLog = 12 * 1024;
+    /// <summary>The disk space of an empty log: a block for its folder and for each file in it.</summary>
+    private const long NewLogBytes = 4 * BlockBytes;
+
+    /// <summary>A clean stop writes two indexes for each log, and may write its epochs. Each may take a block more than its bytes.</summary>
+    private const long StopBytesOfLog = 3 * BlockBytes;
 
     /// <summary>A log's folder, and the files that it has with one segment.</summary>
     private const long NewLogInodes = 6;
@@ -25,6 +27,9 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
     private const long InodesOfStore = 1000, InodesOfLog = 6, InodesOfSegment = 2;
 
     private readonly DiskReserve _reserve = new(options.MinFreeBytes);
+
+    /// <summary>The bytes that snapshots have taken of a nearly full disk since the last checkpoint.</summary>
+    private long _lentBytes;
     private volatile bool _isFull;
     private volatile bool _isReserveLow;
 
@@ -73,11 +78,28 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
         }
     }
 
-    /// <summary>Asks the disk. False if a snapshot of producers would take room that others need more.</summary>
-    public bool HasRoomForSnapshot(long bytes) => Leaves(_reserve.Snapshots, bytes);
+    /// <summary>Called by the settler before it writes a snapshot of producers. False if that would take room that others need more.</summary>
+    /// <param name="bytes">The snapshot's size.</param>
+    /// <param name="freesMore">The next checkpoint can delete more than that, once the snapshot is written.</param>
+    public bool TryTakeForSnapshot(long bytes, bool freesMore)
+    {
+        if (Leaves(_reserve.Snapshots, bytes))
+        {
+            return true;
+        }
+
+        // Until that checkpoint such snapshots take about half of what is free, because a crash may come first. One is always allowed, or nothing would ever be freed.
+        var isAllowed = freesMore && (_lentBytes == 0 || Leaves(_lentBytes + bytes, bytes));
+        _lentBytes += isAllowed ? bytes + BlockBytes : 0;
+        return isAllowed;
+    }
+
+    /// <summary>Called by the settler when a checkpoint has deleted the segments that snapshots had made superfluous.</summary>
+    public void Checkpointed() => _lentBytes = 0;
 
     /// <summary>Asks the disk. False if the indexes of a clean stop would take the room that the next start needs. They only make that start quicker.</summary>
-    public bool HasRoomForCleanStop() => Leaves(_reserve.CleanStop, count().Logs * StopBytesOfLog);
+    /// <param name="indexBytes">The entries that index files lack.</param>
+    public bool HasRoomForCleanStop(long indexBytes) => Leaves(_reserve.CleanStop, indexBytes + (count().Logs * StopBytesOfLog));
 
     /// <inheritdoc cref="ILogStore.RefusalOf"/>
     public string? RefusalOf(int newLogs)

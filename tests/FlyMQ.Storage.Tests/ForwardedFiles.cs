@@ -31,7 +31,7 @@ internal abstract class ForwardedFiles : IFiles
 
     public virtual ulong FileSystemOf(string path) => OsFiles.Instance.FileSystemOf(path);
 
-    public long FreeBytes(string path) => OsFiles.Instance.FreeBytes(path);
+    public virtual long FreeBytes(string path) => OsFiles.Instance.FreeBytes(path);
 
     public long FreeInodes(string path) => OsFiles.Instance.FreeInodes(path);
 

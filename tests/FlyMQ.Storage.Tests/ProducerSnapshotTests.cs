@@ -7,6 +7,7 @@ namespace FlyMQ.Storage.Tests;
 /// <summary>The files that tell how far idempotent producers had come. A process may end at any of their writes.</summary>
 public sealed class ProducerSnapshotTests : IDisposable
 {
+    private const int Reserve = 100 << 20;
     private static readonly TopicIdPartition Orders = new(new Guid("00000000-0000-4000-8000-00000000abcd"), 0);
     private static readonly ProducerSnapshotEntry Producer = new(7, 1, 2, new Offset(2), 0, 5, 0, new Offset(-1));
     private readonly string _folder = Directory.CreateTempSubdirectory("flymq-snapshots-").FullName;
@@ -64,6 +65,78 @@ public sealed class ProducerSnapshotTests : IDisposable
         Assert.Equal([3, 5], Directory.GetFiles(Path.GetDirectoryName(PathOfSnapshot)!, "*.snapshot").Select(file => int.Parse(Path.GetFileNameWithoutExtension(file), null)).Order());
     }
 
+    [Theory]
+    [InlineData(10, true)]
+    [InlineData(100, false)]
+    public async Task On_a_nearly_full_disk_a_snapshot_waits_unless_it_frees_more_than_it_takes(int producers, bool freesMore)
+    {
+        var disk = new FillingDisk();
+        await using var store = Open(disk, Reserve);
+        var batch = TestBatches.Batch(1, valueBytes: 1000);
+        var log = await store.CreateAsync(Orders, "orders", LogConfig.Default with { SegmentBytes = 3 * batch.Length });
+        for (var i = 0; i < 5; i++)
+        {
+            log.Append(batch, new LeaderEpoch(1));
+        }
+
+        disk.Leave(Reserve / 4, _folder);
+        log.TakeProducerSnapshot(log.EndOffset, Producers(producers));
+        Assert.Equal((false, true), Checkpoint());
+
+        var deleting = log.AdvanceStartOffsetAsync(new Offset(3));
+        store.FlushOnce();
+        await deleting;
+        Assert.Equal((freesMore, !freesMore), Checkpoint());
+
+        disk.Leave(Reserve, _folder);
+        Assert.Equal((true, false), Checkpoint());
+        Assert.Equal(producers, log.RecoverProducers().Snapshot.Count);
+
+        (bool HasSnapshot, bool HasFirstSegment) Checkpoint()
+        {
+            store.FlushOnce();
+            store.CheckpointOnce();
+            var folder = Path.GetDirectoryName(PathOfSnapshot)!;
+            return (File.Exists(Path.Combine(folder, $"{5:D20}.snapshot")), File.Exists(Path.Combine(folder, $"{0:D20}.log")));
+        }
+    }
+
+    /// <summary>The snapshots of all logs were written before the first segment was deleted. After a crash in between, the broker had no room to start.</summary>
+    [Fact]
+    public async Task Deleting_the_records_of_many_logs_takes_only_half_of_a_nearly_full_disk()
+    {
+        const int producers = 1000, free = 10 * producers * ProducerSnapshotEntry.Size;
+        var disk = new FillingDisk();
+        await using var store = Open(disk, Reserve);
+        var batch = TestBatches.Batch(1, valueBytes: 100_000);
+        var logs = new List<IPartitionLog>();
+        for (var i = 0; i < 30; i++)
+        {
+            logs.Add(await store.CreateAsync(new TopicIdPartition(Orders.TopicId, i), "orders", LogConfig.Default with { SegmentBytes = batch.Length }));
+            logs[i].Append(batch, new LeaderEpoch(1));
+            logs[i].Append(batch, new LeaderEpoch(1));
+        }
+
+        store.FlushOnce();
+        store.CheckpointOnce();
+        var topics = Path.Combine(_folder, "topics");
+        disk.Leave(free, topics);
+        logs.ForEach(log => log.TakeProducerSnapshot(log.EndOffset, Producers(producers)));
+        var deleting = Task.WhenAll(logs.Select(log => log.AdvanceStartOffsetAsync(new Offset(1)).AsTask()));
+        store.FlushOnce();
+        await deleting;
+        for (var i = 0; i < 5; i++)
+        {
+            store.CheckpointOnce();
+        }
+
+        Assert.Empty(Directory.GetFiles(topics, $"{0:D20}.log", SearchOption.AllDirectories));
+        Assert.InRange(disk.LeastBeforeDeletion, free * 0.45, free);
+        Assert.All(logs, log => Assert.Equal(Producers(producers), log.RecoverProducers().Snapshot));
+    }
+
+    private static ProducerSnapshotEntry[] Producers(int count) => [.. Enumerable.Range(0, count).Select(id => Producer with { ProducerId = id })];
+
     private string PathOfSnapshot => Path.Combine(_folder, "topics", "orders-0", "00000000000000000003.snapshot");
 
     /// <summary>Three records in a segment, and a snapshot behind them.</summary>
@@ -81,6 +154,30 @@ public sealed class ProducerSnapshotTests : IDisposable
         return log;
     }
 
-    private LogStore Open() => LogStore.Open(
-        _files, new LogStoreOptions { DataDir = _folder, Threads = false, MinFreeBytes = 0 }, _ => LogConfig.Default, TimeProvider.System, NullLogger.Instance);
+    private LogStore Open(IFiles? files = null, long minFreeBytes = 0) => LogStore.Open(
+        files ?? _files, new LogStoreOptions { DataDir = _folder, Threads = false, MinFreeBytes = minFreeBytes }, _ => LogConfig.Default, TimeProvider.System, NullLogger.Instance);
+
+    private sealed class FillingDisk : ForwardedFiles
+    {
+        private Func<long> _free = () => long.MaxValue / 2;
+
+        public long LeastBeforeDeletion { get; private set; } = long.MaxValue;
+
+        /// <summary>So many bytes are free now. They change with the files in a folder.</summary>
+        public void Leave(long bytes, string folder)
+        {
+            var size = bytes + Used();
+            _free = () => size - Used();
+
+            long Used() => new DirectoryInfo(folder).EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Length);
+        }
+
+        public override long FreeBytes(string path) => _free();
+
+        public override void Delete(string path)
+        {
+            LeastBeforeDeletion = Math.Min(LeastBeforeDeletion, _free());
+            base.Delete(path);
+        }
+    }
 }

@@ -206,7 +206,6 @@ internal sealed class BrokerHost : IRunningBroker
         if (options.Audit.Enabled)
         {
             _auditHeads = new AuditHeads(_metadata, _nodeId, new AuditHeadEvents(loggers.CreateLogger("FlyMQ.Audit")));
-            // The trail stops at about half of the reserve, and groups at a quarter.
             var audit = options.State.Limit(options.Audit) with { SparedDisk = (options.DataDir, new DiskReserve(options.Storage.MinFreeBytes).AuditTrail) };
             _audit = AuditTrail.Start(OsFiles.Instance, audit, _nodeId, time, loggers.CreateLogger("FlyMQ.Audit"), _auditHeads.Known, _auditHeads.Keep);
             if (_hasNewAdmin)

@@ -74,8 +74,8 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
         }
 
         // A later snapshot does not replace the one at the segment's base. On a full disk that one lets older segments go without a checkpoint.
-        snapshots.WriteUpTo(state.Segments is [.., var last] ? Offset.Min(last.BaseOffset, state.TailStartOffset) : Offset.Zero, freesSegments: true);
-        snapshots.WriteUpTo(state.TailStartOffset, freesSegments: DropsRecordsBelow(state.NextStart));
+        snapshots.WriteUpTo(state.Segments is [.., var last] ? Offset.Min(last.BaseOffset, state.TailStartOffset) : Offset.Zero, freedBytes: long.MaxValue);
+        snapshots.WriteUpTo(state.TailStartOffset, BytesBelowStart());
     }
 
     /// <summary>
@@ -99,7 +99,7 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
     public void KeepProducersOfDropped()
     {
         var start = state.NextStart;
-        if (DropsRecordsBelow(start) && !snapshots.Covers(start))
+        if ((state.SegmentsBelow(start) > 0 || start >= state.TailStartOffset) && !snapshots.Covers(start))
         {
             // A partition that has yet to read its producers from these segments takes none. That takes longer when no file handle is left.
             log.Listener?.OnRecordsExpire();
@@ -217,7 +217,16 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
         return Drop(start.StartOffset, start.FirstSegment);
     }
 
-    private bool DropsRecordsBelow(Offset start) => state.SegmentsBelow(start) > 0 || start >= state.TailStartOffset;
+    private long BytesBelowStart()
+    {
+        var bytes = 0L;
+        foreach (var segment in state.Segments.AsSpan(0, state.SegmentsBelow(state.NextStart)))
+        {
+            bytes += segment.Size;
+        }
+
+        return bytes;
+    }
 
     private Segment[] Drop(Offset start, Offset superfluous)
     {

@@ -60,8 +60,8 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space)
 
     /// <summary>Settler. Writes the newest snapshot of what is settled. Older ones that were not written yet are superfluous.</summary>
     /// <param name="settled">The end of what is settled.</param>
-    /// <param name="freesSegments">Segments can be deleted only after it. Any other snapshot waits while the disk is nearly full.</param>
-    public void WriteUpTo(Offset settled, bool freesSegments)
+    /// <param name="freedBytes">The size of the segments that can be deleted after it. A larger snapshot waits while the disk is nearly full.</param>
+    public void WriteUpTo(Offset settled, long freedBytes)
     {
         (Offset Offset, IReadOnlyList<ProducerSnapshotEntry> Producers) newest;
         lock (_lock)
@@ -81,7 +81,8 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space)
             }
         }
 
-        if (!freesSegments && !space.HasRoomForSnapshot((long)newest.Producers.Count * ProducerSnapshotEntry.Size))
+        var size = (long)newest.Producers.Count * ProducerSnapshotEntry.Size;
+        if (!space.TryTakeForSnapshot(size, freesMore: freedBytes >= size))
         {
             return;
         }

@@ -17,7 +17,10 @@ internal sealed class IndexMemory(long limitBytes)
     private int _segments;
     private int _turn;
 
-    public bool IsOver => Volatile.Read(ref _bytes) > limitBytes;
+    /// <summary>The size of the entries that files lack.</summary>
+    public long Bytes => Volatile.Read(ref _bytes);
+
+    public bool IsOver => Bytes > limitBytes;
 
     /// <summary>Entries have come, or are gone.</summary>
     public void Add(int bytes) => Interlocked.Add(ref _bytes, bytes);

@@ -164,6 +164,7 @@ internal sealed class Checkpoints(LogStore store, ConcurrentDictionary<TopicIdPa
             roomMaker.DeleteSegments();
         }
 
+        store.Space.Checkpointed();
         switch (round.Failure)
         {
             case null:

@@ -238,7 +238,7 @@ public sealed class DiskReserve
             {
                 var batch = Frames.IdempotentBatch(i / batches, 0, i % batches, [1]);
                 await client.SendAsync(ProduceTo(Topic, partitions).Each(partitions, (frame, p) => frame.Int32(p).Int32(batch.Length).Raw(batch)).ToFrame(), Cancel);
-                await client.ReceiveAsync(Cancel);
+                Assert.Equal(0, FirstErrorOfProduce(await client.ReceiveAsync(Cancel)));
             }
         }
 
@@ -249,6 +249,7 @@ public sealed class DiskReserve
 
         Assert.Equal(0, await broker.StopAsync());
         Assert.InRange(new DriveInfo(disk.FromOutside).AvailableFreeSpace, (ReserveMb << 20) / 8, 17 << 20);
+        Assert.Empty(Directory.GetFiles(Path.Combine(disk.FromOutside, "topics", $"{Topic}-0"), "*.snapshot"));
         await broker.StartAgainAsync();
 
         File.Delete(ballast);

@@ -55,9 +55,9 @@ internal sealed class FailingCalls : IAsyncDisposable
     {
         if (!_strace.HasExited)
         {
-            // Not killed: it has to let go of the broker's threads.
+            // SIGTERM lets strace finish the calls that it has changed.
             BrokerProcess.Terminate(_strace.Id);
-            // If the broker ends just then, strace 6.1 waits for its main thread, which Linux reports only after strace has waited for the others.
+            // strace 6.1 deadlocks if the broker ends at the same moment. Only a kill ends it then.
             using var patience = new CancellationTokenSource(Patience);
             await using var kill = patience.Token.Register(_strace.Kill);
             await _strace.WaitForExitAsync(CancellationToken.None);

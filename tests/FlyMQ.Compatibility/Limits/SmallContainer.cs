@@ -503,8 +503,7 @@ public sealed class SmallContainer
     private static async Task<short> ProduceAsync(RawConnection client, byte[] batch, int partition = 0)
     {
         await client.SendAsync(ProduceTo(Topic, 1).Int32(partition).Int32(batch.Length).Raw(batch).ToFrame(), Cancel);
-        // After correlation id, topic and partition.
-        return new FrameReader(await client.ReceiveAsync(Cancel)).Skip(4 + 4).SkipString().Skip(4 + 4).Int16();
+        return FirstErrorOfProduce(await client.ReceiveAsync(Cancel));
     }
 
     private static byte[] FromNewProducers(int firstId, int partitions) => ProduceTo(Topic, partitions).Each(partitions, (frame, i) =>

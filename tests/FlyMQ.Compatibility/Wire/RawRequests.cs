@@ -28,9 +28,11 @@ internal static class RawRequests
     public static async Task<short> ProduceAsync(RawConnection client, string topic, byte[] batch)
     {
         await client.SendAsync(Frames.ProduceTo(1, topic, 0, Frames.AcksAll, batch), Cancel);
-        // After correlation id, topic and partition.
-        return new FrameReader(await client.ReceiveAsync(Cancel)).Skip(4 + 4).SkipString().Skip(4 + 4).Int16();
+        return FirstErrorOfProduce(await client.ReceiveAsync(Cancel));
     }
+
+    // It comes after correlation id, topic and partition.
+    public static short FirstErrorOfProduce(byte[] answer) => new FrameReader(answer).Skip(4 + 4).SkipString().Skip(4 + 4).Int16();
 
     public static async Task SetAsync(RawConnection client, sbyte type, string resource, string key, string value)
     {
