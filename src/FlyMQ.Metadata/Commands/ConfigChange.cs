@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text;
 
 namespace FlyMQ.Metadata.Commands;
 
@@ -30,15 +31,8 @@ public sealed record ConfigChange(ConfigResource Resource, bool ReplaceAll, Immu
                 case ConfigOperation.Set when entry.Value is not null:
                     configs[entry.Key] = entry.Value;
                     break;
-                case ConfigOperation.Append:
-                    var appended = Split(configs.GetValueOrDefault(entry.Key, entry.ListDefault ?? ""));
-                    var present = appended.ToHashSet(StringComparer.Ordinal);
-                    appended.AddRange(Split(entry.Value ?? "").Where(present.Add));
-                    configs[entry.Key] = string.Join(',', appended);
-                    break;
-                case ConfigOperation.Subtract:
-                    var removed = Split(entry.Value ?? "").ToHashSet(StringComparer.Ordinal);
-                    configs[entry.Key] = string.Join(',', Split(configs.GetValueOrDefault(entry.Key, entry.ListDefault ?? "")).Where(v => !removed.Contains(v)));
+                case ConfigOperation.Append or ConfigOperation.Subtract:
+                    configs[entry.Key] = Changed(configs.GetValueOrDefault(entry.Key, entry.ListDefault ?? ""), entry.Value ?? "", appends: entry.Operation == ConfigOperation.Append);
                     break;
                 default:
                     configs.Remove(entry.Key);
@@ -49,5 +43,33 @@ public sealed record ConfigChange(ConfigResource Resource, bool ReplaceAll, Immu
         return configs.ToImmutable();
     }
 
-    private static List<string> Split(string list) => [.. list.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)];
+    // The stored list may have 10,000 elements while the change has one, so only the change is split into strings.
+    private static string Changed(string list, string change, bool appends)
+    {
+        var elements = change.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        var named = elements.ToHashSet(StringComparer.Ordinal).GetAlternateLookup<ReadOnlySpan<char>>();
+        var changed = new StringBuilder(list.Length);
+        foreach (var range in list.AsSpan().Split(','))
+        {
+            var element = list.AsSpan(range).Trim();
+            if (appends)
+            {
+                named.Remove(element);
+            }
+
+            if (!element.IsEmpty && !named.Contains(element))
+            {
+                Add(element);
+            }
+        }
+
+        foreach (var element in appends ? elements.Where(named.Set.Remove) : [])
+        {
+            Add(element);
+        }
+
+        return changed.ToString();
+
+        void Add(ReadOnlySpan<char> element) => changed.Append(changed.Length > 0 ? "," : "").Append(element);
+    }
 }

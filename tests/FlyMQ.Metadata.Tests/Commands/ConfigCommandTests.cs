@@ -37,6 +37,18 @@ public sealed class ConfigCommandTests
         Assert.Equal(Some.Configs(("segment.ms", "7")), _image.ConfigsOf(topic));
     }
 
+    [Theory]
+    [InlineData(ConfigOperation.Append, " a, b,,a ", "c, b ,d,c,", "a,b,a,c,d")]
+    [InlineData(ConfigOperation.Append, "", "a", "a")]
+    [InlineData(ConfigOperation.Subtract, " a, b,,a,c", "a ,x", "b,c")]
+    [InlineData(ConfigOperation.Subtract, "a", "a", "")]
+    public void A_changed_list_keeps_its_order_and_has_no_spaces_or_empty_elements(ConfigOperation operation, string list, string change, string expected)
+    {
+        var group = new ConfigResource(ConfigResourceType.Group, "g");
+        Alter(group, false, Entry("list", operation, change, list));
+        Assert.Equal(expected, _image.ConfigsOf(group)["list"]);
+    }
+
     [Fact]
     public void Overrides_of_brokers_and_groups_live_beside_the_topics_and_go_when_empty()
     {
