@@ -35,6 +35,7 @@ internal sealed class MetadataLog : SimpleStateMachine
     private long _bytesSinceSnapshot;
     private TimeSpan _workSinceSnapshot;
     private long _snapshotBytes;
+    private long _appliedIndex;
     private bool _failed;
 
     public MetadataLog(RaftOptions options, string folder, TimeProvider time, MetadataEvents events, Action<string, Exception> fatal)
@@ -49,6 +50,9 @@ internal sealed class MetadataLog : SimpleStateMachine
     }
 
     public ClusterImage Image => Volatile.Read(ref _image);
+
+    /// <summary>The last command that this process has applied. The library tells its own index only after a whole run of entries, which can take minutes.</summary>
+    public long AppliedIndex => Volatile.Read(ref _appliedIndex);
 
     public IDisposable Subscribe(Action<ClusterChange> subscriber) => _subscribers.Add(subscriber);
 
@@ -102,6 +106,7 @@ internal sealed class MetadataLog : SimpleStateMachine
             return ValueTask.FromResult(false);
         }
 
+        Volatile.Write(ref _appliedIndex, entry.Index);
         _commandsSinceSnapshot++;
         _bytesSinceSnapshot += payload.Length;
         _workSinceSnapshot += _time.GetElapsedTime(began);

@@ -18,6 +18,11 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
     /// <summary>The time between two heartbeats, as a part of the election time-out.</summary>
     private const double HeartbeatThreshold = 0.3;
 
+    /// <summary>A command of this size may still wait when larger ones take all the memory that there is for them.</summary>
+    private const int SmallBytes = 16 << 10;
+
+    private static readonly CommandResult Busy = new(ErrorCode.RequestTimedOut, "Too many changes of the cluster's metadata wait already. Nothing was changed; try again later.");
+
     private readonly RaftOptions _options;
     private readonly TimeProvider _time;
     private readonly MetadataEvents _events;
@@ -25,14 +30,14 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
     private readonly MetadataLog _state;
     private readonly WriteAheadLog _log;
     private readonly RaftCluster _cluster;
-    /// <summary>A command of this size may still wait when larger ones take all the memory that there is for them.</summary>
-    private const int SmallBytes = 16 << 10;
-
     private readonly SemaphoreSlim _places;
     private readonly LogReserve? _reserve;
     private Task _watch = Task.CompletedTask;
     private long _elections;
     private long _pendingBytes;
+
+    /// <summary>The log's last entry when a proposal last timed out.</summary>
+    private long _overdueIndex;
 
     private RaftMetadataQuorum(
         RaftOptions options, TimeProvider time, MetadataEvents events, MetadataLog state, LogReserve? reserve, WriteAheadLog log, RaftCluster cluster)
@@ -64,7 +69,7 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
         get
         {
             // In this order, so that entries applied between the reads do not look like work that is left.
-            var applied = _log.LastAppliedIndex;
+            var applied = AppliedIndex;
             var committed = _log.LastCommittedEntryIndex;
             // With several voters an entry may rightly wait for the others; alone nothing does.
             return new MetadataProgress(_voters.Count == 1 ? Math.Max(committed, _log.LastEntryIndex) : committed, Math.Min(applied, committed));
@@ -77,6 +82,11 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
 
     public ImmutableArray<QuorumVoter> Voters =>
         [.. _voters.OrderBy(v => v.Key).Select(v => new QuorumVoter(v.Key, v.Key == _options.NodeId ? _log.LastEntryIndex : -1, v.Value))];
+
+    private long AppliedIndex => Math.Max(_log.LastAppliedIndex, _state.AppliedIndex);
+
+    // A proposal that times out gives its place back, but its entry stays. If others took that place, the log would grow without a limit, and a start reads all of it into memory.
+    private bool IsBehind => AppliedIndex < Math.Min(Volatile.Read(ref _overdueIndex), _log.LastEntryIndex);
 
     /// <summary>
     /// Opens the log, joins the quorum and returns; with a single node its image is then complete and it leads. With several, wait with
@@ -144,9 +154,8 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
         if (Interlocked.Add(ref _pendingBytes, bytes.Length) - bytes.Length > _options.MaxPendingBytes * (bytes.Length > SmallBytes ? 1 : 2) && !command.IsVital)
         {
             Interlocked.Add(ref _pendingBytes, -bytes.Length);
-            var busy = new CommandResult(ErrorCode.RequestTimedOut, "Too many changes of the cluster's metadata wait already. Nothing was changed; try again later.");
-            span?.Answered(busy);
-            return busy;
+            span?.Answered(Busy);
+            return Busy;
         }
 
         var proposal = new Proposal(command.Id);
@@ -182,6 +191,11 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
         using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(_options.ProposalTimeoutMs), _time);
         try
         {
+            if (IsBehind)
+            {
+                return Busy;
+            }
+
             if (await RefusalForRoomAsync(command, bytes.Length).ConfigureAwait(false) is { } refusal)
             {
                 return refusal;
@@ -193,6 +207,7 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
         }
         catch (Exception error) when (error is OperationCanceledException or NotLeaderException or ObjectDisposedException)
         {
+            Volatile.Write(ref _overdueIndex, _log.LastEntryIndex);
             _events.OutcomeUnknown(command.Type.ToString(), command.Id, error.Message);
             return new CommandResult(ErrorCode.RequestTimedOut, "The metadata quorum did not answer in time; the command may still take effect.");
         }

@@ -26,7 +26,7 @@ internal static class MetadataKeys
         "How long one node waits for another's answer. At most the shortest election timeout; otherwise one hanging node could leave the cluster without a leader.");
 
     public static readonly OptionKey<int> ProposalTimeoutMs = Section.Key(
-        "proposal_timeout_ms", Whole(1), Defaults.ProposalTimeoutMs, "How long a change of metadata may take. After that the client is told that the outcome is unknown.");
+        "proposal_timeout_ms", Whole(1), Defaults.ProposalTimeoutMs, "How long a change of metadata may take. After that the client is told that the outcome is unknown, and new changes are refused until the broker has caught up.");
 
     public static readonly OptionKey<int> SnapshotEveryCommands = Section.Key(
         "snapshot_every_commands", Whole(1), Defaults.SnapshotEveryCommands, "A snapshot is written after this many changes, or after snapshot_every_bytes. It is also written when the changes took 2 seconds to apply.");

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net.Sockets;
 using FlyMQ.Metadata.Commands;
@@ -10,6 +11,7 @@ namespace FlyMQ.Metadata.Tests.Raft;
 
 public sealed class SingleNodeTests
 {
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private readonly Some _some = new();
 
     private static Task<RaftMetadataQuorum> Start(TempFolder folder, int snapshotEvery = 10_000, int maxPending = 1024, ILoggerFactory? loggers = null, long maxPendingBytes = 16 << 20, TimeProvider? time = null) => RaftMetadataQuorum.StartAsync(
@@ -80,9 +82,46 @@ public sealed class SingleNodeTests
             }
         }
 
-        Assert.NotEmpty(log.Unfinished);
+        // Four commands take two seconds. The library may skip a snapshot.
+        Assert.InRange(log.Unfinished.Count, 1, 7);
+        Assert.Contains(Directory.GetFiles(Path.Combine(folder.Path, "snapshots")), file => !log.Unfinished.Contains(file));
         await using var again = await Start(folder);
         Assert.Equal(20, again.Image.Topics.Count);
+    }
+
+    // Clients filled the log with 190 MB that waited behind slow commands, and the health check saw no progress.
+    [Fact]
+    public async Task Commands_are_refused_while_those_that_timed_out_are_worked_off()
+    {
+        using var folder = new TempFolder();
+        using var machine = new HeldMachine();
+        await using var quorum = await Start(folder, time: machine);
+        Assert.True((await quorum.ProposeAsync(_some.Broker(1))).IsOk);
+        Until(() => quorum.Progress.Applied == quorum.Progress.Expected);
+        var before = quorum.Progress.Applied;
+        try
+        {
+            machine.Hold();
+            var slow = Enumerable.Range(0, 5).Select(i => quorum.ProposeAsync(_some.Topic($"slow-{i}", [1])).AsTask()).ToList();
+            Until(() => quorum.CommitIndex == before + 5);
+            machine.TimeOut();
+            Assert.All(await Task.WhenAll(slow), result => Assert.Contains("may still take effect", result.Message, StringComparison.Ordinal));
+
+            machine.Allow(looks: 7);
+            Until(() => quorum.Progress.Applied is var applied && applied >= before + 3 && applied < before + 5);
+            var refused = await quorum.ProposeAsync(_some.Topic("refused", [1])).AsTask().WaitAsync(Patience, TestContext.Current.CancellationToken);
+            Assert.Contains("Nothing was changed", refused.Message, StringComparison.Ordinal);
+        }
+        finally
+        {
+            machine.Allow(looks: 1000);
+        }
+
+        Until(() => quorum.Progress.Applied == before + 5);
+        Assert.True((await quorum.ProposeAsync(_some.Topic("later", [1]))).IsOk);
+        Assert.Equal(["later", "slow-0", "slow-1", "slow-2", "slow-3", "slow-4"], quorum.Image.Topics.Keys.Order(StringComparer.Ordinal));
+
+        static void Until(Func<bool> condition) => Assert.True(SpinWait.SpinUntil(condition, Patience));
     }
 
     [Theory]
@@ -219,6 +258,42 @@ public sealed class SingleNodeTests
         var second = await quorum.ProposeAsync(command);
 
         Assert.Equal((0, 0, 1000), (first.Value, second.Value, quorum.Image.NextProducerId));
+    }
+
+    /// <summary>Holds the applier, which looks at the clock before and after each command. Timers fire only when the test says so.</summary>
+    private sealed class HeldMachine : TimeProvider, IDisposable
+    {
+        private readonly SemaphoreSlim _looks = new(0);
+        private readonly ConcurrentQueue<Action> _timers = new();
+        private volatile bool _isHeld;
+
+        public void Hold()
+        {
+            _timers.Clear();
+            _isHeld = true;
+        }
+
+        public void Allow(int looks) => _looks.Release(looks);
+
+        public void TimeOut() => _timers.ToList().ForEach(fire => fire());
+
+        public override long GetTimestamp()
+        {
+            if (_isHeld)
+            {
+                _looks.Wait();
+            }
+
+            return base.GetTimestamp();
+        }
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            _timers.Enqueue(() => callback(state));
+            return base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, period);
+        }
+
+        public void Dispose() => _looks.Dispose();
     }
 
     /// <summary>Whatever is timed with this clock takes half a second longer.</summary>
