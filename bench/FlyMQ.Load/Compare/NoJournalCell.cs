@@ -4,7 +4,7 @@ using FlyMQ.Files;
 namespace FlyMQ.Load.Compare;
 
 /// <summary>
-/// The writes of a broker that has no journal, and flushes its segments before it answers. A round appends all requests that the load has in flight, each to another file. One <c>syncfs</c> flushes
+/// The writes of a broker that has no journal, and flushes its segments before it answers. A round appends all requests that the load has in flight, to the files in turn. One <c>syncfs</c> flushes
 /// them. The next round's requests cost nothing here, because there is no network and no broker.
 /// </summary>
 internal sealed class NoJournalCell(string name, string title, int segments, Settings load) : Cell(name, title, quick: false)

@@ -28,7 +28,7 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
     }
 
     // New batches stay in memory until they are written to their segments. The memory for these batches is limited.
-    // When that memory is nearly full, large requests are delayed by up to 40 ms to slow their producers down. When it is full, all requests wait until memory is freed.
+    // When that memory is nearly full, large requests are delayed by up to 40 ms to slow their producers down. When it is full, every produce request waits until memory is freed.
     private async ValueTask ApplyBackPressureAsync(ProduceRequest request, RequestContext context)
     {
         if (services.Logs.PauseBefore(context.Bytes) is { Ticks: > 0 } pause)
