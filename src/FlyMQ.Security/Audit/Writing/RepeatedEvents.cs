@@ -46,6 +46,9 @@ internal sealed class RepeatedEvents
             return null;
         }
 
+        // First, because a key without a window would swallow its events for good.
+        _countOfAddress.EnsureCapacity(_countOfAddress.Count + 1);
+        _windows.EnsureCapacity(_windows.Count + 1);
         _counted.Add(key, new Counted(happened));
         CountAddress(key, 1);
         _windows.Enqueue((key, now + Window));

@@ -359,9 +359,10 @@ internal sealed class TrailWriter : IDisposable
             signed = unsigned == 0 ? head : signed;
         }
 
-        var lines = head.Seq - Head.Seq;
+        // Nothing may allocate between the write and the new head. A retry would repeat the numbers of the lines.
+        var (lines, day) = (head.Seq - Head.Seq, DayOf(now));
         WriteBatch(now);
-        (Head, Signed, _unsigned, _day) = (head, signed, unsigned, DayOf(now));
+        (Head, Signed, _unsigned, _day) = (head, signed, unsigned, day);
         Written = (Written.Lines + lines, Written.Bytes + _batch.WrittenCount);
         return taken;
     }
