@@ -28,7 +28,7 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
 
     private readonly DiskReserve _reserve = new(options.MinFreeBytes);
 
-    /// <summary>The bytes that snapshots have taken of a nearly full disk since the last checkpoint.</summary>
+    /// <summary>The bytes that snapshots have taken of a nearly full disk, and that deleted segments have not given back yet.</summary>
     private long _lentBytes;
     private volatile bool _isFull;
     private volatile bool _isReserveLow;
@@ -85,6 +85,7 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
     {
         if (Leaves(_reserve.Snapshots, bytes))
         {
+            _lentBytes = 0;
             return true;
         }
 
@@ -94,8 +95,8 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
         return isAllowed;
     }
 
-    /// <summary>Called by the settler when a checkpoint has deleted the segments that snapshots had made superfluous.</summary>
-    public void Checkpointed() => _lentBytes = 0;
+    /// <summary>Called by the settler.</summary>
+    public void SegmentDeleted(long bytes) => _lentBytes = Math.Max(0, _lentBytes - bytes - BlockBytes);
 
     /// <summary>Asks the disk. False if the indexes of a clean stop would take the room that the next start needs. They only make that start quicker.</summary>
     /// <param name="indexBytes">The entries that index files lack.</param>

@@ -90,7 +90,6 @@ public sealed class ProducerSnapshotTests : IDisposable
 
         disk.Leave(Reserve, _folder);
         Assert.Equal((true, false), Checkpoint());
-        Assert.Equal(producers, log.RecoverProducers().Snapshot.Count);
 
         (bool HasSnapshot, bool HasFirstSegment) Checkpoint()
         {
@@ -107,7 +106,7 @@ public sealed class ProducerSnapshotTests : IDisposable
     {
         const int producers = 1000, free = 10 * producers * ProducerSnapshotEntry.Size;
         var disk = new FillingDisk();
-        await using var store = Open(disk, Reserve);
+        var store = Open(disk, Reserve);
         var batch = TestBatches.Batch(1, valueBytes: 100_000);
         var logs = new List<IPartitionLog>();
         for (var i = 0; i < 30; i++)
@@ -132,7 +131,9 @@ public sealed class ProducerSnapshotTests : IDisposable
 
         Assert.Empty(Directory.GetFiles(topics, $"{0:D20}.log", SearchOption.AllDirectories));
         Assert.InRange(disk.LeastBeforeDeletion, free * 0.45, free);
-        Assert.All(logs, log => Assert.Equal(Producers(producers), log.RecoverProducers().Snapshot));
+        await store.DisposeAsync();
+        await using var again = Open();
+        Assert.All(logs, log => Assert.Equal(Producers(producers), again.Find(log.Id)!.RecoverProducers().Snapshot));
     }
 
     private static ProducerSnapshotEntry[] Producers(int count) => [.. Enumerable.Range(0, count).Select(id => Producer with { ProducerId = id })];

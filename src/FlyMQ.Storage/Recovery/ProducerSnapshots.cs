@@ -60,7 +60,7 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space)
 
     /// <summary>Settler. Writes the newest snapshot of what is settled. Older ones that were not written yet are superfluous.</summary>
     /// <param name="settled">The end of what is settled.</param>
-    /// <param name="freedBytes">The size of the segments that can be deleted after it. A larger snapshot waits while the disk is nearly full.</param>
+    /// <param name="freedBytes">The size of the segments that wait to be deleted. A larger snapshot waits while the disk is nearly full.</param>
     public void WriteUpTo(Offset settled, long freedBytes)
     {
         (Offset Offset, IReadOnlyList<ProducerSnapshotEntry> Producers) newest;

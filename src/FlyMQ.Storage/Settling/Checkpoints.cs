@@ -164,7 +164,6 @@ internal sealed class Checkpoints(LogStore store, ConcurrentDictionary<TopicIdPa
             roomMaker.DeleteSegments();
         }
 
-        store.Space.Checkpointed();
         switch (round.Failure)
         {
             case null:

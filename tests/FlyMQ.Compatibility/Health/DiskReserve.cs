@@ -242,7 +242,7 @@ public sealed class DiskReserve
             }
         }
 
-        // This start ends with a checkpoint. So the next one does not delete the snapshots of the stop, which would make room.
+        // This start ends with a checkpoint. Without it, the next start could make room by deleting whatever the stop has written.
         await broker.KillAsync();
         await broker.StartAgainAsync();
         var ballast = await FillAsync(disk, leftMb: 17);
