@@ -12,6 +12,12 @@ public interface IMetadataQuorum
     /// <summary>The newest image this node has applied.</summary>
     ClusterImage Image { get; }
 
+    /// <summary>
+    /// True while a command of this node may still take effect. A request that finds everything in the image as it asks for has to be proposed then, because it may be meant to undo that command.
+    /// Read this before <see cref="Image"/>.
+    /// </summary>
+    bool HasPendingCommands { get; }
+
     /// <summary>The bounds under which this node proposes commands.</summary>
     ImageLimits Limits { get; }
 

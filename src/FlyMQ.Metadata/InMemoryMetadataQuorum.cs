@@ -18,6 +18,9 @@ public sealed class InMemoryMetadataQuorum(int nodeId = 0) : IMetadataQuorum
 
     public ImageLimits Limits { get; init; } = ImageLimits.Plenty;
 
+    /// <summary>Commands are applied at once here, so only a test makes this true.</summary>
+    public bool HasPendingCommands { get; init; }
+
     public long Term => 1;
 
     public long CommitIndex => Interlocked.Read(ref _index);

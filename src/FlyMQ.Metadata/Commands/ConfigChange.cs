@@ -52,20 +52,20 @@ public sealed record ConfigChange(ConfigResource Resource, bool ReplaceAll, Immu
         foreach (var range in list.AsSpan().Split(','))
         {
             var element = list.AsSpan(range).Trim();
-            if (appends)
-            {
-                named.Remove(element);
-            }
-
-            if (!element.IsEmpty && !named.Contains(element))
+            // APPEND keeps an element that the change names, and need not add it again. SUBTRACT drops it.
+            var isNamed = appends ? named.Remove(element) : named.Contains(element);
+            if (!element.IsEmpty && (appends || !isNamed))
             {
                 Add(element);
             }
         }
 
-        foreach (var element in appends ? elements.Where(named.Set.Remove) : [])
+        foreach (var element in elements)
         {
-            Add(element);
+            if (appends && named.Remove(element))
+            {
+                Add(element);
+            }
         }
 
         return changed.ToString();

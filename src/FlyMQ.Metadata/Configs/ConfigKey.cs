@@ -5,6 +5,8 @@ namespace FlyMQ.Metadata.Configs;
 /// <param name="About">The effect of the key, in our words.</param>
 public sealed record ConfigKey(string Name, ConfigType Type, string? Default, ConfigRule Rule, string About)
 {
+    private const int MaxQuoted = 100;
+
     /// <summary>Accepted, kept, shown and checked, but nothing in FlyMQ acts on it yet.</summary>
     public bool NoEffectYet { get; init; }
 
@@ -30,7 +32,10 @@ public sealed record ConfigKey(string Name, ConfigType Type, string? Default, Co
     {
         null => $"Invalid value null for configuration {Name}: Value must not be null",
         _ when (ConfigValues.Problem(Type, value) ?? Rule.Problem(Type, value.Trim())) is { } problem =>
-            $"Invalid value {(Sensitive ? "[hidden]" : value)} for configuration {Name}: {problem}",
+            $"Invalid value {(Sensitive ? "[hidden]" : Quoted(value))} for configuration {Name}: {problem}",
         _ => null,
     };
+
+    // After an APPEND the value has the whole stored list. Waiting requests would keep it in their answers, and it would push the reason out of the message.
+    private static string Quoted(string value) => value.Length <= MaxQuoted ? value : $"{value.AsSpan(0, char.IsHighSurrogate(value[MaxQuoted - 1]) ? MaxQuoted - 1 : MaxQuoted)}…";
 }

@@ -156,11 +156,12 @@ public sealed class ConfigResolver(int nodeId, IReadOnlyDictionary<string, strin
         long Number(string key) => long.Parse(Text(key), CultureInfo.InvariantCulture);
         int Whole(string key) => int.Parse(Text(key), CultureInfo.InvariantCulture);
 
-        var cleanup = ConfigValues.List(Text("cleanup.policy"));
+        // The list has only these two words. It is not split, because a default that repeats them thousands of times is read for each topic.
+        var cleanup = Text("cleanup.policy");
         return new TopicConfig
         {
-            Delete = cleanup.Contains("delete"),
-            Compact = cleanup.Contains("compact"),
+            Delete = cleanup.Contains("delete", StringComparison.Ordinal),
+            Compact = cleanup.Contains("compact", StringComparison.Ordinal),
             Compression = Text("compression.type") switch
             {
                 "uncompressed" => CompressionType.None,

@@ -36,7 +36,7 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
     private long _elections;
     private long _pendingBytes;
 
-    /// <summary>The log's last entry when a proposal last timed out.</summary>
+    /// <summary>The log's last entry when a proposal last ended without a known outcome.</summary>
     private long _overdueIndex;
 
     private RaftMetadataQuorum(
@@ -56,6 +56,8 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
     public int NodeId => _options.NodeId;
 
     public ClusterImage Image => _state.Image;
+
+    public bool HasPendingCommands => Interlocked.Read(ref _pendingBytes) > 0 || IsBehind;
 
     public ImageLimits Limits => _options.Limits;
 
@@ -86,6 +88,7 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
     private long AppliedIndex => Math.Max(_log.LastAppliedIndex, _state.AppliedIndex);
 
     // A proposal that times out gives its place back, but its entry stays. If others took that place, the log would grow without a limit, and a start reads all of it into memory.
+    // Vital commands are refused too: they would wait behind the others, and a deletion can name megabytes of topics.
     private bool IsBehind => AppliedIndex < Math.Min(Volatile.Read(ref _overdueIndex), _log.LastEntryIndex);
 
     /// <summary>

@@ -199,13 +199,14 @@ public sealed class AlterConfigsTests(TestBroker broker) : IClassFixture<TestBro
     [InlineData("retention.ms", Append, "5", ErrorCode.InvalidConfig)]
     [InlineData("retention.ms", Subtract, "5", ErrorCode.InvalidConfig)]
     [InlineData("cleanup.policy", Append, "shred", ErrorCode.InvalidConfig)]
+    [InlineData("cleanup.policy", Append, "", ErrorCode.InvalidConfig)]
     [InlineData("retention.ms", Set, null, ErrorCode.InvalidRequest)]
     [InlineData("cleanup.policy", Append, null, ErrorCode.InvalidRequest)]
     [InlineData("retention.ms", 9, "5", ErrorCode.InvalidRequest)]
     public async Task A_wrong_key_or_value_is_refused_with_a_reason_and_nothing_of_the_resource_changes(string key, sbyte operation, string? value, ErrorCode expected)
     {
         await using var client = await broker.ConnectAsync();
-        var topic = $"refusing-{key}-{operation}-{value}";
+        var topic = $"refusing-{key}-{operation}-{value ?? "null"}";
         await client.CreateAsync(topic, 1, ("flush.ms", "5"));
         Assert.Equal(expected, await AlterAsync(client, Topic, topic, ("flush.ms", Set, "6"), (key, operation, value)));
         Assert.Equal("flush.ms=5", Overrides(topic));

@@ -125,19 +125,4 @@ public sealed class TopicCreationTests
     private static TopicCreation CreationOf(IMetadataQuorum metadata, ILocalPartitions local, ILogger? logger = null) => new(
         metadata, new TopicProposals(metadata, new AuditedChanges(metadata, NoAuditTrail.Instance), local, Guid.NewGuid), new TopicDefaults { NumPartitions = 1, ReplicationFactor = 1 },
         logger ?? NullLogger.Instance, Guid.NewGuid);
-
-    private sealed class SlowPartitions(IMetadataQuorum metadata) : ILocalPartitions
-    {
-        public TaskCompletionSource Reached { get; init; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public ValueTask WaitForAsync(long imageVersion, CancellationToken cancellation) => new(Reached.Task);
-
-        public async ValueTask<string?> WaitForAsync(long imageVersion, Guid topicId, CancellationToken cancellation)
-        {
-            await Reached.Task.ConfigureAwait(false);
-            return null;
-        }
-
-        public (ErrorCode Error, string Message)? RefusalOf(int partitions, ImageLimits limits) => limits.RefusalOfPartitions(metadata.Image, partitions);
-    }
 }

@@ -96,20 +96,23 @@ public sealed class SingleNodeTests
         using var folder = new TempFolder();
         using var machine = new HeldMachine();
         await using var quorum = await Start(folder, time: machine);
-        Assert.True((await quorum.ProposeAsync(_some.Broker(1))).IsOk);
+        Assert.True((await ProposeAsync(_some.Broker(1))).IsOk);
         Until(() => quorum.Progress.Applied == quorum.Progress.Expected);
         var before = quorum.Progress.Applied;
         try
         {
             machine.Hold();
-            var slow = Enumerable.Range(0, 5).Select(i => quorum.ProposeAsync(_some.Topic($"slow-{i}", [1])).AsTask()).ToList();
+            var slow = Enumerable.Range(0, 5).Select(i => ProposeAsync(_some.Topic($"slow-{i}", [1]))).ToList();
             Until(() => quorum.CommitIndex == before + 5);
+            Assert.True(quorum.HasPendingCommands);
             machine.TimeOut();
             Assert.All(await Task.WhenAll(slow), result => Assert.Contains("may still take effect", result.Message, StringComparison.Ordinal));
+            Assert.True(quorum.HasPendingCommands);
 
+            // Three or four commands are applied: the one before them may still have had its last look to take.
             machine.Allow(looks: 7);
             Until(() => quorum.Progress.Applied is var applied && applied >= before + 3 && applied < before + 5);
-            var refused = await quorum.ProposeAsync(_some.Topic("refused", [1])).AsTask().WaitAsync(Patience, TestContext.Current.CancellationToken);
+            var refused = await ProposeAsync(_some.Topic("refused", [1]));
             Assert.Contains("Nothing was changed", refused.Message, StringComparison.Ordinal);
         }
         finally
@@ -118,8 +121,11 @@ public sealed class SingleNodeTests
         }
 
         Until(() => quorum.Progress.Applied == before + 5);
-        Assert.True((await quorum.ProposeAsync(_some.Topic("later", [1]))).IsOk);
+        Assert.True((await ProposeAsync(_some.Topic("later", [1]))).IsOk);
+        Assert.False(quorum.HasPendingCommands);
         Assert.Equal(["later", "slow-0", "slow-1", "slow-2", "slow-3", "slow-4"], quorum.Image.Topics.Keys.Order(StringComparer.Ordinal));
+
+        Task<CommandResult> ProposeAsync(MetadataCommand command) => quorum.ProposeAsync(command).AsTask().WaitAsync(Patience, TestContext.Current.CancellationToken);
 
         static void Until(Func<bool> condition) => Assert.True(SpinWait.SpinUntil(condition, Patience));
     }

@@ -123,6 +123,8 @@ public sealed class FolderIdentityTests : IDisposable
 
         public ImageLimits Limits => ImageLimits.Plenty;
 
+        public bool HasPendingCommands => false;
+
         public long Term => 1;
 
         public long CommitIndex => 0;

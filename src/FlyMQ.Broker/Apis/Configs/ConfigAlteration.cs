@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using FlyMQ.Broker.Auditing;
 using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Dispatch;
@@ -7,7 +8,6 @@ using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Protocol;
-using FlyMQ.Security.Audit;
 using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Broker.Apis.Configs;
@@ -27,20 +27,20 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
     public async ValueTask<IReadOnlyList<(ErrorCode Error, string? Message)>> AlterAsync(IReadOnlyList<ConfigChange> asked, bool validateOnly, RequestContext context)
     {
         var outcomes = new (ErrorCode Error, string? Message)[asked.Count];
-        var (ofLoggers, wanted, unchanged) = Plan(asked, validateOnly, outcomes, context);
+        var (ofLoggers, wanted, unchanged, recording) = Plan(asked, validateOnly, outcomes, context);
+        var recorded = await recording.ConfigureAwait(false);
+        unchanged.ForEach(index => outcomes[index] = (recorded.Error, recorded.Message));
         foreach (var (index, change) in ofLoggers)
         {
             outcomes[index] = await AlterLevelsAsync(change, validateOnly, context).ConfigureAwait(false);
         }
 
-        var recorded = await audited.RecordUnchangedAsync([.. unchanged.Select(a => a.Event)], context.Aborted).ConfigureAwait(false);
-        unchanged.ForEach(a => outcomes[a.Index] = (recorded.Error, recorded.Message));
         if (wanted.Count == 0)
         {
             return outcomes;
         }
 
-        var result = await audited.ProposeAsync(new AlterConfigs(newId(), [.. wanted.Select(a => a.Change)]), [.. wanted.Select(a => a.Event)], context.Aborted).ConfigureAwait(false);
+        var result = await ProposeAsync([.. wanted.Select(a => a.Change)], context).ConfigureAwait(false);
         for (var i = 0; i < wanted.Count; i++)
         {
             outcomes[wanted[i].Index] = result.OutcomeOf(i);
@@ -55,13 +55,21 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
         return outcomes;
     }
 
-    /// <summary>Judges all changes against one image, and sorts the valid ones by what has to be done. The others get their errors.</summary>
-    private (List<(int Index, ConfigChange Change)> OfLoggers, List<Accepted> Wanted, List<Accepted> Unchanged) Plan(
-        IReadOnlyList<ConfigChange> asked, bool validateOnly, (ErrorCode Error, string? Message)[] outcomes, RequestContext context)
+    // An event has the old and the new value, so it can be a thousand times larger than its part of the request. Only the audit trail counts that memory.
+    // So events are made at the moment when the trail gets them, and a handler that waits keeps none.
+    private ValueTask<CommandResult> ProposeAsync(ImmutableArray<ConfigChange> changes, RequestContext context)
     {
         var image = metadata.Image;
+        return audited.ProposeAsync(new AlterConfigs(newId(), changes), [.. changes.Select(change => ConfigAuditEvents.Altered(image, change, context.Origin))], context.Aborted);
+    }
+
+    /// <summary>Judges all changes against one image, and sorts the valid ones by what has to be done. The others get their errors. Begins to record those that change nothing.</summary>
+    private (List<Accepted> OfLoggers, List<Accepted> Wanted, List<int> Unchanged, Task<CommandResult> Recording) Plan(
+        IReadOnlyList<ConfigChange> asked, bool validateOnly, (ErrorCode Error, string? Message)[] outcomes, RequestContext context)
+    {
+        var (mayChange, image) = (metadata.HasPendingCommands, metadata.Image);
         var twice = asked.GroupBy(c => c.Resource).Where(g => g.Count() > 1).Select(g => g.Key).ToHashSet();
-        var (ofLoggers, wanted, unchanged) = (new List<(int, ConfigChange)>(), new List<Accepted>(), new List<Accepted>());
+        var (ofLoggers, wanted, unchanged) = (new List<Accepted>(), new List<Accepted>(), new List<Accepted>());
         var subscriptions = image.Subscriptions;
         for (var i = 0; i < asked.Count; i++)
         {
@@ -76,15 +84,16 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
 
             if (change.Resource.Type == ConfigResourceType.BrokerLogger)
             {
-                ofLoggers.Add((i, change));
+                ofLoggers.Add(new Accepted(i, change));
             }
             else if (!validateOnly)
             {
-                (ChangesAnything(image, change) ? wanted : unchanged).Add(new Accepted(i, change, ConfigAuditEvents.Altered(image, change, context.Origin)));
+                (mayChange || ChangesAnything(image, change) ? wanted : unchanged).Add(new Accepted(i, change));
             }
         }
 
-        return (ofLoggers, wanted, unchanged);
+        var recording = audited.RecordUnchangedAsync([.. unchanged.Select(a => ConfigAuditEvents.Altered(image, a.Change, context.Origin))], context.Aborted);
+        return (ofLoggers, wanted, [.. unchanged.Select(a => a.Index)], recording.AsTask());
     }
 
     private async ValueTask<(ErrorCode Error, string? Message)> AlterLevelsAsync(ConfigChange change, bool validateOnly, RequestContext context)
@@ -161,6 +170,12 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
             {
                 return (ErrorCode.InvalidRequest, $"Null value not supported for : {entry.Key}");
             }
+
+            // It would set the key's default. With cleanup.policy that is "delete", also in a cluster whose topics are compacted.
+            if (entry is { Operation: ConfigOperation.Append, ListDefault.Length: > 0 } && entry.Value.All(c => c == ',' || char.IsWhiteSpace(c)))
+            {
+                return (ErrorCode.InvalidConfig, $"Can't APPEND an empty value to key {entry.Key}.");
+            }
         }
 
         var after = change.ApplyTo(image.ConfigsOf(resource));
@@ -207,6 +222,6 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
         }
     }
 
-    /// <summary>A valid change, with its place in the request and its event for the audit trail.</summary>
-    private readonly record struct Accepted(int Index, ConfigChange Change, AuditEvent Event);
+    /// <summary>A valid change, with its place in the request.</summary>
+    private readonly record struct Accepted(int Index, ConfigChange Change);
 }

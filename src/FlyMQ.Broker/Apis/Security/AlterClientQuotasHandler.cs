@@ -45,7 +45,7 @@ internal sealed class AlterClientQuotasHandler(IMetadataQuorum metadata, Audited
 
     private (List<Entry> Entries, List<Accepted> Changes, List<Accepted> Unchanged) Plan(AlterClientQuotasRequest request, AuditOrigin by)
     {
-        var image = metadata.Image;
+        var (mayChange, image) = (metadata.HasPendingCommands, metadata.Image);
         var seen = new HashSet<QuotaEntity>();
         var (entries, changes, unchanged) = (new List<Entry>(request.Entries.Count), new List<Accepted>(), new List<Accepted>());
         foreach (var asked in request.Entries)
@@ -55,7 +55,7 @@ internal sealed class AlterClientQuotasHandler(IMetadataQuorum metadata, Audited
             entries.Add(EntryOf(asked, refusal is null ? ErrorCode.None : ErrorCode.InvalidRequest, refusal));
             if (refusal is null && !request.ValidateOnly)
             {
-                (ChangesAnything(image, change!) ? changes : unchanged).Add(new Accepted(entries[^1], change!, QuotaAuditEvents.Altered(image, change!, by)));
+                (mayChange || ChangesAnything(image, change!) ? changes : unchanged).Add(new Accepted(entries[^1], change!, QuotaAuditEvents.Altered(image, change!, by)));
             }
         }
 
