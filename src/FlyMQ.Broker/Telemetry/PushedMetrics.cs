@@ -18,7 +18,7 @@ internal sealed class PushedMetrics(IReadOnlyList<string> wanted, int maxSeries)
     /// <summary>Points of metrics that no subscription asks this client for.</summary>
     public int Unasked { get; private set; }
 
-    /// <summary>Points past the client's own limit, or after as many repeated ones.</summary>
+    /// <summary>Points that were left out because the push had too many series, or too many repeated points.</summary>
     public int PastLimit { get; private set; }
 
     /// <summary>Points with the labels of another one: told twice, or told apart only by what labels leave out.</summary>
