@@ -70,6 +70,9 @@ public sealed class LogStore : ILogStore
 
     public bool IsReserveLow => _space.IsReserveLow;
 
+    /// <inheritdoc cref="SpaceWatch.BytesNeeded"/>
+    public long MinFreeBytes => _space.BytesNeeded;
+
     /// <summary>
     /// True while the journal cannot be written and what waits for it has filled the memory that tails may take (<c>storage.tail_memory_bytes</c>): then nobody
     /// appends, for memory is all that records would go to.

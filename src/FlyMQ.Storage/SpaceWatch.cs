@@ -20,6 +20,12 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
     /// <summary>A clean stop writes two indexes for each log, and may write its epochs. Each may take a block more than its bytes.</summary>
     private const long StopBytesOfLog = 3 * BlockBytes;
 
+    /// <summary>
+    /// The bytes that have to stay free for files that come some time after an append. A segment gets two indexes at a checkpoint. A log may begin two more segments before the settler looks again,
+    /// and the first of them needs indexes too. Its epochs take the fifth block.
+    /// </summary>
+    private const long BytesOfLog = 5 * BlockBytes, BytesOfSegment = 2 * BlockBytes;
+
     /// <summary>A log's folder, and the files that it has with one segment.</summary>
     private const long NewLogInodes = 6;
 
@@ -38,6 +44,9 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
     /// <inheritdoc cref="ITailMemory.IsReserveLow"/>
     public bool IsReserveLow => _isReserveLow;
 
+    /// <summary>The free bytes below which the store refuses appends of clients.</summary>
+    public long BytesNeeded => options.MinFreeBytes == 0 ? 0 : options.MinFreeBytes + BytesOfLaterFiles();
+
     /// <summary>Says what a disk has left. It names the inodes only if they are scarce.</summary>
     public static string Describe(IFiles files, string folder) => files.FreeInodes(folder) is < InodesOfStore and var inodes
         ? string.Create(CultureInfo.InvariantCulture, $"{files.FreeBytes(folder)} bytes and {inodes} inodes are free")
@@ -53,11 +62,11 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
 
         var (bytes, inodes) = (files.FreeBytes(options.DataDir), files.FreeInodes(options.DataDir));
         var (logs, segments) = count();
-        var (wasFull, wasLow, minInodes) = (_isFull, _isReserveLow, InodesNeeded(logs, segments, newLogs: 0));
-        (_isFull, _isReserveLow) = (bytes < options.MinFreeBytes || inodes < minInodes, bytes < _reserve.Groups);
-        if (_isFull && !wasFull && bytes < options.MinFreeBytes)
+        var (wasFull, wasLow, minBytes, minInodes) = (_isFull, _isReserveLow, BytesNeeded, InodesNeeded(logs, segments, newLogs: 0));
+        (_isFull, _isReserveLow) = (bytes < minBytes || inodes < minInodes, bytes < _reserve.Groups);
+        if (_isFull && !wasFull && bytes < minBytes)
         {
-            events.StorageFull(options.MinFreeBytes, options.DataDir);
+            events.StorageFull(minBytes, options.DataDir);
         }
         else if (_isFull && !wasFull)
         {
@@ -83,7 +92,7 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
     /// <param name="freesMore">The next checkpoint can delete more than that, once the snapshot is written.</param>
     public bool TryTakeForSnapshot(long bytes, bool freesMore)
     {
-        if (Leaves(_reserve.Snapshots, bytes))
+        if (Leaves(_reserve.Snapshots + BytesOfLaterFiles(), bytes))
         {
             _lentBytes = 0;
             return true;
@@ -105,7 +114,7 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
     /// <inheritdoc cref="ILogStore.RefusalOf"/>
     public string? RefusalOf(int newLogs)
     {
-        var (bytes, neededBytes) = (files.FreeBytes(options.DataDir), (newLogs * NewLogBytes) + options.MinFreeBytes);
+        var (bytes, neededBytes) = (files.FreeBytes(options.DataDir), (newLogs * NewLogBytes) + BytesNeeded + (options.MinFreeBytes == 0 ? 0 : newLogs * BytesOfLog));
         if (bytes < neededBytes)
         {
             return string.Create(
@@ -118,6 +127,13 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
         return inodes < neededInodes
             ? string.Create(CultureInfo.InvariantCulture, $"The disk is full: {inodes} inodes are free in {options.DataDir}, and {newLogs} new partition(s) need {neededInodes}. Try again when there is room.")
             : null;
+    }
+
+    // Segments that have their indexes count too. That wastes 8 KiB for each, and nobody has to keep track of them.
+    private long BytesOfLaterFiles()
+    {
+        var (logs, segments) = count();
+        return (logs * BytesOfLog) + (segments * BytesOfSegment);
     }
 
     private bool Leaves(long free, long bytes) => options.MinFreeBytes == 0 || files.FreeBytes(options.DataDir) - bytes >= free;

@@ -20,7 +20,7 @@ internal sealed partial class StorageEvents(ILogger logger)
     [LoggerMessage(3004, LogLevel.Information, "Recovered {Logs} logs with {Records} journal records in {ElapsedMs} ms.")]
     public partial void Recovered(int logs, long records, long elapsedMs);
 
-    [LoggerMessage(3005, LogLevel.Warning, "Less than {MinFreeBytes} bytes are free in {Folder}: produces are refused until there is room again (storage.min_free_bytes).")]
+    [LoggerMessage(3005, LogLevel.Warning, "Less than {MinFreeBytes} bytes are free in {Folder}: produces are refused until there is room again (storage.min_free_bytes, and room for the next files of each partition).")]
     public partial void StorageFull(long minFreeBytes, string folder);
 
     [LoggerMessage(3020, LogLevel.Warning, "Less than {Inodes} inodes are free in {Folder}: produces are refused until files are deleted.")]

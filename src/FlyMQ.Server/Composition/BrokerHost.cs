@@ -336,7 +336,7 @@ internal sealed class BrokerHost : IRunningBroker
         new StorageSection(_logs),
         new RequestsSection(_broker),
         new ClientsSection(_broker),
-        new JournalSection(_logs, options.DataDir, options.Storage.MinFreeBytes),
+        new JournalSection(_logs, options.DataDir),
         new PartitionsSection(_nodeId, _broker.Partitions),
         new ClientMetricsSection(_broker.Telemetry, _clientMetrics),
         .. _audit is null ? [] : new IMetricsSection[] { new AuditSection(_audit) },

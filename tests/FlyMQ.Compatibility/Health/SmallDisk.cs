@@ -50,7 +50,10 @@ public sealed class SmallDisk
         Assert.Equal("healthy", (string?)health.Json()["checks"]!["journal"]!["status"]);
         var scrape = await Scrape.OfAsync(broker.MetricsPort);
         Assert.Equal((1, 1), (scrape["flymq_health_problem", ("check", "storage"), ("reason", "storage_full")], scrape["flymq_health_ok", ("endpoint", "ready")]));
-        Assert.Equal((0, MinFreeMb << 20), (scrape["flymq_storage_writable_bytes"], scrape["flymq_storage_min_free_bytes"]));
+        var (logs, segments) = (Directory.GetDirectories($"{folder}/topics").Length, Directory.GetFiles($"{folder}/topics", "*.log", SearchOption.AllDirectories).Length);
+        Assert.Equal(0, scrape["flymq_storage_writable_bytes"]);
+        // A log may have begun a segment that has no file yet.
+        Assert.InRange(scrape["flymq_storage_min_free_bytes"] - (MinFreeMb << 20), ((20 * logs) + (8 * segments)) << 10, ((28 * logs) + (8 * segments)) << 10);
         Assert.InRange(scrape["flymq_storage_disk_free_bytes"], 1, MinFreeMb << 20);
         Assert.Equal(WordProducer.StorageError, await producer.ProduceAsync());
         await producer.VerifyAsync(broker);

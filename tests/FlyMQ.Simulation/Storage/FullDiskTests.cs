@@ -39,6 +39,41 @@ public class FullDiskTests
         await store.DisposeAsync();
     }
 
+    /// <summary>Nothing kept room for the indexes of closed segments. They took the last byte, and the store did not open again.</summary>
+    [Theory]
+    [InlineData(20)]
+    [InlineData(400)]
+    public async Task Files_that_come_after_an_append_have_room_when_the_store_opens_after_a_crash(int logs)
+    {
+        var config = LogConfig.Default with { SegmentBytes = 6000 };
+        var store = Open();
+        var all = new List<IPartitionLog>();
+        for (var i = 0; i < logs; i++)
+        {
+            all.Add(await store.CreateAsync(new TopicIdPartition(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), i), "orders", config));
+        }
+
+        store.CheckpointOnce();
+        _disk.Capacity = _disk.UsedBytes + (16 << 20);
+        while (!store.IsFull)
+        {
+            // The second batch gives a segment an entry in its offset index.
+            all.ForEach(log => Assert.Equal((LogFault.None, LogFault.None), (Append(store, log, flush: false, valueBytes: 4100), Append(store, log, flush: false, valueBytes: 1))));
+            while (store.FlushOnce())
+            {
+            }
+
+            store.SettleOnce();
+            Watch(store);
+        }
+
+        _disk.Kill();
+        await using var again = Open();
+
+        Assert.All(all, log => Assert.Equal((true, log.EndOffset), (log.EndOffset.Value >= 2, again.Find(log.Id)!.EndOffset)));
+        Assert.InRange(_disk.FreeBytes("/data"), MinFreeBytes / 2, long.MaxValue);
+    }
+
     [Fact]
     public async Task Records_without_room_in_the_journal_are_acknowledged_once_there_is_some_and_then_kept()
     {

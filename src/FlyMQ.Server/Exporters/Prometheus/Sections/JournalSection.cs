@@ -5,8 +5,7 @@ namespace FlyMQ.Server.Exporters.Prometheus.Sections;
 /// <summary>The metrics of the journal: its flush queue, the unsettled tails, the disk.</summary>
 /// <param name="logs">The store.</param>
 /// <param name="dataDir">Its folder, for the room there is.</param>
-/// <param name="minFreeBytes">The room that clients' records leave free.</param>
-internal sealed class JournalSection(LogStore logs, string dataDir, long minFreeBytes) : IMetricsSection
+internal sealed class JournalSection(LogStore logs, string dataDir) : IMetricsSection
 {
     private static readonly MetricFamily QueuedRecords = new(
         "flymq_storage_flush_queue_records", MetricType.Gauge, "Journal records in memory that wait to be written: appended batches, truncations, raised start offsets");
@@ -32,7 +31,7 @@ internal sealed class JournalSection(LogStore logs, string dataDir, long minFree
     private static readonly MetricFamily DiskFree = new("flymq_storage_disk_free_bytes", MetricType.Gauge, "Free bytes of the file system of the data folder");
     private static readonly MetricFamily MinFree = new("flymq_storage_min_free_bytes", MetricType.Gauge, "Free bytes at which the broker stops taking records");
     private static readonly MetricFamily Writable = new(
-        "flymq_storage_writable_bytes", MetricType.Gauge, "Bytes that clients may still write: those that are free beyond storage.min_free_bytes");
+        "flymq_storage_writable_bytes", MetricType.Gauge, "Bytes that clients may still write: those that are free beyond flymq_storage_min_free_bytes");
     private static readonly MetricFamily DiskSize = new("flymq_storage_disk_bytes", MetricType.Gauge, "Size of the file system of the data folder");
 
     public IReadOnlyList<MetricFamily> Families =>
@@ -63,6 +62,7 @@ internal sealed class JournalSection(LogStore logs, string dataDir, long minFree
         page.One(StrayLogs, logs.StrayLogs);
         if (Disk() is var (free, size))
         {
+            var minFreeBytes = logs.MinFreeBytes;
             page.One(DiskFree, free);
             page.One(MinFree, minFreeBytes);
             page.One(Writable, Math.Max(0, free - minFreeBytes));
