@@ -389,7 +389,7 @@ public sealed class LogStore : ILogStore
     /// <summary>Deletes a segment that its log has dropped.</summary>
     internal void DeleteSegment(PartitionLog log, Segment segment)
     {
-        _space.SegmentDeleted(segment.Size);
+        _space.GiveBack(segment.Size);
         Events.SegmentDeleted(log.Topic, log.Id.Partition, segment.BaseOffset.Value, segment.Size, "retention");
         segment.Delete();
     }

@@ -104,8 +104,8 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
         return isAllowed;
     }
 
-    /// <summary>Called by the settler.</summary>
-    public void SegmentDeleted(long bytes) => _lentBytes = Math.Max(0, _lentBytes - bytes - BlockBytes);
+    /// <summary>Called by the settler when it has deleted a segment, or a snapshot that it could not finish.</summary>
+    public void GiveBack(long bytes) => _lentBytes = Math.Max(0, _lentBytes - bytes - BlockBytes);
 
     /// <summary>Asks the disk. False if the indexes of a clean stop would take the room that the next start needs. They only make that start quicker.</summary>
     /// <param name="indexBytes">The entries that index files lack.</param>

@@ -100,6 +100,32 @@ public sealed class ProducerSnapshotTests : IDisposable
         }
     }
 
+    /// <summary>The failed snapshot still counted as written, and the disk had no room for two.</summary>
+    [Fact]
+    public async Task A_snapshot_that_found_no_room_does_not_keep_the_next_one_waiting()
+    {
+        const int producers = 1000;
+        var disk = new FillingDisk { RefusesNextSnapshot = true };
+        await using var store = Open(disk, Reserve);
+        var batch = TestBatches.Batch(1, valueBytes: 100_000);
+        var log = await store.CreateAsync(Orders, "orders", LogConfig.Default with { SegmentBytes = batch.Length });
+        log.Append(batch, new LeaderEpoch(1));
+        log.Append(batch, new LeaderEpoch(1));
+        store.FlushOnce();
+        store.CheckpointOnce();
+        disk.Leave(producers * ProducerSnapshotEntry.Size * 3 / 2, Path.Combine(_folder, "topics"));
+        log.TakeProducerSnapshot(log.EndOffset, Producers(producers));
+
+        var deleting = log.AdvanceStartOffsetAsync(new Offset(1));
+        store.FlushOnce();
+        await deleting;
+        store.CheckpointOnce();
+        store.CheckpointOnce();
+
+        Assert.False(disk.RefusesNextSnapshot);
+        Assert.Equal($"{1:D20}.log", Path.GetFileName(Assert.Single(Directory.GetFiles(Path.GetDirectoryName(PathOfSnapshot)!, "*.log"))));
+    }
+
     /// <summary>The snapshots of all logs were written before the first segment was deleted. After a crash in between, the broker had no room to start.</summary>
     [Fact]
     public async Task Deleting_the_records_of_many_logs_takes_only_half_of_a_nearly_full_disk()
@@ -164,6 +190,8 @@ public sealed class ProducerSnapshotTests : IDisposable
 
         public long LeastBeforeDeletion { get; private set; } = long.MaxValue;
 
+        public bool RefusesNextSnapshot { get; set; }
+
         /// <summary>So many bytes are free now. They change with the files in a folder.</summary>
         public void Leave(long bytes, string folder)
         {
@@ -174,6 +202,17 @@ public sealed class ProducerSnapshotTests : IDisposable
         }
 
         public override long FreeBytes(string path) => _free();
+
+        public override IFile Open(string path, FileOpenMode mode, FileAccessHint hint = FileAccessHint.Buffered)
+        {
+            if (RefusesNextSnapshot && path.EndsWith(".snapshot", StringComparison.Ordinal))
+            {
+                RefusesNextSnapshot = false;
+                throw new StorageFullException($"No room for {path}.");
+            }
+
+            return base.Open(path, mode, hint);
+        }
 
         public override void Delete(string path)
         {

@@ -98,6 +98,7 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space)
         {
             // The log has the same facts, and the next attempt writes it. Its room is the checkpoint's, which lets retention make more.
             files.Delete(PathOf(newest.Offset));
+            space.GiveBack(size);
             return;
         }
 
