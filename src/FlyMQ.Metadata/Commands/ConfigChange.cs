@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text;
+using FlyMQ.Metadata.Configs;
 
 namespace FlyMQ.Metadata.Commands;
 
@@ -46,7 +47,7 @@ public sealed record ConfigChange(ConfigResource Resource, bool ReplaceAll, Immu
     // The stored list may have 10,000 elements while the change has one, so only the change is split into strings.
     private static string Changed(string list, string change, bool appends)
     {
-        var elements = change.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        var elements = ConfigValues.List(change);
         var named = elements.ToHashSet(StringComparer.Ordinal).GetAlternateLookup<ReadOnlySpan<char>>();
         var changed = new StringBuilder(list.Length);
         foreach (var range in list.AsSpan().Split(','))

@@ -172,7 +172,7 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
             }
 
             // It would set the key's default. With cleanup.policy that is "delete", also in a cluster whose topics are compacted.
-            if (entry is { Operation: ConfigOperation.Append, ListDefault.Length: > 0 } && entry.Value.All(c => c == ',' || char.IsWhiteSpace(c)))
+            if (entry is { Operation: ConfigOperation.Append, ListDefault.Length: > 0 } && ConfigValues.List(entry.Value).Count == 0)
             {
                 return (ErrorCode.InvalidConfig, $"Can't APPEND an empty value to key {entry.Key}.");
             }
