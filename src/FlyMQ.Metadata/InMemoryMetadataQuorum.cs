@@ -12,14 +12,14 @@ public sealed class InMemoryMetadataQuorum(int nodeId = 0) : IMetadataQuorum
     private readonly Lock _writer = new();
     private readonly List<Subscription> _subscriptions = [];
     private ClusterImage _image = ClusterImage.Empty;
+    private MetadataCommand? _delayed;
     private long _index;
 
     public ClusterImage Image => Volatile.Read(ref _image);
 
     public ImageLimits Limits { get; init; } = ImageLimits.Plenty;
 
-    /// <summary>Commands are applied at once here, so only a test makes this true.</summary>
-    public bool HasPendingCommands { get; init; }
+    public bool HasPendingCommands => Volatile.Read(ref _delayed) is not null;
 
     public long Term => 1;
 
@@ -31,6 +31,9 @@ public sealed class InMemoryMetadataQuorum(int nodeId = 0) : IMetadataQuorum
 
     public ImmutableArray<QuorumVoter> Voters => [new QuorumVoter(nodeId, CommitIndex, Address: null)];
 
+    /// <summary>Keeps a command pending until the next one is proposed, like a command whose client has stopped waiting.</summary>
+    public void Delay(MetadataCommand command) => Volatile.Write(ref _delayed, command);
+
     public ValueTask<CommandResult> ProposeAsync(MetadataCommand command, CancellationToken cancellation = default)
     {
         // Through the encoding, as every real command goes.
@@ -41,15 +44,13 @@ public sealed class InMemoryMetadataQuorum(int nodeId = 0) : IMetadataQuorum
 
         lock (_writer)
         {
-            var (change, result) = MetadataStateMachine.Step(_image, CommandCodec.Decode(bytes));
-            Volatile.Write(ref _image, change.After);
-            Interlocked.Increment(ref _index);
-            foreach (var subscription in _subscriptions.ToArray())
+            if (_delayed is { } delayed)
             {
-                subscription.Call(change);
+                Apply(delayed);
+                Volatile.Write(ref _delayed, null);
             }
 
-            return ValueTask.FromResult(result);
+            return ValueTask.FromResult(Apply(CommandCodec.Decode(bytes)));
         }
     }
 
@@ -65,6 +66,19 @@ public sealed class InMemoryMetadataQuorum(int nodeId = 0) : IMetadataQuorum
         }
 
         return subscription;
+    }
+
+    private CommandResult Apply(MetadataCommand command)
+    {
+        var (change, result) = MetadataStateMachine.Step(_image, command);
+        Volatile.Write(ref _image, change.After);
+        Interlocked.Increment(ref _index);
+        foreach (var subscription in _subscriptions.ToArray())
+        {
+            subscription.Call(change);
+        }
+
+        return result;
     }
 
     private sealed record Subscription(InMemoryMetadataQuorum Quorum, Action<ClusterChange> Call) : IDisposable

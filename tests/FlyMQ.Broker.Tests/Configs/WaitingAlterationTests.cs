@@ -50,19 +50,24 @@ public sealed class WaitingAlterationTests : IAuditTrail
     /// <summary>An operator undid a change that had timed out. The image still had the old value, so nothing was proposed, and then the change deleted the records.</summary>
     [Theory]
     [InlineData(false, 0)]
-    [InlineData(true, 1)]
+    [InlineData(true, 2)]
     public async Task A_request_that_changes_nothing_is_proposed_while_other_commands_are_pending(bool arePending, int commands)
     {
-        var metadata = new InMemoryMetadataQuorum(1) { HasPendingCommands = arePending };
+        var metadata = new InMemoryMetadataQuorum(1);
         var local = new SlowPartitions(metadata);
         local.Reached.SetResult();
         ConfigChange[] changes = [new(ConfigResource.AllBrokers, ReplaceAll: false, [new("log.retention.ms", ConfigOperation.Set, "-1")])];
         await AlterAsync(metadata, local, changes);
         var before = metadata.CommitIndex;
+        if (arePending)
+        {
+            metadata.Delay(new AlterConfigs(Guid.NewGuid(), [changes[0] with { Entries = [new("log.retention.ms", ConfigOperation.Set, "1000")] }]));
+        }
 
         Assert.Equal(ErrorCode.None, Assert.Single(await AlterAsync(metadata, local, changes)).Error);
 
         Assert.Equal(commands, metadata.CommitIndex - before);
+        Assert.Equal("-1", metadata.Image.ConfigsOf(ConfigResource.AllBrokers)["log.retention.ms"]);
     }
 
     IAuditRoom? IAuditTrail.TakeRoom(IReadOnlyList<AuditEvent> events, bool freesDisk)

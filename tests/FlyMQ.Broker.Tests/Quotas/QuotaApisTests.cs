@@ -1,4 +1,7 @@
+using FlyMQ.Broker.Apis.Security;
 using FlyMQ.Broker.Tests.Running;
+using FlyMQ.Metadata.Commands;
+using FlyMQ.Metadata.Quotas;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Quotas;
 using Entity = FlyMQ.Protocol.Messages.Quotas.AlterClientQuotasRequest.EntityData;
@@ -28,6 +31,19 @@ public sealed class QuotaApisTests(TestBroker broker) : IClassFixture<TestBroker
 
         Assert.Equal([null, null, null], await AlterAsync(client, Of(user, ("producer_byte_rate", Remove), ("request_percentage", Remove)), Of(both, ("consumer_byte_rate", Remove)), Of(address, ("connection_creation_rate", Remove))));
         Assert.Empty(await DescribeAsync(client, false));
+    }
+
+    [Fact]
+    public async Task A_request_removes_a_quota_that_is_still_pending()
+    {
+        await using var client = await broker.ConnectAsync();
+        (string?, string?)[] user = [("user", "pending")];
+        broker.Metadata.Delay(new AlterClientQuotas(Guid.NewGuid(), [new QuotaChange(QuotaRules.EntityOf([("user", "pending")]).Entity!, [("producer_byte_rate", 1)])]));
+
+        Assert.Equal([null], await AlterAsync(client, Of(user, ("producer_byte_rate", Remove))));
+
+        Assert.False(broker.Metadata.HasPendingCommands);
+        Assert.Empty(await DescribeAsync(client, true, ("user", 0, "pending")));
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using FlyMQ.Broker.Tests.Authorization;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Metadata.Acls;
+using FlyMQ.Metadata.Commands;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Security;
 using AclCreation = FlyMQ.Protocol.Messages.Security.CreateAclsRequest.AclCreation;
@@ -39,6 +40,28 @@ public sealed class AclApisTests(GuardedBroker broker) : IClassFixture<GuardedBr
         });
         Assert.Equal(["User:ben", "", "User:anna User:ben"], deleted.FilterResults.Select(f => string.Join(' ', f.MatchingAcls.Select(a => a.Principal))));
         Assert.DoesNotContain(broker.Metadata.Image.Acls, a => a.ResourceName == "orders");
+    }
+
+    [Fact]
+    public async Task A_request_undoes_a_change_of_rules_that_is_still_pending()
+    {
+        await using var client = await broker.ConnectAsync();
+        var creation = new CreateAclsRequest { Creations = [Rule("User:anna", "pending")] };
+        await client.AskAsync(creation);
+        var rule = Assert.Single(Rules());
+
+        broker.Metadata.Delay(new DeleteAcls(Guid.NewGuid(), [rule]));
+        Assert.Equal(ErrorCode.None, Assert.Single((await client.AskAsync(creation)).Results).ErrorCode);
+        await broker.Metadata.ProposeAsync(new DeleteAcls(Guid.NewGuid(), []));
+        Assert.Equal([rule], Rules());
+
+        await broker.Metadata.ProposeAsync(new DeleteAcls(Guid.NewGuid(), [rule]));
+        broker.Metadata.Delay(new CreateAcls(Guid.NewGuid(), [rule]));
+        var deleted = await client.AskAsync(new DeleteAclsRequest { Filters = [new() { ResourceTypeFilter = 2, ResourceNameFilter = "pending", Operation = 1, PermissionType = 1 }] });
+        Assert.Equal("User:anna", Assert.Single(Assert.Single(deleted.FilterResults).MatchingAcls).Principal);
+        Assert.Empty(Rules());
+
+        IEnumerable<AclRule> Rules() => broker.Metadata.Image.Acls.Where(a => a.ResourceName == "pending");
     }
 
     /// <summary>Ten rules and a request of 10 KB made an answer of 960 MB.</summary>

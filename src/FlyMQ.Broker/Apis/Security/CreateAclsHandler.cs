@@ -43,6 +43,11 @@ internal sealed class CreateAclsHandler(IMetadataQuorum metadata, AclChanges cha
             return All(ErrorCode.PolicyViolation, $"{request.Creations.Count} rules in one request; accepted: at most {AclLimits.RulesOfRequest}.");
         }
 
+        if (await changes.WaitForPendingAsync(context).ConfigureAwait(false) is { IsOk: false } busy)
+        {
+            return All(busy.Error, busy.Message);
+        }
+
         List<(AclRule Rule, Result Result)> asks = [.. request.Creations.Select(c => Judge(AclMapping.RuleOf(c)))];
         var existing = metadata.Image.Acls;
         var valid = asks.Where(a => a.Result.ErrorCode == ErrorCode.None).ToLookup(a => existing.Contains(a.Rule));

@@ -38,6 +38,11 @@ internal sealed class DeleteAclsHandler(IMetadataQuorum metadata, AclChanges cha
             return All(ErrorCode.PolicyViolation, $"{filters.Count} filters in one request; accepted: at most {AclLimits.FiltersOfRequest}.");
         }
 
+        if (await changes.WaitForPendingAsync(context).ConfigureAwait(false) is { IsOk: false } busy)
+        {
+            return All(busy.Error, busy.Message);
+        }
+
         var image = metadata.Image;
         var results = new List<FilterResult>();
         var deleted = new HashSet<AclRule>();
