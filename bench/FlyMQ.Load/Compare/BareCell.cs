@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Globalization;
 using System.Runtime.InteropServices;
 using FlyMQ.Files;
 
@@ -19,22 +18,11 @@ internal sealed class BareCell(string name, string title, int segments) : Cell(n
 
     public override bool IsOfBroker => false;
 
-    public override Figures Measure(Contestant contestant)
+    public override Figures Measure(Contestant contestant) => ScratchSegments.Measure(contestant, segments, (folder, files) =>
     {
-        var folder = Directory.CreateDirectory(Path.Combine(contestant.Work, "bare")).FullName;
-        var files = new List<IFile>();
-        try
-        {
-            files.AddRange(Enumerable.Range(0, segments).Select(i => OsFiles.Instance.Open(Path.Combine(folder, i.ToString(CultureInfo.InvariantCulture)), FileOpenMode.CreateNew)));
-            using var journal = OsFiles.Instance.Open(Path.Combine(folder, "journal"), FileOpenMode.CreateNew, FileAccessHint.DirectDataSync);
-            return Measure(contestant, journal, files);
-        }
-        finally
-        {
-            files.ForEach(file => file.Dispose());
-            Directory.Delete(folder, recursive: true);
-        }
-    }
+        using var journal = OsFiles.Instance.Open(Path.Combine(folder, "journal"), FileOpenMode.CreateNew, FileAccessHint.DirectDataSync);
+        return Measure(contestant, journal, files);
+    });
 
     private static Figures Measure(Contestant contestant, IFile journal, List<IFile> files)
     {

@@ -1,4 +1,3 @@
-using System.Globalization;
 using FlyMQ.Files;
 
 namespace FlyMQ.Load.Compare;
@@ -11,32 +10,21 @@ internal sealed class NoJournalCell(string name, string title, int segments, Set
 {
     public override bool IsOfBroker => false;
 
-    public override Figures Measure(Contestant contestant)
+    public override Figures Measure(Contestant contestant) => ScratchSegments.Measure(contestant, segments, (folder, files) =>
     {
-        var folder = Directory.CreateDirectory(Path.Combine(contestant.Work, "no-journal")).FullName;
         var (requests, batch) = (load.Connections * load.InFlight, new byte[load.BatchRecords * load.RecordBytes]);
         Random.Shared.NextBytes(batch);
-        var files = new List<IFile>();
-        try
+        OsFiles.Instance.SyncAll(folder);
+        return FlushedRounds.Measure(contestant, requests * batch.Length, round =>
         {
-            files.AddRange(Enumerable.Range(0, segments).Select(i => OsFiles.Instance.Open(Path.Combine(folder, i.ToString(CultureInfo.InvariantCulture)), FileOpenMode.CreateNew)));
-            OsFiles.Instance.SyncAll(folder);
-            return FlushedRounds.Measure(contestant, requests * batch.Length, round =>
+            for (var request = round * requests; request < (round + 1) * requests; request++)
             {
-                for (var request = round * requests; request < (round + 1) * requests; request++)
-                {
-                    var (file, position) = (files[(int)(request % segments)], request / segments * batch.Length);
-                    file.Write(batch, position);
-                    file.StartWriteBack(position, batch.Length);
-                }
+                var (file, position) = (files[(int)(request % segments)], request / segments * batch.Length);
+                file.Write(batch, position);
+                file.StartWriteBack(position, batch.Length);
+            }
 
-                OsFiles.Instance.SyncAll(folder);
-            });
-        }
-        finally
-        {
-            files.ForEach(file => file.Dispose());
-            Directory.Delete(folder, recursive: true);
-        }
-    }
+            OsFiles.Instance.SyncAll(folder);
+        });
+    });
 }
