@@ -17,10 +17,10 @@ internal sealed class AclChanges(IMetadataQuorum metadata, AuditedChanges change
 
     /// <summary>
     /// Waits until the image shows the commands that are pending now. A request may be meant to undo one of them, and its filters have to see that command's rules.
-    /// Commands are applied in order, so one that deletes no rule serves as a barrier.
+    /// Commands are applied in order, so one that creates no rule serves as a barrier. A deletion would be allowed to take the metadata log's last room.
     /// </summary>
     public ValueTask<CommandResult> WaitForPendingAsync(RequestContext context) =>
-        metadata.HasPendingCommands ? metadata.ProposeAsync(new DeleteAcls(newId(), []), context.Aborted) : new(CommandResult.Ok);
+        metadata.HasPendingCommands ? metadata.ProposeAsync(new CreateAcls(newId(), [], MaxBytes: long.MaxValue), context.Aborted) : new(CommandResult.Ok);
 
     /// <summary>Proposes a command that creates or deletes rules.</summary>
     /// <param name="changed">The rules that the command changes.</param>
