@@ -14,8 +14,8 @@ public enum ConfigOperation : sbyte
 }
 
 /// <summary>One key's change.</summary>
-/// <param name="ListDefault">For append and subtract: the list they start from while nothing is set, so that the table of defaults of
-/// some release does not decide what a command means.</param>
+/// <param name="ListDefault">For append and subtract: the list they start from while nothing is set. It is part of the command, so that neither a release's defaults
+/// nor a node's configuration file decide what a command means.</param>
 public sealed record ConfigEntryChange(string Key, ConfigOperation Operation, string? Value, string? ListDefault = null);
 
 /// <summary>The changes of one resource; with <paramref name="ReplaceAll"/> (AlterConfigs) what is not named here is unset.</summary>

@@ -73,6 +73,13 @@ public sealed class ConfigResolver(int nodeId, IReadOnlyDictionary<string, strin
         return ClientMetricsConfigs.Table.Keys.Select(key => Entry(key, Own(key, overrides, ConfigSource.ClientMetrics)));
     }
 
+    /// <summary>The value that a key has while the resource does not set it.</summary>
+    public string? Inherited(ClusterImage image, ConfigResource resource, ConfigKey key) => Entry(
+        key,
+        resource.Type != ConfigResourceType.Broker ? BrokerValues(image, key.BrokerSynonyms)
+        : BrokerValues(image, [new BrokerSynonym(key.Name)])
+            .Where(s => s.Source != ConfigSource.DynamicBroker && (s.Source != ConfigSource.DynamicDefaultBroker || resource != ConfigResource.AllBrokers))).Value;
+
     /// <summary>The value that a broker key has on this broker.</summary>
     public string? Broker(ClusterImage image, string key) => Entry(BrokerConfigs.Table[key], BrokerValues(image, [new BrokerSynonym(key)])).Value;
 
@@ -156,12 +163,11 @@ public sealed class ConfigResolver(int nodeId, IReadOnlyDictionary<string, strin
         long Number(string key) => long.Parse(Text(key), CultureInfo.InvariantCulture);
         int Whole(string key) => int.Parse(Text(key), CultureInfo.InvariantCulture);
 
-        // The list has only these two words. It is not split, because a default that repeats them thousands of times is read for each topic.
-        var cleanup = Text("cleanup.policy");
+        var cleanup = ConfigValues.List(Text("cleanup.policy"));
         return new TopicConfig
         {
-            Delete = cleanup.Contains("delete", StringComparison.Ordinal),
-            Compact = cleanup.Contains("compact", StringComparison.Ordinal),
+            Delete = cleanup.Contains("delete"),
+            Compact = cleanup.Contains("compact"),
             Compression = Text("compression.type") switch
             {
                 "uncompressed" => CompressionType.None,

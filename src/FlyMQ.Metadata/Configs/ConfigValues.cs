@@ -9,7 +9,7 @@ public static class ConfigValues
         value.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
 
     /// <summary>
-    /// The value as the metadata has it: without spaces and zeros that mean nothing, which could fill answers about thousands of topics. A value that is not of the type stays as it is.
+    /// The value as the metadata has it: without spaces, zeros and repeated elements, which mean nothing and could fill answers about thousands of topics. A value that is not of the type stays as it is.
     /// </summary>
     public static string Canonical(ConfigType type, string value) => type switch
     {
@@ -17,7 +17,7 @@ public static class ConfigValues
         ConfigType.Int or ConfigType.Short or ConfigType.Long when long.TryParse(value, CultureInfo.InvariantCulture, out var number) => number.ToString(CultureInfo.InvariantCulture),
         ConfigType.Double when double.TryParse(value, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) => number.ToString(CultureInfo.InvariantCulture),
         ConfigType.String => value.Trim(),
-        ConfigType.List => string.Join(',', List(value)),
+        ConfigType.List => string.Join(',', List(value).Distinct(StringComparer.Ordinal)),
         _ => value,
     };
 

@@ -1,4 +1,5 @@
 using FlyMQ.Broker.Tests.Running;
+using FlyMQ.Metadata;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Configs;
 
@@ -48,13 +49,41 @@ public sealed class AlterConfigsTests(TestBroker broker) : IClassFixture<TestBro
         Assert.Equal("cleanup.policy=compact", Overrides("listed"));
     }
 
+    /// <summary>The list began with the built-in "delete". So a tool that made sure that a topic is compacted had its old records deleted.</summary>
+    [Theory]
+    [InlineData(Append, "compact", "compact")]
+    [InlineData(Append, "delete", "compact,delete")]
+    [InlineData(Subtract, "", "compact")]
+    [InlineData(Subtract, "delete", "compact")]
+    public async Task A_list_that_is_not_set_begins_with_the_value_that_it_inherits(sbyte operation, string value, string expected)
+    {
+        const string key = "log.cleanup.policy";
+        var topic = $"inheriting-{operation}-{value}";
+        await using var client = await broker.ConnectAsync();
+        await client.CreateAsync(topic);
+        Assert.Equal(ErrorCode.None, await AlterAsync(client, Broker, "", (key, Set, "compact")));
+        try
+        {
+            Assert.Equal(ErrorCode.None, await AlterAsync(client, Topic, topic, ("cleanup.policy", operation, value)));
+            Assert.Equal(ErrorCode.None, await AlterAsync(client, Broker, "7", (key, operation, value)));
+
+            Assert.Equal($"cleanup.policy={expected}", Overrides(topic));
+            Assert.Equal(expected, broker.Metadata.Image.ConfigsOf(ConfigResource.Broker(TestBroker.NodeId))[key]);
+        }
+        finally
+        {
+            await AlterAsync(client, Broker, "7", (key, Delete, null));
+            await AlterAsync(client, Broker, "", (key, Delete, null));
+        }
+    }
+
     [Fact]
-    public async Task Values_are_kept_without_the_spaces_and_zeros_that_mean_nothing()
+    public async Task Values_are_kept_without_the_spaces_zeros_and_repetitions_that_mean_nothing()
     {
         await using var client = await broker.ConnectAsync();
         (string Name, string Value)[] padded =
         [
-            ("cleanup.policy", " compact , delete "), ("compression.type", " zstd "), ("min.cleanable.dirty.ratio", " 0.2500 "), ("preallocate", " TRUE "), ("retention.ms", " 0001000 "),
+            ("cleanup.policy", " compact , delete,compact "), ("compression.type", " zstd "), ("min.cleanable.dirty.ratio", " 0.2500 "), ("preallocate", " TRUE "), ("retention.ms", " 0001000 "),
         ];
         const string kept = "cleanup.policy=compact,delete compression.type=zstd min.cleanable.dirty.ratio=0.25 preallocate=true retention.ms=1000";
         await client.CreateAsync("padded-first", 1, padded);
@@ -74,7 +103,7 @@ public sealed class AlterConfigsTests(TestBroker broker) : IClassFixture<TestBro
                 .. Enumerable.Range(0, 5).Select(i => new IncrementalAlterConfigsRequest.AlterConfigsResource
                 {
                     ResourceType = ClientMetrics, ResourceName = $"matching-{i}",
-                    Configs = [new() { Name = "match", Value = string.Join(',', Enumerable.Repeat("client_id=a", count)) }],
+                    Configs = [new() { Name = "match", Value = string.Join(',', Enumerable.Range(0, count).Select(i => $"client_id=a{i}")) }],
                 }),
             ],
             ValidateOnly = validateOnly,
@@ -83,7 +112,7 @@ public sealed class AlterConfigsTests(TestBroker broker) : IClassFixture<TestBro
         Assert.Equal([ErrorCode.None, ErrorCode.None, ErrorCode.None, ErrorCode.PolicyViolation, ErrorCode.PolicyViolation], await MatchAsync(20, validateOnly: true));
         Assert.Equal(Enumerable.Repeat(ErrorCode.None, 5), await MatchAsync(10, validateOnly: false));
         // Those that are there count, and a subscription may always have fewer.
-        Assert.Equal(ErrorCode.PolicyViolation, await AlterAsync(client, ClientMetrics, "matching-5", ("match", Set, string.Join(',', Enumerable.Repeat("client_id=a", 20)))));
+        Assert.Equal(ErrorCode.PolicyViolation, await AlterAsync(client, ClientMetrics, "matching-5", ("match", Set, string.Join(',', Enumerable.Range(0, 20).Select(i => $"client_id=a{i}")))));
         Assert.Equal(Enumerable.Repeat(ErrorCode.None, 5), await MatchAsync(1, validateOnly: false));
     }
 

@@ -35,7 +35,7 @@ public sealed class WaitingAlterationTests : IAuditTrail
         var local = new SlowPartitions(metadata);
 
         var altering = AlterAsync(
-            metadata, local, [.. topics.Zip(["0:2", "0:1", "nonsense"], (topic, value) => new ConfigChange(ConfigResource.Topic(topic), ReplaceAll: false, [new(Key, ConfigOperation.Append, value, "")]))]);
+            metadata, local, [.. topics.Zip(["0:2", "0:1", "nonsense"], (topic, value) => new ConfigChange(ConfigResource.Topic(topic), ReplaceAll: false, [new(Key, ConfigOperation.Append, value)]))]);
         GC.Collect();
 
         Assert.False(altering.IsCompleted);

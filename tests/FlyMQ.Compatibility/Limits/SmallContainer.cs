@@ -351,10 +351,9 @@ public sealed class SmallContainer
     public async Task New_topics_that_inherit_a_long_value_are_accepted_and_the_answer_stops_repeating_it()
     {
         const int topics = 10_000;
-        await using var broker = await StartAsync();
+        await using var broker = await StartAsync(new() { ["topics.cleanup_policy"] = string.Join(',', Enumerable.Repeat("delete", 4600)) });
         using var client = await RawConnection.OpenAsync(broker.Port, Cancel);
         const sbyte validateOnly = 1;
-        await SetAsync(client, BrokerResource, "", "log.cleanup.policy", string.Join(',', Enumerable.Repeat("delete", 4600)));
 
         await client.SendAsync(
             Frames.FlexibleHeader(CreateTopics, 5, 2).CompactCount(topics).Each(topics, (frame, i) => frame.Compact($"t{i}").Int32(1).Int16(1).CompactCount(0).CompactCount(0).Int8(0))

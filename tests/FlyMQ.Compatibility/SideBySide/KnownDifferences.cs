@@ -186,9 +186,9 @@ internal static class KnownDifferences
 
     private static readonly string[] Untested =
     [
-        "A client-metrics subscription may have empty elements in its lists, and a pattern may contain `=`. Its list `match` can be appended to. Kafka refuses all three, and drops repeated elements.",
+        "A client-metrics subscription may have empty elements in its lists, and a pattern may contain `=`. Its list `match` can be appended to. Kafka refuses all three.",
         "All subscriptions together have at most 64 patterns. Within one request, the patterns of its refused changes count too.",
-        "A list in a configuration keeps its repeated elements, such as `cleanup.policy=delete,delete`. Kafka shows each only once.",
+        "APPEND and SUBTRACT on a list that is not set start from the inherited value. Kafka starts from its built-in default. So with `log.cleanup.policy=compact`, appending `compact` to a topic turns deletion on in Kafka.",
         "SUBTRACT removes every occurrence of an element from a list, and ignores spaces around it. Kafka removes only the first exact one.",
         "Unicode's other spaces, such as U+00A0, are ignored around the elements of a list. Kafka refuses them in `cleanup.policy`.",
         "Kafka's broker keys that have no effect here accept some values that Kafka refuses, such as `max.connections.per.ip.overrides=NaN`.",

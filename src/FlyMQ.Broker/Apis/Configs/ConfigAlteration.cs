@@ -20,9 +20,6 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
     public static RequiredAccess RequiredAccess { get; } = RequiredAccess.Of(
         (AclOperation.AlterConfigs, AclResourceType.Topic), (AclOperation.AlterConfigs, AclResourceType.Group), (AclOperation.AlterConfigs, AclResourceType.Cluster));
 
-    /// <summary>The list that append and subtract start from while nothing is set.</summary>
-    public static string? ListDefaultOf(ConfigResourceType type, string key) => ConfigTable.Of(type)?.Find(key)?.Default;
-
     /// <returns>One error per change, in order.</returns>
     public async ValueTask<IReadOnlyList<(ErrorCode Error, string? Message)>> AlterAsync(IReadOnlyList<ConfigChange> asked, bool validateOnly, RequestContext context)
     {
@@ -110,14 +107,21 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
     }
 
     // Tools delete keys of other versions to be sure that they are gone. Such entries change nothing, and a request may have a million, so neither the metadata log nor the audit trail gets them.
-    private static ConfigChange Canonical(ConfigChange change, ClusterImage image) => ConfigTable.Of(change.Resource.Type) is { } table
+    private ConfigChange Canonical(ConfigChange change, ClusterImage image) => ConfigTable.Of(change.Resource.Type) is { } table
         ? change with
         {
             Entries =
             [
                 .. change.Entries
                     .Where(e => e.Operation != ConfigOperation.Delete || table.Find(e.Key) is not null || image.ConfigsOf(change.Resource).ContainsKey(e.Key))
-                    .Select(e => e is { Operation: ConfigOperation.Set, Value: { } value } ? e with { Value = table.Canonical(e.Key, value) } : e),
+                    .Select(e => e switch
+                    {
+                        { Operation: ConfigOperation.Set, Value: { } value } => e with { Value = table.Canonical(e.Key, value) },
+                        // Kafka starts from the key's built-in default. So in a cluster of compacted topics, appending "compact" would turn deletion on.
+                        { Operation: ConfigOperation.Append or ConfigOperation.Subtract } when table.Find(e.Key) is { Type: ConfigType.List } key =>
+                            e with { ListDefault = configs.Inherited(image, change.Resource, key) },
+                        _ => e,
+                    }),
             ],
         }
         : change;
@@ -171,7 +175,7 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
                 return (ErrorCode.InvalidRequest, $"Null value not supported for : {entry.Key}");
             }
 
-            // It would set the key's default. With cleanup.policy that is "delete", also in a cluster whose topics are compacted.
+            // As in Kafka, where the list would get an empty element.
             if (entry is { Operation: ConfigOperation.Append, ListDefault.Length: > 0 } && ConfigValues.List(entry.Value).Count == 0)
             {
                 return (ErrorCode.InvalidConfig, $"Can't APPEND an empty value to key {entry.Key}.");

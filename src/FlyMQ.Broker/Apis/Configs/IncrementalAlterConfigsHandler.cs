@@ -28,12 +28,8 @@ internal sealed class IncrementalAlterConfigsHandler(ConfigAlteration alteration
         };
     }
 
-    private static ConfigChange ChangeOf(IncrementalAlterConfigsRequest.AlterConfigsResource resource)
-    {
-        var type = (ConfigResourceType)resource.ResourceType;
-        return new ConfigChange(
-            new ConfigResource(type, resource.ResourceName),
-            ReplaceAll: false,
-            [.. resource.Configs.Select(c => new ConfigEntryChange(c.Name, (ConfigOperation)c.ConfigOperation, c.Value, ConfigAlteration.ListDefaultOf(type, c.Name)))]);
-    }
+    private static ConfigChange ChangeOf(IncrementalAlterConfigsRequest.AlterConfigsResource resource) => new(
+        new ConfigResource((ConfigResourceType)resource.ResourceType, resource.ResourceName),
+        ReplaceAll: false,
+        [.. resource.Configs.Select(c => new ConfigEntryChange(c.Name, (ConfigOperation)c.ConfigOperation, c.Value))]);
 }
