@@ -59,6 +59,34 @@ public sealed class DiskWorkTests : IDisposable
         Assert.All(ids, id => Assert.Equal(Enumerable.Range(0, 2 * Batches / partitions), store.Find(id)!.ReadAll(Offset.Zero).Select(batch => (int)batch.Header.BaseOffset.Value)));
     }
 
+    /// <summary>Producers are idempotent by default, so each log has a snapshot.</summary>
+    [Fact]
+    public async Task A_stop_and_the_next_checkpoint_do_not_flush_each_snapshot_of_producers()
+    {
+        var options = new LogStoreOptions { DataDir = _folder, Threads = false, MinFreeBytes = 0 };
+        TopicIdPartition[] ids = [.. Enumerable.Range(0, 100).Select(p => new TopicIdPartition(new Guid("00000000-0000-4000-8000-00000000abcd"), p))];
+        var files = new CountedFiles();
+        var stopped = LogStore.Open(files, options, _ => LogConfig.Default, TimeProvider.System, NullLogger.Instance);
+        var logs = await stopped.CreateAsync("orders", ids, LogConfig.Default);
+        Load(stopped, logs);
+        Assert.All(logs, log => log.TakeProducerSnapshot(log.EndOffset, [ProducerOf(log.Id)]));
+        files.Reset();
+        await stopped.CloseCleanlyAsync(TestContext.Current.CancellationToken);
+        Assert.InRange(files.Flushes, 1, 20);
+
+        await using var store = LogStore.Open(files, options, _ => LogConfig.Default, TimeProvider.System, NullLogger.Instance);
+        files.Reset();
+        store.CheckpointOnce();
+        Assert.InRange(files.Flushes, 1, 8);
+        Assert.All(ids, id => Assert.Equal([ProducerOf(id)], store.Find(id)!.RecoverProducers().Snapshot));
+
+        files.Reset();
+        store.CheckpointOnce();
+        Assert.InRange(files.Calls, 1, 20);
+
+        static ProducerSnapshotEntry ProducerOf(TopicIdPartition id) => new(id.Partition, 1, 2, new Offset(2), 0, 5, 0, new Offset(-1));
+    }
+
     private static void Load(LogStore store, IReadOnlyList<IPartitionLog> logs, bool withCheckpoint = true)
     {
         for (var i = 0; i < Batches; i++)

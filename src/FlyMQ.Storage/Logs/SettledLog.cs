@@ -135,7 +135,7 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
             throw;
         }
 
-        return new LogFlush(log, CheckpointAt(state.TailStartOffset), flushes, snapshots.Newest);
+        return new LogFlush(log, CheckpointAt(state.TailStartOffset), flushes, snapshots.Newest, snapshots.Unflushed);
     }
 
     private LogCheckpoint CheckpointAt(Offset recoveryPoint)
@@ -173,6 +173,7 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
     {
         var start = flush.Checkpoint.StartOffset;
         log.RaiseStart(start);
+        snapshots.NoteFlushed(flush.UnflushedSnapshots);
         snapshots.DeleteSuperseded(state.Segments, flush.NewestSnapshot);
         foreach (var (segment, size, indexes) in flush.Segments)
         {

@@ -31,6 +31,9 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space)
         }
     }
 
+    /// <summary>The snapshots that were written and may not be on disk, in the order of their writing.</summary>
+    public Offset[] Unflushed => _unflushed.ToArray();
+
     public void Found(IEnumerable<Offset> onDisk, Offset noneBelow)
     {
         _onDisk.AddRange(onDisk.Order());
@@ -135,14 +138,33 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space)
     {
         while (_unflushed.TryPeek(out var offset))
         {
-            // One that was truncated away is gone.
-            if (files.Files.FileExists(PathOf(offset)))
-            {
-                using var file = files.Files.Open(PathOf(offset), FileOpenMode.Existing);
-                file.Flush();
-            }
-
+            using var file = OpenIfThere(offset);
+            file?.Flush();
             _unflushed.TryDequeue(out _);
+        }
+    }
+
+    /// <summary>Takes the place of <see cref="Flush"/> after <see cref="IFiles.SyncAll"/> (<see cref="IFile.ConfirmSync"/>). <see cref="NoteFlushed"/> follows when the checkpoint is on disk.</summary>
+    /// <param name="snapshots">What <see cref="Unflushed"/> was before the sync.</param>
+    /// <param name="synced">The folder of the checkpoint.</param>
+    public void ConfirmSync(Offset[] snapshots, string synced)
+    {
+        foreach (var offset in snapshots)
+        {
+            using var file = OpenIfThere(offset);
+            file?.ConfirmSync(synced);
+        }
+    }
+
+    /// <summary>Called by the settler when a checkpoint has brought these snapshots to disk.</summary>
+    public void NoteFlushed(Offset[] snapshots)
+    {
+        foreach (var offset in snapshots)
+        {
+            if (_unflushed.TryPeek(out var first) && first == offset)
+            {
+                _unflushed.TryDequeue(out _);
+            }
         }
     }
 
@@ -227,6 +249,9 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space)
 
         Delete(gone);
     }
+
+    // A snapshot that was truncated away is gone.
+    private IFile? OpenIfThere(Offset offset) => files.Files.FileExists(PathOf(offset)) ? files.Files.Open(PathOf(offset), FileOpenMode.Existing) : null;
 
     private string PathOf(Offset offset) => files.PathOf(offset, LogFileNames.ProducerSnapshot);
 }

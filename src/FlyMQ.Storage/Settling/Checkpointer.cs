@@ -192,7 +192,7 @@ internal sealed class Checkpointer(IFiles files, LogStoreOptions options, Concur
     // Flushes indexes, producer snapshots, epochs, and the names of new files.
     private void FlushOtherFiles(IReadOnlyList<LogFlush> flushes)
     {
-        if (flushes.Count(l => l.HasIndexes || l.Log.SideFiles.HaveChanged) >= options.FlushedTogether && TryFlushOtherFilesTogether(flushes))
+        if (flushes.Count(l => l.HasIndexesOrSnapshots || l.Log.SideFiles.HaveChanged) >= options.FlushedTogether && TryFlushOtherFilesTogether(flushes))
         {
             return;
         }
@@ -229,7 +229,7 @@ internal sealed class Checkpointer(IFiles files, LogStoreOptions options, Concur
                 }
             }
 
-            if (!TrySyncAll(flushes.Where(l => l.HasIndexes).Select(l => l.Log).Concat(epochs).Select(log => log.Folder)))
+            if (!TrySyncAll(flushes.Where(l => l.HasIndexesOrSnapshots).Select(l => l.Log).Concat(epochs).Select(log => log.Folder)))
             {
                 return false;
             }
@@ -243,7 +243,7 @@ internal sealed class Checkpointer(IFiles files, LogStoreOptions options, Concur
             foreach (var flush in flushes)
             {
                 stepped();
-                flush.Log.SideFiles.FlushSnapshots();
+                flush.Log.Snapshots.ConfirmSync(flush.UnflushedSnapshots, options.DataDir);
                 if (flush.Log.SideFiles.TakeFolderChange())
                 {
                     folders.Add(flush.Log);

@@ -9,12 +9,13 @@ namespace FlyMQ.Storage.Settling;
 /// <param name="Checkpoint">The end of the log when the settler began the checkpoint. It holds once the segments and indexes are on disk.</param>
 /// <param name="Segments">The segments that have to be flushed. Each has a reference, so that its files stay.</param>
 /// <param name="NewestSnapshot">The newest snapshot of producers that was written by then.</param>
-internal sealed record LogFlush(PartitionLog Log, LogCheckpoint Checkpoint, IReadOnlyList<SegmentFlush> Segments, Offset NewestSnapshot)
+/// <param name="UnflushedSnapshots">The snapshots that were written by then, and that have to be flushed.</param>
+internal sealed record LogFlush(PartitionLog Log, LogCheckpoint Checkpoint, IReadOnlyList<SegmentFlush> Segments, Offset NewestSnapshot, Offset[] UnflushedSnapshots)
 {
     /// <summary>Nobody needs what lies below, once all of this is on disk.</summary>
     public Offset Superfluous => Checkpoint.SuperfluousBelow(NewestSnapshot);
 
-    public bool HasIndexes => Segments.Any(s => s.Indexes is not null);
+    public bool HasIndexesOrSnapshots => UnflushedSnapshots.Length > 0 || Segments.Any(s => s.Indexes is not null);
 
     public void FlushLogFiles()
     {

@@ -44,6 +44,7 @@ internal sealed class PartitionRun
         _options = new LogStoreOptions
         {
             DataDir = "/data", Threads = false, MinFreeBytes = 0, Sync = sync, ChunkBytes = 4096 << _random.Next(3), JournalFileBytes = 8192 << _random.Next(3), JournalBytes = 65536,
+            FlushedTogether = 1 + _random.Next(4),
             NewSecret = _disk.NewSecret,
         };
         _config = LogConfig.Default with { SegmentBytes = _random.Next(300, 3000), RetentionMs = _random.Next(2) == 0 ? -1 : 3_600_000, IndexIntervalBytes = 200 };
