@@ -162,6 +162,29 @@ public sealed class ProducerSnapshotTests : IDisposable
         Assert.All(logs, log => Assert.Equal(Producers(producers), again.Find(log.Id)!.RecoverProducers().Snapshot));
     }
 
+    [Fact]
+    public async Task A_checkpoint_of_many_logs_deletes_no_segment_if_a_snapshot_did_not_reach_the_disk()
+    {
+        await using var store = Open(new LosingDisk());
+        var batch = TestBatches.Batch(1);
+        var logs = await store.CreateAsync("orders", [.. Enumerable.Range(0, 20).Select(p => new TopicIdPartition(Orders.TopicId, p))], LogConfig.Default with { SegmentBytes = batch.Length });
+        foreach (var log in logs)
+        {
+            log.Append(batch, new LeaderEpoch(1));
+            log.Append(batch, new LeaderEpoch(1));
+            log.TakeProducerSnapshot(log.EndOffset, [Producer]);
+        }
+
+        store.FlushOnce();
+        var deleting = Task.WhenAll(logs.Select(log => log.AdvanceStartOffsetAsync(new Offset(1)).AsTask()));
+        store.FlushOnce();
+        await deleting;
+        store.CheckpointOnce();
+
+        Assert.StartsWith("A checkpoint failed (The snapshot is lost.)", store.Failure, StringComparison.Ordinal);
+        Assert.Equal(logs.Count, Directory.GetFiles(_folder, $"{0:D20}.log", SearchOption.AllDirectories).Length);
+    }
+
     private static ProducerSnapshotEntry[] Producers(int count) => [.. Enumerable.Range(0, count).Select(id => Producer with { ProducerId = id })];
 
     private string PathOfSnapshot => Path.Combine(_folder, "topics", "orders-0", "00000000000000000003.snapshot");
@@ -183,6 +206,17 @@ public sealed class ProducerSnapshotTests : IDisposable
 
     private LogStore Open(IFiles? files = null, long minFreeBytes = 0) => LogStore.Open(
         files ?? _files, new LogStoreOptions { DataDir = _folder, Threads = false, MinFreeBytes = minFreeBytes }, _ => LogConfig.Default, TimeProvider.System, NullLogger.Instance);
+
+    private sealed class LosingDisk : ForwardedFiles
+    {
+        public override IFile Open(string path, FileOpenMode mode, FileAccessHint hint = FileAccessHint.Buffered) =>
+            path.EndsWith(".snapshot", StringComparison.Ordinal) ? new LostFile(base.Open(path, mode, hint)) : base.Open(path, mode, hint);
+
+        private sealed class LostFile(IFile file) : ForwardedFile(file)
+        {
+            public override void ConfirmSync(string synced) => throw new IOException("The snapshot is lost.");
+        }
+    }
 
     private sealed class FillingDisk : ForwardedFiles
     {
