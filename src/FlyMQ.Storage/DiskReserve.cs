@@ -4,14 +4,17 @@ namespace FlyMQ.Storage;
 /// <param name="Produces"><c>storage.min_free_bytes</c>. Produces and new partitions stop first.</param>
 public readonly record struct DiskReserve(long Produces)
 {
+    /// <summary>A burst of produces between two looks at the disk.</summary>
+    public long Burst => AuditTrail;
+
     public long AuditTrail => Math.Min(Produces / 2, 512 << 20);
 
     /// <summary>Snapshots of producers that only make a start quicker. Those that free more than they take may go below it.</summary>
     public long Snapshots => AuditTrail;
 
-    /// <summary>Groups stop last. What is left has to hold the batches that are not settled yet, the audit trail's lines, and the checkpoint of a start.</summary>
+    /// <summary>Groups stop last. Half of what is left has to hold the batches that are not settled yet.</summary>
     public long Groups => Math.Min(Produces / 4, 256 << 20);
 
-    /// <summary>A clean stop writes its indexes only if they leave this much.</summary>
-    public long CleanStop => Groups / 2;
+    /// <summary>The room of the next start. Neither the indexes of a clean stop nor a burst of commits may take it.</summary>
+    public long Start => Groups / 2;
 }

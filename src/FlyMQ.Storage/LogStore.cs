@@ -51,7 +51,7 @@ public sealed class LogStore : ILogStore
         Files = new HandleSparingFiles(files, SpareHandle);
         _chunks = new ChunkPool(options.ChunkBytes, maxKeptBytes: Math.Max(2L * options.ChunkBytes, options.TailMemoryBytes));
         _room = new TailRoom(_chunks, options.TailMemoryBytes) { LimitNow = options.LimitNow, MinLimitBytes = 8L * options.ChunkBytes };
-        _space = new SpaceWatch(Files, options, Events, () => (_logs.Count, SmallSegments.Count));
+        _space = new SpaceWatch(Files, options, Events, () => (_logs.Count, SmallSegments.Count), () => Journal!.WrittenDiskBytes(_queue!.SettledBytes));
         _strays = new StrayLogs(Files, TopicsPath);
         _folders = new LogFolders(Files, TopicsPath, Events);
         Removals = new FileRemovals(Files, Events, options.Threads ? OnOwnThreadAsync : null);
@@ -319,8 +319,8 @@ public sealed class LogStore : ILogStore
     /// <summary>Another of the settler's steps: makes the journal's next file ready when the present one is half full.</summary>
     public void PrepareJournalOnce() => Journal.PrepareSpare();
 
-    /// <summary>Another of the settler's steps: looks whether there is room, at most twice a second.</summary>
-    public void WatchSpaceOnce() => _settler.WatchSpaceOnce();
+    /// <summary>Another of the settler's steps: looks whether there is room.</summary>
+    public void WatchSpaceOnce() => _space.LookOnce();
 
     /// <summary>The settler's step: everything flushed is moved into segments.</summary>
     /// <returns>False when there was nothing to do.</returns>

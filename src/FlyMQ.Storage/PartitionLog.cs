@@ -132,10 +132,11 @@ internal sealed class PartitionLog : IPartitionLog
         {
             var nowMs = NowMs();
             State.MakeRoomInTail();
-            var slot = _store.Journal.Append(JournalRecordKind.Batch, Id, leaderEpoch, baseOffset, batch, _journaled, next, followsGap: baseOffset > EndOffset, nowMs);
+            var maxDiskBytes = _store.Space.MaxDiskBytes(Config, header.SizeInBytes);
+            var slot = _store.Journal.Append(JournalRecordKind.Batch, Id, leaderEpoch, baseOffset, batch, _journaled, next, followsGap: baseOffset > EndOffset, nowMs, maxDiskBytes);
             if (slot.Chunk is null)
             {
-                return new LogAppend(LogFault.Fenced, StartsSegment: false);
+                return new LogAppend(slot == JournalSlot.OverLimit ? LogFault.StorageFull : LogFault.Fenced, StartsSegment: false);
             }
 
             try

@@ -10,7 +10,8 @@ namespace FlyMQ.Storage;
 /// <param name="options">The data folder and the reserve.</param>
 /// <param name="events">The log.</param>
 /// <param name="count">Counts the logs and the segments of the store.</param>
-internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageEvents events, Func<(int Logs, int Segments)> count)
+/// <param name="writtenBytes">Tells <see cref="Journal.Journal.WrittenDiskBytes"/>.</param>
+internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageEvents events, Func<(int Logs, int Segments)> count, Func<long> writtenBytes)
 {
     private const long BlockBytes = 4096;
 
@@ -32,10 +33,15 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
     /// <summary>The inodes that have to stay free. A log makes its next segment and its side files some time after an append, and a segment gets its two indexes at a checkpoint or a stop.</summary>
     private const long InodesOfStore = 1000, InodesOfLog = 6, InodesOfSegment = 2;
 
+    /// <summary>Once groups have stopped, their batches up to this size are always accepted. They are compactions of small shards, which make room, and the ends of sessions.</summary>
+    private const int SmallBatchBytes = 512 << 10;
+
     private readonly DiskReserve _reserve = new(options.MinFreeBytes);
 
     /// <summary>The bytes that snapshots have taken of a nearly full disk, and that deleted segments have not given back yet.</summary>
     private long _lentBytes;
+    private long _maxOfClients = long.MaxValue;
+    private long _maxOfGroups = long.MaxValue;
     private volatile bool _isFull;
     private volatile bool _isReserveLow;
 
@@ -45,12 +51,19 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
     public bool IsReserveLow => _isReserveLow;
 
     /// <summary>The free bytes below which the store refuses appends of clients.</summary>
-    public long BytesNeeded => options.MinFreeBytes == 0 ? 0 : options.MinFreeBytes + BytesOfLaterFiles();
+    public long BytesNeeded => options.MinFreeBytes == 0 ? 0 : long.CreateSaturating((Int128)options.MinFreeBytes + BytesOfLaterFiles());
 
     /// <summary>Says what a disk has left. It names the inodes only if they are scarce.</summary>
     public static string Describe(IFiles files, string folder) => files.FreeInodes(folder) is < InodesOfStore and var inodes
         ? string.Create(CultureInfo.InvariantCulture, $"{files.FreeBytes(folder)} bytes and {inodes} inodes are free")
         : string.Create(CultureInfo.InvariantCulture, $"{files.FreeBytes(folder)} bytes are free");
+
+    /// <summary>The limit for <see cref="Journal.Journal.Append"/>. Writers stop when a look finds too little room, and this limit keeps a burst between two looks from taking the rest.</summary>
+    public long MaxDiskBytes(LogConfig config, int batchBytes) =>
+        options.MinFreeBytes == 0 ? long.MaxValue
+        : !config.MayUseReserve ? Volatile.Read(ref _maxOfClients)
+        : _isReserveLow && batchBytes <= SmallBatchBytes ? long.MaxValue
+        : Volatile.Read(ref _maxOfGroups);
 
     /// <summary>Looks whether there is room.</summary>
     public void LookOnce()
@@ -60,10 +73,16 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
             return;
         }
 
+        // In this order, so that a write in between counts twice instead of never.
+        var written = writtenBytes();
         var (bytes, inodes) = (files.FreeBytes(options.DataDir), files.FreeInodes(options.DataDir));
         var (logs, segments) = count();
         var (wasFull, wasLow, minBytes, minInodes) = (_isFull, _isReserveLow, BytesNeeded, InodesNeeded(logs, segments, newLogs: 0));
         (_isFull, _isReserveLow) = (bytes < minBytes || inodes < minInodes, bytes < _reserve.Groups);
+        // A file system without a fixed size may report any number.
+        var untilFull = written + Math.Min(bytes, long.MaxValue / 2);
+        Volatile.Write(ref _maxOfClients, untilFull - _reserve.Burst - BytesOfLaterFiles());
+        Volatile.Write(ref _maxOfGroups, untilFull - _reserve.Start);
         if (_isFull && !wasFull && bytes < minBytes)
         {
             events.StorageFull(minBytes, options.DataDir);
@@ -109,12 +128,12 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
 
     /// <summary>Asks the disk. False if the indexes of a clean stop would take the room that the next start needs. They only make that start quicker.</summary>
     /// <param name="indexBytes">The entries that index files lack.</param>
-    public bool HasRoomForCleanStop(long indexBytes) => Leaves(_reserve.CleanStop, indexBytes + (count().Logs * StopBytesOfLog));
+    public bool HasRoomForCleanStop(long indexBytes) => Leaves(_reserve.Start, indexBytes + (count().Logs * StopBytesOfLog));
 
     /// <inheritdoc cref="ILogStore.RefusalOf"/>
     public string? RefusalOf(int newLogs)
     {
-        var (bytes, neededBytes) = (files.FreeBytes(options.DataDir), (newLogs * NewLogBytes) + BytesNeeded + (options.MinFreeBytes == 0 ? 0 : newLogs * BytesOfLog));
+        var (bytes, neededBytes) = (files.FreeBytes(options.DataDir), (Int128)BytesNeeded + (newLogs * (NewLogBytes + (options.MinFreeBytes == 0 ? 0 : BytesOfLog))));
         if (bytes < neededBytes)
         {
             return string.Create(

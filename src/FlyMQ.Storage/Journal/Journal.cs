@@ -107,6 +107,10 @@ internal sealed class Journal : IDisposable
         }
     }
 
+    /// <summary>The part of <see cref="DiskBytesOf"/> that the disk has been given so far.</summary>
+    /// <param name="settledBytes">The part of <see cref="WrittenBytes"/> that is in segments.</param>
+    public long WrittenDiskBytes(long settledBytes) => DiskBytesOf(WrittenBytes, Volatile.Read(ref _rounds), settledBytes);
+
     /// <summary>The oldest generation that a replay needs once everything up to a record is covered.</summary>
     public long OldestGenerationAfter(long coveredSequence)
     {
@@ -149,10 +153,11 @@ internal sealed class Journal : IDisposable
     /// <param name="end">The offset after the batch, which the log is notified of.</param>
     /// <param name="followsGap">The log ends below the batch's base offset.</param>
     /// <param name="appendedMs">The time of a batch's append, ms since 1970.</param>
-    /// <returns>A slot without a chunk and with the sequence −1 when the journal has failed.</returns>
+    /// <param name="maxDiskBytes">The most that all records so far may take of the disk, this one included (<see cref="DiskBytesOf"/>).</param>
+    /// <returns><see cref="JournalSlot.Failed"/> or <see cref="JournalSlot.OverLimit"/> if nothing was appended.</returns>
     public JournalSlot Append(
         JournalRecordKind kind, TopicIdPartition id, LeaderEpoch epoch, Offset offset, in ReadOnlySequence<byte> payload, JournaledLog? log, Offset end, bool followsGap = false,
-        long appendedMs = -1)
+        long appendedMs = -1, long maxDiskBytes = long.MaxValue)
     {
         var length = (int)payload.Length;
         var size = JournalRecord.SizeOf(length);
@@ -162,7 +167,12 @@ internal sealed class Journal : IDisposable
         {
             if (_failure is not null)
             {
-                return new JournalSlot(null, 0, -1);
+                return JournalSlot.Failed;
+            }
+
+            if (DiskBytesOf(_appendedBytes + size, _round, settledBytes: _appendedBytes + size) > maxDiskBytes)
+            {
+                return JournalSlot.OverLimit;
             }
 
             // Everything that allocates comes first. An append that throws must leave no record behind.
@@ -293,6 +303,9 @@ internal sealed class Journal : IDisposable
         Release(round);
         return true;
     }
+
+    /// <summary>The most disk space that records take: once in the journal, whose rounds end with a whole page, and once in segments. It counts from the start of the process, and never falls.</summary>
+    private static long DiskBytesOf(long journalBytes, long rounds, long settledBytes) => journalBytes + (rounds * ChunkPool.PageSize) + settledBytes;
 
     private FlushRound? TakeRound()
     {

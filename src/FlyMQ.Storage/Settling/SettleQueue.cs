@@ -36,6 +36,9 @@ internal sealed class SettleQueue(LogStore store, ConcurrentDictionary<TopicIdPa
     /// <summary>True while segments cannot be written for lack of room.</summary>
     public bool LacksRoom => _lacksRoom;
 
+    /// <summary>The part of <see cref="Journal.Journal.WrittenBytes"/> that is in segments for sure. Settler.</summary>
+    public long SettledBytes { get; private set; }
+
     public void Add(PartitionLog log)
     {
         if (log.Settled.TryQueue())
@@ -78,6 +81,8 @@ internal sealed class SettleQueue(LogStore store, ConcurrentDictionary<TopicIdPa
             return any;
         }
 
+        // There is no journal yet while the old one is replayed.
+        var written = store.Journal?.WrittenBytes ?? 0;
         var left = _toSettle.Count;
         // A connection may take the handle that was just freed, so allow some more retries.
         var retries = left + HandlesGiven;
@@ -119,7 +124,7 @@ internal sealed class SettleQueue(LogStore store, ConcurrentDictionary<TopicIdPa
             }
         }
 
-        _lacksRoom = false;
+        (_lacksRoom, SettledBytes) = (false, written);
         return any;
     }
 

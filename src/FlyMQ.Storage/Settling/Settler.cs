@@ -31,7 +31,6 @@ internal sealed class Settler : IDisposable
     private readonly ChunkPool _chunks;
     private readonly TimeSpan _retentionInterval;
     private readonly SpaceWatch _space;
-    private readonly Job _watchSpace;
     private Job[] _jobs = [];
     private Task _preparing = Task.CompletedTask;
     private bool _checkpointWanted;
@@ -52,7 +51,6 @@ internal sealed class Settler : IDisposable
     {
         (_store, _logs, _queue, _checkpoints, _checkpointer, _chunks, _retentionInterval) = (store, logs, queue, checkpoints, checkpointer, chunks, retentionInterval);
         _space = space;
-        _watchSpace = new Job(store.Time, SettleInterval, space.LookOnce);
         Pace = new SettlePace(() => store.Journal.WrittenBytes, () => store.Room.Pressure, () => IsPaced, () => _sleepEnds.Wait(1));
     }
 
@@ -73,7 +71,6 @@ internal sealed class Settler : IDisposable
             new Job(_store.Time, IdleInterval, _chunks.TrimUnused),
             new Job(_store.Time, IdleFileInterval, CloseIdleFilesOnce),
             new Job(_store.Time, LeftFolderInterval, _store.DeleteLeftFoldersOnce),
-            _watchSpace,
         ];
         _thread = new Thread(Run) { Name = "flymq-settler", IsBackground = true };
         _thread.Start();
@@ -154,9 +151,6 @@ internal sealed class Settler : IDisposable
             log.Settled.CloseIdleFiles();
         }
     }
-
-    /// <summary>Looks whether there is room on the disk, at most twice a second.</summary>
-    public void WatchSpaceOnce() => _watchSpace.RunIfDue();
 
     /// <summary>Gives up segments that retention no longer keeps. The next checkpoint deletes them.</summary>
     /// <returns>How many.</returns>
@@ -264,12 +258,7 @@ internal sealed class Settler : IDisposable
                 _queue.SettleOnce(Pace);
             }
 
-            if (_space.IsFull)
-            {
-                // Groups could write the last quarter of the reserve between two ordinary looks.
-                _space.LookOnce();
-            }
-
+            _space.LookOnce();
             if (_store.LacksRoom)
             {
                 // Producers that wait for memory are refused now.

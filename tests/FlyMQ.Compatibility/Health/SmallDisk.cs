@@ -33,7 +33,6 @@ public sealed class SmallDisk
         var ballast = Path.Combine(folder, "ballast");
         await File.WriteAllBytesAsync(ballast, new byte[BallastMb << 20], TestContext.Current.CancellationToken);
 
-        // So slowly that the reserve outlasts the half second between two looks at the free space.
         using var producer = await WordProducer.OpenAsync(broker, valueBytes: 40_000);
         await HealthAnswer.UntilOkAsync(broker, "/health");
         await producer.ProduceAsync(records: 5);

@@ -39,7 +39,6 @@ public class FullDiskProducerTests
         void SetRoom(long bytes)
         {
             _disk.Capacity = _disk.UsedBytes + bytes;
-            _time.Advance(TimeSpan.FromSeconds(1));
             store.WatchSpaceOnce();
         }
 

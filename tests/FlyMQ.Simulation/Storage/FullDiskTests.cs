@@ -26,16 +26,121 @@ public class FullDiskTests
             new TopicIdPartition(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 2), 0), "__consumer_offsets", LogConfig.Default with { MayUseReserve = true });
         Assert.Equal(LogFault.None, Append(store, orders));
         _disk.Capacity = _disk.UsedBytes + MinFreeBytes - 1;
-        Watch(store);
+        store.WatchSpaceOnce();
         Assert.True(store.IsFull);
         Assert.Equal(LogFault.StorageFull, Append(store, orders));
         Assert.Equal(LogFault.None, Append(store, offsets));
         Assert.NotNull(orders.Read(Offset.Zero, orders.EndOffset, 1, atLeastOneBatch: true).Records);
         _disk.Capacity = _disk.UsedBytes + (2 * MinFreeBytes);
-        Watch(store);
+        store.WatchSpaceOnce();
         Assert.False(store.IsFull);
         Assert.Equal(LogFault.None, Append(store, orders));
         Assert.Equal(new Offset(2), orders.FlushedOffset);
+        await store.DisposeAsync();
+    }
+
+    /// <summary>Each shard had a limit of its own. All together took the last byte before the settler looked at the disk, and the store did not open again.</summary>
+    [Theory]
+    [InlineData(1000, false)]
+    [InlineData(100_000, false)]
+    [InlineData(100_000, true)]
+    public async Task A_burst_on_the_logs_of_all_groups_leaves_room_to_start(int valueBytes, bool looksMeanwhile)
+    {
+        const long reserve = 8 << 20;
+        var store = Open(reserve);
+        var logs = await store.CreateAsync(
+            "__consumer_offsets", [.. Enumerable.Range(0, 10).Select(p => new TopicIdPartition(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 2), p))], LogConfig.Default with { MayUseReserve = true });
+        _disk.Capacity = _disk.UsedBytes + (reserve / 4) + 200_000;
+        store.WatchSpaceOnce();
+
+        var faults = new List<LogFault>();
+        for (var i = 0; i * valueBytes < reserve / 4 && !store.IsReserveLow; i++)
+        {
+            faults.Add(Append(store, logs[i % logs.Count], flush: !looksMeanwhile, valueBytes));
+            if (looksMeanwhile)
+            {
+                store.WatchSpaceOnce();
+            }
+        }
+
+        store.FlushOnce();
+        _disk.Kill();
+        await using var again = Open(reserve);
+
+        Assert.Equal([LogFault.None, LogFault.StorageFull], faults.Distinct());
+        Assert.Equal(faults.Count(fault => fault == LogFault.None), again.Logs.Sum(log => log.EndOffset.Value));
+        Assert.InRange(_disk.FreeBytes("/data"), reserve / 10, reserve / 4);
+    }
+
+    /// <summary>A fast disk takes more than the reserve between two looks.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_burst_of_produces_leaves_half_of_the_reserve(bool looksMeanwhile)
+    {
+        var store = Open();
+        var orders = await store.CreateAsync(new TopicIdPartition(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), 0), "orders", LogConfig.Default);
+        _disk.Capacity = _disk.UsedBytes + (6 * MinFreeBytes);
+        store.WatchSpaceOnce();
+
+        while (Append(store, orders, valueBytes: 50_000) == LogFault.None)
+        {
+            if (looksMeanwhile)
+            {
+                store.WatchSpaceOnce();
+            }
+        }
+
+        _disk.Kill();
+        await using var again = Open();
+
+        Assert.Equal(orders.EndOffset, again.Find(orders.Id)!.EndOffset);
+        Assert.InRange(_disk.FreeBytes("/data"), MinFreeBytes * 0.4, MinFreeBytes);
+    }
+
+    [Fact]
+    public async Task Records_that_were_settled_and_deleted_do_not_count_against_later_ones()
+    {
+        await using var store = Open();
+        var orders = await store.CreateAsync(
+            new TopicIdPartition(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), 0), "orders", LogConfig.Default with { SegmentBytes = 300_000 });
+        _disk.Capacity = _disk.UsedBytes + (6 * MinFreeBytes);
+
+        for (var i = 0; i < 100; i++)
+        {
+            store.WatchSpaceOnce();
+            Assert.Equal(LogFault.None, Append(store, orders, valueBytes: 200_000));
+            orders.TakeProducerSnapshot(orders.EndOffset, []);
+            await orders.AdvanceStartOffsetAsync(new Offset(i));
+            store.CheckpointOnce();
+        }
+    }
+
+    [Fact]
+    public async Task The_largest_reserve_does_not_overflow_into_none()
+    {
+        await using var store = Open(minFreeBytes: long.MaxValue);
+        await store.CreateAsync(new TopicIdPartition(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), 0), "orders", LogConfig.Default);
+        store.WatchSpaceOnce();
+
+        Assert.Equal((true, long.MaxValue), (store.IsFull, store.MinFreeBytes));
+        Assert.StartsWith("The disk is full", store.RefusalOf(newLogs: 1), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Once_groups_have_stopped_their_logs_take_small_batches_however_little_is_free()
+    {
+        var store = Open(minFreeBytes: 64 << 20);
+        var offsets = await store.CreateAsync(
+            new TopicIdPartition(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 2), 0), "__consumer_offsets", LogConfig.Default with { MayUseReserve = true });
+        _disk.Capacity = _disk.UsedBytes + (4 << 20);
+        store.WatchSpaceOnce();
+
+        Assert.Equal((true, LogFault.None, LogFault.StorageFull), (store.IsReserveLow, Append(store, offsets), Append(store, offsets, valueBytes: 600_000)));
+
+        _disk.Capacity = long.MaxValue;
+        store.WatchSpaceOnce();
+        Assert.Equal(LogFault.None, Append(store, offsets, valueBytes: 600_000));
         await store.DisposeAsync();
     }
 
@@ -64,7 +169,7 @@ public class FullDiskTests
             }
 
             store.SettleOnce();
-            Watch(store);
+            store.WatchSpaceOnce();
         }
 
         _disk.Kill();
@@ -290,12 +395,6 @@ public class FullDiskTests
         }
 
         return fault;
-    }
-
-    private void Watch(LogStore store)
-    {
-        _time.Advance(TimeSpan.FromSeconds(1));
-        store.WatchSpaceOnce();
     }
 
     private LogStore Open(long minFreeBytes = MinFreeBytes, RecoveryProgress? progress = null) => LogStore.Open(
