@@ -162,26 +162,29 @@ public sealed class ProducerSnapshotTests : IDisposable
         Assert.All(logs, log => Assert.Equal(Producers(producers), again.Find(log.Id)!.RecoverProducers().Snapshot));
     }
 
-    [Fact]
-    public async Task A_checkpoint_of_many_logs_deletes_no_segment_if_a_snapshot_did_not_reach_the_disk()
+    [Theory]
+    [InlineData(nameof(IFile.StartWriteBack))]
+    [InlineData(nameof(IFile.ConfirmSync))]
+    public async Task A_checkpoint_of_many_logs_deletes_no_segment_if_a_snapshot_did_not_reach_the_disk(string failingCall)
     {
-        await using var store = Open(new LosingDisk());
+        await using var store = Open(new LosingDisk(failingCall));
         var batch = TestBatches.Batch(1);
         var logs = await store.CreateAsync("orders", [.. Enumerable.Range(0, 20).Select(p => new TopicIdPartition(Orders.TopicId, p))], LogConfig.Default with { SegmentBytes = batch.Length });
         foreach (var log in logs)
         {
             log.Append(batch, new LeaderEpoch(1));
             log.Append(batch, new LeaderEpoch(1));
-            log.TakeProducerSnapshot(log.EndOffset, [Producer]);
         }
 
         store.FlushOnce();
+        store.SettleOnce();
+        Assert.All(logs, log => log.TakeProducerSnapshot(log.EndOffset, [Producer]));
         var deleting = Task.WhenAll(logs.Select(log => log.AdvanceStartOffsetAsync(new Offset(1)).AsTask()));
         store.FlushOnce();
         await deleting;
         store.CheckpointOnce();
 
-        Assert.StartsWith("A checkpoint failed (The snapshot is lost.)", store.Failure, StringComparison.Ordinal);
+        Assert.Contains("failed (The snapshot is lost.)", store.Failure, StringComparison.Ordinal);
         Assert.Equal(logs.Count, Directory.GetFiles(_folder, $"{0:D20}.log", SearchOption.AllDirectories).Length);
     }
 
@@ -207,14 +210,24 @@ public sealed class ProducerSnapshotTests : IDisposable
     private LogStore Open(IFiles? files = null, long minFreeBytes = 0) => LogStore.Open(
         files ?? _files, new LogStoreOptions { DataDir = _folder, Threads = false, MinFreeBytes = minFreeBytes }, _ => LogConfig.Default, TimeProvider.System, NullLogger.Instance);
 
-    private sealed class LosingDisk : ForwardedFiles
+    private sealed class LosingDisk(string failingCall) : ForwardedFiles
     {
         public override IFile Open(string path, FileOpenMode mode, FileAccessHint hint = FileAccessHint.Buffered) =>
-            path.EndsWith(".snapshot", StringComparison.Ordinal) ? new LostFile(base.Open(path, mode, hint)) : base.Open(path, mode, hint);
+            path.EndsWith(".snapshot", StringComparison.Ordinal) ? new LostFile(base.Open(path, mode, hint), failingCall) : base.Open(path, mode, hint);
 
-        private sealed class LostFile(IFile file) : ForwardedFile(file)
+        private sealed class LostFile(IFile file, string failingCall) : ForwardedFile(file)
         {
-            public override void ConfirmSync(string synced) => throw new IOException("The snapshot is lost.");
+            public override void StartWriteBack(long position, long length) => FailIn(nameof(StartWriteBack));
+
+            public override void ConfirmSync(string synced) => FailIn(nameof(ConfirmSync));
+
+            private void FailIn(string call)
+            {
+                if (call == failingCall)
+                {
+                    throw new IOException("The snapshot is lost.");
+                }
+            }
         }
     }
 

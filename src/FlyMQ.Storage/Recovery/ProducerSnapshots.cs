@@ -96,6 +96,8 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space)
             using var file = files.OpenOrCreate(PathOf(newest.Offset));
             file.Write(bytes, 0);
             file.Truncate(bytes.Length);
+            // A checkpoint of many logs does not flush this file. Some errors reach only the caller that starts the write (docs/decisions/0016).
+            file.StartWriteBack(0, 0);
         }
         catch (StorageFullException)
         {
