@@ -311,7 +311,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         var creation = new TopicCreation(parts.Metadata, proposals, parts.Topics, parts.Loggers.CreateLogger("FlyMQ.Topics"), Guid.NewGuid);
         var logLevels = new LoggerConfigs(parts.LogLevels);
         var alteration = new ConfigAlteration(parts.Metadata, changes, _local, parts.Configs, logLevels, parts.Loggers, Guid.NewGuid);
-        var aclChanges = new AclChanges(parts.Metadata, changes, Guid.NewGuid);
+        var aclChanges = new AclChanges(parts.Metadata, changes);
         return apis
             .Add(new ProduceHandler(_producing))
             .Add(new FetchHandler(_fetching, _sessions, parts.Tracing))

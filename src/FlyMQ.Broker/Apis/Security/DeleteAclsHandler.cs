@@ -38,7 +38,7 @@ internal sealed class DeleteAclsHandler(IMetadataQuorum metadata, AclChanges cha
             return All(ErrorCode.PolicyViolation, $"{filters.Count} filters in one request; accepted: at most {AclLimits.FiltersOfRequest}.");
         }
 
-        if (await changes.WaitForPendingAsync(context).ConfigureAwait(false) is { IsOk: false } busy)
+        if (await changes.WaitForPendingAsync(new DeleteAcls(newId(), []), context).ConfigureAwait(false) is { IsOk: false } busy)
         {
             return All(busy.Error, busy.Message);
         }
