@@ -411,7 +411,7 @@ groups:
           severity: warning
         annotations:
           summary: "The disk of FlyMQ at {{ $labels.instance }} has {{ $value | humanizePercentage }} left for clients"
-          description: "Less than a tenth, storage.min_free_bytes left aside. Runbook: find the topics that are large (topic:flymq_topic_bytes:sum) and set retention.ms or retention.bytes, or make the volume larger; others may write to it too."
+          description: "Less than a tenth, flymq_storage_min_free_bytes left aside. Runbook: find the topics that are large (topic:flymq_topic_bytes:sum) and set retention.ms or retention.bytes, or make the volume larger; others may write to it too."
           runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqdisklow"
 
       - alert: FlyMQDiskAlmostFull
@@ -423,7 +423,7 @@ groups:
           severity: critical
         annotations:
           summary: "The disk of FlyMQ at {{ $labels.instance }} has {{ $value | humanizePercentage }} left for clients"
-          description: "The broker takes no more records when nothing is left but storage.min_free_bytes. Runbook: make the volume larger, or delete records: lower retention.ms of the largest topics and wait for storage.retention_check_interval_ms."
+          description: "The broker takes no more records when nothing is left but flymq_storage_min_free_bytes. Runbook: make the volume larger, or delete records: lower retention.ms of the largest topics and wait for storage.retention_check_interval_ms."
           runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqdiskalmostfull"
 
       - alert: FlyMQDiskFull

@@ -1071,7 +1071,7 @@ tests:
           - exp_labels: { severity: warning, job: flymq, instance: "a:9094" }
             exp_annotations:
               summary: "The disk of FlyMQ at a:9094 has 9.9% left for clients"
-              description: "Less than a tenth, storage.min_free_bytes left aside. Runbook: find the topics that are large (topic:flymq_topic_bytes:sum) and set retention.ms or retention.bytes, or make the volume larger; others may write to it too."
+              description: "Less than a tenth, flymq_storage_min_free_bytes left aside. Runbook: find the topics that are large (topic:flymq_topic_bytes:sum) and set retention.ms or retention.bytes, or make the volume larger; others may write to it too."
               runbook_url: "/user/runbooks.md#flymqdisklow"
 
   # FlyMQDiskAlmostFull: a disk that fills up; one with room.
@@ -1098,7 +1098,7 @@ tests:
           - exp_labels: { severity: critical, job: flymq, instance: "a:9094" }
             exp_annotations:
               summary: "The disk of FlyMQ at a:9094 has 2% left for clients"
-              description: "The broker takes no more records when nothing is left but storage.min_free_bytes. Runbook: make the volume larger, or delete records: lower retention.ms of the largest topics and wait for storage.retention_check_interval_ms."
+              description: "The broker takes no more records when nothing is left but flymq_storage_min_free_bytes. Runbook: make the volume larger, or delete records: lower retention.ms of the largest topics and wait for storage.retention_check_interval_ms."
               runbook_url: "/user/runbooks.md#flymqdiskalmostfull"
 
   # FlyMQDiskFull: a broker that refuses records; one that has another problem.

@@ -4,7 +4,7 @@ namespace FlyMQ.Storage;
 /// <param name="Produces"><c>storage.min_free_bytes</c>. Produces and new partitions stop first.</param>
 public readonly record struct DiskReserve(long Produces)
 {
-    /// <summary>A burst of produces between two looks at the disk.</summary>
+    /// <summary>The free bytes that a burst of produces must leave, also between two looks at the disk.</summary>
     public long Burst => AuditTrail;
 
     public long AuditTrail => Math.Min(Produces / 2, 512 << 20);

@@ -68,11 +68,16 @@ public interface ITailMemory
     /// <summary>True while producers wait for the settler to give memory back.</summary>
     bool TailsAreFull { get; }
 
-    /// <summary>True while appends are refused with <see cref="LogFault.StorageFull"/> (<c>storage.min_free_bytes</c>, no room for the journal at all, or none for segments while the tails are full).</summary>
+    /// <summary>True while appends are refused with <see cref="LogFault.StorageFull"/> (<c>storage.min_free_bytes</c>, no room for the journal at all, or none for segments while the tails are full). Near that point, a burst may be refused earlier.</summary>
     bool IsFull { get; }
 
     /// <summary>True while the disk has less than a quarter of <c>storage.min_free_bytes</c>, and less than 256 MiB. Logs that may use the reserve should then append only what makes room.</summary>
     bool IsReserveLow { get; }
+
+    /// <summary>
+    /// True while <see cref="IsReserveLow"/> is, and while it may be once the settler has caught up. Logs that may use the reserve should wait then, because their appends will soon be refused.
+    /// </summary>
+    bool IsReserveAtRisk { get; }
 
     /// <summary>True while records cannot leave the tails because the disk has no room for them, whatever <c>storage.min_free_bytes</c> is.</summary>
     bool LacksRoom { get; }

@@ -161,7 +161,7 @@ public enum LogFault
 {
     None,
 
-    /// <summary>Less than <c>storage.min_free_bytes</c> is free.</summary>
+    /// <summary>The disk has only its reserve left (<c>storage.min_free_bytes</c>), or a burst of appends could take too much of that.</summary>
     StorageFull,
 
     /// <summary>A flush failed, damage was found, or the log was deleted: see <see cref="IPartitionLog.FenceReason"/>.</summary>

@@ -51,7 +51,7 @@ public sealed class LogStore : ILogStore
         Files = new HandleSparingFiles(files, SpareHandle);
         _chunks = new ChunkPool(options.ChunkBytes, maxKeptBytes: Math.Max(2L * options.ChunkBytes, options.TailMemoryBytes));
         _room = new TailRoom(_chunks, options.TailMemoryBytes) { LimitNow = options.LimitNow, MinLimitBytes = 8L * options.ChunkBytes };
-        _space = new SpaceWatch(Files, options, Events, () => (_logs.Count, SmallSegments.Count), () => Journal!.WrittenDiskBytes(_queue!.SettledBytes));
+        _space = new SpaceWatch(Files, options, Events, () => (_logs.Count, SmallSegments.Count), () => Journal!.WrittenDiskBytes(_queue!.SettledJournalBytes));
         _strays = new StrayLogs(Files, TopicsPath);
         _folders = new LogFolders(Files, TopicsPath, Events);
         Removals = new FileRemovals(Files, Events, options.Threads ? OnOwnThreadAsync : null);
@@ -70,8 +70,10 @@ public sealed class LogStore : ILogStore
 
     public bool IsReserveLow => _space.IsReserveLow;
 
+    public bool IsReserveAtRisk => _space.IsReserveAtRisk(Journal.AppendedDiskBytes);
+
     /// <inheritdoc cref="SpaceWatch.BytesNeeded"/>
-    public long MinFreeBytes => _space.BytesNeeded;
+    public long FreeBytesNeeded => _space.BytesNeeded;
 
     /// <summary>
     /// True while the journal cannot be written and what waits for it has filled the memory that tails may take (<c>storage.tail_memory_bytes</c>): then nobody

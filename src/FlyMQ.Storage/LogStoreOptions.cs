@@ -15,7 +15,7 @@ public sealed record LogStoreOptions
 
     public int SyncIntervalMs { get; init; } = 1000;
 
-    /// <summary>Appends of logs that may not use the reserve are refused below this.</summary>
+    /// <summary>Appends of logs that may not use the reserve are refused below this, plus the room for later files (<see cref="SpaceWatch.BytesNeeded"/>).</summary>
     public long MinFreeBytes { get; init; } = 512L << 20;
 
     /// <summary>Memory for records that are not in their segments yet; past it producers wait.</summary>

@@ -22,8 +22,8 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
     private const long StopBytesOfLog = 3 * BlockBytes;
 
     /// <summary>
-    /// The bytes that have to stay free for files that come some time after an append. A segment gets two indexes at a checkpoint. A log may begin two more segments before the settler looks again,
-    /// and the first of them needs indexes too. Its epochs take the fifth block.
+    /// The bytes that have to stay free for files that come some time after an append. A segment gets two indexes at a checkpoint. A log gets room for the first blocks of two more segments, which
+    /// may be begun before the settler looks again. The first of these needs indexes too, and the epochs take the fifth block.
     /// </summary>
     private const long BytesOfLog = 5 * BlockBytes, BytesOfSegment = 2 * BlockBytes;
 
@@ -64,6 +64,10 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
         : !config.MayUseReserve ? Volatile.Read(ref _maxOfClients)
         : _isReserveLow && batchBytes <= SmallBatchBytes ? long.MaxValue
         : Volatile.Read(ref _maxOfGroups);
+
+    /// <inheritdoc cref="ITailMemory.IsReserveAtRisk"/>
+    /// <param name="appendedBytes"><see cref="Journal.Journal.AppendedDiskBytes"/>.</param>
+    public bool IsReserveAtRisk(long appendedBytes) => _isReserveLow || appendedBytes > Volatile.Read(ref _maxOfGroups) - (_reserve.Groups - _reserve.Start);
 
     /// <summary>Looks whether there is room.</summary>
     public void LookOnce()

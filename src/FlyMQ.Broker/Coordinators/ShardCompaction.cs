@@ -21,7 +21,7 @@ internal sealed class ShardCompaction(ShardLog log, CoordinatorEvents events)
     /// <summary>The limits while the disk is full. With the usual ones, the logs would use up its reserve before they are compacted.</summary>
     private const int EarlyExcess = 2, EarlyBytes = 1 << 20;
 
-    /// <summary>While the reserve is low, a shard with more bytes of records copies nothing. Its copies could take the room that a start needs.</summary>
+    /// <summary>While the reserve is at risk, a shard with more bytes of records copies nothing. Its copies could take the room that a start needs.</summary>
     private const int SmallShardBytes = 256 << 10;
 
     /// <summary>A shard that has given back this much memory, and a third of what it had, is compacted too. Other shards may take that memory, but a load would need it again.</summary>
@@ -78,11 +78,11 @@ internal sealed class ShardCompaction(ShardLog log, CoordinatorEvents events)
     /// <summary>Begins a compaction if it is time for one, and does a small part of it.</summary>
     /// <param name="shard">The shard.</param>
     /// <param name="needsRoom">The disk has only its reserve left.</param>
-    /// <param name="isReserveLow">See <see cref="Storage.ITailMemory.IsReserveLow"/>.</param>
-    public Progress Step(ICoordinatorShard shard, bool needsRoom = false, bool isReserveLow = false)
+    /// <param name="isReserveAtRisk">See <see cref="Storage.ITailMemory.IsReserveAtRisk"/>.</param>
+    public Progress Step(ICoordinatorShard shard, bool needsRoom = false, bool isReserveAtRisk = false)
     {
         log.PeakMemoryBytes = Math.Max(log.PeakMemoryBytes, shard.MemoryBytes);
-        var mayCopy = !isReserveLow || shard.RecordBytes <= SmallShardBytes;
+        var mayCopy = !isReserveAtRisk || shard.RecordBytes <= SmallShardBytes;
         if (_state == State.Idle)
         {
             var isLong = IsLong(shard, MinBytes, Excess) || (needsRoom && IsLong(shard, EarlyBytes, EarlyExcess));

@@ -428,7 +428,7 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
         ShardCompaction.Progress progress;
         do
         {
-            progress = _compaction.Step(_shard, needsRoom: _tails is { IsFull: true, LacksRoom: false }, _tails.IsReserveLow);
+            progress = _compaction.Step(_shard, needsRoom: _tails is { IsFull: true, LacksRoom: false }, _tails.IsReserveAtRisk);
         }
         while (progress == ShardCompaction.Progress.GoesOn && !IsAsked && !IsSliceOver);
 
@@ -528,7 +528,7 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
         if (NowMs >= _looksForRoomAtMs)
         {
             // A fenced log is never settled, and refuses the request.
-            if (_log.IsFenced || !(_tails.IsReserveLow || _log.HasUnsettled(_tails.TailsAreFull || _tails.IsFull ? UnsettledBytesWhenFull : UnsettledBytes)))
+            if (_log.IsFenced || !(_tails.IsReserveAtRisk || _log.HasUnsettled(_tails.TailsAreFull || _tails.IsFull ? UnsettledBytesWhenFull : UnsettledBytes)))
             {
                 return true;
             }

@@ -21,7 +21,7 @@ internal static class StorageKeys
 
     public static readonly OptionKey<long> MinFreeBytes = Section.Key(
         "min_free_bytes", Long(0), Defaults.MinFreeBytes,
-        "The free disk space below which produces are refused with KAFKA_STORAGE_ERROR. The broker adds 20 KiB for each partition and 8 KiB for each segment, for files that it writes later. Reads go on, and produces are accepted again once there is room. Below a quarter of the configured value, or 256 MiB if that is less, commits of offsets and changes of groups are refused too.");
+        "The free disk space below which produces are refused with KAFKA_STORAGE_ERROR. Unless it is 0, the broker adds 20 KiB for each partition and 8 KiB for each segment, for files that it writes later. Reads go on, and produces are accepted again once there is room. Below a quarter of the configured value, or 256 MiB if that is less, commits of offsets and changes of groups are refused too.");
 
     public static readonly OptionKey<long> TailMemoryBytes = Section.Key(
         "tail_memory_bytes", Long(8L * Mebi), Defaults.TailMemoryBytes,

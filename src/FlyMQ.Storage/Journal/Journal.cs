@@ -107,7 +107,10 @@ internal sealed class Journal : IDisposable
         }
     }
 
-    /// <summary>The part of <see cref="DiskBytesOf"/> that the disk has been given so far.</summary>
+    /// <summary><see cref="DiskBytesOf"/> all records so far. Takes no lock.</summary>
+    public long AppendedDiskBytes => DiskBytesOf(Volatile.Read(ref _appendedBytes), Volatile.Read(ref _round) - 1, settledBytes: Volatile.Read(ref _appendedBytes));
+
+    /// <summary>Like <see cref="AppendedDiskBytes"/>, but counts only what is already written to the journal and to segments.</summary>
     /// <param name="settledBytes">The part of <see cref="WrittenBytes"/> that is in segments.</param>
     public long WrittenDiskBytes(long settledBytes) => DiskBytesOf(WrittenBytes, Volatile.Read(ref _rounds), settledBytes);
 

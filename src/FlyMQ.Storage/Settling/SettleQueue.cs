@@ -37,7 +37,7 @@ internal sealed class SettleQueue(LogStore store, ConcurrentDictionary<TopicIdPa
     public bool LacksRoom => _lacksRoom;
 
     /// <summary>The part of <see cref="Journal.Journal.WrittenBytes"/> that is in segments for sure. Settler.</summary>
-    public long SettledBytes { get; private set; }
+    public long SettledJournalBytes { get; private set; }
 
     public void Add(PartitionLog log)
     {
@@ -124,7 +124,7 @@ internal sealed class SettleQueue(LogStore store, ConcurrentDictionary<TopicIdPa
             }
         }
 
-        (_lacksRoom, SettledBytes) = (false, written);
+        (_lacksRoom, SettledJournalBytes) = (false, written);
         return any;
     }
 

@@ -173,6 +173,26 @@ public class CompactionTests
         Assert.Equal(1, await scene.CommittedAsync("g1"));
     }
 
+    /// <summary>The store would refuse the append, and a refused append ends the group's rebalance.</summary>
+    [Fact]
+    public async Task A_commit_waits_while_the_reserve_is_at_risk()
+    {
+        await using var scene = new ShardScene(rules: Rules);
+        scene.Lead();
+        await scene.LoadedAsync();
+        Assert.Equal(ErrorCode.None, await scene.CommitAsync("g1", 1));
+        var end = scene.Log.EndOffset;
+        scene.IsReserveAtRisk = true;
+
+        var commit = scene.CommitAsync("g1", 2);
+        await scene.StateAsync("g1");
+
+        Assert.Equal((false, end), (commit.IsCompleted, scene.Log.EndOffset));
+        scene.IsReserveAtRisk = false;
+        Assert.Equal(ErrorCode.None, await commit);
+        Assert.Equal(2, await scene.CommittedAsync("g1"));
+    }
+
     [Fact]
     public async Task A_log_whose_records_still_count_is_left_alone()
     {

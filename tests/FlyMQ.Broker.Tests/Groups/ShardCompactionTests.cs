@@ -56,7 +56,7 @@ public class ShardCompactionTests
         Assert.Equal(ShardCompaction.Progress.GoesOn, scene.Compaction.Step(scene.Shard));
         var end = scene.Log.EndOffset;
 
-        Assert.Equal(ShardCompaction.Progress.Waits, scene.Compaction.Step(scene.Shard, needsRoom: true, isReserveLow: true));
+        Assert.Equal(ShardCompaction.Progress.Waits, scene.Compaction.Step(scene.Shard, needsRoom: true, isReserveAtRisk: true));
         Assert.Equal(end, scene.Log.EndOffset);
 
         scene.Compact();

@@ -57,6 +57,8 @@ internal sealed class ShardScene : ITopicLookup, ITailMemory, IAsyncDisposable
 
     public bool IsReserveLow { get; set; }
 
+    public bool IsReserveAtRisk { get => field || IsReserveLow; set; }
+
     /// <summary>Whether all topics have been deleted.</summary>
     public bool TopicsAreGone { get; set; }
 

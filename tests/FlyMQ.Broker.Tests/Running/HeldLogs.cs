@@ -44,6 +44,8 @@ internal sealed class HeldLogs(LogStore logs) : ILogStore
 
     public bool IsReserveLow => logs.IsReserveLow;
 
+    public bool IsReserveAtRisk => logs.IsReserveAtRisk;
+
     public string? Failure => logs.Failure;
 
     public bool TailsAreFull => Room is { Task.IsCompleted: false } || logs.TailsAreFull;

@@ -228,7 +228,7 @@ internal static class KnownDifferences
         "While the broker is short of memory, a client that pauses for 15 s in the middle of a request is disconnected. So is one that sends a large request very slowly, or whose request finds no memory for 10 s (a batch gets REQUEST_TIMED_OUT instead). With `acks=0` its records are lost. Kafka waits for `connections.max.idle.ms`.",
         "Topics are not compacted yet. With `cleanup.policy=compact,delete` only `retention.ms` deletes records. `retention.bytes` is ignored there, because old values of one key would push out the only values of others.",
         "A segment with old records and records without a timestamp stays until the append of these is old too. Kafka goes by the old timestamps.",
-        "After DeleteRecords, a search by time finds the first record that is left and fits. Kafka sometimes finds none. The same goes for logs that mix records without timestamps and batches with a wrong greatest timestamp.",
+        "After DeleteRecords, a search by time finds the first record that is left and fits. Kafka sometimes finds none. It may also find none in a log that has both records without timestamps and batches whose greatest timestamp is wrong.",
         "`__consumer_offsets` takes no further partitions, and no settings that would lose commits. Kafka takes both. A client can create it with 200 partitions at most.",
         "OffsetDelete in a group with a malformed subscription is refused as a whole. Kafka refuses each partition. FlyMQ reads only the topics of a subscription, and Kafka its user data too.",
         "LeaveGroup of a member that has only been given its id starts no rebalance, and a group may choose another member as its leader.",

@@ -66,6 +66,8 @@ internal sealed class CoordinatorScenario : ITopicLookup, ITailMemory
 
     public bool IsReserveLow => false;
 
+    public bool IsReserveAtRisk => false;
+
     public void SettleSoon()
     {
     }

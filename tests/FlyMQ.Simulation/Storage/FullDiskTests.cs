@@ -53,10 +53,13 @@ public class FullDiskTests
         _disk.Capacity = _disk.UsedBytes + (reserve / 4) + 200_000;
         store.WatchSpaceOnce();
 
+        Assert.False(store.IsReserveAtRisk);
         var faults = new List<LogFault>();
         for (var i = 0; i * valueBytes < reserve / 4 && !store.IsReserveLow; i++)
         {
+            var wasAtRisk = store.IsReserveAtRisk;
             faults.Add(Append(store, logs[i % logs.Count], flush: !looksMeanwhile, valueBytes));
+            Assert.True(wasAtRisk || faults[^1] == LogFault.None);
             if (looksMeanwhile)
             {
                 store.WatchSpaceOnce();
@@ -69,6 +72,7 @@ public class FullDiskTests
 
         Assert.Equal([LogFault.None, LogFault.StorageFull], faults.Distinct());
         Assert.Equal(faults.Count(fault => fault == LogFault.None), again.Logs.Sum(log => log.EndOffset.Value));
+        // The start has taken a little of its eighth.
         Assert.InRange(_disk.FreeBytes("/data"), reserve / 10, reserve / 4);
     }
 
@@ -116,6 +120,21 @@ public class FullDiskTests
         }
     }
 
+    /// <summary>Otherwise commits would wait for a settler that has nothing to do.</summary>
+    [Fact]
+    public async Task A_store_that_has_settled_everything_is_at_risk_only_if_its_reserve_is_low()
+    {
+        await using var store = Open();
+        Append(store, await store.CreateAsync(new TopicIdPartition(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), 0), "orders", LogConfig.Default));
+        store.SettleOnce();
+        foreach (var lacking in (int[])[0, 1])
+        {
+            _disk.Capacity = _disk.UsedBytes + (MinFreeBytes / 4) - lacking;
+            store.WatchSpaceOnce();
+            Assert.Equal((lacking > 0, lacking > 0), (store.IsReserveLow, store.IsReserveAtRisk));
+        }
+    }
+
     [Fact]
     public async Task The_largest_reserve_does_not_overflow_into_none()
     {
@@ -123,7 +142,7 @@ public class FullDiskTests
         await store.CreateAsync(new TopicIdPartition(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), 0), "orders", LogConfig.Default);
         store.WatchSpaceOnce();
 
-        Assert.Equal((true, long.MaxValue), (store.IsFull, store.MinFreeBytes));
+        Assert.Equal((true, long.MaxValue), (store.IsFull, store.FreeBytesNeeded));
         Assert.StartsWith("The disk is full", store.RefusalOf(newLogs: 1), StringComparison.Ordinal);
     }
 

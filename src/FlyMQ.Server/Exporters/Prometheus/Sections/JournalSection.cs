@@ -62,7 +62,7 @@ internal sealed class JournalSection(LogStore logs, string dataDir) : IMetricsSe
         page.One(StrayLogs, logs.StrayLogs);
         if (Disk() is var (free, size))
         {
-            var minFreeBytes = logs.MinFreeBytes;
+            var minFreeBytes = logs.FreeBytesNeeded;
             page.One(DiskFree, free);
             page.One(MinFree, minFreeBytes);
             page.One(Writable, Math.Max(0, free - minFreeBytes));
