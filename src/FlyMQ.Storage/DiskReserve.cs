@@ -9,7 +9,7 @@ public readonly record struct DiskReserve(long Produces)
 
     public long AuditTrail => Math.Min(Produces / 2, 512 << 20);
 
-    /// <summary>Snapshots of producers that only make a start quicker. Those that free more than they take may go below it.</summary>
+    /// <summary>Snapshots of producers that only make a start quicker, and new index files. Snapshots that free more than they take may go below it.</summary>
     public long Snapshots => AuditTrail;
 
     /// <summary>Groups stop last. Half of what is left has to hold the batches that are not settled yet.</summary>

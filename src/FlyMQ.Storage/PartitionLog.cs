@@ -32,7 +32,10 @@ internal sealed class PartitionLog : IPartitionLog
         Id = id;
         Topic = topic;
         Config = config;
-        Files = new SegmentFiles(store.Files, folder, store.LogFiles, store.Metrics) { Indexes = store.Indexes, Removals = store.Removals, IndexRebuilt = store.Events.IndexRebuilt };
+        Files = new SegmentFiles(store.Files, folder, store.LogFiles, store.Metrics)
+        {
+            Indexes = store.Indexes, Removals = store.Removals, IndexRebuilt = store.Events.IndexRebuilt, HasRoomForIndexes = store.Space.HasRoomForIndexes,
+        };
         State = new LogState(store.SmallSegments, () => store.QueueToCount(this));
         Snapshots = new ProducerSnapshots(Files, store.Space);
         Settled = new SettledLog(this, State, Snapshots, store.Metrics);
@@ -191,7 +194,8 @@ internal sealed class PartitionLog : IPartitionLog
             return;
         }
 
-        if (FenceReason is null && _store.Journal.LacksRoom && !Config.MayUseReserve)
+        // A mark takes a page of the journal, and may free nothing.
+        if (FenceReason is null && !Config.MayUseReserve && (_store.Journal.LacksRoom || _store.Space.WouldTakeRoomToStart(_store.Journal.AppendedDiskBytes)))
         {
             await AdvanceStartWithoutRoomAsync(startOffset).ConfigureAwait(false);
             return;

@@ -69,6 +69,13 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
     /// <param name="appendedBytes"><see cref="Journal.Journal.AppendedDiskBytes"/>.</param>
     public bool IsReserveAtRisk(long appendedBytes) => _isReserveLow || appendedBytes > Volatile.Read(ref _maxOfGroups) - (_reserve.Groups - _reserve.Start);
 
+    /// <summary>True if one more record in the journal could take the room that the next start needs.</summary>
+    /// <param name="appendedBytes"><see cref="Journal.Journal.AppendedDiskBytes"/>.</param>
+    public bool WouldTakeRoomToStart(long appendedBytes) => appendedBytes >= Volatile.Read(ref _maxOfGroups);
+
+    /// <summary>Asks the disk. Groups and the audit trail may have taken the room that was kept for the indexes of closed segments.</summary>
+    public bool HasRoomForIndexes() => Leaves(_reserve.Snapshots, BytesOfSegment);
+
     /// <summary>Looks whether there is room.</summary>
     public void LookOnce()
     {

@@ -39,6 +39,9 @@ internal sealed class SegmentFiles(IFiles files, string folder, OpenLogFiles log
     /// <summary>Told when indexes had to be built from the log.</summary>
     public Action<string>? IndexRebuilt { get; init; }
 
+    /// <summary>Asked before a closed segment gets its index files. Any thread.</summary>
+    public Func<bool> HasRoomForIndexes { get; init; } = () => true;
+
     public string PathOf(Offset baseOffset, string kind) => Path.Combine(Folder, LogFileNames.Of(baseOffset, kind));
 
     /// <summary>Opens a file, or creates it.</summary>

@@ -26,6 +26,10 @@ internal sealed class SegmentIndexes
     private volatile bool _areWhole;
     private IndexEntries _saved;
     private bool _isSaving;
+    private bool _wasClosedAtSave;
+
+    /// <summary>The last <see cref="Write"/> found too little room, and there are no files.</summary>
+    private volatile bool _areLeftOut;
     private volatile bool _isLogDamaged;
     private int _cuts;
     private int _bytes;
@@ -189,8 +193,7 @@ internal sealed class SegmentIndexes
         if (!isLast && _ends is { IsUnread: true, ReplacesFiles: false } unread)
         {
             // The next start takes the files of such a segment for whole. Without them it reads the log again, which the disk may be able to do by then.
-            _files.Delete(_segment.BaseOffset, LogFileNames.OffsetIndex);
-            _files.Delete(_segment.BaseOffset, LogFileNames.TimeIndex);
+            DeleteFiles();
             _ends = unread with { ReplacesFiles = true };
         }
 
@@ -209,7 +212,7 @@ internal sealed class SegmentIndexes
             return null;
         }
 
-        _isSaving = true;
+        (_isSaving, _wasClosedAtSave) = (true, !isLast);
         return ends.Count;
     }
 
@@ -219,6 +222,19 @@ internal sealed class SegmentIndexes
     public void Write(IndexEntries entries, bool flush)
     {
         var ends = _ends!;
+        // Two files for each of tens of thousands of segments could take the room of the next start. That start builds missing indexes from the log, but it takes stale files for whole.
+        var leavesOut = _wasClosedAtSave && _isSaving && (ends.ReplacesFiles || (ends.Offsets.Written, ends.Times.Written) == (0, 0)) && !_files.HasRoomForIndexes();
+        if (leavesOut && !_areLeftOut)
+        {
+            DeleteFiles();
+        }
+
+        _areLeftOut = leavesOut;
+        if (leavesOut)
+        {
+            return;
+        }
+
         if (ends.ReplacesFiles)
         {
             OffsetFile.Replace(ends.Offsets);
@@ -231,7 +247,7 @@ internal sealed class SegmentIndexes
     }
 
     /// <summary>Called when the entries that <see cref="Write"/> wrote are on disk.</summary>
-    public void NoteSaved(IndexEntries entries) => _saved = entries;
+    public void NoteSaved(IndexEntries entries) => _saved = _areLeftOut ? default : entries;
 
     /// <summary>Settler. The checkpoint has come about: memory lets go of the entries that it has saved.</summary>
     /// <param name="isLast">New batches go to this segment.</param>
@@ -240,6 +256,13 @@ internal sealed class SegmentIndexes
         _isSaving = false;
         if (_ends is not { } ends)
         {
+            return;
+        }
+
+        if (_areLeftOut)
+        {
+            // From now on a start takes this segment's files for whole, so they must not appear half written.
+            Keep(ends with { ReplacesFiles = true });
             return;
         }
 
@@ -294,6 +317,12 @@ internal sealed class SegmentIndexes
     // Entries that went to the file without a checkpoint are not in memory any more, and there were many.
     private bool HasMuchUnsaved(IndexEnds ends) =>
         ends.Count.Offsets - _saved.Offsets >= UnsavedEntries && (_saved.Offsets < ends.Offsets.First || _segment.Size - ends.Offsets.At(_saved.Offsets).Position >= UnsavedBytes);
+
+    private void DeleteFiles()
+    {
+        _files.Delete(_segment.BaseOffset, LogFileNames.OffsetIndex);
+        _files.Delete(_segment.BaseOffset, LogFileNames.TimeIndex);
+    }
 
     private DamagedLogException DamageOf(IndexEnds ends) => new(_segment.LogPath, ends.DamagedAt, ends.IsUnread);
 

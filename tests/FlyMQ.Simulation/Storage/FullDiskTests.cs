@@ -120,6 +120,73 @@ public class FullDiskTests
         }
     }
 
+    /// <summary>Commits took the room that was kept for the indexes while the checkpoint was under way. The indexes then took the last byte.</summary>
+    [Fact]
+    public async Task Closed_segments_get_their_indexes_only_when_the_disk_has_room_for_them()
+    {
+        const int segments = 100;
+        var store = Open();
+        var orders = await store.CreateAsync(new TopicIdPartition(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), 0), "orders", LogConfig.Default with { SegmentBytes = 6000 });
+        for (var i = 0; i <= segments; i++)
+        {
+            Assert.Equal((LogFault.None, LogFault.None), (Append(store, orders, valueBytes: 4100), Append(store, orders, valueBytes: 1)));
+        }
+
+        _disk.Open($"/data/topics/orders-0/{0:D20}.index", FileOpenMode.OpenOrCreate, FileAccessHint.Buffered).Write("of an earlier life"u8, 0);
+        Assert.True(store.BeginCheckpointOnce());
+        _disk.Capacity = _disk.UsedBytes + (MinFreeBytes / 4);
+        store.FlushCheckpointOnce();
+        store.EndCheckpointOnce();
+        Assert.Equal(0, Indexes());
+        AssertReadable(orders);
+        _disk.LosePower();
+
+        await using var again = Open();
+        AssertReadable(again.Find(orders.Id)!);
+        again.CheckpointOnce();
+        Assert.Equal(0, Indexes());
+        Assert.InRange(_disk.FreeBytes("/data"), MinFreeBytes / 8, MinFreeBytes);
+
+        _disk.Capacity = long.MaxValue;
+        again.CheckpointOnce();
+        Assert.Equal(2 * segments, Indexes());
+        AssertReadable(again.Find(orders.Id)!);
+
+        int Indexes() => _disk.Paths.Count(path => path.EndsWith("index", StringComparison.Ordinal));
+
+        static void AssertReadable(IPartitionLog log) => Assert.All(Enumerable.Range(0, 2 * segments), offset =>
+        {
+            var read = log.Read(new Offset(offset), log.EndOffset, 1, atLeastOneBatch: true);
+            using var records = read.Records!;
+            Assert.Equal((offset + 1, offset % 2 == 0), (read.NextOffset.Value, records.Length > 4100));
+        });
+    }
+
+    /// <summary>Each deletion took a page of the journal and freed nothing. Some ten thousand took the last byte, and the store did not open again.</summary>
+    [Fact]
+    public async Task Deleting_one_record_after_the_other_leaves_room_to_start()
+    {
+        const int records = 300;
+        var store = Open();
+        var orders = await store.CreateAsync(new TopicIdPartition(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), 0), "orders", LogConfig.Default);
+        Assert.All(Enumerable.Range(0, records), _ => Append(store, orders, flush: false, valueBytes: 1));
+        store.FlushOnce();
+        store.CheckpointOnce();
+        _disk.Capacity = _disk.UsedBytes + (MinFreeBytes / 4);
+        store.WatchSpaceOnce();
+
+        for (var start = 1; start < records; start++)
+        {
+            await orders.AdvanceStartOffsetAsync(new Offset(start));
+        }
+
+        // The last mark may have begun just before the limit.
+        Assert.InRange(_disk.FreeBytes("/data"), (MinFreeBytes / 8) - 4096, MinFreeBytes);
+        _disk.LosePower();
+        await using var again = Open();
+        Assert.Equal(new Offset(records - 1), again.Find(orders.Id)!.StartOffset);
+    }
+
     /// <summary>Otherwise commits would wait for a settler that has nothing to do.</summary>
     [Fact]
     public async Task A_store_that_has_settled_everything_is_at_risk_only_if_its_reserve_is_low()
