@@ -15,8 +15,17 @@ public static class AtomicFile
     /// <summary>The same, durable once the caller has synced the folder.</summary>
     public static void Replace(IFiles files, string path, ReadOnlySpan<byte> bytes)
     {
-        WriteBeside(files, path, bytes, flush: true);
-        TakePlace(files, path);
+        try
+        {
+            WriteBeside(files, path, bytes, flush: true);
+            TakePlace(files, path);
+        }
+        catch (StorageFullException)
+        {
+            // Others need the room of the half-written file.
+            files.Delete(path + Suffix);
+            throw;
+        }
     }
 
     /// <summary>Writes a file that only its owner can read. Durable when it returns.</summary>
@@ -45,9 +54,6 @@ public static class AtomicFile
 
     /// <summary>The second half: the flushed file takes the place of the old one.</summary>
     public static void TakePlace(IFiles files, string path) => files.Rename(path + Suffix, path);
-
-    /// <summary>Deletes what a failed write has left beside a file.</summary>
-    public static void Discard(IFiles files, string path) => files.Delete(path + Suffix);
 
     /// <returns>Null when the disk cannot read the file.</returns>
     /// <exception cref="StorageShortageException">No file can be opened now.</exception>

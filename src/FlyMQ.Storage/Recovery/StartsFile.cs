@@ -32,7 +32,8 @@ internal sealed class StartsFile(IFiles files, string dataDir)
 
         if (!files.FileExists(_path))
         {
-            Create();
+            // The zeros are written, because some file systems need room to convert blocks that are only allocated.
+            AtomicFile.Replace(files, _path, new byte[2 * HalfBytes]);
         }
 
         files.SyncFolder(dataDir);
@@ -68,21 +69,6 @@ internal sealed class StartsFile(IFiles files, string dataDir)
     {
         WriteInPlace(Encode(starts), _nextHalf * HalfBytes);
         _nextHalf = 1 - _nextHalf;
-    }
-
-    private void Create()
-    {
-        try
-        {
-            // The zeros are written, because some file systems need room to convert blocks that are only allocated.
-            AtomicFile.Replace(files, _path, new byte[2 * HalfBytes]);
-        }
-        catch (StorageFullException)
-        {
-            // The next checkpoint needs the room.
-            AtomicFile.Discard(files, _path);
-            throw;
-        }
     }
 
     private void WriteInPlace(byte[] bytes, long position)

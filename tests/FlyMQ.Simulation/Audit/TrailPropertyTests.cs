@@ -1,3 +1,4 @@
+using FlyMQ.Files;
 using FlyMQ.Security.Audit;
 using FlyMQ.Security.Audit.Reading;
 using FlyMQ.Security.Audit.Writing;
@@ -13,6 +14,40 @@ public class TrailPropertyTests
 
     [Fact]
     public Task Acknowledged_events_are_in_an_unbroken_chain() => Seeds.RunAsync(300, (seed, story) => new Run(new Random(seed), story).Go());
+
+    /// <summary>Each attempt left a file, and the broker tries every second.</summary>
+    /// <param name="full">A part of the name of the file whose writes find no room.</param>
+    [Theory, InlineData("audit.log"), InlineData("torn-")]
+    public void A_torn_end_is_kept_once_when_its_repair_is_tried_again(string full)
+    {
+        var (disk, time) = (new SimulatedDisk(new Random(1)), new FakeTimeProvider());
+        var options = new AuditOptions { Folder = "/data/audit", KeyFile = "/data/audit/audit.key" };
+        TrailEntry[] line = [new(new AuditEvent(AuditType.TopicCreate, new AuditOrigin("alice", "::1"), "Topic:orders", "Create"), time.GetUtcNow())];
+        byte[] torn;
+        using (var last = new TrailWriter(disk, options, 1, time, ChainHead.Start))
+        {
+            last.Append(line);
+            using var file = disk.Open("/data/audit/audit.log", FileOpenMode.Existing, FileAccessHint.Buffered);
+            // As on a full disk, the write ends with a page. The rest of that page is too short for the repair.
+            while (4096 - (file.Length % 4096) > 300)
+            {
+                last.Append(line);
+            }
+
+            torn = [.. Enumerable.Repeat((byte)'x', (int)(4096 - (file.Length % 4096)))];
+            file.Write(torn, file.Length);
+        }
+
+        using var writer = new TrailWriter(disk, options, 1, time, ChainHead.Start);
+        disk.WhileWaiting = path => disk.Capacity = path.Contains(full, StringComparison.Ordinal) && disk.FileExists(path) ? 0 : long.MaxValue;
+        Assert.Throws<StorageFullException>(() => writer.Append([]));
+
+        time.Advance(TimeSpan.FromSeconds(1));
+        (disk.WhileWaiting, disk.Capacity) = (null, long.MaxValue);
+        writer.Append([]);
+        var copy = Assert.Single(disk.List(options.Folder), entry => entry.Name.StartsWith("torn-", StringComparison.Ordinal));
+        Assert.Equal(torn, AtomicFile.Read(disk, $"{options.Folder}/{copy.Name}"));
+    }
 
     private sealed class Run(Random random, List<string> story)
     {

@@ -23,6 +23,9 @@ internal sealed class TrailWriter : IDisposable
     private readonly List<TrailEntry> _repairs = [];
     private bool _recovered;
 
+    /// <summary>The name of the file that has the torn end. On a full disk the repair is tried every second, and one copy is enough.</summary>
+    private string? _tornCopy;
+
     /// <summary>The open file; null when the next write must find or create one.</summary>
     private IFile? _file;
 
@@ -277,9 +280,7 @@ internal sealed class TrailWriter : IDisposable
         var notes = new List<KeyValuePair<string, string>> { new("removed_bytes", torn.Length.ToString(CultureInfo.InvariantCulture)) };
         if (torn.AsSpan().IndexOfAnyExcept((byte)0) >= 0)
         {
-            var name = TrailNames.TornBytes(now, Head.Seq);
-            AtomicFile.Write(_files, Path.Combine(_options.Folder, name), torn);
-            notes.Add(new("kept_in", name));
+            notes.Add(new("kept_in", _tornCopy ??= Keep(torn, now)));
         }
 
         _batch.ResetWrittenCount();
@@ -290,6 +291,13 @@ internal sealed class TrailWriter : IDisposable
         file.Flush();
         (Head, _length, _day) = (head, length + _batch.WrittenCount, DayOf(now));
         _unsigned++;
+    }
+
+    private string Keep(byte[] torn, DateTimeOffset now)
+    {
+        var name = TrailNames.TornBytes(now, Head.Seq);
+        AtomicFile.Write(_files, Path.Combine(_options.Folder, name), torn);
+        return name;
     }
 
     // After an error the file must be opened again: only a new handle reports reliably whether a flush succeeds.
