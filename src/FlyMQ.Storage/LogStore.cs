@@ -451,7 +451,7 @@ public sealed class LogStore : ILogStore
         Journal.Failed = reason => Fail(new IOException(reason), reason);
         recovery.End();
         _checkpoints.MayDropSegments = true;
-        _roomMaker.Checkpointed();
+        _roomMaker.Restore(recovery.UncoveredStarts);
         if (Failure is { } failure)
         {
             throw new IOException(failure);

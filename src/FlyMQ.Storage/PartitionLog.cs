@@ -208,8 +208,14 @@ internal sealed class PartitionLog : IPartitionLog
             State.GiveUpBelow(startOffset);
         }
 
-        await MarkAsync(JournalRecordKind.StartOffset, startOffset).ConfigureAwait(false);
-        RaiseStart(startOffset);
+        if (await MarkAsync(JournalRecordKind.StartOffset, startOffset, waitsForRoom: Config.MayUseReserve).ConfigureAwait(false))
+        {
+            RaiseStart(startOffset);
+        }
+        else
+        {
+            await AdvanceStartWithoutRoomAsync(startOffset).ConfigureAwait(false);
+        }
     }
 
     public async ValueTask TruncateAsync(Offset offset)
@@ -220,7 +226,7 @@ internal sealed class PartitionLog : IPartitionLog
         }
 
         RequireWritable();
-        await MarkAsync(JournalRecordKind.Truncate, offset).ConfigureAwait(false);
+        await MarkAsync(JournalRecordKind.Truncate, offset, waitsForRoom: true).ConfigureAwait(false);
         try
         {
             await _store.OnSettlerAsync(() => new LogTruncation(this).To(offset, () => _store.TryCheckpoint(whole: true))).ConfigureAwait(false);
@@ -456,11 +462,11 @@ internal sealed class PartitionLog : IPartitionLog
         }
     }
 
-    private async ValueTask MarkAsync(JournalRecordKind kind, Offset offset)
+    private Task<bool> MarkAsync(JournalRecordKind kind, Offset offset, bool waitsForRoom)
     {
         var slot = _store.Journal.Append(kind, Id, LeaderEpoch.None, offset, ReadOnlySequence<byte>.Empty, log: null, offset);
         // −1 means that the journal has failed. Waiting for the largest sequence then throws its error.
-        await _store.Journal.WhenFlushedAsync(slot.Sequence < 0 ? long.MaxValue : slot.Sequence).ConfigureAwait(false);
+        return _store.Journal.WhenFlushedAsync(slot.Sequence < 0 ? long.MaxValue : slot.Sequence, waitsForRoom);
     }
 
     private LogRead ReadTail(Offset from, Offset upTo, int maxBytes, bool atLeastOneBatch)

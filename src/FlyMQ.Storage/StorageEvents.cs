@@ -20,6 +20,11 @@ internal sealed partial class StorageEvents(ILogger logger)
     [LoggerMessage(3004, LogLevel.Information, "Recovered {Logs} logs with {Records} journal records in {ElapsedMs} ms.")]
     public partial void Recovered(int logs, long records, long elapsedMs);
 
+    [LoggerMessage(
+        3024, LogLevel.Warning,
+        "There is no room in {Folder} to finish the recovery: {Free}. Nothing is lost. Clients can read and delete records, and everything else is refused until there is room.")]
+    public partial void RecoveryLacksRoom(string folder, string free);
+
     [LoggerMessage(3005, LogLevel.Warning, "Less than {MinFreeBytes} bytes are free in {Folder}: produces are refused until there is room again (storage.min_free_bytes, and room for the next files of each partition).")]
     public partial void StorageFull(long minFreeBytes, string folder);
 

@@ -77,7 +77,7 @@ internal sealed class BrokerHost : IRunningBroker
             await host.RunAsync(options, loggers, levels, watch, TimeProvider.System, cancellation);
             return host;
         }
-        catch (Exception e) when (e is JournalDamagedException or InvalidDataException or InvalidOperationException)
+        catch (Exception e) when (e is JournalDamagedException or StorageFullException or InvalidDataException or InvalidOperationException)
         {
             await host.DisposeAsync();
             throw new StartException(e.Message, e);

@@ -3,12 +3,12 @@ namespace FlyMQ.Storage.Journal;
 /// <summary>The tasks that complete when a record is flushed. Under the journal's lock. Whoever awaits one goes on elsewhere, without the lock.</summary>
 internal sealed class FlushWaits
 {
-    private readonly List<(long Sequence, TaskCompletionSource Flushed)> _waiting = [];
+    private readonly List<(long Sequence, bool WaitsForRoom, TaskCompletionSource<bool> Flushed)> _waiting = [];
 
-    public Task Add(long sequence)
+    public Task<bool> Add(long sequence, bool waitsForRoom)
     {
-        var flushed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _waiting.Add((sequence, flushed));
+        var flushed = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _waiting.Add((sequence, waitsForRoom, flushed));
         return flushed.Task;
     }
 
@@ -19,10 +19,17 @@ internal sealed class FlushWaits
         {
             if (_waiting[i].Sequence <= sequence)
             {
-                _waiting[i].Flushed.SetResult();
+                _waiting[i].Flushed.SetResult(true);
                 _waiting.RemoveAt(i);
             }
         }
+    }
+
+    /// <summary>The journal has found no room. Ends the waits of callers that do not wait for any.</summary>
+    public void LacksRoom()
+    {
+        _waiting.FindAll(w => !w.WaitsForRoom).ForEach(w => w.Flushed.SetResult(false));
+        _waiting.RemoveAll(w => !w.WaitsForRoom);
     }
 
     /// <summary>Nothing more will be flushed.</summary>

@@ -38,6 +38,7 @@ internal sealed class Journal : IDisposable
     private long _flushedSequence;
     private string? _failure;
     private volatile bool _lacksRoom;
+    private volatile bool _isHeld;
     private long _lacksRoomSince;
     private readonly long _firstSequence;
     private long _appendedBytes;
@@ -75,8 +76,11 @@ internal sealed class Journal : IDisposable
     /// <summary>Everything up to this record is where the sync mode wants it.</summary>
     public long FlushedSequence => Volatile.Read(ref _flushedSequence);
 
-    /// <summary>True while a round waits for room on the disk: nothing of it is told to anybody, and it is written again until there is some.</summary>
-    public bool LacksRoom => _lacksRoom;
+    /// <summary>True while nothing is written for want of room: a round has found none and is tried again, or the journal <see cref="IsHeld"/>. Records wait in memory and are told to nobody.</summary>
+    public bool LacksRoom => _lacksRoom || _isHeld;
+
+    /// <summary>True from <see cref="Hold"/> until a checkpoint covers the records of the last process.</summary>
+    public bool IsHeld => _isHeld;
 
     /// <summary>The bytes of all records that were written. Takes no lock.</summary>
     public long WrittenBytes => Volatile.Read(ref _writtenBytes);
@@ -132,7 +136,7 @@ internal sealed class Journal : IDisposable
     }
 
     /// <summary>True when a checkpoint should make files free. Then half of the journal is left for what comes while it is written.</summary>
-    public bool NeedsCheckpoint => _files.AreBeyond(_options.JournalBytes / 2);
+    public bool NeedsCheckpoint => _isHeld || _files.AreBeyond(_options.JournalBytes / 2);
 
     /// <summary>True when a quarter of the journal is full. A start after a crash reads that and writes it again, which takes a slow disk more than a second.</summary>
     public bool IsLongToReplay => _files.AreBeyond(_options.JournalBytes / 4);
@@ -221,8 +225,11 @@ internal sealed class Journal : IDisposable
     }
 
     /// <summary>Completes when a record is flushed. With threads off it flushes.</summary>
+    /// <param name="sequence">The record's.</param>
+    /// <param name="waitsForRoom">False ends the wait when the journal has no room. The record is still written later.</param>
+    /// <returns>False if the wait has ended for want of room.</returns>
     /// <exception cref="IOException">The journal has failed.</exception>
-    public Task WhenFlushedAsync(long sequence)
+    public Task<bool> WhenFlushedAsync(long sequence, bool waitsForRoom = true)
     {
         if (!_options.Threads)
         {
@@ -235,15 +242,11 @@ internal sealed class Journal : IDisposable
         {
             if (_failure is not null && _flushedSequence < sequence)
             {
-                return Task.FromException(new IOException(_failure));
+                return Task.FromException<bool>(new IOException(_failure));
             }
 
-            if (_flushedSequence >= sequence)
-            {
-                return Task.CompletedTask;
-            }
-
-            return _waits.Add(sequence);
+            var isFlushed = _flushedSequence >= sequence;
+            return isFlushed || (LacksRoom && !waitsForRoom) ? Task.FromResult(isFlushed) : _waits.Add(sequence, waitsForRoom);
         }
     }
 
@@ -257,7 +260,7 @@ internal sealed class Journal : IDisposable
     /// <returns>False when there was nothing, or no room for it, or the journal has failed.</returns>
     public bool FlushOnce()
     {
-        if (Volatile.Read(ref _failure) is not null || (_lacksRoom ? _writing : TakeRound()) is not { } round)
+        if (Volatile.Read(ref _failure) is not null || _isHeld || (_lacksRoom ? _writing : TakeRound()) is not { } round)
         {
             return false;
         }
@@ -279,6 +282,10 @@ internal sealed class Journal : IDisposable
                 _lacksRoom = true;
                 _lacksRoomSince = _time.GetTimestamp();
                 _events.JournalLacksRoom(e.Message);
+                lock (_lock)
+                {
+                    _waits.LacksRoom();
+                }
             }
 
             return false;
@@ -292,7 +299,7 @@ internal sealed class Journal : IDisposable
         if (_lacksRoom)
         {
             _lacksRoom = false;
-            _events.JournalHasRoom((long)_time.GetElapsedTime(_lacksRoomSince).TotalMilliseconds);
+            SayHasRoom();
         }
 
         foreach (var touched in round.Logs)
@@ -377,8 +384,29 @@ internal sealed class Journal : IDisposable
         }
     }
 
+    /// <summary>
+    /// Called before the first append, by a start that found no room for its checkpoint. The files of the last process are the only copy of what it replayed, so nothing is written until
+    /// <see cref="Recycle"/>.
+    /// </summary>
+    /// <exception cref="IOException"/>
+    public void Hold()
+    {
+        // Clients will read these records. The last process may have ended before its flush.
+        _files.FlushExisting();
+        (_isHeld, _lacksRoomSince) = (true, _time.GetTimestamp());
+    }
+
     /// <inheritdoc cref="JournalFiles.Recycle"/>
-    public void Recycle(long generation) => _files.Recycle(generation);
+    public void Recycle(long generation)
+    {
+        _files.Recycle(generation);
+        if (_isHeld)
+        {
+            SayHasRoom();
+            _isHeld = false;
+            Wake();
+        }
+    }
 
     /// <inheritdoc cref="JournalFiles.PrepareSpare"/>
     public void PrepareSpare()
@@ -402,6 +430,8 @@ internal sealed class Journal : IDisposable
         _chunk = null;
         _work.Dispose();
     }
+
+    private void SayHasRoom() => _events.JournalHasRoom((long)_time.GetElapsedTime(_lacksRoomSince).TotalMilliseconds);
 
     private void MakeRoomFor(int size)
     {

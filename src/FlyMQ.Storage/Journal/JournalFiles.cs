@@ -50,6 +50,15 @@ internal sealed class JournalFiles(IFiles files, string folder, LogStoreOptions 
         }
     }
 
+    /// <summary>Flushes the files that <see cref="OpenExisting"/> has found. Called before any is used.</summary>
+    public void FlushExisting()
+    {
+        foreach (var file in _free)
+        {
+            file.File.Flush();
+        }
+    }
+
     /// <summary>The oldest generation that a replay needs once everything up to a record is covered.</summary>
     /// <returns>Null while no file is used.</returns>
     public long? OldestGenerationAfter(long coveredSequence)

@@ -147,7 +147,7 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space)
     }
 
     /// <summary>Takes the place of <see cref="Flush"/> after <see cref="IFiles.SyncAll"/> (<see cref="IFile.ConfirmSync"/>). <see cref="NoteFlushed"/> follows when the checkpoint is on disk.</summary>
-    /// <param name="snapshots">What <see cref="Unflushed"/> was before the sync.</param>
+    /// <param name="snapshots">The snapshots that were unflushed before the sync.</param>
     /// <param name="synced">The folder of the checkpoint.</param>
     public void ConfirmSync(Offset[] snapshots, string synced)
     {

@@ -8,15 +8,18 @@ namespace FlyMQ.Storage.Recovery;
 /// The file <c>log-starts</c>: start offsets that were raised while the disk had no room for a checkpoint. The file has its blocks in advance and is overwritten in place. Its two halves are written in
 /// turn, each with all entries, so a torn write leaves the entries that were on disk before. Used by the thread that opens the store, then by the settler.
 /// </summary>
-/// <remarks>A half has a checksum of its rest, the number of entries, and the entries: topic id, partition, and the offsets of a <see cref="RaisedStart"/>.</remarks>
+/// <remarks>
+/// A half has a checksum of its rest, the number of entries, and the entries: topic id, partition, and the offsets of a <see cref="RaisedStart"/>. Its last 8 bytes count the writes, so that a start
+/// knows the newer half. Older versions left them 0.
+/// </remarks>
 internal sealed class StartsFile(IFiles files, string dataDir)
 {
     public const string FileName = "log-starts";
-    public const int MaxEntries = (HalfBytes - HeaderBytes) / EntryBytes;
-    private const int HalfBytes = 32 << 10, HeaderBytes = 8, EntryBytes = 44;
+    public const int MaxEntries = (NumberAt - HeaderBytes) / EntryBytes;
+    private const int HalfBytes = 32 << 10, HeaderBytes = 8, EntryBytes = 44, NumberAt = HalfBytes - sizeof(long);
 
     private readonly string _path = Path.Combine(dataDir, FileName);
-    private int _nextHalf;
+    private long _lastNumber;
 
     /// <summary>True when the file and its name are on disk.</summary>
     public bool IsReserved { get; private set; }
@@ -40,9 +43,10 @@ internal sealed class StartsFile(IFiles files, string dataDir)
         IsReserved = true;
     }
 
-    /// <summary>Called at a start after a crash. The entries of both halves, which are on disk when it returns.</summary>
+    /// <summary>Called at each start. The entries of the newer half, which are on disk when it returns.</summary>
+    /// <param name="isCovered">The process was stopped cleanly, so the checkpoint covers all entries. None is returned.</param>
     /// <exception cref="IOException"/>
-    public Dictionary<TopicIdPartition, RaisedStart> Recover()
+    public Dictionary<TopicIdPartition, RaisedStart> Recover(bool isCovered)
     {
         var starts = new Dictionary<TopicIdPartition, RaisedStart>();
         // Without the file, the segments that were deleted by it count as lost, and their logs are fenced.
@@ -51,8 +55,13 @@ internal sealed class StartsFile(IFiles files, string dataDir)
             return starts;
         }
 
-        Decode(bytes.AsSpan(0, HalfBytes), starts);
-        Decode(bytes.AsSpan(HalfBytes), starts);
+        var halves = bytes.Chunk(HalfBytes).Where(IsWhole).ToList();
+        _lastNumber = halves.Select(NumberOf).DefaultIfEmpty().Max();
+        foreach (var half in halves.Where(half => !isCovered && NumberOf(half) == _lastNumber))
+        {
+            Decode(half, starts);
+        }
+
         if (starts.Count > 0)
         {
             // The recovery deletes segments by these entries. The process that wrote them may have ended before its flush, or the flush may have failed.
@@ -67,8 +76,8 @@ internal sealed class StartsFile(IFiles files, string dataDir)
     /// <exception cref="IOException"/>
     public void Write(IReadOnlyDictionary<TopicIdPartition, RaisedStart> starts)
     {
-        WriteInPlace(Encode(starts), _nextHalf * HalfBytes);
-        _nextHalf = 1 - _nextHalf;
+        WriteInPlace(Encode(starts, _lastNumber + 1), _lastNumber % 2 * HalfBytes);
+        _lastNumber++;
     }
 
     private void WriteInPlace(byte[] bytes, long position)
@@ -78,7 +87,7 @@ internal sealed class StartsFile(IFiles files, string dataDir)
         file.Flush();
     }
 
-    private static byte[] Encode(IReadOnlyDictionary<TopicIdPartition, RaisedStart> starts)
+    private static byte[] Encode(IReadOnlyDictionary<TopicIdPartition, RaisedStart> starts, long number)
     {
         var half = new byte[HalfBytes];
         BinaryPrimitives.WriteInt32BigEndian(half.AsSpan(4), starts.Count);
@@ -93,18 +102,18 @@ internal sealed class StartsFile(IFiles files, string dataDir)
             entry = entry[EntryBytes..];
         }
 
+        BinaryPrimitives.WriteInt64BigEndian(half.AsSpan(NumberAt), number);
         BinaryPrimitives.WriteUInt32BigEndian(half, Crc32C.Compute(half.AsSpan(4)));
         return half;
     }
 
+    // False for a half that was never written, or whose write was torn.
+    private static bool IsWhole(byte[] half) => BinaryPrimitives.ReadUInt32BigEndian(half) == Crc32C.Compute(half.AsSpan(4));
+
+    private static long NumberOf(byte[] half) => BinaryPrimitives.ReadInt64BigEndian(half.AsSpan(NumberAt));
+
     private static void Decode(ReadOnlySpan<byte> half, Dictionary<TopicIdPartition, RaisedStart> starts)
     {
-        if (BinaryPrimitives.ReadUInt32BigEndian(half) != Crc32C.Compute(half[4..]))
-        {
-            // This half was never written, or its write was torn.
-            return;
-        }
-
         var entry = half[HeaderBytes..];
         for (var left = BinaryPrimitives.ReadInt32BigEndian(half[4..]); left > 0; left--)
         {

@@ -13,6 +13,7 @@ namespace FlyMQ.Storage.Recovery;
 internal sealed class StoreRecovery
 {
     private const int JournalShareOfDisk = 8;
+    private const double MaxUnsettledOfTails = 1.5;
     private static readonly TimeSpan ReplayLineInterval = TimeSpan.FromSeconds(2);
 
     private readonly LogStore _store;
@@ -33,7 +34,9 @@ internal sealed class StoreRecovery
     private readonly long _started;
     private readonly Func<TopicIdPartition, string?> _topicOf;
     private readonly MissingLogs _missing;
+    private readonly ConcurrentDictionary<TopicIdPartition, RaisedStart> _uncoveredStarts = [];
     private bool _clean;
+    private bool _isFirst;
     private long _replayed;
 
     /// <param name="store">The store.</param>
@@ -65,6 +68,9 @@ internal sealed class StoreRecovery
     /// <summary>The folders of deleted logs that are still there. There may be tens of thousands, and clients need not wait for their removal.</summary>
     public List<string> Deleted { get; } = [];
 
+    /// <summary>The entries of the <see cref="StartsFile"/> that no checkpoint covers, once <see cref="End"/> has run.</summary>
+    public IReadOnlyDictionary<TopicIdPartition, RaisedStart> UncoveredStarts => _uncoveredStarts;
+
     /// <summary>Opens the logs and replays the journal over them.</summary>
     /// <returns>The journal, to which nothing may be appended before <see cref="End"/>.</returns>
     /// <exception cref="OperationCanceledException">The files are as a crash would leave them.</exception>
@@ -80,7 +86,8 @@ internal sealed class StoreRecovery
 
         _clean = _files.FileExists(_marker);
         var checkpoint = StoreCheckpoint.Read(_files, _options.DataDir);
-        if (checkpoint == StoreCheckpoint.None)
+        _isFirst = checkpoint == StoreCheckpoint.None;
+        if (_isFirst)
         {
             RequireNoRecords();
             SyncNameOfDataFolder();
@@ -88,7 +95,7 @@ internal sealed class StoreRecovery
 
         var reader = new JournalReader(_files, _journalPath, _clean);
         reader.RequireContinuation(checkpoint.Generation, checkpoint.CoveredSequence);
-        var starts = _clean ? [] : _startsFile.Recover();
+        var starts = _startsFile.Recover(isCovered: _clean);
         var many = new ManyAtOnce(_store.OnOwnThreadAsync, _options.OpenLogFiles, cancellation);
         FindLogs(checkpoint, starts, configOf, many);
         // Later checkpoints repeat the line of a damaged log, so it has to have the raised start.
@@ -108,8 +115,8 @@ internal sealed class StoreRecovery
             _files, _journalPath, _options with { JournalBytes = JournalBytes() }, _chunks, _store.Events, _store.Time, reader.NextGeneration(_clean, _options.NewSecret()), reader.LastSequence);
     }
 
-    /// <summary>Writes a checkpoint of everything that was replayed. The journal's files can be written anew then.</summary>
-    /// <exception cref="IOException">There is no room for what the journal has.</exception>
+    /// <summary>Writes a checkpoint of everything that was replayed. If there is no room for that, the journal is held until the settler has written one.</summary>
+    /// <exception cref="IOException">The store has failed, or the data folder is new and has no room for its first checkpoint.</exception>
     public void End()
     {
         if (_clean)
@@ -120,12 +127,19 @@ internal sealed class StoreRecovery
             return;
         }
 
-        // Until everything is settled the journal's files must not be written anew.
         if (!_checkpoints.TryWrite())
         {
-            throw NotSettled();
+            if (_isFirst || _store.Failure is not null)
+            {
+                throw NotSettled();
+            }
+
+            _store.Journal.Hold();
+            _store.Events.RecoveryLacksRoom(_options.DataDir, SpaceWatch.Describe(_files, _options.DataDir));
+            return;
         }
 
+        _uncoveredStarts.Clear();
         if (_logs.Count > 0)
         {
             _store.Events.Recovered(_logs.Count, _replayed, (long)_store.Time.GetElapsedTime(_started).TotalMilliseconds);
@@ -203,7 +217,13 @@ internal sealed class StoreRecovery
             RequireNoRecords(log.Id, log.Folder);
         }
 
-        LogRecovery.Open(log, start.Over(saved), fence, _clean && known);
+        var raised = start.Over(saved);
+        if (raised != saved)
+        {
+            _uncoveredStarts[log.Id] = start;
+        }
+
+        LogRecovery.Open(log, raised, fence, _clean && known);
         _logs[log.Id] = log;
     }
 
@@ -282,7 +302,7 @@ internal sealed class StoreRecovery
 
     private void Replay(JournalReader reader, StoreCheckpoint checkpoint, RecoveryProgress? progress, CancellationToken cancellation)
     {
-        if (!_clean && (_logs.Count > 0 || checkpoint != StoreCheckpoint.None))
+        if (!_clean && (_logs.Count > 0 || !_isFirst))
         {
             _store.Events.Recovering(_logs.Count);
         }
@@ -306,6 +326,11 @@ internal sealed class StoreRecovery
         _queue.SettleOnce();
         foreach (var log in _logs.Values.Where(l => l.EndOffset < l.StartOffset && !l.IsFrozen))
         {
+            if (log.State.TailBytes > 0)
+            {
+                throw NotSettled();
+            }
+
             // Records that had been deleted, and that storage.sync did not ask to be kept.
             log.Settled.SkipToStart();
         }
@@ -313,25 +338,26 @@ internal sealed class StoreRecovery
         _replayed = replay.Records;
     }
 
-    // What the disk has no room for would stay in memory, and the replay adds to it: the whole journal in the end.
+    // What the disk has no room for stays in memory. The last process held no more than its tails may take, but another program may have taken the room of what this start has cut off.
     private void Settle()
     {
         _queue.SettleOnce();
-        if (_queue.IsStalled || _store.Failure is not null)
+        if ((_queue.IsStalled && _chunks.BytesOut > MaxUnsettledOfTails * _options.TailMemoryBytes) || _store.Failure is not null)
         {
             throw NotSettled();
         }
     }
 
-    private IOException NotSettled() =>
-        new(_store.Failure ?? $"There is no room in {_options.DataDir} to recover: {SpaceWatch.Describe(_files, _options.DataDir)}. Nothing is lost; make room and start again.");
+    private IOException NotSettled() => _store.Failure is { } failure
+        ? new IOException(failure)
+        : new StorageFullException($"There is no room in {_options.DataDir} to recover: {SpaceWatch.Describe(_files, _options.DataDir)}. Nothing is lost; make room and start again.");
 
     // A truncation cuts files only after a checkpoint. The next start does not replay what that covers, so the salvage has to be on disk before.
     private bool Cover(in JournalRecord record, JournalSalvage salvage)
     {
         if (_queue.IsStalled || _store.Failure is not null)
         {
-            return false;
+            throw NotSettled();
         }
 
         _missing.RequireNone();

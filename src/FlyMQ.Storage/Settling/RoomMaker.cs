@@ -20,12 +20,16 @@ internal sealed class RoomMaker(LogStore store, ConcurrentDictionary<TopicIdPart
     // The entries of the file that no checkpoint covers yet.
     private Dictionary<TopicIdPartition, RaisedStart> _written = [];
 
-    /// <summary>Called when the store has recovered, and after each later checkpoint. That has all start offsets, and the disk may have room for the file.</summary>
-    public void Checkpointed()
+    /// <summary>Called when the store has recovered.</summary>
+    /// <param name="uncovered">The entries of the file that are still needed, because the start found no room for a checkpoint.</param>
+    public void Restore(IEnumerable<KeyValuePair<TopicIdPartition, RaisedStart>> uncovered)
     {
-        _written.Clear();
+        _written = new Dictionary<TopicIdPartition, RaisedStart>(uncovered);
         Try(file.Reserve);
     }
+
+    /// <summary>Called after each checkpoint. That has all start offsets, and the disk may have room for the file.</summary>
+    public void Checkpointed() => Restore([]);
 
     /// <summary>Raises the start of the logs that have segments to delete, and deletes these.</summary>
     public void DeleteSegments() => Raise([.. Candidates(logs.Values).Where(c => c.Bytes > 0).OrderByDescending(c => c.Bytes)]);

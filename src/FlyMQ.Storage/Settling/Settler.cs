@@ -198,7 +198,7 @@ internal sealed class Settler : IDisposable
         while (!_stopping)
         {
             _store.Stepped();
-            var isWoken = _wake.Wait(_queue.IsEmpty ? IdleInterval : SettleInterval);
+            var isWoken = _wake.Wait(_queue.IsEmpty && !_store.Journal.IsHeld ? IdleInterval : SettleInterval);
             // Wake-ups that came together are one.
             while (_wake.CurrentCount > 0)
             {

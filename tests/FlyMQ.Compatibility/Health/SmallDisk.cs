@@ -16,9 +16,10 @@ public sealed class SmallDisk
 {
     private const int DiskMb = 128, MinFreeMb = 24, BallastMb = 64;
 
-    // The wrapper of the broker's command line. It mounts the small disk on the data folder and then executes the broker.
+    // The wrapper of the broker's command line. It mounts the small disk on the data folder and then executes the broker. A later start enters the namespace that the test has kept.
     private const string Mount = """
         for flag; do case "$flag" in --data_dir=*) folder=${flag#--data_dir=};; esac; done
+        [ -e "$folder.namespace" ] && exec nsenter --mount="$folder.namespace" "$@"
         mkdir -p "$folder" && mount -t tmpfs -o size=128m flymq-test "$folder" && exec "$@"
         """;
 
@@ -100,6 +101,53 @@ public sealed class SmallDisk
         Assert.Equal(3, Assert.Single(admin.GetMetadata("after", TimeSpan.FromSeconds(10)).Topics).Partitions.Count);
     }
 
+    /// <summary>The start ended with "There is no room to recover", and only a running broker can delete records.</summary>
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_broker_starts_on_a_disk_without_a_free_byte_and_deleted_records_make_room(bool isKilled)
+    {
+        const string Old = "old";
+        await using var broker = await StartAsync(MinFreeMb, onAuditFailure: "block");
+        using var mount = File.OpenHandle($"/proc/{broker.Pid}/ns/mnt");
+        File.CreateSymbolicLink($"{broker.DataFolder}.namespace", $"/proc/{Environment.ProcessId}/fd/{mount.DangerousGetHandle()}");
+        Librdkafka.EnsureLoaded();
+        using var admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = broker.Address }).Build();
+        await admin.CreateTopicsAsync([new TopicSpecification { Name = Old, NumPartitions = 1, Configs = new() { ["segment.bytes"] = "1048576" } }]);
+        using (var filler = new ProducerBuilder<Null, byte[]>(new ProducerConfig { BootstrapServers = broker.Address, EnableIdempotence = true }).Build())
+        {
+            for (var i = 0; i < 100; i++)
+            {
+                await filler.ProduceAsync(Old, new Message<Null, byte[]> { Value = new byte[500_000] }, TestContext.Current.CancellationToken);
+            }
+        }
+
+        // A clean stop settles the records. Records that are only in the journal have no segment to give back.
+        await broker.StopAsync();
+        await broker.StartAgainAsync();
+        using var before = await WordProducer.OpenAsync(broker, valueBytes: 40_000);
+        await before.ProduceAsync(records: 20);
+        FillDisk(Path.Combine($"/proc/{broker.Pid}/root{broker.DataFolder}", "ballast"));
+        for (var start = 0; start < 2; start++)
+        {
+            await (isKilled ? broker.KillAsync() : broker.StopAsync());
+            await broker.StartAgainAsync();
+            FillDisk(Path.Combine($"/proc/{broker.Pid}/root{broker.DataFolder}", $"ballast-{start}"));
+            await before.VerifyAsync(broker);
+        }
+
+        Assert.Contains("to finish the recovery", await File.ReadAllTextAsync(broker.LogFile, TestContext.Current.CancellationToken), StringComparison.Ordinal);
+        await HealthAnswer.UntilReasonAsync(broker, "storage", "storage_full");
+        using var after = await WordProducer.OpenAsync(broker);
+        Assert.Equal(WordProducer.StorageError, await after.ProduceAsync());
+
+        await admin.DeleteRecordsAsync([new TopicPartitionOffset(Old, 0, 100)]);
+        await HealthAnswer.UntilOkAsync(broker, "/health");
+        await after.UntilAsync(WordProducer.None);
+        await broker.KillAsync();
+        await broker.StartAgainAsync();
+        await before.VerifyAsync(broker);
+        await after.VerifyAsync(broker);
+    }
+
     private static Task RetainAsync(IAdminClient admin, int ms) => admin.AlterConfigsAsync(new Dictionary<ConfigResource, List<ConfigEntry>>
     {
         [new ConfigResource { Type = ResourceType.Topic, Name = "before" }] = [new ConfigEntry { Name = "retention.ms", Value = ms.ToString(CultureInfo.InvariantCulture) }],
@@ -125,7 +173,7 @@ public sealed class SmallDisk
         }
     }
 
-    private static async Task<BrokerProcess> StartAsync(int minFreeMb)
+    private static async Task<BrokerProcess> StartAsync(int minFreeMb, string onAuditFailure = "continue")
     {
         SuiteEnvironment.OnlyFlyMQ();
         var unshare = Programs.Require("unshare");
@@ -141,8 +189,8 @@ public sealed class SmallDisk
                 ["storage.journal_bytes"] = "8388608",
                 ["health.probe_interval_ms"] = "100",
                 ["health.canary_interval_ms"] = "100",
-                // By default all administrative changes are refused while the audit trail cannot be written. These tests are about the metadata.
-                ["audit.on_failure"] = "continue",
+                // By default all administrative changes are refused while the audit trail cannot be written. Most of these tests are about the metadata.
+                ["audit.on_failure"] = onAuditFailure,
             },
         });
     }

@@ -200,7 +200,7 @@ public sealed class TrailQueueTests : IAsyncDisposable
             acknowledged += failure is null ? 1 : 0;
         }
 
-        Assert.Equal(isSameDisk ? (7, true) : (12, false), (acknowledged, failure?.Contains("the broker needs them to start", StringComparison.Ordinal) ?? false));
+        Assert.Equal(isSameDisk ? (7, true) : (12, false), (acknowledged, failure?.Contains("the broker needs them for its records", StringComparison.Ordinal) ?? false));
         Assert.Null(_folder.Verify().Problem);
     }
 

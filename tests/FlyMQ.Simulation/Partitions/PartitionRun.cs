@@ -56,6 +56,8 @@ internal sealed class PartitionRun
 
     public int Crashes { get; private set; }
 
+    public int StartsWithoutRoom { get; private set; }
+
     public void Go(int steps)
     {
         Start();
@@ -115,6 +117,9 @@ internal sealed class PartitionRun
             case < 94 when _sync == SyncMode.Commit:
                 Tell("The power will go.");
                 _disk.LosePowerAfter(_random.Next(30));
+                break;
+            case < 95:
+                CrashWithoutRoom();
                 break;
             case < 98:
                 Crash(losesPower: _sync == SyncMode.Commit && _random.Next(2) == 0);
@@ -223,15 +228,14 @@ internal sealed class PartitionRun
         Assert.True(_places.TryAdd(value, offset) || _places[value] == offset, $"Record {value} is at {offset}, and at {_places[value]} as well.");
     }
 
-    private void DeleteRecords()
+    private void DeleteRecords(bool mayLackRoom = false)
     {
         var before = _random.Next(3) == 0 ? new Offset(-1) : new Offset(_random.NextInt64(_start.Value, _highWatermark.Value + 1));
         var deletion = _partition.DeleteRecordsAsync(before).AsTask();
         Assert.True(deletion.IsCompleted);
         var outcome = deletion.GetAwaiter().GetResult();
         Tell($"Delete records before {before}: {outcome.Error}, the log starts at {outcome.LowWatermark}.");
-        Assert.Equal(ErrorCode.None, outcome.Error);
-        Assert.True(outcome.LowWatermark >= before);
+        Assert.True((outcome.Error == ErrorCode.None && outcome.LowWatermark >= before) || (mayLackRoom && outcome.Error == ErrorCode.KafkaStorageError));
     }
 
     private void CloseCleanly()
@@ -259,6 +263,36 @@ internal sealed class PartitionRun
 
         RetriedAfterCrash += _producers.Count(p => p.InFlight is not null);
         Start();
+    }
+
+    /// <summary>The next processes start on a disk that has no room. They serve consumers and delete what they can, and the last one gets room.</summary>
+    private void CrashWithoutRoom()
+    {
+        try
+        {
+            for (var crashes = _random.Next(1, 4); crashes > 0; crashes--)
+            {
+                _disk.Capacity = _random.Next(2) == 0 ? 0 : _disk.UsedBytes;
+                Tell($"The disk takes {_disk.Capacity} bytes.");
+                Crash(losesPower: _sync == SyncMode.Commit && _random.Next(2) == 0);
+                StartsWithoutRoom += _store.LacksRoom ? 1 : 0;
+                _time.Advance(TimeSpan.FromMinutes(_random.Next(90)));
+                Tell($"Retention deletes {_partition.Log.ApplyRetention()} segments.");
+                Look();
+                DeleteRecords(mayLackRoom: true);
+                Look();
+                _store.CheckpointOnce();
+                Look();
+            }
+        }
+        finally
+        {
+            _disk.Capacity = long.MaxValue;
+        }
+
+        Tell("Checkpoint, with room.");
+        _store.FlushOnce();
+        _store.CheckpointOnce();
     }
 
     private void Start()

@@ -57,6 +57,20 @@ public class RoomComesBackTests
         Assert.Equal(LogFault.None, _partition.Log.Read(new Offset(5), new Offset(Batches), 1, atLeastOneBatch: true).Fault);
     }
 
+    /// <summary>The request waited until the disk had room, and so did a stop.</summary>
+    [Fact]
+    public async Task A_deletion_of_records_that_is_the_first_to_find_no_room_in_the_journal_does_not_wait_for_any()
+    {
+        await FillAsync(NoProducer, isCheckpointed: true);
+        Assert.False(_store.LacksRoom);
+
+        var deletion = _partition.DeleteRecordsAsync(new Offset(5), AppendOrigin.Client);
+        Assert.True(deletion.IsCompleted);
+        Assert.Equal(new DeleteRecordsOutcome(ErrorCode.None, new Offset(5)), await deletion);
+        await RestartAsync();
+        Assert.Equal(5, _partition.Log.StartOffset.Value);
+    }
+
     [Theory, InlineData(true), InlineData(false)]
     public async Task Segments_stay_until_a_snapshot_has_their_producers_whenever_the_power_goes(bool isCheckpointed)
     {

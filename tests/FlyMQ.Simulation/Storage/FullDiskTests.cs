@@ -356,25 +356,6 @@ public class FullDiskTests
     }
 
     [Fact]
-    public async Task A_recovery_without_room_is_refused_in_words_and_loses_nothing()
-    {
-        var store = Open(minFreeBytes: 0);
-        var id = new TopicIdPartition(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), 0);
-        var orders = await store.CreateAsync(id, "orders", LogConfig.Default);
-        for (var i = 0; i < 20; i++)
-        {
-            Append(store, orders);
-        }
-
-        _disk.Kill();
-        _disk.Capacity = _disk.UsedBytes;
-        Assert.Contains("room", Assert.ThrowsAny<IOException>(() => Open(minFreeBytes: 0)).Message, StringComparison.Ordinal);
-        _disk.Kill();
-        _disk.Capacity = long.MaxValue;
-        Assert.Equal(new Offset(20), Open(minFreeBytes: 0).Find(id)!.EndOffset);
-    }
-
-    [Fact]
     public async Task A_recovery_without_room_ends_before_it_has_the_whole_journal_in_memory()
     {
         const int Batches = 40;
@@ -390,6 +371,9 @@ public class FullDiskTests
         var progress = new RecoveryProgress(_time);
         Assert.Contains("no room", Assert.ThrowsAny<IOException>(() => Open(minFreeBytes: 0, progress)).Message, StringComparison.Ordinal);
         Assert.InRange(progress.ReplayedBytes, 1 << 20, Batches / 2 << 20);
+        _disk.Kill();
+        _disk.Capacity = long.MaxValue;
+        Assert.Equal(new Offset(Batches), Open(minFreeBytes: 0).Find(orders.Id)!.EndOffset);
     }
 
     [Theory, InlineData(true), InlineData(false)]

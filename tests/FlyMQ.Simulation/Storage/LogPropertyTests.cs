@@ -10,7 +10,7 @@ public class LogPropertyTests(ITestOutputHelper output)
     [Theory, InlineData(SyncMode.Commit, 600), InlineData(SyncMode.Interval, 200), InlineData(SyncMode.None, 200)]
     public async Task Nothing_acknowledged_is_lost_and_nothing_appears(SyncMode sync, int seeds)
     {
-        int acknowledged = 0, powerLosses = 0, deletions = 0;
+        int acknowledged = 0, powerLosses = 0, deletions = 0, starts = 0;
         var count = await Seeds.RunAsync(seeds, (seed, story) =>
         {
             var run = new LogRun(seed, story, sync);
@@ -18,9 +18,10 @@ public class LogPropertyTests(ITestOutputHelper output)
             Interlocked.Add(ref acknowledged, run.Acknowledged);
             Interlocked.Add(ref powerLosses, run.PowerLosses);
             Interlocked.Add(ref deletions, run.DeletionsWithoutRoom);
+            Interlocked.Add(ref starts, run.StartsWithoutRoom);
         });
-        output.WriteLine($"{count} seeds: {acknowledged} acknowledgements, {powerLosses} power losses, {deletions} deletions without room.");
-        Assert.True(count < 100 || (acknowledged > count && powerLosses > count && deletions > count / 10));
+        output.WriteLine($"{count} seeds: {acknowledged} acknowledgements, {powerLosses} power losses, {deletions} deletions and {starts} starts without room.");
+        Assert.True(count < 100 || (acknowledged > count && powerLosses > count && deletions > count / 10 && starts > count));
     }
 
     [Fact]

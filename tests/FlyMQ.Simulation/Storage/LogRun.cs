@@ -56,6 +56,8 @@ internal sealed class LogRun
 
     public int DeletionsWithoutRoom { get; private set; }
 
+    public int StartsWithoutRoom { get; private set; }
+
     public void Go(int steps)
     {
         Restart();
@@ -116,7 +118,7 @@ internal sealed class LogRun
 
     private void Step()
     {
-        switch (_random.Next(105))
+        switch (_random.Next(107))
         {
             case < 30:
                 Append();
@@ -198,6 +200,9 @@ internal sealed class LogRun
             case < 104:
                 DeleteWithoutRoom();
                 break;
+            case < 106:
+                StartWithoutRoom();
+                break;
             default:
                 _disk.Capacity = long.MaxValue;
                 break;
@@ -228,6 +233,35 @@ internal sealed class LogRun
             _disk.LosePowerAfter(_random.Next(10));
             Tell("The power will go.");
         }
+    }
+
+    // The process ends on a full disk, and so do the next ones, which delete records meanwhile. Another program may take the room that each start cuts off.
+    private void StartWithoutRoom()
+    {
+        for (var starts = _random.Next(1, 4); starts > 0; starts--)
+        {
+            _disk.Capacity = _random.Next(2) == 0 ? 0 : _disk.UsedBytes + _random.Next(16 << 10);
+            Tell($"Kill, with room for {_disk.FreeBytes("/data")} bytes.");
+            _disk.Kill();
+            Restart();
+            StartsWithoutRoom += _store!.LacksRoom ? 1 : 0;
+            if (_random.Next(2) == 0)
+            {
+                _disk.LosePowerAfter(_random.Next(20));
+                Tell("The power will go.");
+            }
+
+            for (var steps = _random.Next(4); steps > 0; steps--)
+            {
+                RaiseHighWatermark();
+                _time.Advance(TimeSpan.FromMinutes(_random.Next(60)));
+                ApplyRetention();
+                WriterGoesOn();
+                AdvanceStart();
+            }
+        }
+
+        _disk.Capacity = long.MaxValue;
     }
 
     // The settler goes on while another thread flushes: here between the steps.

@@ -29,7 +29,10 @@ internal sealed class Chaos(BrokerUnderTest broker, SmallDisk? disk, Load load, 
                 if (DateTime.UtcNow - began > full)
                 {
                     full = TimeSpan.MaxValue;
-                    await FillDiskAsync();
+                    if (!await FillDiskAsync())
+                    {
+                        return false;
+                    }
                 }
 
                 await Task.Delay(50, interrupt);
@@ -70,12 +73,24 @@ internal sealed class Chaos(BrokerUnderTest broker, SmallDisk? disk, Load load, 
         return await StartAsync();
     }
 
-    private async Task FillDiskAsync()
+    /// <returns>False when the broker does not start on the full disk.</returns>
+    private async Task<bool> FillDiskAsync()
     {
         load.Tally.FullDisks++;
         disk!.Fill();
         await Task.Delay(random.Next(100, 3000), interrupt);
+        while (random.Next(2) == 0)
+        {
+            if (!await (random.Next(4) == 0 ? StopAndStartAsync() : KillAndStartAsync()))
+            {
+                return false;
+            }
+
+            await Task.Delay(random.Next(100, 1500), interrupt);
+        }
+
         disk.MakeRoom();
+        return true;
     }
 
     private async Task<bool> StopAndStartAsync()
@@ -110,6 +125,8 @@ internal sealed class Chaos(BrokerUnderTest broker, SmallDisk? disk, Load load, 
             ["storage.journal_bytes"] = $"{journal}",
             ["storage.retention_check_interval_ms"] = "500",
             ["storage.min_free_bytes"] = random.Next(2) == 0 ? "0" : "16777216",
+            // By default a full disk refuses all changes of topics, and the load would report that.
+            ["audit.on_failure"] = disk is null ? "block" : "continue",
             ["groups.initial_rebalance_delay_ms"] = "0",
         });
     }

@@ -4,7 +4,7 @@ using FlyMQ.Files;
 namespace FlyMQ.Security.Audit.Writing;
 
 /// <summary>
-/// Keeps the trail from taking the last bytes of the broker's disk, without which the broker cannot start. On a disk that is nearly full, the trail may write a few MiB more. So an operator can
+/// Keeps the trail from taking the last bytes of the broker's disk, which checkpoints need. On a disk that is nearly full, the trail may write a few MiB more. So an operator can
 /// still delete topics at first. Used by the writer's thread.
 /// </summary>
 internal sealed class DiskAllowance(IFiles files, AuditOptions options)
@@ -23,7 +23,7 @@ internal sealed class DiskAllowance(IFiles files, AuditOptions options)
         }
         else if (written - (_shortSince ??= written) >= Math.Min(MaxBytes, minFree / 2))
         {
-            throw new StorageFullException(string.Create(CultureInfo.InvariantCulture, $"The disk is full: less than {minFree} bytes are free in {folder}, and the broker needs them to start."));
+            throw new StorageFullException(string.Create(CultureInfo.InvariantCulture, $"The disk is full: less than {minFree} bytes are free in {folder}, and the broker needs them for its records."));
         }
     }
 }

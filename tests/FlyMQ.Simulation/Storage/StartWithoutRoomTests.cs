@@ -1,0 +1,182 @@
+using System.Buffers;
+using FlyMQ.Records;
+using FlyMQ.Simulation.Disk;
+using FlyMQ.Storage;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+
+namespace FlyMQ.Simulation.Storage;
+
+/// <summary>The store opens on a disk without a free byte. It serves reads and deletions, and writes the journal only when a checkpoint covers the old one.</summary>
+public class StartWithoutRoomTests
+{
+    private const int Batches = 10;
+    private static readonly TopicIdPartition Orders = new(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), 0), Clicks = Orders with { Partition = 1 };
+
+    // Two batches in each segment.
+    private static readonly LogConfig Config = LogConfig.Default with { SegmentBytes = 50_000 };
+
+    private SimulatedDisk _disk = new(new Random(1));
+    private SyncMode _sync = SyncMode.Commit;
+    private LogStore _store = null!;
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task Records_are_read_at_once_and_appended_after_a_checkpoint(bool isSettled)
+    {
+        await FillAsync(Orders);
+        if (isSettled)
+        {
+            _store.SettleOnce();
+        }
+
+        Restart(capacity: _disk.UsedBytes);
+        Assert.True(_store.IsFull);
+        AssertHas(Orders, from: 0, to: Batches);
+        Assert.Equal(LogFault.StorageFull, Append(Orders));
+
+        _disk.Capacity = long.MaxValue;
+        _store.CheckpointOnce();
+        Assert.Equal(LogFault.None, Append(Orders));
+        _disk.LosePower();
+        Open();
+        AssertHas(Orders, from: 0, to: Batches + 1);
+    }
+
+    /// <summary>The journal's old files have room, so this round would be written. It would replace the only copy of the records.</summary>
+    [Fact]
+    public async Task A_commit_waits_until_a_checkpoint_covers_the_old_journal()
+    {
+        await FillAsync(Orders);
+        Restart(capacity: 0);
+        var log = _store.Find(Orders)!;
+        log.Config = Config with { MayUseReserve = true };
+        Assert.Equal(LogFault.None, Append(Orders));
+        Assert.Equal(Batches, log.FlushedOffset.Value);
+
+        _disk.LosePower();
+        Restart(capacity: 0);
+        AssertHas(Orders, from: 0, to: Batches);
+    }
+
+    [Fact]
+    public async Task Records_that_clients_can_read_after_such_a_start_are_on_disk()
+    {
+        _sync = SyncMode.None;
+        await FillAsync(Orders);
+        _sync = SyncMode.Commit;
+        Restart(capacity: 0);
+
+        _disk.LosePower();
+        Restart(capacity: 0);
+        AssertHas(Orders, from: 0, to: Batches);
+    }
+
+    /// <summary>Each process writes <c>log-starts</c>, and no checkpoint comes in between.</summary>
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task Deletions_of_earlier_processes_last_whenever_the_power_goes(bool hasStoppedCleanly)
+    {
+        for (var seed = 0; seed < 60; seed++)
+        {
+            _disk = new SimulatedDisk(new Random(seed));
+            await FillAsync(Orders, Clicks);
+            _store.CheckpointOnce();
+            _disk.Capacity = 0;
+            for (var start = 1; start <= 1 + (seed % 2); start++)
+            {
+                await DeleteAsync(Clicks, start);
+            }
+
+            if (hasStoppedCleanly)
+            {
+                _disk.Capacity = long.MaxValue;
+                await _store.CloseCleanlyAsync(TestContext.Current.CancellationToken);
+            }
+
+            Restart(capacity: 0);
+            await DeleteAsync(Orders, 4);
+            Restart(capacity: 0);
+            _disk.LosePowerAfter(seed / 2 % 6);
+            try
+            {
+                await DeleteAsync(Clicks, 6);
+            }
+            catch (PowerLossException)
+            {
+                // The test goes on with the next start.
+            }
+
+            _disk.LosePower();
+            Restart(capacity: 0);
+            AssertHas(Orders, from: 4, to: Batches);
+        }
+    }
+
+    [Fact]
+    public void A_new_data_folder_needs_room_for_its_first_checkpoint()
+    {
+        _disk.CreateFolder("/data/topics");
+        _disk.CreateFolder("/data/journal");
+        Assert.Contains("no room", Assert.ThrowsAny<IOException>(() => Restart(capacity: 0)).Message, StringComparison.Ordinal);
+    }
+
+    private async Task FillAsync(params TopicIdPartition[] ids)
+    {
+        Open();
+        foreach (var id in ids)
+        {
+            var log = await _store.CreateAsync(id, "orders", Config);
+            for (var i = 0; i < Batches; i++)
+            {
+                Assert.Equal(LogFault.None, Append(id));
+            }
+
+            log.TakeProducerSnapshot(log.EndOffset, []);
+        }
+    }
+
+    private async Task DeleteAsync(TopicIdPartition id, int start)
+    {
+        var deletion = _store.Find(id)!.AdvanceStartOffsetAsync(new Offset(start));
+        Assert.True(deletion.IsCompleted);
+        await deletion;
+    }
+
+    private void AssertHas(TopicIdPartition id, int from, int to)
+    {
+        var log = _store.Find(id)!;
+        Assert.Null(log.FenceReason);
+        Assert.Equal((from, to), (log.StartOffset.Value, log.FlushedOffset.Value));
+        for (var offset = from; offset < to; offset++)
+        {
+            using var records = log.Read(new Offset(offset), log.EndOffset, 1, atLeastOneBatch: true).Records!;
+            var bytes = new ArrayBufferWriter<byte>();
+            records.CopyTo(bytes);
+            Assert.True(bytes.WrittenSpan.IndexOf(ValueAt(offset)) > 0, $"Offset {offset} has another value.");
+        }
+    }
+
+    private static byte[] ValueAt(long offset) => [.. Enumerable.Repeat((byte)(offset + 1), 20_000)];
+
+    private LogFault Append(TopicIdPartition id)
+    {
+        var log = _store.Find(id)!;
+        using var builder = new RecordBatchBuilder();
+        var bytes = builder.Append(1, null, ValueAt(log.EndOffset.Value)).Build();
+        RecordBatchHeader.TryRead(bytes, out var header);
+        var fault = log.Append(new ReadOnlySequence<byte>(bytes), header, log.EndOffset, new LeaderEpoch(1)).Fault;
+        _store.FlushOnce();
+        return fault;
+    }
+
+    /// <param name="capacity">The size of the disk. With 0, another program takes all that the store frees.</param>
+    private void Restart(long capacity)
+    {
+        _disk.Kill();
+        _disk.Capacity = capacity;
+        Open();
+    }
+
+    private void Open() => _store = LogStore.Open(
+        _disk, new LogStoreOptions { DataDir = "/data", NewSecret = _disk.NewSecret, Threads = false, MinFreeBytes = 0, Sync = _sync, JournalFileBytes = 1 << 20 }, _ => Config, new FakeTimeProvider(),
+        NullLogger.Instance);
+}
