@@ -1,6 +1,6 @@
 namespace FlyMQ.Storage;
 
-/// <summary>The free bytes below which each writer stops, so that checkpoints have room, also that of the next start (docs/decisions/0037).</summary>
+/// <summary>The free bytes below which each writer stops, so that checkpoints have room, including the one that the next start writes (docs/decisions/0037).</summary>
 /// <param name="Produces"><c>storage.min_free_bytes</c>. Produces and new partitions stop first.</param>
 public readonly record struct DiskReserve(long Produces)
 {

@@ -66,7 +66,7 @@ public sealed class LogStore : ILogStore
 
     public IReadOnlyCollection<IPartitionLog> Logs => [.. _logs.Values];
 
-    public bool IsFull => _space.IsFull || Journal.LacksRoom || (_queue.LacksRoom && _room.IsTaken);
+    public bool IsFull => _space.IsFull || (LacksRoom && (Journal.LacksRoom || _room.IsTaken));
 
     public bool IsReserveLow => _space.IsReserveLow;
 
@@ -89,7 +89,8 @@ public sealed class LogStore : ILogStore
 
     internal SettlePace Pace => _settler.Pace;
 
-    public bool LacksRoom => _queue.LacksRoom || Journal.LacksRoom;
+    // A store that has failed tries no more writes, so it would never learn that there is room.
+    public bool LacksRoom => (_queue.LacksRoom || Journal.LacksRoom) && Failure is null;
 
     public string? Failure => Volatile.Read(ref _failure);
 

@@ -29,7 +29,7 @@ public sealed record LogStoreOptions
 
     public int JournalFileBytes { get; init; } = 64 << 20;
 
-    /// <summary>The most that the journal takes. On a disk with little room it takes an eighth of what is free at the start, and two files at least.</summary>
+    /// <summary>The most that the journal takes. On a disk with little room it takes an eighth of the most that was free since the start, and two files at least.</summary>
     public long JournalBytes { get; init; } = 1L << 30;
 
     public long RetentionCheckIntervalMs { get; init; } = 300_000;

@@ -229,7 +229,7 @@ internal sealed class PartitionLog : IPartitionLog
         await MarkAsync(JournalRecordKind.Truncate, offset, waitsForRoom: true).ConfigureAwait(false);
         try
         {
-            await _store.OnSettlerAsync(() => new LogTruncation(this).To(offset, () => _store.TryCheckpoint(whole: true))).ConfigureAwait(false);
+            await _store.OnSettlerAsync(() => new LogTruncation(this).To(offset, CheckpointTruncation)).ConfigureAwait(false);
         }
         catch (IOException e)
         {
@@ -444,6 +444,14 @@ internal sealed class PartitionLog : IPartitionLog
         {
             // Refuse instead of waiting: the caller, and everybody who waits for it, would wait until the disk has room.
             throw new StorageFullException("The journal has no room: nothing is written until there is some.");
+        }
+    }
+
+    private void CheckpointTruncation()
+    {
+        if (!_store.TryCheckpoint(whole: true))
+        {
+            throw new IOException("it could not be noted down in a checkpoint");
         }
     }
 

@@ -16,6 +16,22 @@ public sealed class TailRoomTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
+    [Fact]
+    public async Task A_deletion_of_records_stops_waiting_when_the_journal_finds_no_room()
+    {
+        var files = new FullFolder("journal");
+        await using var store = Open(files, tailBytes: 4 * Mebi, threads: true);
+        var log = await store.CreateAsync(Orders, "orders", LogConfig.Default);
+        Assert.Equal(LogFault.None, Append(log));
+        await store.Journal.WhenFlushedAsync(store.Journal.AppendedSequence, waitsForRoom: true);
+        files.IsFull = true;
+
+        var deletion = log.AdvanceStartOffsetAsync(log.EndOffset).AsTask();
+        files.Tells.SetResult();
+        await deletion.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        Assert.Equal(log.EndOffset, log.StartOffset);
+    }
+
     /// <summary>They got no answer until there was room, and the broker could not stop meanwhile.</summary>
     [Theory]
     [InlineData("orders-0")]

@@ -119,7 +119,7 @@ internal static class HealthRules
             ? new Problem("store_failed", OneLine(failure))
             : StuckProblem(facts, facts.Stalls.JournalMs, "journal_stuck", "The journal's thread has flushed nothing", limits);
 
-    // A store that failed for want of room takes no writes after a restart either. It needs one when there is room.
+    // While the disk is full, a restart would not let a failed store write again.
     private static Problem? HelpedByRestart(Problem? journal, HealthFacts facts) =>
         facts.Serving is { StoreFailure: not null, StorageFull: true } ? null : journal;
 

@@ -102,7 +102,7 @@ internal sealed class Journal : IDisposable
                     UnflushedBytes = _appendedBytes - _safeBytes,
                     OldestUnflushed = since == 0 ? TimeSpan.Zero : _time.GetElapsedTime(since),
                     FileBytes = _files.Written,
-                    FileBytesLimit = _options.JournalBytes,
+                    FileBytesLimit = _files.LimitBytes,
                     RecordsWritten = _flushedSequence - _firstSequence,
                     BytesWritten = _files.BytesWritten,
                     Rounds = _rounds,
@@ -136,13 +136,13 @@ internal sealed class Journal : IDisposable
     }
 
     /// <summary>True when a checkpoint should make files free. Then half of the journal is left for what comes while it is written.</summary>
-    public bool NeedsCheckpoint => _isHeld || _files.AreBeyond(_options.JournalBytes / 2);
+    public bool NeedsCheckpoint => _isHeld || _files.AreBeyond(_files.LimitBytes / 2);
 
     /// <summary>True when a quarter of the journal is full. A start after a crash reads that and writes it again, which takes a slow disk more than a second.</summary>
-    public bool IsLongToReplay => _files.AreBeyond(_options.JournalBytes / 4);
+    public bool IsLongToReplay => _files.AreBeyond(_files.LimitBytes / 4);
 
     /// <summary>True when checkpoints do not keep up: the journal has grown past <c>storage.journal_bytes</c>.</summary>
-    public bool IsOverLimit => _files.AreBeyond(_options.JournalBytes);
+    public bool IsOverLimit => _files.AreBeyond(_files.LimitBytes);
 
     /// <summary>True when <see cref="PrepareSpare"/> has something to do.</summary>
     public bool NeedsSpare => Volatile.Read(ref _failure) is null && _files.NeedSpare;
@@ -229,7 +229,7 @@ internal sealed class Journal : IDisposable
     /// <param name="waitsForRoom">False ends the wait when the journal has no room. The record is still written later.</param>
     /// <returns>False if the wait has ended for want of room.</returns>
     /// <exception cref="IOException">The journal has failed.</exception>
-    public Task<bool> WhenFlushedAsync(long sequence, bool waitsForRoom = true)
+    public Task<bool> WhenFlushedAsync(long sequence, bool waitsForRoom)
     {
         if (!_options.Threads)
         {

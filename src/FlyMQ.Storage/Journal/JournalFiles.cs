@@ -10,11 +10,17 @@ namespace FlyMQ.Storage.Journal;
 /// <param name="journalLock">Guards both lists, so that the journal can look at them and at its rounds at once. Never held while a file is opened, written or deleted.</param>
 internal sealed class JournalFiles(IFiles files, string folder, LogStoreOptions options, ChunkPool chunks, Lock journalLock) : IDisposable
 {
+    private const int ShareOfDisk = 8;
+
     private readonly List<JournalFile> _used = [];
     private readonly Stack<JournalFile> _free = new();
     private readonly List<ReadOnlyMemory<byte>> _pieces = [];
     private int _lastNumber;
     private long _bytesWritten;
+    private long _limitBytes;
+
+    /// <summary><c>storage.journal_bytes</c>, or less on a small disk, where segments need the room. It grows when a checkpoint finds more room, and never shrinks.</summary>
+    public long LimitBytes => Volatile.Read(ref _limitBytes);
 
     /// <summary>True when no file is ready for the time when the present one is full, which will be soon, and the disk has room for one. Asks the file system, so not under the journal's lock.</summary>
     public bool NeedSpare
@@ -43,6 +49,7 @@ internal sealed class JournalFiles(IFiles files, string folder, LogStoreOptions 
     /// <summary>Opens the files that are there. They can be used anew.</summary>
     public void OpenExisting()
     {
+        RaiseLimit();
         foreach (var entry in files.List(folder).Where(e => JournalReader.IsJournalFile(e.Name)))
         {
             _lastNumber = Math.Max(_lastNumber, JournalReader.NumberOf(entry.Name));
@@ -157,10 +164,11 @@ internal sealed class JournalFiles(IFiles files, string folder, LogStoreOptions 
     /// <param name="generation">The generation that the checkpoint on disk names.</param>
     public void Recycle(long generation)
     {
+        RaiseLimit();
         var surplus = new List<JournalFile>();
         lock (journalLock)
         {
-            var max = Math.Max(2, options.JournalBytes / options.JournalFileBytes);
+            var max = Math.Max(2, LimitBytes / options.JournalFileBytes);
             while (_used.Count > 0 && !_used[0].IsFlushing && _used[0].Generation < generation)
             {
                 var file = _used[0];
@@ -230,6 +238,15 @@ internal sealed class JournalFiles(IFiles files, string folder, LogStoreOptions 
 
         _used.Clear();
         _free.Clear();
+    }
+
+    private void RaiseLimit()
+    {
+        if (LimitBytes < options.JournalBytes)
+        {
+            var share = Math.Max(2L * options.JournalFileBytes, files.FreeBytes(folder) / ShareOfDisk);
+            Volatile.Write(ref _limitBytes, Math.Clamp(share, LimitBytes, options.JournalBytes));
+        }
     }
 
     private JournalFile For(long generation)

@@ -9,8 +9,8 @@ internal sealed class LogTruncation(PartitionLog log)
     private readonly LogState _state = log.State;
 
     /// <param name="offset">The offset of the first record to remove.</param>
-    /// <param name="checkpoint">Writes a checkpoint of the shorter log; false when it could not.</param>
-    public void To(Offset offset, Func<bool> checkpoint)
+    /// <param name="checkpoint">Writes a checkpoint of the shorter log. Throws when it cannot.</param>
+    public void To(Offset offset, Action checkpoint)
     {
         log.Settled.Settle();
         lock (_state.Gate)
@@ -88,13 +88,9 @@ internal sealed class LogTruncation(PartitionLog log)
     }
 
     // First a checkpoint has to say that the log is shorter. Otherwise the next start would take the missing bytes for damage, and miss snapshots of producers.
-    private void CutFiles(Segment[] cut, Func<bool> checkpoint)
+    private void CutFiles(Segment[] cut, Action checkpoint)
     {
-        if (!checkpoint())
-        {
-            throw new IOException("it could not be noted down in a checkpoint");
-        }
-
+        checkpoint();
         foreach (var segment in cut)
         {
             segment.Unlink();

@@ -10,10 +10,10 @@ namespace FlyMQ.Storage.Recovery;
 /// <param name="find">A log by its id; null when it was deleted since.</param>
 /// <param name="queue">Tells that a log has something to settle.</param>
 /// <param name="settle">Moves all of that into segments, as far as the disk has room. Throws when too much is left, which ends the replay.</param>
-/// <param name="checkpoint">Says on disk that everything up to a record is in segments; false when it could not.</param>
+/// <param name="checkpoint">Says on disk that everything up to a record is in segments. Throws when it cannot.</param>
 /// <param name="salvage">Keeps the batches of damaged logs.</param>
 internal sealed class JournalReplay(
-    ChunkPool chunks, Func<TopicIdPartition, PartitionLog?> find, Action<PartitionLog> queue, Action settle, Func<JournalRecord, bool> checkpoint, JournalSalvage salvage) : IDisposable
+    ChunkPool chunks, Func<TopicIdPartition, PartitionLog?> find, Action<PartitionLog> queue, Action settle, Action<JournalRecord> checkpoint, JournalSalvage salvage) : IDisposable
 {
     private const int PieceBytes = 16 << 20;
 

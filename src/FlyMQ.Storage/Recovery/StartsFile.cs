@@ -9,8 +9,8 @@ namespace FlyMQ.Storage.Recovery;
 /// turn, each with all entries, so a torn write leaves the entries that were on disk before. Used by the thread that opens the store, then by the settler.
 /// </summary>
 /// <remarks>
-/// A half has a checksum of its rest, the number of entries, and the entries: topic id, partition, and the offsets of a <see cref="RaisedStart"/>. Its last 8 bytes count the writes, so that a start
-/// knows the newer half. Older versions left them 0.
+/// A half has a checksum of its rest, the number of entries, and the entries: topic id, partition, and the offsets of a <see cref="RaisedStart"/>. Its last 8 bytes count the writes, so that the next
+/// process does not overwrite the newer half first. Older versions left them 0.
 /// </remarks>
 internal sealed class StartsFile(IFiles files, string dataDir)
 {
@@ -43,7 +43,7 @@ internal sealed class StartsFile(IFiles files, string dataDir)
         IsReserved = true;
     }
 
-    /// <summary>Called at each start. The entries of the newer half, which are on disk when it returns.</summary>
+    /// <summary>Called at each start. The entries of both halves, which are on disk when it returns.</summary>
     /// <param name="isCovered">The process was stopped cleanly, so the checkpoint covers all entries. None is returned.</param>
     /// <exception cref="IOException"/>
     public Dictionary<TopicIdPartition, RaisedStart> Recover(bool isCovered)
@@ -57,7 +57,7 @@ internal sealed class StartsFile(IFiles files, string dataDir)
 
         var halves = bytes.Chunk(HalfBytes).Where(IsWhole).ToList();
         _lastNumber = halves.Select(NumberOf).DefaultIfEmpty().Max();
-        foreach (var half in halves.Where(half => !isCovered && NumberOf(half) == _lastNumber))
+        foreach (var half in isCovered ? [] : halves)
         {
             Decode(half, starts);
         }

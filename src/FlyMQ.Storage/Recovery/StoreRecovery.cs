@@ -12,7 +12,6 @@ namespace FlyMQ.Storage.Recovery;
 /// <summary>Opens a data folder: finds its logs, compares them with the checkpoint, and replays the journal over them. Used once, before the store's threads run.</summary>
 internal sealed class StoreRecovery
 {
-    private const int JournalShareOfDisk = 8;
     private const double MaxUnsettledOfTails = 1.5;
     private static readonly TimeSpan ReplayLineInterval = TimeSpan.FromSeconds(2);
 
@@ -111,8 +110,7 @@ internal sealed class StoreRecovery
         }
 
         Replay(reader, checkpoint, progress, cancellation);
-        return new Journal.Journal(
-            _files, _journalPath, _options with { JournalBytes = JournalBytes() }, _chunks, _store.Events, _store.Time, reader.NextGeneration(_clean, _options.NewSecret()), reader.LastSequence);
+        return new Journal.Journal(_files, _journalPath, _options, _chunks, _store.Events, _store.Time, reader.NextGeneration(_clean, _options.NewSecret()), reader.LastSequence);
     }
 
     /// <summary>Writes a checkpoint of everything that was replayed. If there is no room for that, the journal is held until the settler has written one.</summary>
@@ -144,13 +142,6 @@ internal sealed class StoreRecovery
         {
             _store.Events.Recovered(_logs.Count, _replayed, (long)_store.Time.GetElapsedTime(_started).TotalMilliseconds);
         }
-    }
-
-    // On a small disk the journal leaves room for what it is there for.
-    private long JournalBytes()
-    {
-        var share = _files.FreeBytes(_options.DataDir) / JournalShareOfDisk;
-        return Math.Min(_options.JournalBytes, Math.Max(2L * _options.JournalFileBytes, share));
     }
 
     private void FindLogs(StoreCheckpoint checkpoint, Dictionary<TopicIdPartition, RaisedStart> starts, Func<TopicIdPartition, LogConfig> configOf, ManyAtOnce many)
@@ -353,7 +344,7 @@ internal sealed class StoreRecovery
         : new StorageFullException($"There is no room in {_options.DataDir} to recover: {SpaceWatch.Describe(_files, _options.DataDir)}. Nothing is lost; make room and start again.");
 
     // A truncation cuts files only after a checkpoint. The next start does not replay what that covers, so the salvage has to be on disk before.
-    private bool Cover(in JournalRecord record, JournalSalvage salvage)
+    private void Cover(in JournalRecord record, JournalSalvage salvage)
     {
         if (_queue.IsStalled || _store.Failure is not null)
         {
@@ -362,7 +353,10 @@ internal sealed class StoreRecovery
 
         _missing.RequireNone();
         salvage.Finish();
-        return _checkpoints.Write(record.Sequence, record.Generation);
+        if (!_checkpoints.Write(record.Sequence, record.Generation))
+        {
+            throw NotSettled();
+        }
     }
 
     private sealed record FoundFolder(string Path, string Topic, int Partition)

@@ -54,7 +54,8 @@ internal sealed class RoomMaker(LogStore store, ConcurrentDictionary<TopicIdPart
 
     private void Raise(List<Candidate> candidates)
     {
-        if (!file.IsReserved || store.Failure is not null)
+        // The halves may have more entries together than one holds, if an earlier start could not read them.
+        if (!file.IsReserved || store.Failure is not null || _written.Count > StartsFile.MaxEntries)
         {
             return;
         }

@@ -268,6 +268,11 @@ internal sealed class Settler : IDisposable
             _queue.CountOnce();
             PrepareJournal();
         }
+        else
+        {
+            // The health check asks for a restart once the disk has room.
+            _space.LookOnce();
+        }
 
         foreach (var job in _jobs)
         {

@@ -1,4 +1,5 @@
 using System.Buffers;
+using FlyMQ.Files;
 using FlyMQ.Records;
 using FlyMQ.Simulation.Disk;
 using FlyMQ.Storage;
@@ -43,8 +44,8 @@ public class StartWithoutRoomTests
     }
 
     /// <summary>The journal's old files have room, so this round would be written. It would replace the only copy of the records.</summary>
-    [Fact]
-    public async Task A_commit_waits_until_a_checkpoint_covers_the_old_journal()
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_commit_waits_until_a_checkpoint_covers_the_old_journal(bool getsRoom)
     {
         await FillAsync(Orders);
         Restart(capacity: 0);
@@ -52,10 +53,72 @@ public class StartWithoutRoomTests
         log.Config = Config with { MayUseReserve = true };
         Assert.Equal(LogFault.None, Append(Orders));
         Assert.Equal(Batches, log.FlushedOffset.Value);
+        _disk.Capacity = getsRoom ? long.MaxValue : 0;
+        _store.CheckpointOnce();
+        Assert.Equal(getsRoom, _store.FlushOnce());
 
         _disk.LosePower();
         Restart(capacity: 0);
-        AssertHas(Orders, from: 0, to: Batches);
+        AssertHas(Orders, from: 0, to: Batches + (getsRoom ? 1 : 0));
+    }
+
+    [Fact]
+    public async Task A_deleted_log_makes_room_for_the_others()
+    {
+        await FillAsync(Orders, Clicks);
+        _store.SettleOnce();
+        Restart(_disk.UsedBytes - 50_000);
+        Assert.True(_store.LacksRoom);
+
+        await _store.DeleteAsync(Orders);
+        _store.CheckpointOnce();
+        Assert.Equal(LogFault.None, Append(Clicks));
+        _disk.LosePower();
+        Open();
+        Assert.Null(_store.Find(Orders));
+        AssertHas(Clicks, from: 0, to: Batches + 1);
+    }
+
+    /// <summary>It kept its two files until the next restart, and so wrote eight times as many checkpoints.</summary>
+    [Fact]
+    public async Task The_journal_grows_when_the_disk_has_room_again()
+    {
+        await FillAsync(Orders);
+        Restart(capacity: 0);
+        Assert.Equal(2 << 20, _store.JournalLoad.FileBytesLimit);
+
+        foreach (var (freeMebi, limitMebi) in (ReadOnlySpan<(long, long)>)[(84, 10), (20, 10), (100_000, 1024)])
+        {
+            _disk.Capacity = _disk.UsedBytes + (freeMebi << 20);
+            _store.CheckpointOnce();
+            Assert.Equal(limitMebi, _store.JournalLoad.FileBytesLimit >> 20);
+        }
+    }
+
+    /// <summary>The health check asks for a restart only when the disk is not full.</summary>
+    [Fact]
+    public async Task A_store_that_fails_meanwhile_does_not_call_the_disk_full_for_ever()
+    {
+        await FillAsync(Orders);
+        Restart(capacity: 0);
+        _disk.Capacity = long.MaxValue;
+        _disk.FailFlushAfter(0);
+        _store.CheckpointOnce();
+        Assert.NotNull(_store.Failure);
+        Assert.Equal((false, false), (_store.IsFull, _store.LacksRoom));
+    }
+
+    [Fact]
+    public async Task A_truncation_in_the_journal_needs_room()
+    {
+        await FillAsync(Orders);
+        _store.CheckpointOnce();
+        _disk.Capacity = _disk.UsedBytes + 4096;
+        await Assert.ThrowsAnyAsync<IOException>(async () => await _store.Find(Orders)!.TruncateAsync(new Offset(3)));
+
+        Assert.Contains("no room", Assert.Throws<StorageFullException>(() => Restart(capacity: 0)).Message, StringComparison.Ordinal);
+        Restart(long.MaxValue);
+        AssertHas(Orders, from: 0, to: 3);
     }
 
     [Fact]
@@ -81,7 +144,8 @@ public class StartWithoutRoomTests
             await FillAsync(Orders, Clicks);
             _store.CheckpointOnce();
             _disk.Capacity = 0;
-            for (var start = 1; start <= 1 + (seed % 2); start++)
+            var told = 1 + (seed % 2);
+            for (var start = 1; start <= told; start++)
             {
                 await DeleteAsync(Clicks, start);
             }
@@ -99,6 +163,7 @@ public class StartWithoutRoomTests
             try
             {
                 await DeleteAsync(Clicks, 6);
+                told = 6;
             }
             catch (PowerLossException)
             {
@@ -108,6 +173,7 @@ public class StartWithoutRoomTests
             _disk.LosePower();
             Restart(capacity: 0);
             AssertHas(Orders, from: 4, to: Batches);
+            AssertHas(Clicks, from: _store.Find(Clicks)!.StartOffset.Value == 6 ? 6 : told, to: Batches);
         }
     }
 

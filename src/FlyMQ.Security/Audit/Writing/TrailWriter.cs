@@ -280,7 +280,7 @@ internal sealed class TrailWriter : IDisposable
         var notes = new List<KeyValuePair<string, string>> { new("removed_bytes", torn.Length.ToString(CultureInfo.InvariantCulture)) };
         if (torn.AsSpan().IndexOfAnyExcept((byte)0) >= 0)
         {
-            notes.Add(new("kept_in", _tornCopy ??= Keep(torn, now)));
+            notes.Add(new("kept_in", Keep(torn, now)));
         }
 
         _batch.ResetWrittenCount();
@@ -295,9 +295,14 @@ internal sealed class TrailWriter : IDisposable
 
     private string Keep(byte[] torn, DateTimeOffset now)
     {
-        var name = TrailNames.TornBytes(now, Head.Seq);
-        AtomicFile.Write(_files, Path.Combine(_options.Folder, name), torn);
-        return name;
+        var path = Path.Combine(_options.Folder, _tornCopy ??= TrailNames.TornBytes(now, Head.Seq));
+        if (!_files.FileExists(path))
+        {
+            AtomicFile.Replace(_files, path, torn);
+        }
+
+        _files.SyncFolder(_options.Folder);
+        return _tornCopy;
     }
 
     // After an error the file must be opened again: only a new handle reports reliably whether a flush succeeds.
