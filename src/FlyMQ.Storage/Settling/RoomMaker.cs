@@ -17,6 +17,9 @@ namespace FlyMQ.Storage.Settling;
 /// <param name="sync">Tells whether the records in the journal are on disk.</param>
 internal sealed class RoomMaker(LogStore store, ConcurrentDictionary<TopicIdPartition, PartitionLog> logs, SettleQueue queue, Checkpointer checkpointer, StartsFile file, SyncMode sync)
 {
+    /// <summary>Only a checkpoint makes entries free again, so the others are kept for deletions that make room for one.</summary>
+    private const int MaxEntriesThatFreeNothing = StartsFile.MaxEntries / 2;
+
     // The entries of the file that no checkpoint covers yet.
     private Dictionary<TopicIdPartition, RaisedStart> _written = [];
 
@@ -62,7 +65,7 @@ internal sealed class RoomMaker(LogStore store, ConcurrentDictionary<TopicIdPart
 
         var starts = new Dictionary<TopicIdPartition, RaisedStart>(_written);
         var raised = new List<Candidate>();
-        foreach (var candidate in candidates.Where(c => starts.Count < StartsFile.MaxEntries || starts.ContainsKey(c.Log.Id)))
+        foreach (var candidate in candidates.Where(c => starts.Count < (c.Bytes > 0 ? StartsFile.MaxEntries : MaxEntriesThatFreeNothing) || starts.ContainsKey(c.Log.Id)))
         {
             starts[candidate.Log.Id] = candidate.Start.With(starts.GetValueOrDefault(candidate.Log.Id));
             raised.Add(candidate);

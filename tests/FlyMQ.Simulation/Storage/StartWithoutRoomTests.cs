@@ -177,6 +177,30 @@ public class StartWithoutRoomTests
         }
     }
 
+    /// <summary>They took all entries of <c>log-starts</c>, and no restart gave any back.</summary>
+    [Fact]
+    public async Task Deletions_that_free_nothing_do_not_keep_others_from_making_room()
+    {
+        await FillAsync(Orders);
+        var small = await _store.CreateAsync("small", [.. Enumerable.Range(0, 750).Select(partition => new TopicIdPartition(new Guid(2, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), partition))], Config);
+        using var builder = new RecordBatchBuilder();
+        var batch = builder.Append(1, null, [1]).Build();
+        RecordBatchHeader.TryRead(batch, out var header);
+        Assert.All(small, log => Assert.Equal(LogFault.None, log.Append(new ReadOnlySequence<byte>(batch), header, Offset.Zero, new LeaderEpoch(1)).Fault));
+        _store.FlushOnce();
+        _store.CheckpointOnce();
+        Restart(capacity: 0);
+
+        foreach (var log in small)
+        {
+            Assert.True(await Xunit.Record.ExceptionAsync(() => DeleteAsync(log.Id, 1)) is null or StorageFullException);
+        }
+
+        var before = _disk.UsedBytes;
+        await DeleteAsync(Orders, 4);
+        Assert.InRange(before - _disk.UsedBytes, 80_000, long.MaxValue);
+    }
+
     [Fact]
     public void A_new_data_folder_needs_room_for_its_first_checkpoint()
     {
