@@ -41,6 +41,10 @@ public interface IMetadataQuorum
     /// </summary>
     ValueTask<CommandResult> ProposeAsync(MetadataCommand command, CancellationToken cancellation = default);
 
+    /// <summary>Waits until <see cref="Image"/> shows the commands of this node that are pending now. Writes nothing to the log.</summary>
+    /// <returns>A refusal if a command has timed out and may still take effect.</returns>
+    ValueTask<CommandResult> WaitForPendingAsync(CancellationToken cancellation = default);
+
     /// <summary>Returns when <see cref="Image"/> shows everything that was committed anywhere before the call.</summary>
     ValueTask ReadBarrierAsync(CancellationToken cancellation = default);
 

@@ -21,6 +21,9 @@ public sealed class InMemoryMetadataQuorum(int nodeId = 0) : IMetadataQuorum
 
     public bool HasPendingCommands => Volatile.Read(ref _delayed) is not null;
 
+    /// <summary>The answer to all proposals while it is set. They change nothing then.</summary>
+    public CommandResult? Refusal { get; set; }
+
     public long Term => 1;
 
     public long CommitIndex => Interlocked.Read(ref _index);
@@ -31,26 +34,30 @@ public sealed class InMemoryMetadataQuorum(int nodeId = 0) : IMetadataQuorum
 
     public ImmutableArray<QuorumVoter> Voters => [new QuorumVoter(nodeId, CommitIndex, Address: null)];
 
-    /// <summary>Keeps a command pending until the next one is proposed, like a command whose client has stopped waiting.</summary>
+    /// <summary>Keeps a command pending until the next one is proposed or somebody waits for it, like a command whose client has stopped waiting.</summary>
     public void Delay(MetadataCommand command) => Volatile.Write(ref _delayed, command);
 
     public ValueTask<CommandResult> ProposeAsync(MetadataCommand command, CancellationToken cancellation = default)
     {
         // Through the encoding, as every real command goes.
-        if (CommandCodec.TryEncode(command, Limits, out var bytes) is { } refusal)
+        if ((CommandCodec.TryEncode(command, Limits, out var bytes) ?? Refusal) is { } refusal)
         {
             return ValueTask.FromResult(refusal);
         }
 
         lock (_writer)
         {
-            if (_delayed is { } delayed)
-            {
-                Apply(delayed);
-                Volatile.Write(ref _delayed, null);
-            }
-
+            ApplyDelayed();
             return ValueTask.FromResult(Apply(CommandCodec.Decode(bytes)));
+        }
+    }
+
+    public ValueTask<CommandResult> WaitForPendingAsync(CancellationToken cancellation = default)
+    {
+        lock (_writer)
+        {
+            ApplyDelayed();
+            return ValueTask.FromResult(CommandResult.Ok);
         }
     }
 
@@ -66,6 +73,15 @@ public sealed class InMemoryMetadataQuorum(int nodeId = 0) : IMetadataQuorum
         }
 
         return subscription;
+    }
+
+    private void ApplyDelayed()
+    {
+        if (_delayed is { } delayed)
+        {
+            Apply(delayed);
+            Volatile.Write(ref _delayed, null);
+        }
     }
 
     private CommandResult Apply(MetadataCommand command)

@@ -32,6 +32,7 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
     private readonly RaftCluster _cluster;
     private readonly SemaphoreSlim _places;
     private readonly LogReserve? _reserve;
+    private readonly PendingProposals _pending = new();
     private Task _watch = Task.CompletedTask;
     private long _elections;
     private long _pendingBytes;
@@ -161,7 +162,7 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
             return Busy;
         }
 
-        var proposal = new Proposal(command.Id);
+        var (proposal, end) = (new Proposal(command.Id), _pending.Add());
         try
         {
             await _places.WaitAsync(cancellation).ConfigureAwait(false);
@@ -169,13 +170,20 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
         catch
         {
             Interlocked.Add(ref _pendingBytes, -bytes.Length);
+            end();
             throw;
         }
 
-        var replicated = ReplicateAsync(command, bytes, proposal);
+        var replicated = ReplicateAsync(command, bytes, proposal, end);
         var result = await replicated.WaitAsync(cancellation).ConfigureAwait(false);
         span?.Answered(result);
         return result;
+    }
+
+    public async ValueTask<CommandResult> WaitForPendingAsync(CancellationToken cancellation = default)
+    {
+        await _pending.WaitAsync(cancellation).ConfigureAwait(false);
+        return IsBehind ? Busy : CommandResult.Ok;
     }
 
     // Called by a proposal that has its place. One that still waits for a place will need room further on, because the log grows meanwhile.
@@ -189,7 +197,7 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
     }
 
     // Runs to its end whoever still waits for it: cancellation abandons the wait, never the command.
-    private async Task<CommandResult> ReplicateAsync(MetadataCommand command, ReadOnlyMemory<byte> bytes, Proposal proposal)
+    private async Task<CommandResult> ReplicateAsync(MetadataCommand command, ReadOnlyMemory<byte> bytes, Proposal proposal, Action end)
     {
         using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(_options.ProposalTimeoutMs), _time);
         try
@@ -221,6 +229,7 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
         }
         finally
         {
+            end();
             _places.Release();
             Interlocked.Add(ref _pendingBytes, -bytes.Length);
         }

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Encoding;
 using FlyMQ.Metadata.Raft;
+using FlyMQ.Protocol;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -89,6 +90,21 @@ public sealed class SingleNodeTests
         Assert.Equal(20, again.Image.Topics.Count);
     }
 
+    // The wait was an empty command. On a full disk, clients that deleted no rule used up the room for the next start's registration.
+    [Fact]
+    public async Task A_wait_for_pending_commands_writes_nothing_and_ends_when_the_image_shows_them()
+    {
+        using var folder = new TempFolder();
+        await using var quorum = await Start(folder);
+        Assert.True((await quorum.ProposeAsync(_some.Broker(1))).IsOk);
+        var before = quorum.CommitIndex;
+
+        var proposed = Enumerable.Range(0, 200).Select(i => quorum.ProposeAsync(_some.Topic($"topic-{i}", [1])).AsTask()).ToList();
+        Assert.True((await quorum.WaitForPendingAsync()).IsOk);
+        Assert.Equal((200, before + 200), (quorum.Image.Topics.Count, quorum.CommitIndex));
+        await Task.WhenAll(proposed);
+    }
+
     // Clients filled the log with 190 MB that waited behind slow commands, and the health check saw no progress.
     [Fact]
     public async Task Commands_are_refused_while_those_that_timed_out_are_worked_off()
@@ -105,7 +121,10 @@ public sealed class SingleNodeTests
             var slow = Enumerable.Range(0, 5).Select(i => ProposeAsync(_some.Topic($"slow-{i}", [1]))).ToList();
             Until(() => quorum.CommitIndex == before + 5);
             Assert.True(quorum.HasPendingCommands);
+            var waiting = quorum.WaitForPendingAsync().AsTask();
+            Assert.False(waiting.IsCompleted);
             machine.TimeOut();
+            Assert.Equal(ErrorCode.RequestTimedOut, (await waiting.WaitAsync(Patience, TestContext.Current.CancellationToken)).Error);
             Assert.All(await Task.WhenAll(slow), result => Assert.Contains("may still take effect", result.Message, StringComparison.Ordinal));
             Assert.True(quorum.HasPendingCommands);
 

@@ -55,10 +55,10 @@ public sealed class FolderIdentityTests : IDisposable
     [Theory, InlineData(ErrorCode.RequestTimedOut), InlineData(ErrorCode.KafkaStorageError)]
     public async Task A_start_whose_cluster_is_not_founded_is_refused_and_the_next_one_founds_it(ErrorCode error)
     {
-        var refused = new RefusingQuorum(ClusterImage.Empty, error);
+        var refused = new InMemoryMetadataQuorum { Refusal = new CommandResult(error, "The log took nothing.") };
         var refusal = await Assert.ThrowsAsync<StartException>(() => Check(3).FoundAsync(refused, TestContext.Current.CancellationToken));
         Assert.Contains("The cluster's id and features cannot be written", refusal.Message, StringComparison.Ordinal);
-        Assert.Contains(RefusingQuorum.Reason, refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("The log took nothing.", refusal.Message, StringComparison.Ordinal);
         Assert.Empty(Directory.EnumerateFileSystemEntries(_folder.Path));
         Check(3).Require(await FoundAsync(node: 3));
     }
@@ -66,10 +66,12 @@ public sealed class FolderIdentityTests : IDisposable
     [Fact]
     public async Task A_cluster_that_exists_starts_on_a_full_disk_and_not_when_its_metadata_log_does_not_answer()
     {
-        var image = await ImageAsync(node: 3);
-        await Assert.ThrowsAsync<StartException>(() => Check(3).FoundAsync(new RefusingQuorum(image, ErrorCode.RequestTimedOut), TestContext.Current.CancellationToken));
-        await Check(3).FoundAsync(new RefusingQuorum(image, ErrorCode.KafkaStorageError), TestContext.Current.CancellationToken);
-        Assert.Contains($"cluster.id={image.ClusterIdText}\n", await File.ReadAllTextAsync(MetaProperties, TestContext.Current.CancellationToken), StringComparison.Ordinal);
+        var quorum = await QuorumAsync(node: 3);
+        quorum.Refusal = new CommandResult(ErrorCode.RequestTimedOut, "The log took nothing.");
+        await Assert.ThrowsAsync<StartException>(() => Check(3).FoundAsync(quorum, TestContext.Current.CancellationToken));
+        quorum.Refusal = new CommandResult(ErrorCode.KafkaStorageError, "The disk is full.");
+        await Check(3).FoundAsync(quorum, TestContext.Current.CancellationToken);
+        Assert.Contains($"cluster.id={quorum.Image.ClusterIdText}\n", await File.ReadAllTextAsync(MetaProperties, TestContext.Current.CancellationToken), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -92,12 +94,14 @@ public sealed class FolderIdentityTests : IDisposable
 
     private static string Refusal(Action start) => Assert.Throws<StartException>(start).Message;
 
-    private static async Task<ClusterImage> ImageAsync(int node)
+    private static async Task<ClusterImage> ImageAsync(int node) => (await QuorumAsync(node)).Image;
+
+    private static async Task<InMemoryMetadataQuorum> QuorumAsync(int node)
     {
         var quorum = new InMemoryMetadataQuorum(node);
         await quorum.ProposeAsync(new InitializeCluster(Guid.NewGuid(), Guid.NewGuid(), ImmutableSortedDictionary.Create<string, short>(StringComparer.Ordinal)));
         await RegisterAsync(quorum, node);
-        return quorum.Image;
+        return quorum;
     }
 
     private static async Task RegisterAsync(InMemoryMetadataQuorum quorum, int node) =>
@@ -112,33 +116,5 @@ public sealed class FolderIdentityTests : IDisposable
         await Check(node).FoundAsync(quorum, TestContext.Current.CancellationToken);
         await RegisterAsync(quorum, node);
         return quorum.Image;
-    }
-
-    /// <summary>A quorum that refuses every command.</summary>
-    private sealed class RefusingQuorum(ClusterImage image, ErrorCode error) : IMetadataQuorum
-    {
-        public const string Reason = "The log took nothing.";
-
-        public ClusterImage Image => image;
-
-        public ImageLimits Limits => ImageLimits.Plenty;
-
-        public bool HasPendingCommands => false;
-
-        public long Term => 1;
-
-        public long CommitIndex => 0;
-
-        public int? LeaderId => 0;
-
-        public long ElectionsTotal => 1;
-
-        public ImmutableArray<QuorumVoter> Voters => [];
-
-        public ValueTask<CommandResult> ProposeAsync(MetadataCommand command, CancellationToken cancellation = default) => ValueTask.FromResult(new CommandResult(error, Reason));
-
-        public ValueTask ReadBarrierAsync(CancellationToken cancellation = default) => ValueTask.CompletedTask;
-
-        public IDisposable Subscribe(Action<ClusterChange> subscriber) => throw new NotSupportedException();
     }
 }

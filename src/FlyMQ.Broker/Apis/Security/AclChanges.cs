@@ -11,16 +11,9 @@ using FlyMQ.Security.Audit;
 namespace FlyMQ.Broker.Apis.Security;
 
 /// <summary>The part that both ways of changing access rules share: the change is in the metadata log and in the audit trail before it is answered.</summary>
-internal sealed class AclChanges(IMetadataQuorum metadata, AuditedChanges changes)
+internal sealed class AclChanges(AuditedChanges changes)
 {
     private const string Any = "<any>";
-
-    /// <summary>
-    /// Waits until the image shows the commands that are pending now. A request may be meant to undo one of them, and its filters have to see that command's rules.
-    /// </summary>
-    /// <param name="barrier">The request's own kind of command, without rules. Commands are applied in order. A deletion is vital, so a full queue or disk does not refuse its barrier either.</param>
-    public ValueTask<CommandResult> WaitForPendingAsync(MetadataCommand barrier, RequestContext context) =>
-        metadata.HasPendingCommands ? metadata.ProposeAsync(barrier, context.Aborted) : new(CommandResult.Ok);
 
     /// <summary>Proposes a command that creates or deletes rules.</summary>
     /// <param name="changed">The rules that the command changes.</param>

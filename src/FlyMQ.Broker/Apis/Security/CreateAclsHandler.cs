@@ -43,7 +43,8 @@ internal sealed class CreateAclsHandler(IMetadataQuorum metadata, AclChanges cha
             return All(ErrorCode.PolicyViolation, $"{request.Creations.Count} rules in one request; accepted: at most {AclLimits.RulesOfRequest}.");
         }
 
-        if (await changes.WaitForPendingAsync(new CreateAcls(newId(), [], MaxBytes: long.MaxValue), context).ConfigureAwait(false) is { IsOk: false } busy)
+        // The request may be meant to undo a pending deletion.
+        if (await metadata.WaitForPendingAsync(context.Aborted).ConfigureAwait(false) is { IsOk: false } busy)
         {
             return All(busy.Error, busy.Message);
         }

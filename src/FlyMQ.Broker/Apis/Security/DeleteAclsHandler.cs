@@ -38,7 +38,8 @@ internal sealed class DeleteAclsHandler(IMetadataQuorum metadata, AclChanges cha
             return All(ErrorCode.PolicyViolation, $"{filters.Count} filters in one request; accepted: at most {AclLimits.FiltersOfRequest}.");
         }
 
-        if (await changes.WaitForPendingAsync(new DeleteAcls(newId(), []), context).ConfigureAwait(false) is { IsOk: false } busy)
+        // The filters have to see the rules of a pending creation.
+        if (await metadata.WaitForPendingAsync(context.Aborted).ConfigureAwait(false) is { IsOk: false } busy)
         {
             return All(busy.Error, busy.Message);
         }
