@@ -50,6 +50,7 @@ public sealed class KafkaBroker : IAsyncDisposable
 
     private readonly BrokerParts _parts;
     private readonly PartitionSet _partitions;
+    private readonly Registration _registration;
     private readonly LocalPartitions _local;
     private readonly GroupCoordinator _groups;
     private readonly Arrivals _arrivals;
@@ -78,6 +79,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         var groupMetrics = new GroupMetrics(_partitions.Traffic) { Owners = new PartitionOwners { Starts = new FetchStarts(parts.Work.FirstOffsets) } };
         _groups = new GroupCoordinator(parts.Metadata, parts.Logs, parts.Groups, parts.Work, groupMetrics, parts.Time, parts.Loggers);
         var lagEvents = new LagEvents(parts.Loggers.CreateLogger("FlyMQ.Lag"));
+        _registration = new Registration(parts.Metadata, parts.Time, new TopicEvents(parts.Loggers.CreateLogger("FlyMQ.Topics")));
         _arrivals = new Arrivals(_partitions, () => parts.Metadata.Image, OsFiles.Instance, parts.DataDir, parts.Time, lagEvents);
         _lags = new GroupLags(_partitions, _groups.Metrics.Owners.Starts, _arrivals, parts.Time, lagEvents, others: OtherGroups, max: parts.Work.LagPositions);
         _lost = new LostRecords(_partitions, _groups.Metrics, _groups.FiguresAsync, () => parts.Metadata.Image, parts.Time, lagEvents);
@@ -222,13 +224,7 @@ public sealed class KafkaBroker : IAsyncDisposable
             }),
         ];
         var isNew = _parts.Metadata.Image.BrokerOrNull(_parts.NodeId) is null;
-        var registered = await _parts.Metadata.ProposeAsync(
-            new RegisterBroker(Guid.NewGuid(), _parts.NodeId, Guid.NewGuid(), [.. Endpoints], _parts.Rack, StartFenced: false), cancellation).ConfigureAwait(false);
-        if (!registered.IsOk)
-        {
-            throw new InvalidOperationException($"The broker could not register as node {_parts.NodeId}: {registered.Message ?? registered.Error.ToString()}");
-        }
-
+        await _registration.StartAsync(new RegisterBroker(Guid.NewGuid(), _parts.NodeId, Guid.NewGuid(), [.. Endpoints], _parts.Rack, StartFenced: false), cancellation).ConfigureAwait(false);
         if (isNew)
         {
             await _parts.Audit.RecordOnDiskAsync(new AuditEvent(AuditType.ClusterJoin, AuditOrigin.Broker, $"Broker:{_parts.NodeId}", "Register")).ConfigureAwait(false);
@@ -262,6 +258,7 @@ public sealed class KafkaBroker : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await EndCanaryAsync().ConfigureAwait(false);
+        await _registration.DisposeAsync().ConfigureAwait(false);
         await _lost.DisposeAsync().ConfigureAwait(false);
         await _lags.DisposeAsync().ConfigureAwait(false);
         if (!_stopped)
@@ -311,7 +308,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         var creation = new TopicCreation(parts.Metadata, proposals, parts.Topics, parts.Loggers.CreateLogger("FlyMQ.Topics"), Guid.NewGuid);
         var logLevels = new LoggerConfigs(parts.LogLevels);
         var alteration = new ConfigAlteration(parts.Metadata, changes, _local, parts.Configs, logLevels, parts.Loggers, Guid.NewGuid);
-        var aclChanges = new AclChanges(parts.Metadata, changes);
+        var aclChanges = new AclChanges(changes);
         return apis
             .Add(new ProduceHandler(_producing))
             .Add(new FetchHandler(_fetching, _sessions, parts.Tracing))

@@ -22,7 +22,7 @@ internal sealed partial class StorageEvents(ILogger logger)
 
     [LoggerMessage(
         3024, LogLevel.Warning,
-        "There is no room in {Folder} to finish the recovery: {Free}. Nothing is lost. Clients can read and delete records, and everything else is refused until there is room.")]
+        "There is no room in {Folder} to finish the recovery: {Free}. Nothing is lost. Clients can fetch and delete records. Produces, commits and joins are refused until there is room.")]
     public partial void RecoveryLacksRoom(string folder, string free);
 
     [LoggerMessage(3005, LogLevel.Warning, "Less than {MinFreeBytes} bytes are free in {Folder}: produces are refused until there is room again (storage.min_free_bytes, and room for the next files of each partition).")]

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Broker.Topics;
 
-/// <summary>The log lines of <see cref="LocalPartitions"/> and <see cref="TopicCreation"/> (ids 4500–4599).</summary>
+/// <summary>The log lines of <see cref="LocalPartitions"/>, <see cref="Registration"/> and <see cref="TopicCreation"/> (ids 4500–4599).</summary>
 internal sealed partial class TopicEvents(ILogger logger)
 {
     [LoggerMessage(4500, LogLevel.Critical, "The node could not follow the cluster's metadata.")]
@@ -22,4 +22,7 @@ internal sealed partial class TopicEvents(ILogger logger)
 
     [LoggerMessage(4505, LogLevel.Warning, "Consumer groups do not work yet, because {Topic} cannot be created. The next request for a coordinator tries again. {Message}")]
     public partial void CannotCreateOffsets(string topic, string message);
+
+    [LoggerMessage(4506, LogLevel.Warning, "The broker starts under its last registration, and registers again when there is room. {Reason}")]
+    public partial void RegistersLater(string? reason);
 }
