@@ -32,6 +32,20 @@ public sealed class TailRoomTests : IDisposable
         Assert.Equal(log.EndOffset, log.StartOffset);
     }
 
+    /// <summary>The health check asks for the restart of a failed store only when the disk is not full.</summary>
+    [Fact]
+    public async Task A_store_that_has_failed_sees_room_come_back()
+    {
+        var files = new FullFolder("none") { IsFull = true };
+        await using var store = LogStore.Open(files, new LogStoreOptions { DataDir = _folder }, _ => LogConfig.Default, TimeProvider.System, NullLogger.Instance);
+        store.Fail(new IOException(), "The disk has failed.");
+        Assert.True(store.IsFull);
+
+        files.IsFull = false;
+        store.SettleSoon();
+        Assert.True(SpinWait.SpinUntil(() => !store.IsFull, Patience));
+    }
+
     /// <summary>They got no answer until there was room, and the broker could not stop meanwhile.</summary>
     [Theory]
     [InlineData("orders-0")]
@@ -198,6 +212,8 @@ public sealed class TailRoomTests : IDisposable
 
         /// <summary>Writes to the full folder fail only after this.</summary>
         public TaskCompletionSource Tells { get; } = new();
+
+        public override long FreeBytes(string path) => IsFull ? 0 : long.MaxValue;
 
         public override IFile Open(string path, FileOpenMode mode, FileAccessHint hint = FileAccessHint.Buffered) =>
             Path.GetFileName(Path.GetDirectoryName(path)) == name ? new FullFile(this, base.Open(path, mode, hint)) : base.Open(path, mode, hint);

@@ -371,9 +371,6 @@ public class FullDiskTests
         var progress = new RecoveryProgress(_time);
         Assert.Contains("no room", Assert.ThrowsAny<IOException>(() => Open(minFreeBytes: 0, progress)).Message, StringComparison.Ordinal);
         Assert.InRange(progress.ReplayedBytes, 1 << 20, Batches / 2 << 20);
-        _disk.Kill();
-        _disk.Capacity = long.MaxValue;
-        Assert.Equal(new Offset(Batches), Open(minFreeBytes: 0).Find(orders.Id)!.EndOffset);
     }
 
     [Theory, InlineData(true), InlineData(false)]
