@@ -63,7 +63,7 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
                 return sessions.AnswerWithoutRecords(fetch);
             }
 
-            // Wait for min_bytes. If the fetch cannot wait (for example, too many fetches are waiting already), TryWaitAsync returns false at once.
+            // Wait for min_bytes. If the broker does not let the fetch wait (for example, because too many fetches are waiting already), TryWaitAsync returns false at once.
             var isWaitRefused = round.ShouldWait && !await round.TryWaitAsync().ConfigureAwait(false);
             if (isWaitRefused)
             {

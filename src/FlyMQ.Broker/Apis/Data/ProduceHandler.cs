@@ -27,7 +27,7 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
         return request.Acks == 0 ? WithoutAnswer(round, context) : round.ToStartedRequest();
     }
 
-    // New batches stay in memory until they are written to their segments. The memory for these batches is limited.
+    // A partition's tail keeps a copy of each new batch in memory until the batch is in a segment. The memory for the tails is limited.
     // When that memory is nearly full, large requests are delayed by up to 40 ms to slow their producers down. When it is full, every produce request waits until memory is freed.
     private async ValueTask ApplyBackPressureAsync(ProduceRequest request, RequestContext context)
     {

@@ -10,8 +10,8 @@ namespace FlyMQ.Broker.Apis.Groups;
 
 /// <summary>
 /// Handles JoinGroup. The answer normally waits until all members of the group have joined.
-/// There is one exception: in v4 and later, a new member's first JoinGroup is answered at once, with only a member id (KIP-394). The member then sends a second JoinGroup with that id.
-/// A static member (one with a <c>group.instance.id</c>) does not need this second JoinGroup. A static member can also restart without causing a rebalance (KIP-345, KIP-814).
+/// But in v4 and later, a new member's first JoinGroup is answered at once, with only a member id (KIP-394). The member then sends a second JoinGroup with that id.
+/// A static member (one with a <c>group.instance.id</c>) does not need this second JoinGroup. When a static member restarts, it can rejoin without a rebalance, and so without waiting (KIP-345, KIP-814).
 /// </summary>
 internal sealed class JoinGroupHandler(GroupCoordinator groups) : IApiHandler<JoinGroupRequest, JoinGroupResponse>
 {
