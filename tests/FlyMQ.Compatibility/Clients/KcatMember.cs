@@ -11,6 +11,7 @@ internal sealed partial class KcatMember : IMember
     private const string Format = "%p|%o|%k|%s\\n";
     private readonly MemberState _state = new();
     private readonly Process _process;
+    private readonly Task _reading;
 
     public KcatMember(string bootstrap, MemberSettings settings)
     {
@@ -34,10 +35,7 @@ internal sealed partial class KcatMember : IMember
         }
 
         _process = Process.Start(start)!;
-        _process.OutputDataReceived += (_, line) => Record(line.Data);
-        _process.ErrorDataReceived += (_, line) => Rebalance(line.Data);
-        _process.BeginOutputReadLine();
-        _process.BeginErrorReadLine();
+        _reading = Task.WhenAll(ReadLinesAsync(_process.StandardOutput, Record), ReadLinesAsync(_process.StandardError, Rebalance));
     }
 
     public IReadOnlyList<int> Assignment => _state.Assignment;
@@ -52,27 +50,39 @@ internal sealed partial class KcatMember : IMember
     {
         _process.Kill();
         await _process.WaitForExitAsync();
+        await _reading;
     }
 
     public void ThrowIfBroken() => _state.ThrowIfBroken();
 
     public async ValueTask DisposeAsync()
     {
-        if (!_process.HasExited)
-        {
-            await KillAsync();
-        }
-
+        await KillAsync();
         _process.Dispose();
     }
 
-    private void Record(string? line)
+    // Only whole lines count. kcat writes each field by itself, so a kill can cut its last line, and ReadLine would return that part too.
+    private async Task ReadLinesAsync(StreamReader output, Action<string> take)
     {
-        if (line is null)
+        try
         {
-            return;
+            var buffer = new char[4096];
+            var rest = "";
+            while (await output.ReadAsync(buffer) is var count and > 0)
+            {
+                var lines = string.Concat(rest, buffer.AsSpan(0, count)).Split('\n');
+                Array.ForEach(lines[..^1], take);
+                rest = lines[^1];
+            }
         }
+        catch (Exception error)
+        {
+            _state.Broke(error);
+        }
+    }
 
+    private void Record(string line)
+    {
         var parts = line.Split('|', 4);
         _state.Add([
             TestRecord.Of(parts[2], parts[3]) with
@@ -84,13 +94,8 @@ internal sealed partial class KcatMember : IMember
     }
 
     // kcat says "% Group g rebalanced (memberid m): assigned: topic [0], topic [1]" and "…: revoked: …" on its error output.
-    private void Rebalance(string? line)
+    private void Rebalance(string line)
     {
-        if (line is null)
-        {
-            return;
-        }
-
         var partitions = PartitionInBrackets().Matches(line).Select(match => int.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture));
         if (line.Contains("assigned:", StringComparison.Ordinal))
         {

@@ -29,6 +29,26 @@ public sealed class KcatGroup : KcatTest
         Assert.All([first, second], member => Assert.Equal(3, member.Assignment.Count));
     }
 
+    /// <summary>kcat writes each field by itself, so a kill usually ends its output in the middle of a line.</summary>
+    [Fact]
+    [Covers(Feature.MemberDies)]
+    public async Task A_member_that_is_killed_while_it_reads_has_only_whole_records()
+    {
+        var topic = await NewTopicAsync(partitions: 1);
+        await ProduceManyAsync(topic, 0, 200_000);
+
+        for (var kill = 0; kill < 8; kill++)
+        {
+            await using KcatMember member = new(Broker.Address, new MemberSettings(Unique("group"), topic));
+            await Members.ReadAsync(1, member);
+            await member.KillAsync();
+
+            member.ThrowIfBroken();
+            var read = member.Records;
+            Assert.Equal(Enumerable.Range(0, read.Count).Select(n => $"{n}"), read.Select(record => record.ValueText));
+        }
+    }
+
     [Fact]
     [Covers(Feature.CooperativeGroups)]
     public async Task Members_with_the_cooperative_assignor_share_a_topic()
