@@ -63,21 +63,30 @@ run() {
   [ "$name" = FlyMQ.Compatibility ] && limit=70m
   [ "$mode" = fast ] && without=(-trait- needs=processes)
   # A test that hangs is named in the log, and ends its project's run.
-  timeout --foreground "$limit" "$binary" -noColor -diagnostics -longRunning 300 "${without[@]}" > "$results/$name.log" 2>&1 || true
+  timeout --foreground "$limit" "$binary" -noColor -diagnostics -longRunning 300 "${without[@]}" > "$results/$name.log" 2>&1
+  local status=$?
   # A run that ended without a summary (a crash) counts as one failure.
   grep -E '^ +[^ ]+ +Total: [0-9]+' "$results/$name.log" > "$results/$name.sum" || echo "$name Total: 1, Errors: 1, Failed: 0, Skipped: 0, Not Run: 0" > "$results/$name.sum"
+  # xUnit's summary leaves out an exception that no thread caught. Only the exit code tells of it.
+  [ $status -eq 0 ] || sed -i 's/Errors: 0, Failed: 0/Errors: 1, Failed: 0/' "$results/$name.sum"
   echo "== $name: $(sed -E 's/^ +//' "$results/$name.sum")"
   grep -qE 'Errors: 0, Failed: 0' "$results/$name.sum" && return
   mkdir -p "$logs" && cp "$results/$name.log" "$logs/"
-  # A crash or a test that hangs leaves no [FAIL] line. The end of the log tells of it.
+  # A crash leaves no [FAIL] line. The end of the log tells of it.
   failures 200 "$results/$name.log" | grep '' || tail -n 100 "$results/$name.log"
-  { echo "== Failed in $name (the whole log: $logs/$name.log)"; failures 8 "$results/$name.log" | cut -c 1-400 | head -n 40; } >> "$results/failed"
+  { echo "== Failed in $name, with exit code $status (the whole log: $logs/$name.log)"
+    [ $status -ne 124 ] || { echo "    Stopped after $limit. These tests had run for minutes:"; long_running "$results/$name.log"; }
+    failures 8 "$results/$name.log"; } | cut -c 1-400 | head -n 40 >> "$results/failed"
 }
 # Prints the first $1 lines of each failure in the log $2. xUnit indents what belongs to a test by six spaces and more.
 failures() {
   awk -v most="$1" '/\[FAIL\]$|^    \[.*(Cleanup Failure|FATAL ERROR)/ { left = most; print; next }
     /^ ? ? ? ? ?[^ ]/ && !/^[^ ]/ { left = 0 }
     left > 0 { left--; print }' "$2"
+}
+# Prints xUnit's last warning about each long-running test in the log $1, the newest first.
+long_running() {
+  tac "$1" | awk -F "'" '/\[Long Running Test\]/ && !seen[$2]++' | head -n 8
 }
 
 # The quick projects first; the real clients have the machine to themselves, for they are told by what time does to them.
