@@ -11,7 +11,8 @@ namespace FlyMQ.Storage;
 /// <param name="events">The log.</param>
 /// <param name="count">Counts the logs and the segments of the store.</param>
 /// <param name="writtenBytes">Tells <see cref="Journal.Journal.WrittenDiskBytes"/>.</param>
-internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageEvents events, Func<(int Logs, int Segments)> count, Func<long> writtenBytes)
+/// <param name="hasFailed">Tells whether the store has failed. It refuses writes then, also when there is room again.</param>
+internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageEvents events, Func<(int Logs, int Segments)> count, Func<long> writtenBytes, Func<bool> hasFailed)
 {
     private const long BlockBytes = 4096;
 
@@ -102,7 +103,7 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
         {
             events.FewInodes(minInodes, options.DataDir);
         }
-        else if (wasFull && !_isFull)
+        else if (wasFull && !_isFull && !hasFailed())
         {
             events.StorageHasRoom(options.DataDir);
         }
@@ -111,7 +112,7 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
         {
             events.ReserveLow(_reserve.Groups, options.DataDir);
         }
-        else if (wasLow && !_isReserveLow)
+        else if (wasLow && !_isReserveLow && !hasFailed())
         {
             events.ReserveHasRoom(options.DataDir);
         }

@@ -1,6 +1,8 @@
 using FlyMQ.Files;
 using FlyMQ.Records;
 using FlyMQ.Storage.Journal;
+using FlyMQ.Tests;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Storage.Tests;
@@ -44,6 +46,24 @@ public sealed class TailRoomTests : IDisposable
         files.IsFull = false;
         store.SettleSoon();
         Assert.True(SpinWait.SpinUntil(() => !store.IsFull, Patience));
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task The_log_says_that_writes_are_accepted_again_only_if_the_store_has_not_failed(bool hasFailed)
+    {
+        var (files, lines) = (new FullFolder("none") { IsFull = true }, new LoggedLines(LogLevel.Information));
+        await using var store = LogStore.Open(files, new LogStoreOptions { DataDir = _folder, Threads = false }, _ => LogConfig.Default, TimeProvider.System, lines);
+        if (hasFailed)
+        {
+            store.Fail(new IOException(), "The disk has failed.");
+        }
+
+        files.IsFull = false;
+        lines.Clear();
+        store.WatchSpaceOnce();
+
+        string[] accepted = [$"There is room again in {_folder}: produces are accepted.", $"There is room for groups again in {_folder}: commits of offsets are accepted."];
+        Assert.Equal(hasFailed ? [] : accepted, lines);
     }
 
     /// <summary>They got no answer until there was room, and the broker could not stop meanwhile.</summary>
