@@ -109,7 +109,16 @@ internal sealed class StoreRecovery
             many.ForEach([.. _logs.Values.Where(log => log.FenceReason is null)], LoadIndexes);
         }
 
-        Replay(reader, checkpoint, progress, cancellation);
+        try
+        {
+            Replay(reader, checkpoint, progress, cancellation);
+        }
+        catch (StorageFullException e)
+        {
+            // The error of a salvage names only its file.
+            throw NoRoom(e);
+        }
+
         return new Journal.Journal(_files, _journalPath, _options, _chunks, _store.Events, _store.Time, reader.NextGeneration(_clean, _options.NewSecret()), reader.LastSequence);
     }
 
@@ -339,9 +348,10 @@ internal sealed class StoreRecovery
         }
     }
 
-    private IOException NotSettled() => _store.Failure is { } failure
-        ? new IOException(failure)
-        : new StorageFullException($"There is no room in {_options.DataDir} to recover: {SpaceWatch.Describe(_files, _options.DataDir)}. Nothing is lost; make room and start again.");
+    private IOException NotSettled() => _store.Failure is { } failure ? new IOException(failure) : NoRoom(cause: null);
+
+    private StorageFullException NoRoom(Exception? cause) =>
+        new($"There is no room in {_options.DataDir} to recover: {SpaceWatch.Describe(_files, _options.DataDir)}. Nothing is lost; make room and start again.", cause);
 
     // A truncation cuts files only after a checkpoint. The next start does not replay what that covers, so the salvage has to be on disk before.
     private void Cover(in JournalRecord record, JournalSalvage salvage)

@@ -57,6 +57,23 @@ public class SalvageTests
         Assert.Equal(1, flushes);
     }
 
+    [Fact]
+    public async Task A_start_that_has_no_room_to_salvage_is_refused_and_loses_nothing()
+    {
+        for (var freeBytes = 0; freeBytes < 10_000; freeBytes += 1000)
+        {
+            var disk = new SimulatedDisk(new Random(freeBytes));
+            var expected = await WithDamage(disk, truncatesAnother: false);
+            disk.Capacity = disk.UsedBytes + freeBytes;
+            Assert.Contains("Nothing is lost; make room and start again.", Assert.Throws<StorageFullException>(() => Open(disk)).Message, StringComparison.Ordinal);
+
+            disk.LosePower();
+            disk.Capacity = long.MaxValue;
+            Assert.NotNull(Open(disk).Find(Orders)!.FenceReason);
+            Assert.Equal(expected, Assert.Single(Salvage(disk)));
+        }
+    }
+
     /// <summary>A full disk has no room for the folder's new name, so its files are deleted where they are.</summary>
     [Fact]
     public async Task A_start_goes_on_after_a_power_loss_while_a_salvaged_log_was_deleted_from_a_full_disk()

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Buffers.Binary;
 using FlyMQ.Files;
 using FlyMQ.Records;
 using FlyMQ.Simulation.Disk;
@@ -175,6 +176,38 @@ public class StartWithoutRoomTests
             AssertHas(Orders, from: 4, to: Batches);
             AssertHas(Clicks, from: _store.Find(Clicks)!.StartOffset.Value == 6 ? 6 : told, to: Batches);
         }
+    }
+
+    [Fact]
+    public async Task Deletions_last_that_an_older_version_wrote_without_numbers()
+    {
+        const string Path = "/data/log-starts";
+        await FillAsync(Orders, Clicks);
+        _store.CheckpointOnce();
+        _disk.Capacity = 0;
+        await DeleteAsync(Orders, 2);
+        await DeleteAsync(Orders, 4);
+        var halves = AtomicFile.Read(_disk, Path).Chunk(32 << 10).ToList();
+        foreach (var half in halves)
+        {
+            half.AsSpan(^sizeof(long)).Clear();
+            BinaryPrimitives.WriteUInt32BigEndian(half, Crc32C.Compute(half.AsSpan(4)));
+        }
+
+        using (var file = _disk.Open(Path, FileOpenMode.Existing, FileAccessHint.Buffered))
+        {
+            file.Write([.. halves[0], .. halves[1]], 0);
+            file.Flush();
+        }
+
+        Restart(capacity: 0);
+        AssertHas(Orders, from: 4, to: Batches);
+        await DeleteAsync(Clicks, 2);
+        await DeleteAsync(Clicks, 6);
+        _disk.LosePower();
+        Restart(capacity: 0);
+        AssertHas(Orders, from: 4, to: Batches);
+        AssertHas(Clicks, from: 6, to: Batches);
     }
 
     /// <summary>They took all entries of <c>log-starts</c>, and no restart gave any back.</summary>
