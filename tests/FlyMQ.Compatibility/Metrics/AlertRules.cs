@@ -22,14 +22,14 @@ public sealed class AlertRules
     }
 
     [Theory]
-    [InlineData("catch_up_seconds{job=\"flymq\"} <= 60 * 60", "catch_up_seconds{job=\"flymq\"} < 0")]
-    [InlineData("flymq_consumer_group_steady:bool{job=\"flymq\"}[1d]", "flymq_consumer_group_active:bool{job=\"flymq\"}[1d]")]
-    [InlineData("up{job=\"flymq\"} == 0", "up == 0")]
-    [InlineData("(flymq_cluster_leader{job=\"flymq\"}) == 0", "(flymq_cluster_leader{job=\"flymq\"}) == 1")]
-    [InlineData("flymq_messages_produced_steady:bool", "flymq_messages_produced_active:bool")]
-    [InlineData("arrival_lag_seconds{job=\"flymq\"} > 2 * 60", "arrival_lag_seconds{job=\"flymq\"} > 0")]
-    [InlineData("- time() < 14 * 86400", "- time() < 90 * 86400")]
-    public async Task The_alerts_tests_notice_an_alert_that_is_wrong(string right, string wrong)
+    [InlineData("FlyMQConsumerLagSecondsHigh", "catch_up_seconds{job=\"flymq\"} <= 60 * 60", "catch_up_seconds{job=\"flymq\"} < 0")]
+    [InlineData("FlyMQGroupStopped", "flymq_consumer_group_steady:bool{job=\"flymq\"}[1d]", "flymq_consumer_group_active:bool{job=\"flymq\"}[1d]")]
+    [InlineData("FlyMQBrokerDown", "up{job=\"flymq\"} == 0", "up == 0")]
+    [InlineData("FlyMQNoLeader", "(flymq_cluster_leader{job=\"flymq\"}) == 0", "(flymq_cluster_leader{job=\"flymq\"}) == 1")]
+    [InlineData("FlyMQProduceStopped", "flymq_messages_produced_steady:bool", "flymq_messages_produced_active:bool")]
+    [InlineData("FlyMQRetentionRisk", "arrival_lag_seconds{job=\"flymq\"} > 2 * 60", "arrival_lag_seconds{job=\"flymq\"} > 0")]
+    [InlineData("FlyMQCertificateExpires", "- time() < 14 * 86400", "- time() < 90 * 86400")]
+    public async Task The_alerts_tests_notice_an_alert_that_is_wrong(string alert, string right, string wrong)
     {
         var promtool = Programs.Require("promtool");
         var folder = Directory.CreateTempSubdirectory("flymq-alerts-").FullName;
@@ -38,10 +38,10 @@ public sealed class AlertRules
             Assert.Contains(right, RuleFiles.Alerts, StringComparison.Ordinal);
             await File.WriteAllTextAsync(Path.Combine(folder, "alerts.rules.yml"), RuleFiles.Alerts.Replace(right, wrong, StringComparison.Ordinal), TestContext.Current.CancellationToken);
             await File.WriteAllTextAsync(Path.Combine(folder, "recording.rules.yml"), RuleFiles.Recording, TestContext.Current.CancellationToken);
-            await File.WriteAllTextAsync(Path.Combine(folder, "alerts.test.yml"), RuleFiles.AlertTests, TestContext.Current.CancellationToken);
+            await File.WriteAllTextAsync(Path.Combine(folder, "alerts.test.yml"), TestsOf(alert), TestContext.Current.CancellationToken);
             var run = await RunAsync(promtool, folder, "test", "rules", "alerts.test.yml");
             Assert.Equal(1, run.ExitCode);
-            Assert.Contains("FAILED", run.Output + run.Error, StringComparison.Ordinal);
+            Assert.Contains($"alertname: {alert}, time:", run.Output + run.Error, StringComparison.Ordinal);
         }
         finally
         {
@@ -87,6 +87,14 @@ public sealed class AlertRules
         Assert.Equal(
             RuleFiles.AlertTexts.Select(alert => $"{alert.Name} {alert.Severity}").Order(StringComparer.Ordinal),
             listed.Select(cells => string.Join(' ', cells)).Order(StringComparer.Ordinal));
+    }
+
+    // All tests together take promtool half a minute of a core.
+    private static string TestsOf(string alert)
+    {
+        const string Start = "\n  - interval:";
+        var parts = RuleFiles.AlertTests.Split(Start);
+        return string.Join(Start, [parts[0], .. parts.Where(test => test.Contains($"alertname: {alert}\n", StringComparison.Ordinal))]);
     }
 
     private static Task<ProgramRun> RunAsync(string promtool, string folder, params string[] arguments) => ProgramRun.OfAsync(promtool, arguments, limit: TimeSpan.FromMinutes(10), folder: folder);
