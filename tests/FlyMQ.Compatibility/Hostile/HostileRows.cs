@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Net;
 using FlyMQ.Compatibility.Scenarios;
 using FlyMQ.Compatibility.Wire;
 
@@ -234,18 +235,19 @@ internal static class HostileRows
 
         // Behind correlation id, throttle time, error, generation, protocol and leader.
         static string MemberOf(byte[] answer) => new FrameReader(answer).Skip(4 + 4 + 2 + 4).SkipString().SkipString().String();
+
+        // The last group's assignments may still wait for their shard. They take the whole share of their address, whose joins would be refused.
+        var elsewhere = IPAddress.Parse("127.0.0.2");
         for (var i = 0; i < groups; i++)
         {
             var group = $"waiting{i}";
-            using var leader = await RawConnection.OpenAsync(client.Port, CancellationToken.None);
-            using var follower = await RawConnection.OpenAsync(client.Port, CancellationToken.None);
+            using var leader = await RawConnection.OpenAsync(client.Port, elsewhere, CancellationToken.None);
+            using var follower = await RawConnection.OpenAsync(client.Port, elsewhere, CancellationToken.None);
             var leaderId = await AskAsync(leader, Join(group, ""));
             await follower.SendAsync(Join(group, "").ToFrame(), CancellationToken.None);
             // The leader's join is answered with the old generation until the follower's has arrived.
-            while (new FrameReader(await AskAsync(leader, Join(group, MemberOf(leaderId)))).Skip(4 + 4 + 2).Int32() != generationOfBoth)
-            {
-            }
-
+            await Until.TrueAsync(
+                $"{group} has both members", async () => new FrameReader(await AskAsync(leader, Join(group, MemberOf(leaderId)))).Skip(4 + 4 + 2).Int32() == generationOfBoth);
             var followerId = MemberOf(await follower.ReceiveAsync(CancellationToken.None));
             client.Reconnect();
             await client.SendAsync(

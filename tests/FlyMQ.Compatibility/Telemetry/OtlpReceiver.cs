@@ -8,6 +8,7 @@ namespace FlyMQ.Compatibility.Telemetry;
 internal sealed class OtlpReceiver : IAsyncDisposable
 {
     private readonly HttpListener _http = new();
+    private readonly CancellationTokenSource _closed = new();
     private readonly Task _serving;
 
     public OtlpReceiver()
@@ -24,8 +25,11 @@ internal sealed class OtlpReceiver : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        // A wait that begins while the listener closes would never end.
+        await _closed.CancelAsync();
         _http.Close();
         await _serving;
+        _closed.Dispose();
     }
 
     private async Task ServeAsync()
@@ -35,9 +39,9 @@ internal sealed class OtlpReceiver : IAsyncDisposable
             HttpListenerContext context;
             try
             {
-                context = await _http.GetContextAsync();
+                context = await _http.GetContextAsync().WaitAsync(_closed.Token);
             }
-            catch (Exception e) when (e is HttpListenerException or ObjectDisposedException)
+            catch (Exception e) when (e is HttpListenerException or ObjectDisposedException or OperationCanceledException)
             {
                 return;
             }
