@@ -136,7 +136,7 @@ internal sealed class ConfluentClient : IKafkaClient
 
     public ValueTask DisposeAsync()
     {
-        _admin.Dispose();
+        Librdkafka.Destroy(_admin);
         return ValueTask.CompletedTask;
     }
 

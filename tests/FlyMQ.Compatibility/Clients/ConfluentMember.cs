@@ -67,7 +67,7 @@ internal sealed class ConfluentMember : IMember
     {
         await _stop.CancelAsync();
         await _loop;
-        _consumer.Dispose();
+        Librdkafka.Destroy(_consumer);
         _stop.Dispose();
     }
 

@@ -64,7 +64,7 @@ internal sealed class ConfluentProducer : IProducer
 
     public ValueTask DisposeAsync()
     {
-        _producer.Dispose();
+        Librdkafka.Destroy(_producer);
         return ValueTask.CompletedTask;
     }
 

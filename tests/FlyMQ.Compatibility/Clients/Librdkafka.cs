@@ -12,6 +12,8 @@ internal static class Librdkafka
     private static readonly string Path =
         System.IO.Path.Combine(AppContext.BaseDirectory, "runtimes/linux-x64/native/centos8-librdkafka.so");
 
+    private static readonly TimeSpan LongestEnd = TimeSpan.FromMinutes(1);
+
     private static readonly Lazy<bool> Loaded = new(() =>
     {
         NativeLibrary.SetDllImportResolver(typeof(Library).Assembly, (name, assembly, search) => name switch
@@ -25,4 +27,25 @@ internal static class Librdkafka
     });
 
     public static void EnsureLoaded() => _ = Loaded.Value;
+
+    /// <summary>
+    /// Disposes a client whose broker may have been killed or restarted. librdkafka can deadlock then (its issues 4519 and 5476). That says nothing about the broker, so such a client is left behind.
+    /// </summary>
+    public static void Destroy(IDisposable client)
+    {
+        var destroying = Task.Factory.StartNew(client.Dispose, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        if (!destroying.Wait(LongestEnd))
+        {
+            TestContext.Current.AddWarning($"librdkafka has not destroyed a client within {LongestEnd.TotalSeconds} s.");
+        }
+    }
+
+    /// <summary>Calls <see cref="Destroy"/> at the end of a <c>using</c> scope.</summary>
+    public static IDisposable DestroyAtEnd<T>(T built, out T client)
+        where T : IDisposable => new Scope(client = built);
+
+    private sealed class Scope(IDisposable client) : IDisposable
+    {
+        public void Dispose() => Destroy(client);
+    }
 }

@@ -70,7 +70,7 @@ public sealed class KilledUnderLoad
         {
             BootstrapServers = broker.Address, Acks = Acks.All, EnableIdempotence = idempotent, LingerMs = 2, MessageTimeoutMs = 2000, QueueBufferingMaxMessages = 10_000,
         };
-        using var producer = new ProducerBuilder<Null, string>(config).SetErrorHandler((_, _) => { }).SetLogHandler((_, _) => { }).Build();
+        using var scope = Librdkafka.DestroyAtEnd(new ProducerBuilder<Null, string>(config).SetErrorHandler((_, _) => { }).SetLogHandler((_, _) => { }).Build(), out var producer);
         for (var n = 0; !until.IsCancellationRequested; n++)
         {
             var value = string.Create(CultureInfo.InvariantCulture, $"{kill}:{n}:{new string('x', n % 500)}");

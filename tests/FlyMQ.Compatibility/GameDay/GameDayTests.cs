@@ -66,8 +66,8 @@ public sealed class GameDayTests : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _end.CancelAsync();
-        // The test has looked at their faults.
-        await _playing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        // The test has looked at their faults. A consumer's Close can hang as its Dispose does (see Librdkafka.Destroy).
+        await _playing.WaitAsync(TimeSpan.FromMinutes(2)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         foreach (var stage in _stages)
         {
             await stage.DisposeAsync();

@@ -1,6 +1,7 @@
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using FlyMQ.Compatibility.Brokers;
+using FlyMQ.Compatibility.Clients;
 using FlyMQ.Compatibility.Health;
 using FlyMQ.Compatibility.Metrics;
 using FlyMQ.Compatibility.Wire;
@@ -96,7 +97,7 @@ internal sealed class Stage(Situation situation, BrokerProcess broker, PrivateDi
     public async Task WriteAsync(double from = 0, double until = ForEver, int bytes = 100, TimeSpan age = default)
     {
         await AtAsync(from);
-        using var producer = new ProducerBuilder<Null, byte[]>(new ProducerConfig(Client()) { LingerMs = 0, EnableDeliveryReports = false }).SetLogHandler((_, _) => { }).Build();
+        using var scope = Librdkafka.DestroyAtEnd(new ProducerBuilder<Null, byte[]>(new ProducerConfig(Client()) { LingerMs = 0, EnableDeliveryReports = false }).SetLogHandler((_, _) => { }).Build(), out var producer);
         for (var i = 0; clock.Minute < until; i++)
         {
             producer.Produce(new TopicPartition(Topic, i % Partitions), new Message<Null, byte[]> { Value = new byte[bytes], Timestamp = new Timestamp(DateTimeOffset.UtcNow - age) });
@@ -120,7 +121,7 @@ internal sealed class Stage(Situation situation, BrokerProcess broker, PrivateDi
 
         void Read()
         {
-            using var consumer = new ConsumerBuilder<Ignore, byte[]>(config).SetLogHandler((_, _) => { }).Build();
+            using var scope = Librdkafka.DestroyAtEnd(new ConsumerBuilder<Ignore, byte[]>(config).SetLogHandler((_, _) => { }).Build(), out var consumer);
             if (assignsItself)
             {
                 consumer.Assign(Enumerable.Range(0, Partitions).Select(partition => new TopicPartition(Topic, partition)));
@@ -145,7 +146,7 @@ internal sealed class Stage(Situation situation, BrokerProcess broker, PrivateDi
 
     public async Task AdministerAsync(Func<IAdminClient, Task> change)
     {
-        using var admin = new AdminClientBuilder(Client()).SetLogHandler((_, _) => { }).Build();
+        using var scope = Librdkafka.DestroyAtEnd(new AdminClientBuilder(Client()).SetLogHandler((_, _) => { }).Build(), out var admin);
         await change(admin);
     }
 

@@ -110,7 +110,7 @@ public sealed class SmallDisk
         using var mount = File.OpenHandle($"/proc/{broker.Pid}/ns/mnt");
         File.CreateSymbolicLink($"{broker.DataFolder}.namespace", $"/proc/{Environment.ProcessId}/fd/{mount.DangerousGetHandle()}");
         Librdkafka.EnsureLoaded();
-        using var admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = broker.Address }).Build();
+        using var scope = Librdkafka.DestroyAtEnd(new AdminClientBuilder(new AdminClientConfig { BootstrapServers = broker.Address }).Build(), out var admin);
         await admin.CreateTopicsAsync([new TopicSpecification { Name = Old, NumPartitions = 1, Configs = new() { ["segment.bytes"] = "1048576" } }]);
         using (var filler = new ProducerBuilder<Null, byte[]>(new ProducerConfig { BootstrapServers = broker.Address, EnableIdempotence = true }).Build())
         {

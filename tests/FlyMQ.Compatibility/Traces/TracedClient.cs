@@ -1,6 +1,7 @@
 using System.Text;
 using Confluent.Kafka;
 using FlyMQ.Compatibility.Brokers;
+using FlyMQ.Compatibility.Clients;
 
 namespace FlyMQ.Compatibility.Traces;
 
@@ -30,5 +31,5 @@ internal sealed class TracedClient(BrokerProcess broker, CompressionType compres
         return _producer.ProduceAsync(new TopicPartition(topic, partition), new Message<Null, byte[]> { Value = new byte[bytes], Headers = headers });
     }
 
-    public void Dispose() => _producer.Dispose();
+    public void Dispose() => Librdkafka.Destroy(_producer);
 }
