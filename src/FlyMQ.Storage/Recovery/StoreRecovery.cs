@@ -13,6 +13,10 @@ namespace FlyMQ.Storage.Recovery;
 internal sealed class StoreRecovery
 {
     private const double MaxUnsettledOfTails = 1.5;
+
+    /// <summary>What a shard of the groups may add to tails that are full: a MiB, and one more batch.</summary>
+    private const long MaxUnsettledOfShard = 2 << 20;
+
     private static readonly TimeSpan ReplayLineInterval = TimeSpan.FromSeconds(2);
 
     private readonly LogStore _store;
@@ -36,6 +40,7 @@ internal sealed class StoreRecovery
     private readonly ConcurrentDictionary<TopicIdPartition, RaisedStart> _uncoveredStarts = [];
     private bool _clean;
     private bool _isFirst;
+    private bool _holdsTooMuch;
     private long _replayed;
 
     /// <param name="store">The store.</param>
@@ -338,20 +343,29 @@ internal sealed class StoreRecovery
         _replayed = replay.Records;
     }
 
-    // What the disk has no room for stays in memory. The last process held no more than its tails may take, but another program may have taken the room of what this start has cut off.
+    // What the disk has no room for stays in memory. The last process held no more than this allows, but another program may have taken the room of what this start has cut off.
     private void Settle()
     {
         _queue.SettleOnce();
-        if ((_queue.IsStalled && _chunks.BytesOut > MaxUnsettledOfTails * _options.TailMemoryBytes) || _store.Failure is not null)
+        if (_store.Failure is not null)
+        {
+            throw NotSettled();
+        }
+
+        _holdsTooMuch = _queue.IsStalled && _chunks.BytesOut - UnsettledOfShards() > MaxUnsettledOfTails * _options.TailMemoryBytes;
+        if (_holdsTooMuch)
         {
             throw NotSettled();
         }
     }
 
+    private long UnsettledOfShards() => _logs.Where(log => log.Value.Config.MayUseReserve).Sum(log => Math.Min(log.Value.State.TailBytes, MaxUnsettledOfShard));
+
     private IOException NotSettled() => _store.Failure is { } failure ? new IOException(failure) : NoRoom(cause: null);
 
     private StorageFullException NoRoom(Exception? cause) =>
-        new($"There is no room in {_options.DataDir} to recover: {SpaceWatch.Describe(_files, _options.DataDir)}. Nothing is lost; make room and start again.", cause);
+        new($"There is no room in {_options.DataDir} to recover: {SpaceWatch.Describe(_files, _options.DataDir)}. Nothing is lost; make room and start again."
+            + (_holdsTooMuch ? $" Or raise storage.tail_memory_bytes (now {_options.TailMemoryBytes}), so that memory holds what finds no room." : ""), cause);
 
     // A truncation cuts files only after a checkpoint. The next start does not replay what that covers, so the salvage has to be on disk before.
     private void Cover(in JournalRecord record, JournalSalvage salvage)

@@ -369,8 +369,46 @@ public class FullDiskTests
         _disk.Kill();
         _disk.Capacity = _disk.UsedBytes;
         var progress = new RecoveryProgress(_time);
-        Assert.Contains("no room", Assert.ThrowsAny<IOException>(() => Open(minFreeBytes: 0, progress)).Message, StringComparison.Ordinal);
+        Assert.Matches("no room.*storage.tail_memory_bytes", Assert.ThrowsAny<IOException>(() => Open(minFreeBytes: 0, progress)).Message);
         Assert.InRange(progress.ReplayedBytes, 1 << 20, Batches / 2 << 20);
+    }
+
+    /// <summary>Each shard of the groups may add a MiB to tails that are full. A start that had no room to settle refused to hold so much.</summary>
+    [Fact]
+    public async Task A_start_without_room_holds_what_groups_have_added_to_full_tails()
+    {
+        const int Shards = 30, ValueBytes = 300_000;
+        static LogConfig ConfigOf(TopicIdPartition id) => LogConfig.Default with { MayUseReserve = id.Partition > 0 };
+        var ids = Enumerable.Range(0, Shards + 1).Select(partition => new TopicIdPartition(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), partition)).ToList();
+        var store = Open(minFreeBytes: 0);
+        List<byte[]> written = [];
+        foreach (var id in ids)
+        {
+            var log = await store.CreateAsync(id, "orders", ConfigOf(id));
+            while (log.Config.MayUseReserve ? log.EndOffset.Value * ValueBytes < 1 << 20 : !store.TailsAreFull)
+            {
+                Assert.Equal(LogFault.None, Append(store, log, valueBytes: ValueBytes));
+            }
+
+            written.Add(BytesOf(log));
+        }
+
+        _disk.Kill();
+        _disk.Capacity = 0;
+        store = Open(minFreeBytes: 0, configOf: ConfigOf);
+        Assert.All(ids, id => Assert.True(written[id.Partition].AsSpan().SequenceEqual(BytesOf(store.Find(id)!))));
+
+        static byte[] BytesOf(IPartitionLog log)
+        {
+            var bytes = new ArrayBufferWriter<byte>();
+            for (var offset = Offset.Zero; offset < log.EndOffset; offset += 1)
+            {
+                using var records = log.Read(offset, log.EndOffset, 1, atLeastOneBatch: true).Records!;
+                records.CopyTo(bytes);
+            }
+
+            return bytes.WrittenSpan.ToArray();
+        }
     }
 
     [Theory, InlineData(true), InlineData(false)]
@@ -464,7 +502,7 @@ public class FullDiskTests
         return fault;
     }
 
-    private LogStore Open(long minFreeBytes = MinFreeBytes, RecoveryProgress? progress = null) => LogStore.Open(
-        _disk, new LogStoreOptions { DataDir = "/data", NewSecret = _disk.NewSecret, Threads = false, MinFreeBytes = minFreeBytes, JournalFileBytes = JournalFileBytes, ChunkBytes = 64 << 10, TailMemoryBytes = 4 << 20 }, _ => LogConfig.Default,
-        _time, NullLogger.Instance, progress);
+    private LogStore Open(long minFreeBytes = MinFreeBytes, RecoveryProgress? progress = null, Func<TopicIdPartition, LogConfig>? configOf = null) => LogStore.Open(
+        _disk, new LogStoreOptions { DataDir = "/data", NewSecret = _disk.NewSecret, Threads = false, MinFreeBytes = minFreeBytes, JournalFileBytes = JournalFileBytes, ChunkBytes = 64 << 10, TailMemoryBytes = 4 << 20 },
+        configOf ?? (_ => LogConfig.Default), _time, NullLogger.Instance, progress);
 }
