@@ -36,7 +36,7 @@ internal sealed class PartitionLog : IPartitionLog
         {
             Indexes = store.Indexes, Removals = store.Removals, IndexRebuilt = store.Events.IndexRebuilt, HasRoomForIndexes = store.Space.HasRoomForIndexes,
         };
-        State = new LogState(store.SmallSegments, () => store.QueueToCount(this));
+        State = new LogState(id, store.SmallSegments, () => store.QueueToCount(this));
         Snapshots = new ProducerSnapshots(Files, store.Space);
         Settled = new SettledLog(this, State, Snapshots, store.Metrics);
         SideFiles = new SideFiles(State, Files, Snapshots);

@@ -23,12 +23,14 @@ internal sealed class LogState
     private long _sizeInBytes;
     private long _tailBytes;
 
+    /// <param name="id">The log.</param>
     /// <param name="smallSegments">Counts the segments of the store.</param>
     /// <param name="queueToCount">Called when records have to be counted by reading headers.</param>
-    public LogState(SmallSegments smallSegments, Action queueToCount)
+    public LogState(TopicIdPartition id, SmallSegments smallSegments, Action queueToCount)
     {
         _smallSegments = smallSegments;
         Tail = new Tail(smallSegments);
+        NextSegment = new NextSegment(id);
         Records = new RecordTally(this, queueToCount);
     }
 
@@ -42,7 +44,7 @@ internal sealed class LogState
     public LeaderEpochs Epochs { get; } = new();
 
     /// <summary>The segment that new batches belong to, and when the next one begins.</summary>
-    public NextSegment NextSegment { get; } = new();
+    public NextSegment NextSegment { get; }
 
     public RecordTally Records { get; }
 

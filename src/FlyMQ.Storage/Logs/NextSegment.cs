@@ -1,3 +1,4 @@
+using System.Numerics;
 using FlyMQ.Records;
 using FlyMQ.Storage.Retention;
 using FlyMQ.Storage.Segments;
@@ -5,8 +6,10 @@ using FlyMQ.Storage.Segments;
 namespace FlyMQ.Storage.Logs;
 
 /// <summary>The segment that new batches belong to, which the settler may have yet to make. Says when the next one begins. Touched under the log's gate only.</summary>
-internal sealed class NextSegment
+/// <param name="id">The log, from which the jitter of its segments follows.</param>
+internal sealed class NextSegment(TopicIdPartition id)
 {
+    private readonly uint _seed = BitOperations.Crc32C(Crc32C.Compute(id.TopicId.ToByteArray()), (uint)id.Partition);
     private long _bytes;
     private long _firstTimestampMs = -1;
     private bool _isEnded;
@@ -64,7 +67,9 @@ internal sealed class NextSegment
         return new SegmentRoll(Math.Max(0, config.SegmentBytes - _bytes), rollsAtMs);
     }
 
-    private static long MaxAgeMs(LogConfig config) => Math.Max(0, config.SegmentMs - config.SegmentJitterMs);
+    // Each segment loses another part of the jitter, as in Kafka. A checksum chooses that part, so a restart does not change it.
+    private long MaxAgeMs(LogConfig config) =>
+        config.SegmentMs - (Math.Min(config.SegmentJitterMs, config.SegmentMs) is > 0 and var most ? (long)((Int128)most * BitOperations.Crc32C(_seed, (ulong)BaseOffset.Value) >> 32) : 0);
 
     private bool IsIndexFull(LogConfig config) => ((_bytes / Math.Max(1, config.IndexIntervalBytes)) + 2) * OffsetEntry.Size > config.SegmentIndexBytes;
 
