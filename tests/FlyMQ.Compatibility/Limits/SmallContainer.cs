@@ -243,7 +243,7 @@ public sealed class SmallContainer
     [Fact]
     public async Task Full_offsets_and_the_largest_batches_and_questions_fit_together()
     {
-        const int partitions = 200, names = 260_000;
+        const int partitions = 200, names = 260_000, requestTimedOut = 7;
         await using var broker = await StartAsync();
         using var healthy = await HealthyClient.ConnectAsync(broker.Port);
         using var admin = await RawConnection.OpenAsync(broker.Port, IPAddress.Parse("127.0.0.2"), Cancel);
@@ -260,11 +260,18 @@ public sealed class SmallContainer
         var batch = Frames.Batch(new byte[31 << 20]);
         var bomb = Bombs.OfZstd(mebibytes: 62, windowLog: 26, paddingBytes: 29_000_000);
         var question = Frames.Header(Metadata, 4, 1).Int32(names).Each(names, (frame, i) => frame.String($"n{i:d100}")).Int8(0).ToFrame();
-        var producing = Task.WhenAll(Enumerable.Range(1, 12).Select(i => RepeatAsync($"127.0.1.{i}", async client => Assert.Equal(0, await ProduceAsync(client, i % 3 == 0 ? bomb : batch)))));
+        var producing = Task.WhenAll(Enumerable.Range(1, 12).Select(i => RepeatAsync($"127.0.1.{i}", async client =>
+        {
+            // The broker gives this error to a batch that it cannot take now, and clients send it again.
+            var error = await ProduceAsync(client, i % 3 == 0 ? bomb : batch);
+            Assert.True(error is 0 or requestTimedOut, $"the produce failed with error {error}");
+            return error == 0;
+        })));
         var attack = Task.WhenAll(Enumerable.Range(1, 2).Select(i => RepeatAsync($"127.0.2.{i}", async client =>
         {
             await client.SendAsync(question, Cancel);
             await client.ReceiveAsync(Cancel);
+            return true;
         })).Append(producing));
         await healthy.WorkWhileAsync(attack);
         await attack;
@@ -274,21 +281,23 @@ public sealed class SmallContainer
         TestContext.Current.TestOutputHelper?.WriteLine($"{peak} MiB");
         Assert.InRange(peak, 0, 400);
 
-        async Task RepeatAsync(string address, Func<RawConnection, Task> ask)
+        Task RepeatAsync(string address, Func<RawConnection, Task<bool>> ask)
         {
-            for (var done = 0; done < 4;)
+            var done = 0;
+            return Until.TrueAsync($"{address} is served four times", async () =>
             {
                 try
                 {
                     using var client = await RawConnection.OpenAsync(broker.Port, IPAddress.Parse(address), Cancel);
-                    await ask(client);
-                    done++;
+                    done += await ask(client) ? 1 : 0;
                 }
                 catch (IOException)
                 {
                     // The broker had no memory for it. Clients try again.
                 }
-            }
+
+                return done == 4;
+            }, TimeSpan.FromMinutes(10));
         }
     }
 
