@@ -67,9 +67,10 @@ internal sealed class NextSegment(TopicIdPartition id)
         return new SegmentRoll(Math.Max(0, config.SegmentBytes - _bytes), rollsAtMs);
     }
 
-    // Each segment loses another part of the jitter, as in Kafka. A checksum chooses that part, so a restart does not change it.
-    private long MaxAgeMs(LogConfig config) =>
-        config.SegmentMs - (Math.Min(config.SegmentJitterMs, config.SegmentMs) is > 0 and var most ? (long)((Int128)most * BitOperations.Crc32C(_seed, (ulong)BaseOffset.Value) >> 32) : 0);
+    private long MaxAgeMs(LogConfig config) => config.SegmentMs - JitterMs(Math.Min(config.SegmentJitterMs, config.SegmentMs));
+
+    // Each segment has another jitter, as in Kafka. A checksum chooses it, so a restart does not change it.
+    private long JitterMs(long most) => most > 0 ? (long)((Int128)most * BitOperations.Crc32C(_seed, (ulong)BaseOffset.Value) >> 32) : 0;
 
     private bool IsIndexFull(LogConfig config) => ((_bytes / Math.Max(1, config.IndexIntervalBytes)) + 2) * OffsetEntry.Size > config.SegmentIndexBytes;
 
