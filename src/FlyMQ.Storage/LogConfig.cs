@@ -3,6 +3,9 @@ namespace FlyMQ.Storage;
 /// <summary>The part of a topic's configuration that its logs use. Times in milliseconds, sizes in bytes, −1 without limit.</summary>
 public sealed record LogConfig
 {
+    /// <summary>The unsettled bytes at which the writer of an internal log has to wait while the tails or the disk are full. A start without room relies on this limit.</summary>
+    public const int UnsettledBytesWhenFull = 1 << 20;
+
     public static readonly LogConfig Default = new();
 
     public int SegmentBytes { get; init; } = 1 << 30;

@@ -39,10 +39,10 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
     private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(5);
 
     /// <summary>
-    /// The bytes of the log that may wait for the settler, and how many when the tails of all logs or the disk are full. They take memory that producers need, and room that a start needs.
+    /// The bytes of the log that may wait for the settler while the tails and the disk have room. They take memory that producers need, and room that a start needs.
     /// There are fifty shards, and each may have a record more.
     /// </summary>
-    private const int UnsettledBytes = 4 << 20, UnsettledBytesWhenFull = 1 << 20;
+    private const int UnsettledBytes = 4 << 20;
 
     /// <summary>How long the owner waits before it looks again whether the storage is ready.</summary>
     private const int StoragePauseMs = 100;
@@ -528,7 +528,7 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
         if (NowMs >= _looksForRoomAtMs)
         {
             // A fenced log is never settled, and refuses the request.
-            if (_log.IsFenced || !(_tails.IsReserveAtRisk || _log.HasUnsettled(_tails.TailsAreFull || _tails.IsFull ? UnsettledBytesWhenFull : UnsettledBytes)))
+            if (_log.IsFenced || !(_tails.IsReserveAtRisk || _log.HasUnsettled(_tails.TailsAreFull || _tails.IsFull ? LogConfig.UnsettledBytesWhenFull : UnsettledBytes)))
             {
                 return true;
             }

@@ -14,8 +14,8 @@ internal sealed class StoreRecovery
 {
     private const double MaxUnsettledOfTails = 1.5;
 
-    /// <summary>What a shard of the groups may add to tails that are full: a MiB, and one more batch.</summary>
-    private const long MaxUnsettledOfShard = 2 << 20;
+    /// <summary>The bytes that an internal log may add to full tails: its limit, and a last batch of a MiB.</summary>
+    private const long MaxUnsettledOfInternalLog = LogConfig.UnsettledBytesWhenFull + (1 << 20);
 
     private static readonly TimeSpan ReplayLineInterval = TimeSpan.FromSeconds(2);
 
@@ -343,7 +343,7 @@ internal sealed class StoreRecovery
         _replayed = replay.Records;
     }
 
-    // What the disk has no room for stays in memory. The last process held no more than this allows, but another program may have taken the room of what this start has cut off.
+    // Batches that find no room on the disk stay in memory. The last process held no more than this allows, but another program may have taken the room of what this start has cut off.
     private void Settle()
     {
         _queue.SettleOnce();
@@ -352,14 +352,14 @@ internal sealed class StoreRecovery
             throw NotSettled();
         }
 
-        _holdsTooMuch = _queue.IsStalled && _chunks.BytesOut - UnsettledOfShards() > MaxUnsettledOfTails * _options.TailMemoryBytes;
+        _holdsTooMuch = _queue.IsStalled && _chunks.BytesOut - UnsettledOfInternalLogs() > MaxUnsettledOfTails * _options.TailMemoryBytes;
         if (_holdsTooMuch)
         {
             throw NotSettled();
         }
     }
 
-    private long UnsettledOfShards() => _logs.Where(log => log.Value.Config.MayUseReserve).Sum(log => Math.Min(log.Value.State.TailBytes, MaxUnsettledOfShard));
+    private long UnsettledOfInternalLogs() => _logs.Where(log => log.Value.Config.MayUseReserve).Sum(log => Math.Min(log.Value.State.TailBytes, MaxUnsettledOfInternalLog));
 
     private IOException NotSettled() => _store.Failure is { } failure ? new IOException(failure) : NoRoom(cause: null);
 

@@ -385,7 +385,7 @@ public class FullDiskTests
         foreach (var id in ids)
         {
             var log = await store.CreateAsync(id, "orders", ConfigOf(id));
-            while (log.Config.MayUseReserve ? log.EndOffset.Value * ValueBytes < 1 << 20 : !store.TailsAreFull)
+            while (log.Config.MayUseReserve ? log.EndOffset.Value * ValueBytes < LogConfig.UnsettledBytesWhenFull : !store.TailsAreFull)
             {
                 Assert.Equal(LogFault.None, Append(store, log, valueBytes: ValueBytes));
             }
