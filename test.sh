@@ -70,6 +70,7 @@ run() {
   # xUnit's summary leaves out an exception that no thread caught. Only the exit code tells of it.
   [ $status -eq 0 ] || sed -i 's/Errors: 0, Failed: 0/Errors: 1, Failed: 0/' "$results/$name.sum"
   echo "== $name: $(sed -E 's/^ +//' "$results/$name.sum")"
+  grep -F 'Client left behind:' "$results/$name.log"
   grep -qE 'Errors: 0, Failed: 0' "$results/$name.sum" && return
   mkdir -p "$logs" && cp "$results/$name.log" "$logs/"
   # A crash leaves no [FAIL] line. The end of the log tells of it.

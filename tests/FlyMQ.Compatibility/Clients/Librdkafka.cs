@@ -9,6 +9,9 @@ namespace FlyMQ.Compatibility.Clients;
 /// </summary>
 internal static class Librdkafka
 {
+    /// <summary>The first words of the message about a client that does not end. <c>test.sh</c> prints such messages even if all tests pass.</summary>
+    public const string LeftBehind = "Client left behind:";
+
     private static readonly string Path =
         System.IO.Path.Combine(AppContext.BaseDirectory, "runtimes/linux-x64/native/centos8-librdkafka.so");
 
@@ -36,7 +39,7 @@ internal static class Librdkafka
         var destroying = Task.Factory.StartNew(client.Dispose, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         if (!destroying.Wait(LongestEnd))
         {
-            TestContext.Current.AddWarning($"librdkafka has not destroyed a client within {LongestEnd.TotalSeconds} s.");
+            TestContext.Current.SendDiagnosticMessage($"{LeftBehind} librdkafka has not destroyed a client of {TestContext.Current.Test?.TestDisplayName} within {LongestEnd.TotalSeconds} s.");
         }
     }
 

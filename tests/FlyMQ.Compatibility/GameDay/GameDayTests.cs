@@ -68,6 +68,11 @@ public sealed class GameDayTests : IAsyncDisposable
         await _end.CancelAsync();
         // The test has looked at their faults. A consumer's Close can hang as its Dispose does (see Librdkafka.Destroy).
         await _playing.WaitAsync(TimeSpan.FromMinutes(2)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!_playing.IsCompleted)
+        {
+            TestContext.Current.SendDiagnosticMessage($"{Librdkafka.LeftBehind} the game day's clients have not ended within two minutes.");
+        }
+
         foreach (var stage in _stages)
         {
             await stage.DisposeAsync();

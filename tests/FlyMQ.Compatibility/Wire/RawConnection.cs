@@ -7,6 +7,9 @@ namespace FlyMQ.Compatibility.Wire;
 /// <summary>A plain socket to the broker that sends and receives size-prefixed frames; it knows nothing of their content.</summary>
 internal sealed class RawConnection : IDisposable
 {
+    /// <summary>A broker that hangs fails the test that waits for it, and not the whole run.</summary>
+    private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(10);
+
     private readonly NetworkStream _stream;
 
     private RawConnection(Socket connected) => _stream = new NetworkStream(connected, ownsSocket: true);
@@ -29,16 +32,16 @@ internal sealed class RawConnection : IDisposable
     }
 
     /// <summary>Sends bytes as they are, the size prefix included.</summary>
-    public ValueTask SendAsync(ReadOnlyMemory<byte> frame, CancellationToken cancel) => _stream.WriteAsync(frame, cancel);
+    public ValueTask SendAsync(ReadOnlyMemory<byte> frame, CancellationToken cancel) => InTimeAsync(_stream.WriteAsync(frame, cancel), cancel);
 
     /// <summary>The next frame without its size prefix.</summary>
     /// <exception cref="EndOfStreamException">The broker closed the connection.</exception>
     public async Task<byte[]> ReceiveAsync(CancellationToken cancel)
     {
         var prefix = new byte[4];
-        await _stream.ReadExactlyAsync(prefix, cancel);
+        await InTimeAsync(_stream.ReadExactlyAsync(prefix, cancel), cancel);
         var frame = new byte[BinaryPrimitives.ReadInt32BigEndian(prefix)];
-        await _stream.ReadExactlyAsync(frame, cancel);
+        await InTimeAsync(_stream.ReadExactlyAsync(frame, cancel), cancel);
         return frame;
     }
 
@@ -69,6 +72,8 @@ internal sealed class RawConnection : IDisposable
     }
 
     public void Dispose() => _stream.Dispose();
+
+    private static ValueTask InTimeAsync(ValueTask transfer, CancellationToken cancel) => transfer.IsCompleted ? transfer : new(transfer.AsTask().WaitAsync(LongestWait, cancel));
 
     private static Socket NewSocket() => new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
 }
