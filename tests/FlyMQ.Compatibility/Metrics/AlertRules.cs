@@ -36,9 +36,12 @@ public sealed class AlertRules
         try
         {
             Assert.Contains(right, RuleFiles.Alerts, StringComparison.Ordinal);
-            await File.WriteAllTextAsync(Path.Combine(folder, "alerts.rules.yml"), RuleFiles.Alerts.Replace(right, wrong, StringComparison.Ordinal), TestContext.Current.CancellationToken);
+            await File.WriteAllTextAsync(Path.Combine(folder, "alerts.rules.yml"), RuleFiles.Alerts, TestContext.Current.CancellationToken);
             await File.WriteAllTextAsync(Path.Combine(folder, "recording.rules.yml"), RuleFiles.Recording, TestContext.Current.CancellationToken);
             await File.WriteAllTextAsync(Path.Combine(folder, "alerts.test.yml"), TestsOf(alert), TestContext.Current.CancellationToken);
+            Assert.Equal(0, (await RunAsync(promtool, folder, "test", "rules", "alerts.test.yml")).ExitCode);
+
+            await File.WriteAllTextAsync(Path.Combine(folder, "alerts.rules.yml"), RuleFiles.Alerts.Replace(right, wrong, StringComparison.Ordinal), TestContext.Current.CancellationToken);
             var run = await RunAsync(promtool, folder, "test", "rules", "alerts.test.yml");
             Assert.Equal(1, run.ExitCode);
             Assert.Contains($"alertname: {alert}, time:", run.Output + run.Error, StringComparison.Ordinal);
@@ -89,7 +92,7 @@ public sealed class AlertRules
             listed.Select(cells => string.Join(' ', cells)).Order(StringComparer.Ordinal));
     }
 
-    // All tests together take promtool half a minute of a core.
+    // The tests of all alerts would keep promtool busy for much longer.
     private static string TestsOf(string alert)
     {
         const string Start = "\n  - interval:";
