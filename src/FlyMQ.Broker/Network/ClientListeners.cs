@@ -93,7 +93,7 @@ internal sealed class ClientListeners : IAsyncDisposable
     public DateTimeOffset? CertificateExpiry => _certificates?.Expiry;
 
     /// <summary>Adds TLS to the listener of the admin API. Each connection gets the newest certificate.</summary>
-    public void UseTlsForHttp(ListenOptions listen) => _termination.Use(listen, _ => _certificates!.ForHttp);
+    public void UseTlsForHttp(ListenOptions listen) => _termination.Use(listen, (_, _) => _certificates!.ForHttp);
 
     /// <summary>Requests that are started and not answered yet, of all connections.</summary>
     public int InFlight
@@ -212,7 +212,7 @@ internal sealed class ClientListeners : IAsyncDisposable
                 listen.Use(next => connection => AdmitAsync(connection, binding.Protocol.IsEncrypted, next));
                 if (binding.Protocol.IsEncrypted)
                 {
-                    _termination.Use(listen, remote => _certificates!.ForClient(remote, binding.Protocol.HasSasl), _certificates!.AsksClients(binding.Protocol.HasSasl));
+                    _termination.Use(listen, (remote, keeps) => _certificates!.ForClient(remote, binding.Protocol.HasSasl, keeps), _certificates!.AsksClients(binding.Protocol.HasSasl));
                 }
 
                 listen.Run(connection => ServeAsync(connection, NewClient(binding, connection)));

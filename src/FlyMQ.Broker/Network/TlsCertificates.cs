@@ -39,7 +39,8 @@ internal sealed class TlsCertificates : IDisposable
     public bool AsksClients(bool hasSasl) => !hasSasl && _options.ClientCertificates != ClientCertificates.None;
 
     /// <param name="hasSasl">Whether clients of the listener show who they are by a password, and not by a certificate.</param>
-    public SslServerAuthenticationOptions ForClient(IPEndPoint remote, bool hasSasl)
+    /// <param name="keeps">Is told the memory that an accepted client's certificates take beyond the usual.</param>
+    public SslServerAuthenticationOptions ForClient(IPEndPoint remote, bool hasSasl, Action<long> keeps)
     {
         var now = _now;
         return !AsksClients(hasSasl)
@@ -51,7 +52,7 @@ internal sealed class TlsCertificates : IDisposable
                 // A resumed session does not show the certificate again.
                 AllowTlsResume = false,
                 CertificateChainPolicy = now.Authorities.Policy,
-                RemoteCertificateValidationCallback = (_, shown, chain, errors) => Accepts(remote, now.Authorities, shown, chain, errors),
+                RemoteCertificateValidationCallback = (_, shown, chain, errors) => Accepts(remote, now.Authorities, shown, chain, errors, keeps),
             };
     }
 
@@ -60,7 +61,7 @@ internal sealed class TlsCertificates : IDisposable
 
     public void Dispose() => _timer.Dispose();
 
-    private bool Accepts(IPEndPoint remote, ClientAuthorities authorities, X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors)
+    private bool Accepts(IPEndPoint remote, ClientAuthorities authorities, X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors, Action<long> keeps)
     {
         if (shown is null)
         {
@@ -79,15 +80,23 @@ internal sealed class TlsCertificates : IDisposable
             : faults?.ToString() ?? errors.ToString();
         if (reason is null)
         {
-            return true;
+            // The extra store has all that the client has sent, whether the chain needs it or not.
+            var weight = chain!.ChainPolicy.ExtraStore.Append((X509Certificate2)shown).DistinctBy(certificate => certificate.Handle).Sum(CertificateWeight.Of);
+            if (weight <= CertificateWeight.Max)
+            {
+                keeps(CertificateWeight.ExtraMemoryOf(weight));
+                return true;
+            }
+
+            reason = "the CRL distribution points in the client's certificates are malformed, or would take too much memory";
         }
 
         static string Cut(string name) => name[..Math.Min(name.Length, MaxNameCharacters)];
         _events.ClientCertificateRefused(remote, Cut(shown.Subject), Cut(shown.Issuer), reason);
         // TLS leaves what it has shown us to the finalizer. A stranger's certificate may hold many MiB of OpenSSL until then.
-        foreach (var element in chain?.ChainElements ?? Enumerable.Empty<X509ChainElement>())
+        foreach (var certificate in chain?.ChainElements.Select(element => element.Certificate).Concat(chain.ChainPolicy.ExtraStore) ?? [])
         {
-            element.Certificate.Dispose();
+            certificate.Dispose();
         }
 
         shown.Dispose();

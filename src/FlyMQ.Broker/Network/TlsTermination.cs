@@ -19,9 +19,9 @@ internal sealed class TlsTermination(NetworkEvents events, ConnectionMemory memo
     private readonly FairPlaces _firstSteps = new(Math.Max(1, Environment.ProcessorCount / 2)), _laterSteps = new(Math.Max(1, Environment.ProcessorCount / 4)), _largeSteps = new(1);
 
     /// <param name="listen">The listener.</param>
-    /// <param name="optionsFor">Returns the certificate and the checks for a client.</param>
+    /// <param name="optionsFor">Returns the certificate and the checks for a client. The checks tell the action how much memory the client's certificates keep.</param>
     /// <param name="asksForCertificates">Whether those options make the client send certificates.</param>
-    public void Use(ListenOptions listen, Func<IPEndPoint, SslServerAuthenticationOptions> optionsFor, bool asksForCertificates = false)
+    public void Use(ListenOptions listen, Func<IPEndPoint, Action<long>, SslServerAuthenticationOptions> optionsFor, bool asksForCertificates = false)
     {
         listen.Use(next => async connection =>
         {
@@ -52,6 +52,7 @@ internal sealed class TlsTermination(NetworkEvents events, ConnectionMemory memo
             finally
             {
                 EndOnce(handshake);
+                memory.Add(-handshake.KeptBytes);
             }
 
             void Refused(string reason) => events.Refused(remote, reason);
@@ -66,11 +67,17 @@ internal sealed class TlsTermination(NetworkEvents events, ConnectionMemory memo
     }
 
     // A client sends a second hello if the broker does not know its first key share. .NET asks again then, and throws if it gets another callback.
-    private static SslServerAuthenticationOptions OptionsOf(ConnectionContext connection, Func<IPEndPoint, SslServerAuthenticationOptions> optionsFor)
+    private SslServerAuthenticationOptions OptionsOf(ConnectionContext connection, Func<IPEndPoint, Action<long>, SslServerAuthenticationOptions> optionsFor)
     {
-        var options = connection.Features.Get<SslServerAuthenticationOptions>() ?? optionsFor(ClientListeners.RemoteOf(connection));
+        var options = connection.Features.Get<SslServerAuthenticationOptions>() ?? optionsFor(ClientListeners.RemoteOf(connection), bytes => Keep(connection.Features.Get<HandshakeTransport>()!, bytes));
         connection.Features.Set(options);
         return options;
+    }
+
+    private void Keep(HandshakeTransport handshake, long bytes)
+    {
+        handshake.KeptBytes += bytes;
+        memory.Add(bytes);
     }
 
     private void EndOnce(HandshakeTransport handshake)

@@ -101,6 +101,19 @@ public sealed class TlsTests(TlsTests.Broker broker) : IClassFixture<TlsTests.Br
     }
 
     [Fact]
+    public async Task Large_certificates_count_with_their_memory_until_the_connection_ends()
+    {
+        var file = broker.Certificates.Issue("dora.pem", "CN=Dora,OU=sales", TimeSpan.FromDays(1), isClient: true, issuerUrl: "http://issuer.test/" + new string('a', 8000));
+        await using (var client = await ConnectAsync(broker.Mutual, X509Certificate2.CreateFromPemFile(file, TestCertificates.KeyOf(file))))
+        {
+            await client.AskAsync(new ApiVersionsRequest(), 0);
+            Assert.InRange(broker.Load.ConnectionMemoryBytes, 800_000, 2_000_000);
+        }
+
+        await Until.TrueAsync(() => Task.FromResult(broker.Load.ConnectionMemoryBytes == 0), "the end of the connection");
+    }
+
+    [Fact]
     public async Task A_subject_that_no_rule_applies_to_is_refused()
     {
         var file = broker.Certificates.Issue("stranger.pem", "CN=stranger", TimeSpan.FromDays(1), isClient: true);

@@ -41,6 +41,40 @@ public sealed class LargeCertificates
         await broker.UntilLoggedAsync("bytes in its TLS handshake. A broker with more memory accepts more.");
     }
 
+    /// <summary>OpenSSL keeps a connection's certificates. Eight idle clients with a valid one and a costly one held 350 MiB, and the system killed a broker that had 512.</summary>
+    [Fact]
+    public async Task A_client_that_adds_a_costly_certificate_to_its_own_is_refused_and_one_that_adds_a_harmless_one_is_served()
+    {
+        SuiteEnvironment.OnlyFlyMQ();
+        var python = Programs.Require("/usr/bin/python3");
+        using var certificates = new TestCertificates();
+        using var others = new TestCertificates();
+        await using var broker = await BrokerProcess.StartAsync(new BrokerSettings { Flags = certificates.MutualListener });
+        async Task<string> AskWithAsync(string added)
+        {
+            const string AskForVersions = """
+                import socket, ssl, sys
+                context = ssl._create_unverified_context(certfile=sys.argv[2], keyfile=sys.argv[3])
+                try:
+                    connection = context.wrap_socket(socket.create_connection(("127.0.0.1", int(sys.argv[1]))))
+                    connection.sendall(bytes.fromhex("0000000a 0012 0000 0000002a ffff"))
+                    print(connection.makefile("rb").read(10)[4:].hex(), end="")
+                except (ssl.SSLError, ConnectionResetError, BrokenPipeError):
+                    pass
+                """;
+            var file = Path.Combine(broker.Folder, "chain.pem");
+            await File.WriteAllTextAsync(file, $"{await File.ReadAllTextAsync(certificates.ClientFile)}\n{added}");
+            var run = await ProgramRun.OfAsync(python, ["-c", AskForVersions, $"{broker.Port + 5}", file, certificates.ClientKeyFile], limit: TimeSpan.FromMinutes(3));
+            Assert.Equal((0, ""), (run.ExitCode, run.Error));
+            return run.Output.Trim();
+        }
+
+        // The correlation id, and no error.
+        Assert.Equal("0000002a0000", await AskWithAsync(await File.ReadAllTextAsync(others.BrokerFile, TestContext.Current.CancellationToken)));
+        Assert.Equal("", await AskWithAsync(CostlyCertificate(3000)));
+        await broker.UntilLoggedAsync("CRL distribution points");
+    }
+
     // OpenSSL copies the issuer's name for each distribution point that is relative to it.
     private static string CostlyCertificate(int bytes)
     {
