@@ -195,10 +195,11 @@ internal sealed class Settler : IDisposable
 
     private void Run()
     {
+        var idleWait = TimeSpan.FromTicks(Math.Clamp(_retentionInterval.Ticks, SettleInterval.Ticks, IdleInterval.Ticks));
         while (!_stopping)
         {
             _store.Stepped();
-            var isWoken = _wake.Wait(_queue.IsEmpty && !_store.Journal.IsHeld ? IdleInterval : SettleInterval);
+            var isWoken = _wake.Wait(_queue.IsEmpty && !_store.Journal.IsHeld ? idleWait : SettleInterval);
             // Wake-ups that came together are one.
             while (_wake.CurrentCount > 0)
             {
