@@ -5,7 +5,11 @@ namespace FlyMQ.Coordination;
 /// <param name="UnixMs">The time of day, milliseconds since 1970, for what is written into records.</param>
 /// <param name="Topics">The cluster's topics as they are now.</param>
 /// <param name="MaxRecordBytes">The size above which the shard's partition takes no record.</param>
-public readonly record struct ShardContext(long NowMs, long UnixMs, ITopicLookup Topics, int MaxRecordBytes);
+public readonly record struct ShardContext(long NowMs, long UnixMs, ITopicLookup Topics, int MaxRecordBytes)
+{
+    /// <summary>The finest reading of the clock that never jumps. It tells whether a decision was made before or after a request arrived.</summary>
+    public long Timestamp { get; init; }
+}
 
 /// <summary>Knows which topics there are.</summary>
 public interface ITopicLookup

@@ -10,7 +10,7 @@ public class AdministrationTests
     {
         var scene = new Scene();
         var a = scene.Client("a");
-        ErrorCode Delete() => scene.Decide(effects => scene.Shard.DeleteGroup("g", effects));
+        ErrorCode Delete() => scene.Decide(effects => scene.Shard.DeleteGroup("g", effects, scene.Context));
 
         Assert.Equal(ErrorCode.GroupIdNotFound, Delete());
         a.Join();

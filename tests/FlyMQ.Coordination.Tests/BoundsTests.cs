@@ -638,7 +638,7 @@ public class BoundsTests
         var used = scene.OffsetMemory.Used;
         scene.Reload();
         Assert.Equal(used, scene.OffsetMemory.Used);
-        scene.Decide(effects => scene.Shard.DeleteGroup("0", effects));
+        scene.Decide(effects => scene.Shard.DeleteGroup("0", effects, scene.Context));
         Assert.Equal(ErrorCode.None, scene.Commit("late", "orders", 0, 1, text));
         scene.Topics["orders"] = null;
         scene.Expire();
@@ -671,7 +671,7 @@ public class BoundsTests
         scene.Reload();
         Assert.Equal((7, 8), (scene.CommittedOffset("early", "orders", 99)!.Offset, scene.CommittedOffset("0", "payments", 0)!.Offset));
 
-        Enumerable.Range(1, 20).ToList().ForEach(group => scene.Decide(effects => scene.Shard.DeleteGroup($"{group}", effects)));
+        Enumerable.Range(1, 20).ToList().ForEach(group => scene.Decide(effects => scene.Shard.DeleteGroup($"{group}", effects, scene.Context)));
         scene.Settle(late);
         Assert.Equal(ErrorCode.None, late.Commit("orders", 0, 9));
     }

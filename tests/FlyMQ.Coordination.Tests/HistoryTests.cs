@@ -106,7 +106,7 @@ public class HistoryTests
                     break;
                 case < 23:
                     _scene.Line("a group is deleted");
-                    _scene.Decide(effects => _scene.Shard.DeleteGroup(AnyGroup(), effects));
+                    _scene.Decide(effects => _scene.Shard.DeleteGroup(AnyGroup(), effects, _scene.Context));
                     break;
                 case < 24:
                     _scene.Line("offsets are deleted");

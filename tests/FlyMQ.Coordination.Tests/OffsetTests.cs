@@ -486,7 +486,7 @@ public class OffsetTests
         scene.Commit("mover", "orders", 1, 2, topicId: second);
         scene.Commit("reader", "orders", 1, 2, topicId: second);
         scene.Decide(effects => scene.Shard.DeleteOffsets("forgetful", [("orders", 0), ("orders", 1)], new ErrorCode[2], effects, scene.Context));
-        scene.Decide(effects => scene.Shard.DeleteGroup("gone", effects));
+        scene.Decide(effects => scene.Shard.DeleteGroup("gone", effects, scene.Context));
         Assert.Equal(["reader"], scene.Shard.Orphaned(scene.Context));
         Assert.Equal(["reader"], scene.Replayed().Orphaned(scene.Context));
 

@@ -601,5 +601,5 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
 
     private long NowMs => (long)_time.GetElapsedTime(_startedAt).TotalMilliseconds;
 
-    private ShardContext Now() => new(NowMs, _time.GetUtcNow().ToUnixTimeMilliseconds(), _topics, _log.MaxRecordBytes);
+    private ShardContext Now() => new(NowMs, _time.GetUtcNow().ToUnixTimeMilliseconds(), _topics, _log.MaxRecordBytes) { Timestamp = _time.GetTimestamp() };
 }

@@ -40,6 +40,9 @@ public sealed class ClientInfo(long connectionId, string listener, IPEndPoint re
     /// <summary>Cancelled when the client has been gone for so long that the broker drops the requests that it has left.</summary>
     internal CancellationToken GivenUp { get; set; }
 
+    /// <summary>The timestamp at which bytes last arrived on the connection while none were waiting. The client may have sent any waiting request as early as that.</summary>
+    internal long BusySince { get; set; }
+
     /// <summary>The kind of the listener.</summary>
     public SecurityProtocol Protocol { get; init; }
 

@@ -61,9 +61,14 @@ internal sealed class ClientConnection
         (_memory, _events, _time) = (services.Memory, services.Events, services.Time);
         client.Sasl?.Renewed = OnRenewed;
         client.GivenUp = _givenUp.Token;
-        _lastActive = _time.GetTimestamp();
+        client.BusySince = _lastActive = _time.GetTimestamp();
         var patience = TimeSpan.FromMilliseconds(limits.RequestStallMs);
-        _output = new ResponseWriter(SocketWriter.OutputOf(connection, services.Blocks), client, services, patience, _ending.Token) { Queue = connection.Features.Get<SendQueue>() };
+        _output = new ResponseWriter(SocketWriter.OutputOf(connection, services.Blocks), client, services, patience, _ending.Token)
+        {
+            Queue = connection.Features.Get<SendQueue>(),
+            Socket = Socket,
+            SendFailed = ClientHasGone,
+        };
         _answers = new AnswerQueue(_output, services.ConnectionMemory, limits.MaxInFlightRequests, _time, EndAsync, _ending.Token);
         var progress = new TransferProgress(_time, patience) { LongestPause = limits.LongestIdle };
         _large = new LargeRequestReader(this, connection.Transport.Input, _answers, _memory, progress, _ending.Token, _receiving.Token);
@@ -228,12 +233,15 @@ internal sealed class ClientConnection
         _starter.BeginTurn();
         while (!_draining)
         {
+            var hadEnded = IsEnding;
             if (!input.TryRead(out var result))
             {
                 // Nothing of the client is left to wait behind its next fetch.
                 _client.MayWait = true;
                 await _answers.FlushIfOwnerAsync().ConfigureAwait(false);
                 result = await input.ReadAsync().ConfigureAwait(false);
+                // Bytes that come after the end were sent before it, and have waited in the socket.
+                _client.BusySince = hadEnded ? _client.BusySince : _time.GetTimestamp();
                 _starter.BeginTurn();
             }
 

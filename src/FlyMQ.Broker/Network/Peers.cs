@@ -29,24 +29,10 @@ internal static class Peers
     }
 
     /// <summary>Whether the client has closed its side, or the connection is broken.</summary>
-    public static bool HasGone(Socket socket)
-    {
-        if (!OperatingSystem.IsLinux())
-        {
-            return false;
-        }
+    public static bool HasGone(Socket socket) => HasEnded(socket, halfCounts: true);
 
-        try
-        {
-            // The state is the first byte.
-            Span<byte> info = stackalloc byte[1];
-            return socket.GetRawSocketOption(Tcp, TcpInfo, info) == 1 && info[0] is Closed or CloseWait;
-        }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException)
-        {
-            return true;
-        }
-    }
+    /// <summary>Whether no byte can reach the client any more.</summary>
+    public static bool IsBroken(Socket socket) => HasEnded(socket, halfCounts: false);
 
     /// <summary>What the client's system has sent and taken since the connection began. Null when nobody knows.</summary>
     public static Traffic? TrafficOf(Socket socket)
@@ -87,6 +73,25 @@ internal static class Peers
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
             // The client has gone already, or the system lacks the option (gVisor). Then the system's own limits hold.
+        }
+    }
+
+    private static bool HasEnded(Socket socket, bool halfCounts)
+    {
+        if (!OperatingSystem.IsLinux())
+        {
+            return false;
+        }
+
+        try
+        {
+            // The state is the first byte.
+            Span<byte> info = stackalloc byte[1];
+            return socket.GetRawSocketOption(Tcp, TcpInfo, info) == 1 && (info[0] == Closed || (halfCounts && info[0] == CloseWait));
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            return true;
         }
     }
 

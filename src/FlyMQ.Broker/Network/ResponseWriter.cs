@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using System.Net.Sockets;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Fetching;
 using FlyMQ.Broker.Guarding;
@@ -51,6 +52,12 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
 
     /// <summary>Counts the records that are sent from their files. Without it all records are copied.</summary>
     public SendQueue? Queue { get; init; }
+
+    /// <summary>The client's socket. TLS takes bytes for a broken connection without a word, so the writer has to ask the socket.</summary>
+    public Socket? Socket { get; init; }
+
+    /// <summary>Called when a flush finds that the client has gone. The transport does not notice that while requests wait to be read.</summary>
+    public Action? SendFailed { get; init; }
 
     public bool HasUnflushed => _unflushed > 0;
 
@@ -115,12 +122,13 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
             return AwaitAsync(flush);
         }
 
+        NoteFailure(flush.Result);
         RecordSent();
         return ValueTask.CompletedTask;
 
         async ValueTask AwaitAsync(ValueTask<FlushResult> flush)
         {
-            await AwaitClientAsync(flush).ConfigureAwait(false);
+            NoteFailure(await AwaitClientAsync(flush).ConfigureAwait(false));
             RecordSent();
         }
     }
@@ -222,7 +230,16 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
         var began = _time.GetTimestamp();
         var flushed = await AwaitClientAsync(pipe.FlushAsync(), parts, InMemory - _waited).ConfigureAwait(false);
         _waited += _time.GetElapsedTime(began);
-        return !flushed.IsCompleted;
+        NoteFailure(flushed);
+        return !flushed.IsCompleted && !(ending.IsCancellationRequested && Socket is not null && Peers.IsBroken(Socket));
+    }
+
+    private void NoteFailure(FlushResult flushed)
+    {
+        if (flushed.IsCompleted && !ending.IsCancellationRequested)
+        {
+            SendFailed?.Invoke();
+        }
     }
 
     private static bool HasRecordsInFiles(FetchResponse response) => response.Responses.Exists(static topic => topic.Partitions.Exists(static p => p.Records is { IsInFile: true }));

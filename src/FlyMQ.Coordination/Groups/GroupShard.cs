@@ -111,7 +111,7 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
     /// </summary>
     public ErrorCode CommitOffsets(
         string groupId, int generation, string memberId, string? instanceId, IReadOnlyList<OffsetToCommit> offsets, ErrorCode[] problems, Effects effects, ShardContext context,
-        string clientHost = "")
+        string clientHost = "", CommitSender sender = default)
     {
         var group = _groups.GetValueOrDefault(groupId);
         if (CommitProblem(groupId, group, generation, memberId, instanceId) is var error and not ErrorCode.None)
@@ -121,7 +121,7 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
 
         var member = group?.Members.GetValueOrDefault(memberId);
         member?.Seen(context.NowMs);
-        return _offsets.Commit(groupId, clientHost, isMember: member is not null, offsets, problems, effects, context);
+        return _offsets.Commit(groupId, clientHost, sender, isMember: member is not null, offsets, problems, effects, context);
     }
 
     /// <summary>The number of offsets and members that a group has: a decision about all of them takes that long.</summary>
@@ -165,11 +165,11 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
         }
 
         effects.MaySplit = true;
-        _offsets.Delete(groupId, offsets, subscribed, problems, effects);
+        _offsets.Delete(groupId, offsets, subscribed, problems, effects, context);
         return ErrorCode.None;
     }
 
-    public ErrorCode DeleteGroup(string groupId, Effects effects)
+    public ErrorCode DeleteGroup(string groupId, Effects effects, ShardContext context)
     {
         if (!_groups.TryGetValue(groupId, out var group))
         {
@@ -182,7 +182,7 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
         }
 
         effects.MaySplit = true;
-        _offsets.DeleteAll(groupId, effects);
+        _offsets.DeleteAll(groupId, effects, context);
         effects.Records.Add(new GroupRecord(groupId, null));
         return ErrorCode.None;
     }

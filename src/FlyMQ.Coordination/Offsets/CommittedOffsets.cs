@@ -30,6 +30,9 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
     /// </summary>
     private readonly Dictionary<(string Topic, Guid Id), (string Name, Dictionary<GroupOffsets, int> Groups)> _groupsOf = [];
 
+    /// <summary>The <see cref="ShardContext.Timestamp"/> of the last deletion of offsets, groups or topics. One value serves all groups, so that a deletion leaves nothing in memory.</summary>
+    private long _deletedAt;
+
     /// <summary>The <see cref="OffsetRecord.Bytes"/> of all offsets.</summary>
     public long RecordBytes { get; private set; }
 
@@ -50,6 +53,7 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
 
     /// <param name="group">The group's id.</param>
     /// <param name="clientHost">Pays for the group's memory if these are its first offsets, or the first since it was loaded.</param>
+    /// <param name="sender">The connection of the commit.</param>
     /// <param name="isMember">False for a consumer that assigns its partitions itself.</param>
     /// <param name="offsets">The offsets to commit.</param>
     /// <param name="problems">
@@ -61,7 +65,8 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
     /// <returns>
     /// UNKNOWN_SERVER_ERROR, as in Kafka, when the offsets fit no batch. Then there are no records: a request may name one partition a million times.
     /// </returns>
-    public ErrorCode Commit(string group, string clientHost, bool isMember, IReadOnlyList<OffsetToCommit> offsets, ErrorCode[] problems, Effects effects, ShardContext context)
+    public ErrorCode Commit(
+        string group, string clientHost, CommitSender sender, bool isMember, IReadOnlyList<OffsetToCommit> offsets, ErrorCode[] problems, Effects effects, ShardContext context)
     {
         var (bytes, added) = (0L, 0L);
         var ofGroup = Find(group);
@@ -89,12 +94,18 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
                 return ErrorCode.UnknownServerError;
             }
 
-            var value = new OffsetCommitValue
+            var before = committed.GetValueOrDefault((offset.Topic, offset.Partition));
+            if (sender.HasGone && IsOvertaken(sender, offset, before))
+            {
+                problems[i] = ErrorCode.CoordinatorNotAvailable;
+                continue;
+            }
+
+            var value = new ReceivedOffset(sender.ConnectionId, context.Timestamp)
             {
                 Offset = offset.Offset, LeaderEpoch = offset.LeaderEpoch, Metadata = offset.Metadata, CommitTimestamp = context.UnixMs, TopicId = offset.TopicId,
                 ExpiresAtMs = offset.RetentionMs < 0 ? -1 : context.UnixMs + Math.Min(offset.RetentionMs, long.MaxValue - context.UnixMs),
             };
-            var before = committed.GetValueOrDefault((offset.Topic, offset.Partition));
             // A request names the partitions of a topic in a row.
             var isNewTopic = before is null && (i == 0 || offsets[i - 1].Topic != offset.Topic) && (ofGroup is null || !Has(ofGroup, offset.Topic, offset.TopicId));
             var more = SizeOf(value) - SizeOf(before) + (isNewTopic ? SizeOfTopic(offset.Topic) : 0);
@@ -113,8 +124,9 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
     }
 
     /// <summary>KIP-496. Offsets of topics that the group still reads stay.</summary>
-    public void Delete(string group, IReadOnlyList<(string Topic, int Partition)> offsets, HashSet<string> subscribed, ErrorCode[] problems, Effects effects)
+    public void Delete(string group, IReadOnlyList<(string Topic, int Partition)> offsets, HashSet<string> subscribed, ErrorCode[] problems, Effects effects, ShardContext context)
     {
+        _deletedAt = context.Timestamp;
         var committed = Of(group);
         // One that is named often is deleted once.
         var deleted = new HashSet<(string, int)>();
@@ -132,8 +144,9 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
         }
     }
 
-    public void DeleteAll(string group, Effects effects)
+    public void DeleteAll(string group, Effects effects, ShardContext context)
     {
+        _deletedAt = context.Timestamp;
         foreach (var (topic, partition) in Of(group).Keys)
         {
             effects.Records.Add(new OffsetRecord(group, topic, partition, null));
@@ -161,6 +174,7 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
             {
                 effects.Records.Add(new OffsetRecord(group, topic, partition, null));
                 left -= isExpired ? 1 : 0;
+                _deletedAt = isExpired ? _deletedAt : context.Timestamp;
             }
         }
 
@@ -260,6 +274,10 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
         _groupsOf.Clear();
         RecordBytes = 0;
     }
+
+    // A closed connection may have left thousands of commits. They must not undo what other clients have done, and were told, in the meantime.
+    private bool IsOvertaken(CommitSender sender, OffsetToCommit offset, OffsetCommitValue? before) =>
+        before is null ? _deletedAt > sender.BusySince : !IsOf(offset.TopicId, before.TopicId) || (before is ReceivedOffset received && received.HasOvertaken(sender));
 
     private long ExpiryOf(OffsetCommitValue value, long emptySinceMs) =>
         value.ExpiresAtMs >= 0 ? value.ExpiresAtMs : long.CreateSaturating((Int128)Math.Max(emptySinceMs, value.CommitTimestamp) + options.OffsetsRetentionMs);

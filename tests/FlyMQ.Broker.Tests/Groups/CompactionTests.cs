@@ -42,7 +42,7 @@ public class CompactionTests
                 switch (random.Next(10))
                 {
                     case 0:
-                        Assert.Equal(ErrorCode.None, await scene.AskAsync(group, (shard, effects, _) => shard.DeleteGroup(group, effects)));
+                        Assert.Equal(ErrorCode.None, await scene.AskAsync(group, (shard, effects, now) => shard.DeleteGroup(group, effects, now)));
                         break;
                     case 1:
                         Assert.Equal(ErrorCode.None, await scene.AskAsync(group, (shard, effects, now) => shard.DeleteOffsets(group, [("orders", random.Next(Partitions))], new ErrorCode[1], effects, now)));
@@ -217,7 +217,7 @@ public class CompactionTests
             Assert.Equal(ErrorCode.None, await scene.CommitAsync($"g{i}", 1, Metadata(i), 2 * Partitions));
         }
 
-        Assert.Equal(ErrorCode.None, await scene.AskAsync("g5", (shard, effects, _) => shard.DeleteGroup("g5", effects)));
+        Assert.Equal(ErrorCode.None, await scene.AskAsync("g5", (shard, effects, now) => shard.DeleteGroup("g5", effects, now)));
         for (var offset = 0; offset < CommitsToFill; offset++)
         {
             // The compaction begins with one of the last commits, and has to find it unsettled.

@@ -39,11 +39,11 @@ public sealed class GroupCoordinatorTests
         var deleted = await coordinator.AskEachAsync(
             groups,
             group => group,
-            (shard, effects, group, _) =>
+            (shard, effects, group, now) =>
             {
                 decided++;
                 other ??= coordinator.AskAsync("other", (_, _, _) => decided, _ => -1, Context(0)).AsTask();
-                return (group, shard.DeleteGroup(group, effects));
+                return (group, shard.DeleteGroup(group, effects, now));
             },
             (group, error) => (group, error),
             Context(0));

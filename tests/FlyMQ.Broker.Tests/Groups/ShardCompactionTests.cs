@@ -100,7 +100,7 @@ public class ShardCompactionTests
         for (var i = 0; i < deleted; i++)
         {
             var effects = new Effects();
-            Assert.Equal(ErrorCode.None, scene.Shard.DeleteGroup($"g{i}", effects));
+            Assert.Equal(ErrorCode.None, scene.Shard.DeleteGroup($"g{i}", effects, scene.Context));
             scene.Store(effects);
         }
 

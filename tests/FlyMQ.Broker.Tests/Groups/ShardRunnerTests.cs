@@ -74,7 +74,7 @@ public class ShardRunnerTests
 
         for (var i = 0; i < 5; i++)
         {
-            Assert.Equal(ErrorCode.None, await scene.AskAsync($"g{i}", (shard, effects, _) => shard.DeleteGroup($"g{i}", effects)));
+            Assert.Equal(ErrorCode.None, await scene.AskAsync($"g{i}", (shard, effects, now) => shard.DeleteGroup($"g{i}", effects, now)));
         }
     }
 
@@ -100,7 +100,7 @@ public class ShardRunnerTests
         Assert.Equal(ErrorCode.None, await scene.CommitAsync("neighbour", 8));
         var before = scene.Log.SizeInBytes;
 
-        Assert.Equal(ErrorCode.None, await scene.AskAsync(group, (shard, effects, _) => shard.DeleteGroup(group, effects)));
+        Assert.Equal(ErrorCode.None, await scene.AskAsync(group, (shard, effects, now) => shard.DeleteGroup(group, effects, now)));
 
         Assert.InRange(scene.Log.SizeInBytes - before, 1, 30 * offsets);
         // A consumer of all topics reads this one too. Some clients, such as kafkajs, have no other codec.
@@ -383,14 +383,14 @@ public class ShardRunnerTests
         }
 
         var before = scene.Log.Batches.Count;
-        Assert.Equal(ErrorCode.None, await scene.AskAsync("g", static (shard, effects, _) => shard.DeleteGroup("g", effects)));
+        Assert.Equal(ErrorCode.None, await scene.AskAsync("g", static (shard, effects, now) => shard.DeleteGroup("g", effects, now)));
         var deletions = scene.Log.Batches.Skip(before).ToList();
         Assert.InRange(deletions.Count, 2, 100);
         Assert.All(deletions, batch => Assert.InRange(batch.Length, 1, rules.MaxMessageBytes));
         scene.Lead();
         await scene.LoadedAsync();
         Assert.Equal(-1, await scene.CommittedAsync("g"));
-        Assert.Equal(ErrorCode.GroupIdNotFound, await scene.AskAsync("g", static (shard, effects, _) => shard.DeleteGroup("g", effects)));
+        Assert.Equal(ErrorCode.GroupIdNotFound, await scene.AskAsync("g", static (shard, effects, now) => shard.DeleteGroup("g", effects, now)));
     }
 
     /// <summary>Old member ids that nobody has used make room for a new one, and the rebalances that waited for them end. Each group that has no members then writes a record.</summary>

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Net;
+using System.Net.Sockets;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Network;
 using FlyMQ.Protocol;
@@ -202,11 +203,41 @@ public sealed class ResponseWriterTests : IDisposable
         Assert.Equal(("orders", ErrorCode.UnknownServerError), (group.GroupId, group.ErrorCode));
     }
 
-    private ResponseWriter WriterTo(PipeWriter pipe)
+    /// <summary>TLS takes all bytes at once when its connection is broken. For 200 clients that had gone, the broker read and encrypted 9 GiB.</summary>
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task An_encrypted_response_breaks_off_with_its_connection_but_not_when_the_client_has_only_stopped_sending(bool isBroken)
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using var client = new Socket(SocketType.Stream, ProtocolType.Tcp) { LingerState = new LingerOption(enable: true, seconds: 0) };
+        await client.ConnectAsync(listener.LocalEndpoint, TestContext.Current.CancellationToken);
+        using var server = await listener.AcceptSocketAsync(TestContext.Current.CancellationToken);
+        if (isBroken)
+        {
+            client.Close();
+        }
+        else
+        {
+            client.Shutdown(SocketShutdown.Send);
+        }
+
+        await Running.Until.TrueAsync(() => Task.FromResult(Peers.HasGone(server)), "the client's end");
+        var records = new WatchedRecords(8 * ResponseWriter.PieceBytes);
+        var writer = WriterTo(PipeWriter.Create(Stream.Null), server, new CancellationToken(canceled: true));
+
+        await writer.WriteAsync(Request(ApiTable.Fetch, 12, 1), new FetchResponse { Responses = [new() { Topic = "orders", Partitions = [new() { Records = records }] }] }, 0);
+
+        Assert.InRange(records.Copied, isBroken ? 0 : records.Length, isBroken ? ResponseWriter.PieceBytes : records.Length);
+        Assert.True(records.IsDisposed);
+    }
+
+    private ResponseWriter WriterTo(PipeWriter pipe) => WriterTo(pipe, socket: null, CancellationToken.None);
+
+    private ResponseWriter WriterTo(PipeWriter pipe, Socket? socket, CancellationToken ending)
     {
         var client = new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 1));
         var services = new ConnectionServices(null!, _connectionMemory, _blocks, new SlowRequests(_time), new NetworkEvents(NullLogger.Instance), _time);
-        return new ResponseWriter(pipe, client, services, TimeSpan.FromSeconds(15), CancellationToken.None);
+        return new ResponseWriter(pipe, client, services, TimeSpan.FromSeconds(15), ending) { Socket = socket };
     }
 
     private static Dispatched Request(ApiDescription api, short version, int correlationId) => new(api, version, correlationId, Context: null, default);

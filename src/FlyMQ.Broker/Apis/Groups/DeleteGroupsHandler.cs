@@ -19,7 +19,7 @@ internal sealed class DeleteGroupsHandler(GroupCoordinator groups) : IApiHandler
         var results = await groups.AskEachAsync(
             asked[true],
             groupId => groupId,
-            (shard, effects, groupId, _) => Result(groupId, shard.DeleteGroup(groupId, effects)),
+            (shard, effects, groupId, now) => Result(groupId, shard.DeleteGroup(groupId, effects, now)),
             Result,
             context).ConfigureAwait(false);
         return new DeleteGroupsResponse { Results = [.. results, .. asked[false].Select(groupId => Result(groupId, ErrorCode.GroupAuthorizationFailed))] };

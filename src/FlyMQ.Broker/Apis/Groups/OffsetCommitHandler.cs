@@ -72,12 +72,13 @@ internal sealed class OffsetCommitHandler(GroupCoordinator groups, IMetadataQuor
         }
 
         var problems = new ErrorCode[offsets.Count];
-        // Copy the host, so that the lambda does not capture `context`. A queued lambda would otherwise keep a closed connection in memory.
-        var host = context.Client.Host;
+        // Copy these values, so that the lambda does not capture `context`. A queued lambda would otherwise keep a closed connection in memory.
+        var (host, connectionId, busySince, closed) = (context.Client.Host, context.Client.ConnectionId, context.Client.BusySince, context.Aborted);
         var committed = groups.AskAsync(
             request.GroupId,
             (shard, effects, now) => shard.CommitOffsets(
-                request.GroupId, request.GenerationIdOrMemberEpoch, request.MemberId, request.GroupInstanceId, offsets, problems, effects, now, host),
+                request.GroupId, request.GenerationIdOrMemberEpoch, request.MemberId, request.GroupInstanceId, offsets, problems, effects, now, host,
+                new CommitSender(connectionId, busySince, HasGone: closed.IsCancellationRequested)),
             static error => error,
             context,
             member: request.MemberId);

@@ -2,7 +2,7 @@ namespace FlyMQ.Protocol.Messages.Coordinator;
 
 /// <summary>A committed offset; the absence of a value deletes it.</summary>
 [WireData(0, 4, FlexibleSince = 4)]
-public sealed partial class OffsetCommitValue
+public partial class OffsetCommitValue
 {
     public long Offset { get; set; }
 
