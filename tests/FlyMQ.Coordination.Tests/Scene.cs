@@ -58,7 +58,10 @@ internal sealed partial class Scene : ITopicLookup
     /// <summary>The ids of topics; null for one that is gone. Others exist.</summary>
     public Dictionary<string, Guid?> Topics { get; } = [];
 
-    public ShardContext Context => new(Now - Start, Now + _clockIsAheadMs, this, MaxRecordBytes);
+    /// <inheritdoc cref="ShardContext.Timestamp"/>
+    public long Timestamp { get; set; }
+
+    public ShardContext Context => new(Now - Start, Now + _clockIsAheadMs, this, MaxRecordBytes) { Timestamp = Timestamp };
 
     /// <summary>The partitions of every topic.</summary>
     public const int Partitions = 100;
