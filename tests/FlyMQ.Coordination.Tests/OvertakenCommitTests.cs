@@ -22,6 +22,15 @@ public sealed class OvertakenCommitTests
     }
 
     [Fact]
+    public void Of_two_clients_that_have_gone_the_later_one_stays()
+    {
+        Commit(Gone, at: 20, offset: 1, partitions: 0);
+        Commit(Other with { BusySince = 15, HasGone = true }, at: 25, offset: 7, partitions: 0);
+        Commit(Gone, at: 30, offset: 2, partitions: 0);
+        Assert.Equal("orders-0=7", _scene.Offsets("g"));
+    }
+
+    [Fact]
     public void A_client_that_has_gone_does_not_overtake_itself()
     {
         Commit(Gone, at: 20, offset: 1, partitions: 0);

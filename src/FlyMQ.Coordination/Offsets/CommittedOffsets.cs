@@ -101,7 +101,7 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
                 continue;
             }
 
-            var value = new ReceivedOffset(sender.ConnectionId, context.Timestamp)
+            var value = new ReceivedOffset(sender.ConnectionId, sender.HasGone ? sender.BusySince : context.Timestamp)
             {
                 Offset = offset.Offset, LeaderEpoch = offset.LeaderEpoch, Metadata = offset.Metadata, CommitTimestamp = context.UnixMs, TopicId = offset.TopicId,
                 ExpiresAtMs = offset.RetentionMs < 0 ? -1 : context.UnixMs + Math.Min(offset.RetentionMs, long.MaxValue - context.UnixMs),
