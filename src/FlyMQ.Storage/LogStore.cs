@@ -418,7 +418,7 @@ public sealed class LogStore : ILogStore
     {
         if (_options.Threads)
         {
-            return Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            return OwnThread.Start(work, TaskScheduler.Default);
         }
 
         work();

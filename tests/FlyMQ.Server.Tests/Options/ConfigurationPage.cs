@@ -44,6 +44,8 @@ internal static class ConfigurationPage
 
             ## Memory
 
+            A limit on threads (`TasksMax`, `pids.max`) should allow at least 512. The .NET runtime ends the broker if its thread pool cannot start a thread.
+
             FlyMQ needs a machine or container with {{MemoryDefaults.SmallestBytes >> 20}} MiB, and warns if it has less. The tables of keys show the defaults for plenty of memory. With less memory the
             broker lowers the following ones to a share of it. It never changes a value that you have set. `flymq config print` shows the values in effect.
 
