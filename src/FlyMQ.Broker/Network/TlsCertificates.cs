@@ -39,8 +39,8 @@ internal sealed class TlsCertificates : IDisposable
     public bool AsksClients(bool hasSasl) => !hasSasl && _options.ClientCertificates != ClientCertificates.None;
 
     /// <param name="hasSasl">Whether clients of the listener show who they are by a password, and not by a certificate.</param>
-    /// <param name="keeps">Is told the memory that an accepted client's certificates take beyond the usual.</param>
-    public SslServerAuthenticationOptions ForClient(IPEndPoint remote, bool hasSasl, Action<long> keeps)
+    /// <param name="tryKeep">Grants the memory that a valid client's certificates take beyond the usual. Without it the client is refused.</param>
+    public SslServerAuthenticationOptions ForClient(IPEndPoint remote, bool hasSasl, Func<long, bool> tryKeep)
     {
         var now = _now;
         return !AsksClients(hasSasl)
@@ -52,7 +52,7 @@ internal sealed class TlsCertificates : IDisposable
                 // A resumed session does not show the certificate again.
                 AllowTlsResume = false,
                 CertificateChainPolicy = now.Authorities.Policy,
-                RemoteCertificateValidationCallback = (_, shown, chain, errors) => Accepts(remote, now.Authorities, shown, chain, errors, keeps),
+                RemoteCertificateValidationCallback = (_, shown, chain, errors) => Accepts(remote, now.Authorities, shown, chain, errors, tryKeep),
             };
     }
 
@@ -61,7 +61,7 @@ internal sealed class TlsCertificates : IDisposable
 
     public void Dispose() => _timer.Dispose();
 
-    private bool Accepts(IPEndPoint remote, ClientAuthorities authorities, X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors, Action<long> keeps)
+    private bool Accepts(IPEndPoint remote, ClientAuthorities authorities, X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors, Func<long, bool> tryKeep)
     {
         if (shown is null)
         {
@@ -78,17 +78,10 @@ internal sealed class TlsCertificates : IDisposable
         var reason = errors == SslPolicyErrors.None || faults == X509ChainStatusFlags.NoError
             ? WeakCertificates.WeaknessOf([.. chain!.ChainElements.Select(element => element.Certificate)])
             : faults?.ToString() ?? errors.ToString();
+        reason ??= KeepOrRefuse((X509Certificate2)shown, chain!, tryKeep);
         if (reason is null)
         {
-            // The extra store has all that the client has sent, whether the chain needs it or not.
-            var weight = chain!.ChainPolicy.ExtraStore.Append((X509Certificate2)shown).DistinctBy(certificate => certificate.Handle).Sum(CertificateWeight.Of);
-            if (weight <= CertificateWeight.Max)
-            {
-                keeps(CertificateWeight.ExtraMemoryOf(weight));
-                return true;
-            }
-
-            reason = "the CRL distribution points in the client's certificates are malformed, or would take too much memory";
+            return true;
         }
 
         static string Cut(string name) => name[..Math.Min(name.Length, MaxNameCharacters)];
@@ -101,6 +94,16 @@ internal sealed class TlsCertificates : IDisposable
 
         shown.Dispose();
         return false;
+    }
+
+    /// <returns>Null if the connection can keep the client's certificates, or else the reason why not.</returns>
+    private static string? KeepOrRefuse(X509Certificate2 shown, X509Chain chain, Func<long, bool> tryKeep)
+    {
+        // The extra store has all that the client has sent, whether the chain needs it or not.
+        var weight = chain.ChainPolicy.ExtraStore.Append(shown).DistinctBy(certificate => certificate.Handle).Sum(CertificateWeight.Of);
+        return weight > CertificateWeight.Max ? "the CRL distribution points in the client's certificates are malformed, or would take too much memory"
+            : tryKeep(CertificateWeight.ExtraMemoryOf(weight)) ? null
+            : "the client's certificates are large, and connections have too little memory left (network.connection_memory_bytes)";
     }
 
     private void Reload()

@@ -19,9 +19,9 @@ internal sealed class TlsTermination(NetworkEvents events, ConnectionMemory memo
     private readonly FairPlaces _firstSteps = new(Math.Max(1, Environment.ProcessorCount / 2)), _laterSteps = new(Math.Max(1, Environment.ProcessorCount / 4)), _largeSteps = new(1);
 
     /// <param name="listen">The listener.</param>
-    /// <param name="optionsFor">Returns the certificate and the checks for a client. The checks tell the action how much memory the client's certificates keep.</param>
+    /// <param name="optionsFor">Returns the certificate and the checks for a client. The checks ask the function for the memory that the client's certificates keep.</param>
     /// <param name="asksForCertificates">Whether those options make the client send certificates.</param>
-    public void Use(ListenOptions listen, Func<IPEndPoint, Action<long>, SslServerAuthenticationOptions> optionsFor, bool asksForCertificates = false)
+    public void Use(ListenOptions listen, Func<IPEndPoint, Func<long, bool>, SslServerAuthenticationOptions> optionsFor, bool asksForCertificates = false)
     {
         listen.Use(next => async connection =>
         {
@@ -67,17 +67,25 @@ internal sealed class TlsTermination(NetworkEvents events, ConnectionMemory memo
     }
 
     // A client sends a second hello if the broker does not know its first key share. .NET asks again then, and throws if it gets another callback.
-    private SslServerAuthenticationOptions OptionsOf(ConnectionContext connection, Func<IPEndPoint, Action<long>, SslServerAuthenticationOptions> optionsFor)
+    private SslServerAuthenticationOptions OptionsOf(ConnectionContext connection, Func<IPEndPoint, Func<long, bool>, SslServerAuthenticationOptions> optionsFor)
     {
-        var options = connection.Features.Get<SslServerAuthenticationOptions>() ?? optionsFor(ClientListeners.RemoteOf(connection), bytes => Keep(connection.Features.Get<HandshakeTransport>()!, bytes));
+        var options = connection.Features.Get<SslServerAuthenticationOptions>() ?? optionsFor(ClientListeners.RemoteOf(connection), bytes => TryKeep(connection.Features.Get<HandshakeTransport>()!, bytes));
         connection.Features.Set(options);
         return options;
     }
 
-    private void Keep(HandshakeTransport handshake, long bytes)
+    // The connection was admitted with the memory of a handshake. More than that must leave room for other clients.
+    private bool TryKeep(HandshakeTransport handshake, long bytes)
     {
-        handshake.KeptBytes += bytes;
         memory.Add(bytes);
+        if (bytes > ConnectionMemory.BytesOfHandshake && !memory.HasPlenty)
+        {
+            memory.Add(-bytes);
+            return false;
+        }
+
+        handshake.KeptBytes += bytes;
+        return true;
     }
 
     private void EndOnce(HandshakeTransport handshake)

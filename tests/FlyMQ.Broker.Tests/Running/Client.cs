@@ -35,10 +35,13 @@ internal sealed class Client : IAsyncDisposable
     /// <param name="authority">Signed the broker's certificate.</param>
     /// <param name="certificate">The client's own; null for none.</param>
     /// <param name="issuers">The certificates that the client shows with its own.</param>
-    public static async Task<Client> ConnectTlsAsync(IPEndPoint broker, X509Certificate2 authority, X509Certificate2? certificate, params X509Certificate2[] issuers)
+    public static async Task<Client> ConnectTlsAsync(IPEndPoint broker, X509Certificate2 authority, X509Certificate2? certificate, params X509Certificate2[] issuers) =>
+        await (await ConnectAsync(broker)).EncryptAsync(authority, certificate, issuers);
+
+    /// <summary>Does the TLS handshake, and returns the client that speaks through it.</summary>
+    public async Task<Client> EncryptAsync(X509Certificate2 authority, X509Certificate2? certificate, params X509Certificate2[] issuers)
     {
-        var plain = await ConnectAsync(broker);
-        var tls = new SslStream(plain._stream);
+        var tls = new SslStream(_stream);
         var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
         policy.CustomTrustStore.Add(authority);
         var options = new SslClientAuthenticationOptions { TargetHost = "localhost", CertificateChainPolicy = policy };

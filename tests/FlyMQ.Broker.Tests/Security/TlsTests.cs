@@ -143,7 +143,7 @@ public sealed class TlsTests(TlsTests.Broker broker) : IClassFixture<TlsTests.Br
 
     private Task<Client> ConnectAsync(IPEndPoint address, X509Certificate2? certificate) => Client.ConnectTlsAsync(address, broker.Certificates.Authority, certificate);
 
-    public sealed class Broker : SaslBroker
+    public class Broker : SaslBroker
     {
         internal TestCertificates Certificates { get; } = new();
 

@@ -1,0 +1,46 @@
+using System.Security.Cryptography.X509Certificates;
+using FlyMQ.Broker.Tests.Running;
+using FlyMQ.Protocol.Messages.Cluster;
+
+namespace FlyMQ.Broker.Tests.Security;
+
+public sealed class CertificateMemoryTests(CertificateMemoryTests.Broker broker) : IClassFixture<CertificateMemoryTests.Broker>
+{
+    private const int Limit = 16 << 20;
+
+    /// <summary>A client opened all its connections first, and showed its certificates afterwards. They took seven times the memory of connections.</summary>
+    [Fact]
+    public async Task Large_certificates_leave_the_memory_of_connections_within_its_limit_and_ordinary_clients_get_in()
+    {
+        var large = CertificateOf("large.pem", "http://issuer.test/" + new string('a', 9000));
+        List<Client> open = [];
+        while (open.Count < 24)
+        {
+            open.Add(await Client.ConnectAsync(broker.Mutual));
+        }
+
+        var served = 0;
+        foreach (var plain in open)
+        {
+            // TLS 1.3 tells a refused client after its handshake.
+            served += await Record.ExceptionAsync(async () => await (await plain.EncryptAsync(broker.Certificates.Authority, large)).AskAsync(new ApiVersionsRequest(), 0)) is null ? 1 : 0;
+        }
+
+        Assert.InRange(served, 1, 8);
+        Assert.InRange(broker.Load.ConnectionMemoryBytes, 0, Limit);
+        await using var ordinary = await Client.ConnectTlsAsync(broker.Mutual, broker.Certificates.Authority, CertificateOf("small.pem", issuerUrl: null));
+        await ordinary.AskAsync(new ApiVersionsRequest(), 0);
+        await Task.WhenAll(open.Select(client => client.DisposeAsync().AsTask()));
+    }
+
+    private X509Certificate2 CertificateOf(string name, string? issuerUrl)
+    {
+        var file = broker.Certificates.Issue(name, "CN=Dora,OU=sales", TimeSpan.FromDays(1), isClient: true, issuerUrl: issuerUrl);
+        return X509Certificate2.CreateFromPemFile(file, TestCertificates.KeyOf(file));
+    }
+
+    public sealed class Broker : TlsTests.Broker
+    {
+        protected override BrokerParts Change(BrokerParts parts) => base.Change(parts) with { Network = parts.Network with { ConnectionMemoryBytes = Limit } };
+    }
+}
