@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Quotas;
@@ -42,6 +43,9 @@ public sealed class ClientInfo(long connectionId, string listener, IPEndPoint re
 
     /// <summary>The timestamp at which bytes last arrived on the connection while none were waiting. The client may have sent any waiting request as early as that.</summary>
     internal long BusySince { get; set; }
+
+    /// <summary>The client's socket, which knows of a close before the connection does. Null for a client without one.</summary>
+    internal Socket? Socket { get; set; }
 
     /// <summary>The kind of the listener.</summary>
     public SecurityProtocol Protocol { get; init; }

@@ -60,13 +60,12 @@ internal sealed class ClientConnection
         _services = services;
         (_memory, _events, _time) = (services.Memory, services.Events, services.Time);
         client.Sasl?.Renewed = OnRenewed;
-        client.GivenUp = _givenUp.Token;
+        (client.GivenUp, client.Socket) = (_givenUp.Token, Socket);
         client.BusySince = _lastActive = _time.GetTimestamp();
         var patience = TimeSpan.FromMilliseconds(limits.RequestStallMs);
         _output = new ResponseWriter(SocketWriter.OutputOf(connection, services.Blocks), client, services, patience, _ending.Token)
         {
             Queue = connection.Features.Get<SendQueue>(),
-            Socket = Socket,
             SendFailed = ClientHasGone,
         };
         _answers = new AnswerQueue(_output, services.ConnectionMemory, limits.MaxInFlightRequests, _time, EndAsync, _ending.Token);
@@ -241,7 +240,11 @@ internal sealed class ClientConnection
                 await _answers.FlushIfOwnerAsync().ConfigureAwait(false);
                 result = await input.ReadAsync().ConfigureAwait(false);
                 // Bytes that come after the end were sent before it, and have waited in the socket.
-                _client.BusySince = hadEnded ? _client.BusySince : _time.GetTimestamp();
+                if (!hadEnded)
+                {
+                    _starter.BeginRow();
+                }
+
                 _starter.BeginTurn();
             }
 

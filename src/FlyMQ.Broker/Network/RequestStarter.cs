@@ -17,11 +17,15 @@ namespace FlyMQ.Broker.Network;
 /// <param name="ending">One side has ended the connection.</param>
 internal sealed class RequestStarter(ClientConnection connection, PipeReader input, AnswerQueue answers, ConnectionServices services, CancellationToken ending)
 {
+    /// <summary>Kafka carries out about so many requests of a closed connection. Then one of its answers fails.</summary>
+    private const int StartedInAnyCase = 2;
+
     private readonly ClientInfo _client = connection.Client;
     private readonly RequestMemory _memory = services.Memory;
     private readonly TimeProvider _time = services.Time;
     private RequestDispatcher _dispatcher = services.Dispatcher;
     private long _turnBegan;
+    private long _startedInRow;
 
     /// <summary>Knows every API. While a session is over, it knows only those by which the client can renew it. Any thread may set it.</summary>
     public RequestDispatcher Dispatcher { get => _dispatcher; set => Interlocked.Exchange(ref _dispatcher, value); }
@@ -38,6 +42,9 @@ internal sealed class RequestStarter(ClientConnection connection, PipeReader inp
     /// <summary>Called after each wait, because the connection keeps no thread while it waits.</summary>
     public void BeginTurn() => _turnBegan = _time.GetTimestamp();
 
+    /// <summary>Called when bytes arrive while no request waits.</summary>
+    public void BeginRow() => (_client.BusySince, _startedInRow) = (_time.GetTimestamp(), 0);
+
     /// <param name="share">The memory that a large request is charged for. It is given back with the frame.</param>
     /// <returns>Null when the request was dropped, or has failed and the connection has to end.</returns>
     public async ValueTask<AnswerQueue.Pending?> StartAsync(ReadOnlySequence<byte> frame, long arrivedAt, RequestMemory.Share? share)
@@ -53,6 +60,12 @@ internal sealed class RequestStarter(ClientConnection connection, PipeReader inp
         if (!answers.HasRoomFor(answerBytes))
         {
             await answers.AllAnsweredAsync().ConfigureAwait(false);
+        }
+
+        if (++_startedInRow > StartedInAnyCase && IsOutdated(RequestDispatcher.KeyOf(frame)))
+        {
+            Drop(frame, share);
+            return null;
         }
 
         if (answerBytes is null)
@@ -131,6 +144,10 @@ internal sealed class RequestStarter(ClientConnection connection, PipeReader inp
         IsFrameGivenBack = true;
         share?.Dispose();
     }
+
+    // A deletion that has waited on a closed connection would hit what other clients have written since.
+    private bool IsOutdated(ApiKey api) =>
+        !RequestTurns.OutlastsClient(api) && !RequestTurns.OnlyAsks(api) && (ending.IsCancellationRequested || (_client.Socket is { } socket && Peers.HasGone(socket)));
 
     /// <returns>False when the request has to be dropped, because its client has gone.</returns>
     private async ValueTask<bool> TryPassBrakeAsync(ReadOnlySequence<byte> frame)

@@ -55,6 +55,9 @@ internal sealed class RequestTurns(long requestMemoryBytes)
     public static bool OnlyAsks(ApiKey api) =>
         api is ApiKey.Fetch or ApiKey.ListOffsets or ApiKey.OffsetFetch or ApiKey.DescribeGroups or ApiKey.ListGroups || Listings.Contains(api);
 
+    /// <summary>Whether clients send such a request last, and may close without waiting for its answer.</summary>
+    public static bool OutlastsClient(ApiKey api) => api is ApiKey.Produce or ApiKey.OffsetCommit or ApiKey.Heartbeat or ApiKey.LeaveGroup;
+
     /// <summary>Whether the answer grows with what the broker holds.</summary>
     public static bool IsListing(ApiKey api) => Listings.Contains(api);
 

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using System.Net.Sockets;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Fetching;
 using FlyMQ.Broker.Guarding;
@@ -52,9 +51,6 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
 
     /// <summary>Counts the records that are sent from their files. Without it all records are copied.</summary>
     public SendQueue? Queue { get; init; }
-
-    /// <summary>The client's socket. TLS takes bytes for a broken connection without a word, so the writer has to ask the socket.</summary>
-    public Socket? Socket { get; init; }
 
     /// <summary>Called when a flush finds that the client has gone. The transport does not notice that while requests wait to be read.</summary>
     public Action? SendFailed { get; init; }
@@ -231,7 +227,8 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
         var flushed = await AwaitClientAsync(pipe.FlushAsync(), parts, InMemory - _waited).ConfigureAwait(false);
         _waited += _time.GetElapsedTime(began);
         NoteFailure(flushed);
-        return !flushed.IsCompleted && !(ending.IsCancellationRequested && Socket is not null && Peers.IsBroken(Socket));
+        // TLS takes bytes for a broken connection without a word, so the writer has to ask the socket.
+        return !flushed.IsCompleted && !(ending.IsCancellationRequested && client.Socket is { } socket && Peers.IsBroken(socket));
     }
 
     private void NoteFailure(FlushResult flushed)

@@ -1,6 +1,8 @@
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol;
+using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Protocol.Messages.Groups;
+using FlyMQ.Protocol.Messages.Topics;
 using static FlyMQ.Broker.Tests.Running.Words;
 
 namespace FlyMQ.Broker.Tests.Groups;
@@ -31,6 +33,66 @@ public sealed class LeftCommitsTests(TestBroker broker) : IClassFixture<TestBrok
         Assert.Equal(ErrorCode.None, await ChangeAsync(other, change, name));
         await Until.TrueAsync(async () => await CommittedAsync(other, $"{name}-end", name) == 1, "the last commit of the closed connection");
         Assert.Equal(change == "commit" ? Newer : -1, await CommittedAsync(other, name, name));
+    }
+
+    /// <summary>The transport reads nothing while a request waits, and the heartbeat looks once a second. So the fetch ends before either of them notices the end.</summary>
+    [Fact]
+    public async Task A_commit_behind_a_fetch_gives_way_although_the_connection_has_not_noticed_its_end()
+    {
+        await using var other = await broker.ConnectAsync();
+        await other.CreateAsync("behind");
+        await other.CommitAsync("behind", "behind", offset: 0);
+        await other.CommitAsync("behind-end", "behind", offset: 0);
+        for (var round = 1; round <= 5; round++)
+        {
+            await using (var client = await broker.ConnectAsync())
+            {
+                var fetch = Fetch("behind", round - 1);
+                (fetch.MinBytes, fetch.MaxWaitMs) = (1, 60_000);
+                await client.SendBytesAsync(
+                    (byte[])[
+                        .. client.Encode(Commit("behind-end", "behind", 1000 + round), 8).Frame, .. client.Encode(fetch, 12).Frame,
+                        .. client.Encode(Commit("behind", "behind", 1), 8).Frame, .. client.Encode(Commit("behind-end", "behind", round), 8).Frame,
+                    ]);
+                // With an unread answer the end would be a reset, and the next send would fail.
+                await client.ReceiveFrameAsync();
+                await other.CommitAsync("behind", "behind", Newer);
+            }
+
+            await other.ProduceAsync("behind", Batches.Of("wakes the fetch"));
+            await Until.TrueAsync(async () => await CommittedAsync(other, "behind-end", "behind") == round, "the last commit of the closed connection");
+            Assert.Equal(Newer, await CommittedAsync(other, "behind", "behind"));
+        }
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_deletion_behind_the_commits_of_a_closed_connection_spares_records_that_were_written_since(bool ofTopic)
+    {
+        await using var other = await broker.ConnectAsync();
+        var name = $"spared-{ofTopic}";
+        await other.CreateAsync(name);
+        await other.CommitAsync(name, name, offset: 0);
+        await other.CreateAsync($"{name}-end");
+        await using (var client = await broker.ConnectAsync())
+        {
+            var fetch = Fetch(name, 0);
+            (fetch.MinBytes, fetch.MaxWaitMs) = (1, 60_000);
+            await client.SendBytesAsync(
+                (byte[])[
+                    .. client.Encode(fetch, 12).Frame, .. client.Encode(Commit(name, name, 1), 8).Frame,
+                    .. ofTopic
+                        ? client.Encode(new DeleteTopicsRequest { TopicNames = [name], TimeoutMs = 10_000 }, 5).Frame
+                        : client.Encode(new DeleteRecordsRequest { Topics = [new() { Name = name, Partitions = [new() { Offset = -1 }] }], TimeoutMs = 10_000 }, 2).Frame,
+                    .. client.Encode(Commit(name, $"{name}-end", 1), 8).Frame,
+                ]);
+        }
+
+        await other.AppendAsync(name, Batches.Of("written since"));
+        await Until.TrueAsync(async () => await CommittedAsync(other, name, $"{name}-end") == 1, "the last commit of the closed connection");
+        // Both go through the queues of the deletions, so these would be done.
+        await other.CreateAsync($"{name}-last");
+        await other.AppendAsync(name, Batches.Of("last"));
+        Assert.Equal(["written since", "last"], (await other.FetchAsync(Fetch(name, 0))).Values());
     }
 
     [Fact]

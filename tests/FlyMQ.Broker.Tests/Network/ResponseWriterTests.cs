@@ -235,9 +235,9 @@ public sealed class ResponseWriterTests : IDisposable
 
     private ResponseWriter WriterTo(PipeWriter pipe, Socket? socket, CancellationToken ending)
     {
-        var client = new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 1));
+        var client = new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 1)) { Socket = socket };
         var services = new ConnectionServices(null!, _connectionMemory, _blocks, new SlowRequests(_time), new NetworkEvents(NullLogger.Instance), _time);
-        return new ResponseWriter(pipe, client, services, TimeSpan.FromSeconds(15), ending) { Socket = socket };
+        return new ResponseWriter(pipe, client, services, TimeSpan.FromSeconds(15), ending);
     }
 
     private static Dispatched Request(ApiDescription api, short version, int correlationId) => new(api, version, correlationId, Context: null, default);

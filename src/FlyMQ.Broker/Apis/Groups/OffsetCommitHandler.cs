@@ -1,6 +1,7 @@
 using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Tracing;
 using FlyMQ.Coordination.Offsets;
 using FlyMQ.Metadata;
@@ -73,12 +74,12 @@ internal sealed class OffsetCommitHandler(GroupCoordinator groups, IMetadataQuor
 
         var problems = new ErrorCode[offsets.Count];
         // Copy these values, so that the lambda does not capture `context`. A queued lambda would otherwise keep a closed connection in memory.
-        var (host, connectionId, busySince, closed) = (context.Client.Host, context.Client.ConnectionId, context.Client.BusySince, context.Aborted);
+        var (host, connectionId, busySince, socket, closed) = (context.Client.Host, context.Client.ConnectionId, context.Client.BusySince, context.Client.Socket, context.Aborted);
         var committed = groups.AskAsync(
             request.GroupId,
             (shard, effects, now) => shard.CommitOffsets(
                 request.GroupId, request.GenerationIdOrMemberEpoch, request.MemberId, request.GroupInstanceId, offsets, problems, effects, now, host,
-                new CommitSender(connectionId, busySince, HasGone: closed.IsCancellationRequested)),
+                new CommitSender(connectionId, busySince, HasGone: closed.IsCancellationRequested || (socket is not null && Peers.HasGone(socket)))),
             static error => error,
             context,
             member: request.MemberId);
