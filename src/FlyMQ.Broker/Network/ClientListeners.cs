@@ -212,7 +212,7 @@ internal sealed class ClientListeners : IAsyncDisposable
                 listen.Use(next => connection => AdmitAsync(connection, binding.Protocol.IsEncrypted, next));
                 if (binding.Protocol.IsEncrypted)
                 {
-                    _termination.Use(listen, (remote, keeps) => _certificates!.ForClient(remote, binding.Protocol.HasSasl, keeps), _certificates!.AsksClients(binding.Protocol.HasSasl));
+                    _termination.Use(listen, (remote, tryKeep) => _certificates!.ForClient(remote, binding.Protocol.HasSasl, tryKeep), _certificates!.AsksClients(binding.Protocol.HasSasl));
                 }
 
                 listen.Run(connection => ServeAsync(connection, NewClient(binding, connection)));
