@@ -141,6 +141,11 @@ internal sealed class ClientConnection
     /// <summary>Larger requests are charged to the memory of requests as their bytes arrive. While connections are short of memory, these are all that need more than a small block.</summary>
     private int UnchargedNow => _services.ConnectionMemory.IsShort ? BlockPool.SmallBytes : UnchargedRequestBytes;
 
+    /// <summary>
+    /// The connection ends, or its client has closed it. While a request waits, further bytes and the close stay unread in the socket or below TLS. Only then is it worth a system call to ask the socket.
+    /// </summary>
+    private bool HasEnded => IsEnding || (_time.GetElapsedTime(_client.BusySince) > Turn && _client.Socket is { } socket && Peers.HasGone(socket));
+
     /// <summary>Starts no further request, answers those under way, and closes the connection.</summary>
     public void Drain()
     {
@@ -232,7 +237,7 @@ internal sealed class ClientConnection
         _starter.BeginTurn();
         while (!_draining)
         {
-            var hadEnded = IsEnding;
+            var hadEnded = HasEnded;
             if (!input.TryRead(out var result))
             {
                 // Nothing of the client is left to wait behind its next fetch.

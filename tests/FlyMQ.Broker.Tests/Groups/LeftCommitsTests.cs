@@ -1,4 +1,7 @@
+using System.Security.Cryptography.X509Certificates;
+using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Tests.Running;
+using FlyMQ.Broker.Tests.Security;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Protocol.Messages.Groups;
@@ -123,4 +126,37 @@ public sealed class LeftCommitsTests(TestBroker broker) : IClassFixture<TestBrok
     private static async Task<long> CommittedAsync(Client client, string group, string topic) =>
         (await client.AskAsync(new OffsetFetchRequest { Groups = [new() { GroupId = group, Topics = [new() { Name = topic, PartitionIndexes = [0] }] }] }, 9))
         .Groups[0].Topics[0].Partitions[0].CommittedOffset;
+
+    public sealed class Encrypted(TlsTests.Broker broker) : IClassFixture<TlsTests.Broker>
+    {
+        /// <summary>TLS hands over one record at a time. So a commit that had waited in a record of its own passed for new.</summary>
+        [Fact]
+        public async Task A_commit_that_has_waited_below_the_encryption_gives_way()
+        {
+            var file = broker.Certificates.Issue("anna.pem", "CN=Anna,OU=sales", TimeSpan.FromDays(1), isClient: true);
+            using var certificate = X509Certificate2.CreateFromPemFile(file, TestCertificates.KeyOf(file));
+            await using var other = await Client.ConnectTlsAsync(broker.Mutual, broker.Certificates.Authority, certificate);
+            await other.CreateAsync("below");
+            await other.CreateAsync("end");
+            await other.CommitAsync("below", "below", offset: 0);
+            for (var round = 1; round <= 5; round++)
+            {
+                await using (var client = await Client.ConnectTlsAsync(broker.Mutual, broker.Certificates.Authority, certificate))
+                {
+                    var fetch = Fetch("below", round - 1);
+                    (fetch.MinBytes, fetch.MaxWaitMs) = (1, 60_000);
+                    await client.SendBytesAsync((byte[])[.. client.Encode(Commit("below", "end", 1000 + round), 8).Frame, .. client.Encode(fetch, 12).Frame]);
+                    await client.ReceiveFrameAsync();
+                    await client.SendBytesAsync((byte[])[.. client.Encode(Commit("below", "below", 1), 8).Frame, .. client.Encode(Commit("below", "end", round), 8).Frame]);
+                }
+
+                await other.CommitAsync("below", "below", Newer);
+                // Only a connection that has been busy for a turn asks its socket.
+                await Task.Delay(2 * ClientConnection.Turn, TestContext.Current.CancellationToken);
+                await other.ProduceAsync("below", Batches.Of("wakes the fetch"));
+                await Until.TrueAsync(async () => await CommittedAsync(other, "below", "end") == round, "the last commit of the closed connection");
+                Assert.Equal(Newer, await CommittedAsync(other, "below", "below"));
+            }
+        }
+    }
 }
