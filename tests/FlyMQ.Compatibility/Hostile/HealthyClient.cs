@@ -57,9 +57,9 @@ internal sealed class HealthyClient : IDisposable
         var clock = Stopwatch.StartNew();
         for (var due = TimeSpan.Zero; !beside.IsCompleted; due += Pace)
         {
-            if (due > clock.Elapsed)
+            if (due - clock.Elapsed is { Ticks: > 0 } pause)
             {
-                await Task.Delay(due - clock.Elapsed);
+                await Task.Delay(pause);
             }
 
             await WriteAndReadAsync();
