@@ -21,6 +21,9 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
     /// <summary>This time is enough to give memory back. A request that has spent its patience in a line still gets it.</summary>
     private static readonly TimeSpan ShortPatience = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>A quick request leaves room for an older claim for so long. That claim gets many tries meanwhile.</summary>
+    private static readonly TimeSpan Courtesy = TimeSpan.FromMilliseconds(100);
+
     /// <summary>Memory counts as low for so long after it last was. Otherwise the limits would change many times a second.</summary>
     internal static readonly TimeSpan Calm = TimeSpan.FromSeconds(1);
 
@@ -129,10 +132,11 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
 
     /// <inheritdoc cref="ClaimAsync(long, CancellationToken)"/>
     /// <param name="waited">The time that the request has waited in a line. It counts against the patience, so that the waits of a line do not add up.</param>
-    internal async ValueTask<Claim> ClaimAsync(long bytes, TimeSpan waited, CancellationToken cancellation)
+    /// <param name="isQuick">The work takes a moment, and little of its kind runs at once. So it does not wait in the line of older claims, which may take seconds each.</param>
+    internal async ValueTask<Claim> ClaimAsync(long bytes, TimeSpan waited, CancellationToken cancellation, bool isQuick = false)
     {
         // Waiting cannot help a claim above the ceiling. It would only slow everybody down.
-        if ((TryClaim(bytes) ?? (bytes > _ceilingBytes ? null : await WaitAsync(bytes, Longer(Patience - waited, ShortPatience), cancellation).ConfigureAwait(false))) is { } claim)
+        if ((TryClaim(bytes) ?? (bytes > _ceilingBytes ? null : await WaitAsync(bytes, Longer(Patience - waited, ShortPatience), isQuick, cancellation).ConfigureAwait(false))) is { } claim)
         {
             return claim;
         }
@@ -150,7 +154,7 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
     /// <param name="waited">The time that the request has waited in a line. It counts against the moment, or the whole line would get two answers a second.</param>
     /// <param name="cancellation">Nobody needs the work any more.</param>
     public async ValueTask<IDisposable> ClaimOrGoOnAsync(long bytes, TimeSpan waited, CancellationToken cancellation) =>
-        TryClaim(bytes) ?? await WaitAsync(bytes, Longer(ShortPatience - waited, LookInterval), cancellation).ConfigureAwait(false) ?? Claim.Nothing;
+        TryClaim(bytes) ?? await WaitAsync(bytes, Longer(ShortPatience - waited, LookInterval), isQuick: false, cancellation).ConfigureAwait(false) ?? Claim.Nothing;
 
     private static TimeSpan Longer(TimeSpan one, TimeSpan other) => one > other ? one : other;
 
@@ -188,7 +192,8 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
         var next = Volatile.Read(ref _next);
         var isFirst = next is null || waiter?.Since <= next.Since;
         // Small claims pass, because logins and other quick work must not wait for a large request.
-        var fits = claimed + (isFirst || bytes <= limit / 64 ? 0 : next!.Bytes) <= free;
+        var passes = isFirst || bytes <= limit / 64 || (waiter is { IsQuick: true } && time.GetElapsedTime(waiter.Since) >= Courtesy);
+        var fits = claimed + (passes ? 0 : next!.Bytes) <= free;
         if (waiter is not null && !fits && isFirst && (bytes <= free || next == waiter))
         {
             Interlocked.CompareExchange(ref _next, bytes <= free ? waiter : null, next);
@@ -198,9 +203,9 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
     }
 
     // Nothing tells when the system has got memory back, so the claim asks again and again.
-    private async ValueTask<Claim?> WaitAsync(long bytes, TimeSpan patience, CancellationToken cancellation)
+    private async ValueTask<Claim?> WaitAsync(long bytes, TimeSpan patience, bool isQuick, CancellationToken cancellation)
     {
-        var waiter = new Waiter(bytes, time.GetTimestamp());
+        var waiter = new Waiter(bytes, time.GetTimestamp(), isQuick);
         Interlocked.Increment(ref _waiting);
         try
         {
@@ -312,11 +317,13 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
 
     private long After(TimeSpan span) => time.GetTimestamp() + (long)(span.TotalSeconds * time.TimestampFrequency);
 
-    private sealed class Waiter(long bytes, long since)
+    private sealed class Waiter(long bytes, long since, bool isQuick)
     {
         public long Bytes => bytes;
 
         public long Since => since;
+
+        public bool IsQuick => isQuick;
     }
 
     /// <summary>Memory that a piece of work may still take. Disposing it twice is harmless.</summary>

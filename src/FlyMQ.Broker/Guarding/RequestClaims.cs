@@ -17,7 +17,7 @@ internal sealed class RequestClaims(MemoryGuard guard, WorkLimits limits)
         var bytes = (requestBytes > BlockPool.BlockBytes ? MostBytesOfObjects(api, requestBytes) : 0) + (ListsMuch(api) ? limits.ListingBytes : 0);
         return bytes == 0 && ListsForEveryClient(api)
             ? await guard.ClaimOrGoOnAsync(limits.ListingBytes / 2, waited, abandoned).ConfigureAwait(false)
-            : await guard.ClaimAsync(bytes, waited, abandoned).ConfigureAwait(false);
+            : await guard.ClaimAsync(bytes, waited, abandoned, isQuick: requestBytes is > BlockPool.BlockBytes and <= RequestTurns.QuickBytes).ConfigureAwait(false);
     }
 
     /// <summary>Whether a small request can have an answer whose objects take tens of MiB. Those of Metadata take little beside the partitions themselves.</summary>

@@ -26,7 +26,7 @@ internal sealed class RequestTurns(long requestMemoryBytes)
     private const int SmallLoginBytes = 4 << 10;
 
     /// <summary>Requests up to this size are worked on in a tenth of a second. They do not wait for larger ones, which may take seconds.</summary>
-    private const int QuickBytes = 512 << 10;
+    public const int QuickBytes = 512 << 10;
 
     /// <summary>Ordinary producers send a MiB at most, and must not cause collections of the whole heap.</summary>
     public const int OrdinaryProduceBytes = 2 << 20;

@@ -2,6 +2,7 @@ using System.Net;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Guarding;
 using FlyMQ.Broker.Tests.Running;
+using FlyMQ.Protocol;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using static FlyMQ.Broker.Tests.Guarding.FakeMemory;
@@ -125,6 +126,27 @@ public sealed class MemoryGuardTests : IDisposable
         await PassTimeUntilAsync(() => large.IsCompleted, stepMs: 10);
         (await large).Dispose();
         Assert.True(Fits(400));
+    }
+
+    /// <summary>A request of 68 kB waited eight seconds behind batches of 31 MB. After ten its connection is closed.</summary>
+    [Theory]
+    [InlineData(200 << 10, true)]
+    [InlineData(600 << 10, false)]
+    public async Task A_quick_request_leaves_room_for_an_older_claim_only_for_a_moment(int requestBytes, bool passes)
+    {
+        _process.NeededMb = 900;
+        using var running = _guard.TryClaim(100 * Mebi);
+        using var gone = new CancellationTokenSource();
+        var large = _guard.ClaimAsync(350 * Mebi, gone.Token).AsTask();
+        await PassTimeUntilAsync(() => !Fits(100), stepMs: 10);
+        var began = _time.GetTimestamp();
+
+        var request = new RequestClaims(_guard, new WorkLimits(Limit, Cores: 2)).ClaimAsync(ApiKey.OffsetFetch, requestBytes, TimeSpan.Zero, gone.Token).AsTask();
+
+        Assert.False(request.IsCompleted);
+        await PassTimeUntilAsync(() => request.IsCompleted || _time.GetElapsedTime(began) > MemoryGuard.Patience / 2, stepMs: 10);
+        Assert.Equal((passes, false), (request.IsCompletedSuccessfully, large.IsCompleted));
+        await gone.CancelAsync();
     }
 
     [Theory]

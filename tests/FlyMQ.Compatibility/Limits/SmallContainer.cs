@@ -273,7 +273,8 @@ public sealed class SmallContainer
             await client.ReceiveAsync(Cancel);
             return true;
         })).Append(producing));
-        await healthy.WorkWhileAsync(attack);
+        var failure = await Record.ExceptionAsync(() => healthy.WorkWhileAsync(attack));
+        Assert.True(failure is null, $"the healthy client failed: {failure?.Message}\n{broker.LogTail}\n{failure}");
         await attack;
 
         // The rest of the 512 MiB is for the system. It can take the pages of the program's files back.
