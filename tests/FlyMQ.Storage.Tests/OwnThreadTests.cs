@@ -1,3 +1,5 @@
+using FlyMQ.Files;
+
 namespace FlyMQ.Storage.Tests;
 
 public sealed class OwnThreadTests

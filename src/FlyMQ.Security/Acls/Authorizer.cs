@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using System.Net;
+using FlyMQ.Files;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 
@@ -64,16 +65,23 @@ public sealed class Authorizer(AuthorizerOptions options, Func<ClusterImage> ima
         try
         {
             var rules = image().Acls;
-            if (!ReferenceEquals(_index?.Rules, rules))
+            if (ReferenceEquals(_index?.Rules, rules))
             {
-                _index = rules.Count <= FewRules
-                    ? Compile()
-                    : await Task.Factory.StartNew(Compile, CancellationToken.None, TaskCreationOptions.LongRunning | TaskCreationOptions.RunContinuationsAsynchronously, TaskScheduler.Default).ConfigureAwait(false);
+                return _index;
+            }
+
+            if (rules.Count <= FewRules)
+            {
+                Compile();
+            }
+            else
+            {
+                await OwnThread.Start(Compile, TaskScheduler.Default, TaskCreationOptions.RunContinuationsAsynchronously).ConfigureAwait(false);
             }
 
             return _index!;
 
-            AclIndex Compile() => AclIndex.Compile(rules, options.OfRoles);
+            void Compile() => _index = AclIndex.Compile(rules, options.OfRoles);
         }
         catch (Exception e)
         {

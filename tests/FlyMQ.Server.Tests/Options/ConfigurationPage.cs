@@ -44,8 +44,6 @@ internal static class ConfigurationPage
 
             ## Memory
 
-            A limit on threads (`TasksMax`, `pids.max`) should allow at least 512. The .NET runtime ends the broker if its thread pool cannot start a thread.
-
             FlyMQ needs a machine or container with {{MemoryDefaults.SmallestBytes >> 20}} MiB, and warns if it has less. The tables of keys show the defaults for plenty of memory. With less memory the
             broker lowers the following ones to a share of it. It never changes a value that you have set. `flymq config print` shows the values in effect.
 
@@ -95,6 +93,10 @@ internal static class ConfigurationPage
 
             A start loads all partitions and committed offsets, whatever the limits are. So a data folder that was filled on a large machine may not open on a small one. Nothing is lost:
             start the broker again with more memory.
+
+            ## Threads
+
+            A limit on threads (`TasksMax`, `pids.max`) should allow at least 512. The .NET runtime ends the broker if its thread pool cannot start a thread.
 
             ## Ports
 
