@@ -96,7 +96,8 @@ public sealed class KafkaBroker : IAsyncDisposable
         Quotas = new ClientQuotas(() => parts.Metadata.Image, parts.Quotas, parts.Time);
         _accessControl = new AccessControl(parts.Authorizer, parts.Audit);
         _authenticator = new Authenticator(parts.Sasl, () => parts.Metadata.Image, parts.Authentication, RandomNumberGenerator.GetBytes, parts.Time, parts.Bearer);
-        var gate = new AuthenticationGate(_authenticator, new RequestDispatcher(_apis.Only(ApiKey.ApiVersions, ApiKey.SaslHandshake, ApiKey.SaslAuthenticate), _accessControl, parts.Time));
+        var logins = _apis.Only(ApiKey.ApiVersions, ApiKey.SaslHandshake, ApiKey.SaslAuthenticate);
+        var gate = new AuthenticationGate(_authenticator, new RequestDispatcher(logins, _accessControl, parts.Time) { Refusal = "needs a login. The client has none, or its session is over" });
         var dispatcher = new RequestDispatcher(_apis, _accessControl, parts.Time, Quotas) { MaxElements = parts.Work.RequestElements };
         _listeners = new ClientListeners(dispatcher, SlowRequests, Limits, _memory, parts.Time, parts.Loggers, gate, parts.Tls, Quotas) { Sockets = new SocketMemory(parts.Work.MemoryBytes, parts.Network.Sendfile) };
         _canary = parts.Canary.Enabled ? NewCanary(parts) : null;

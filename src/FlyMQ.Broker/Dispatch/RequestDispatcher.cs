@@ -19,6 +19,9 @@ internal sealed class RequestDispatcher(ApiRegistry apis, AccessControl accessCo
     /// <inheritdoc cref="WorkLimits.RequestElements"/>
     public int MaxElements { get; init; } = WireReader.MaxElementsOfRequest;
 
+    /// <summary>The reason that the log gives for a request whose API this dispatcher lacks.</summary>
+    public string Refusal { get; init; } = "is not served here";
+
     /// <summary>Estimates the memory of the answer to a request that may be started while others before it wait for their answers. Null for other requests.</summary>
     /// <param name="frame">Without its size. It may break off after the API's key, because the rest has not arrived yet.</param>
     /// <param name="max">The estimate may end above it.</param>
@@ -74,7 +77,7 @@ internal sealed class RequestDispatcher(ApiRegistry apis, AccessControl accessCo
         client.ClientId = header.ClientId ?? client.ClientId;
         if (apis.Find(header.ApiKey) is not { } route)
         {
-            throw new CloseConnectionException($"API key {(short)header.ApiKey} ({header.ApiKey}) version {header.ApiVersion} is not served here.");
+            throw new CloseConnectionException($"API key {(short)header.ApiKey} ({header.ApiKey}) version {header.ApiVersion} {Refusal}.");
         }
 
         var api = route.Api;

@@ -93,6 +93,11 @@ internal sealed class AuthenticationGate(Authenticator authenticator, RequestDis
         {
             // The client has disconnected, or the broker stops.
         }
+        catch (IOException e) when (client.Protocol.IsEncrypted)
+        {
+            // The client has gone in the middle of a TLS record.
+            services.Events.NotAuthenticated(client.ConnectionId, client.Remote, client.Listener, client.ClientId, e.Message);
+        }
         catch (Exception e)
         {
             services.Events.RequestFailed(e, client.ConnectionId, client.Remote, client.ClientId, "authentication");

@@ -101,8 +101,6 @@ public sealed class IntermediateAuthorityTests(IntermediateAuthorityTests.Broker
 
         internal X509Certificate2 Expired { get; }
 
-        internal WarningLog Log { get; private set; } = null!;
-
         internal IPEndPoint Mutual => Broker.Bound[2][0];
 
         protected override BrokerParts Change(BrokerParts parts)
@@ -119,7 +117,6 @@ public sealed class IntermediateAuthorityTests(IntermediateAuthorityTests.Broker
                 {
                     CertificateFile = certificate, KeyFile = TestCertificates.KeyOf(certificate), ClientAuthoritiesFile = authorities, ClientCertificates = ClientCertificates.Required,
                 },
-                Loggers = Log = new WarningLog(changed.Loggers.CreateLogger("FlyMQ")),
             };
         }
 

@@ -19,6 +19,8 @@ public class SaslBroker : TestBroker, IAuthenticationObserver
     /// <summary>The address of the listener with SASL.</summary>
     internal IPEndPoint Guarded => Broker.Bound[1][0];
 
+    internal WarningLog Log { get; private set; } = null!;
+
     protected virtual SaslOptions Options => new();
 
     protected override BrokerParts Change(BrokerParts parts)
@@ -36,6 +38,7 @@ public class SaslBroker : TestBroker, IAuthenticationObserver
             Advertised = new Dictionary<string, (string, int?)>(parts.Advertised) { ["guarded"] = ("broker.test", null) },
             Sasl = Options,
             Authentication = this,
+            Loggers = Log = new WarningLog(parts.Loggers.CreateLogger("FlyMQ")),
         };
     }
 

@@ -63,6 +63,7 @@ public sealed class SaslTests(SaslTests.Broker broker) : IClassFixture<SaslTests
         Assert.NotEmpty((await client.AskAsync(new ApiVersionsRequest(), 0)).ApiKeys);
         await client.SendAsync(new MetadataRequest(), 9);
         await client.IsClosedAsync();
+        await Until.TrueAsync(() => Task.FromResult(broker.Log.Lines.Any(line => line.Contains("(Metadata) version 9 needs a login.", StringComparison.Ordinal))), "the reason in the log");
     }
 
     [Fact]

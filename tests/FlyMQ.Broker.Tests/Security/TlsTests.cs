@@ -143,6 +143,23 @@ public sealed class TlsTests(TlsTests.Broker broker) : IClassFixture<TlsTests.Br
 
     private Task<Client> ConnectAsync(IPEndPoint address, X509Certificate2? certificate) => Client.ConnectTlsAsync(address, broker.Certificates.Authority, certificate);
 
+    /// <summary>Any stranger could make the broker log an error with a stack trace.</summary>
+    [Fact]
+    public async Task A_client_that_goes_in_the_middle_of_a_TLS_record_before_its_login_causes_no_error()
+    {
+        await using var own = new Broker();
+        await own.InitializeAsync();
+        for (var round = 0; round < 50; round++)
+        {
+            await using var plain = await Client.ConnectAsync(own.Encrypted);
+            await using var client = await plain.EncryptAsync(own.Certificates.Authority, certificate: null);
+            await client.AskAsync(new ApiVersionsRequest(), 0);
+            await plain.SendBytesAsync((byte[])[23, 3, 3, 0, 32, .. new byte[16]]);
+        }
+
+        // The broker's disposal fails if it has logged an error.
+    }
+
     public class Broker : SaslBroker
     {
         internal TestCertificates Certificates { get; } = new();
