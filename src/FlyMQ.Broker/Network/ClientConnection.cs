@@ -60,7 +60,7 @@ internal sealed class ClientConnection
         _services = services;
         (_memory, _events, _time) = (services.Memory, services.Events, services.Time);
         client.Sasl?.Renewed = OnRenewed;
-        (client.GivenUp, client.Socket) = (_givenUp.Token, Socket);
+        (client.GivenUp, client.Socket) = (_givenUp.Token, connection.Features.Get<IConnectionSocketFeature>()?.Socket);
         client.BusySince = _lastActive = _time.GetTimestamp();
         var patience = TimeSpan.FromMilliseconds(limits.RequestStallMs);
         _output = new ResponseWriter(SocketWriter.OutputOf(connection, services.Blocks), client, services, patience, _ending.Token)
@@ -95,7 +95,7 @@ internal sealed class ClientConnection
     public TimeSpan Idle => _time.GetElapsedTime(Math.Max(Volatile.Read(ref _lastActive), _answers.LastSentAt));
 
     /// <summary>Null in tests without one.</summary>
-    public Socket? Socket => _connection.Features.Get<IConnectionSocketFeature>()?.Socket;
+    public Socket? Socket => _client.Socket;
 
     /// <summary>The bytes of all requests that were handled, the one included that is being handled.</summary>
     public long Handled => Volatile.Read(ref _handled);
@@ -144,7 +144,7 @@ internal sealed class ClientConnection
     /// <summary>
     /// The connection ends, or its client has closed it. While a request waits, further bytes and the close stay unread in the socket or below TLS. Only then is it worth a system call to ask the socket.
     /// </summary>
-    private bool HasEnded => IsEnding || (_time.GetElapsedTime(_client.BusySince) > Turn && _client.Socket is { } socket && Peers.HasGone(socket));
+    private bool HasEnded => Peers.HasGone(_time.GetElapsedTime(_client.BusySince) > Turn ? Socket : null, _ending.Token);
 
     /// <summary>Starts no further request, answers those under way, and closes the connection.</summary>
     public void Drain()
@@ -237,9 +237,9 @@ internal sealed class ClientConnection
         _starter.BeginTurn();
         while (!_draining)
         {
-            var hadEnded = HasEnded;
             if (!input.TryRead(out var result))
             {
+                var hadEnded = HasEnded;
                 // Nothing of the client is left to wait behind its next fetch.
                 _client.MayWait = true;
                 await _answers.FlushIfOwnerAsync().ConfigureAwait(false);
@@ -247,7 +247,7 @@ internal sealed class ClientConnection
                 // Bytes that come after the end were sent before it, and have waited in the socket.
                 if (!hadEnded)
                 {
-                    _starter.BeginRow();
+                    _starter.BeginBurst();
                 }
 
                 _starter.BeginTurn();

@@ -31,6 +31,9 @@ internal static class Peers
     /// <summary>Whether the client has closed its side, or the connection is broken.</summary>
     public static bool HasGone(Socket socket) => HasEnded(socket, halfCounts: true);
 
+    /// <summary>The same for a connection, which may know of its end already. It has no socket if its client is in this process.</summary>
+    public static bool HasGone(Socket? socket, CancellationToken ending) => ending.IsCancellationRequested || (socket is not null && HasGone(socket));
+
     /// <summary>Whether no byte can reach the client any more.</summary>
     public static bool IsBroken(Socket socket) => HasEnded(socket, halfCounts: false);
 

@@ -25,7 +25,7 @@ internal sealed class RequestStarter(ClientConnection connection, PipeReader inp
     private readonly TimeProvider _time = services.Time;
     private RequestDispatcher _dispatcher = services.Dispatcher;
     private long _turnBegan;
-    private long _startedInRow;
+    private long _startedInBurst;
 
     /// <summary>Knows every API. While a session is over, it knows only those by which the client can renew it. Any thread may set it.</summary>
     public RequestDispatcher Dispatcher { get => _dispatcher; set => Interlocked.Exchange(ref _dispatcher, value); }
@@ -42,8 +42,8 @@ internal sealed class RequestStarter(ClientConnection connection, PipeReader inp
     /// <summary>Called after each wait, because the connection keeps no thread while it waits.</summary>
     public void BeginTurn() => _turnBegan = _time.GetTimestamp();
 
-    /// <summary>Called when bytes arrive while no request waits.</summary>
-    public void BeginRow() => (_client.BusySince, _startedInRow) = (_time.GetTimestamp(), 0);
+    /// <summary>Called when bytes arrive while no request waits. A burst lasts until the connection has nothing left to read.</summary>
+    public void BeginBurst() => (_client.BusySince, _startedInBurst) = (_time.GetTimestamp(), 0);
 
     /// <param name="share">The memory that a large request is charged for. It is given back with the frame.</param>
     /// <returns>Null when the request was dropped, or has failed and the connection has to end.</returns>
@@ -62,7 +62,7 @@ internal sealed class RequestStarter(ClientConnection connection, PipeReader inp
             await answers.AllAnsweredAsync().ConfigureAwait(false);
         }
 
-        if (++_startedInRow > StartedInAnyCase && IsOutdated(RequestDispatcher.KeyOf(frame)))
+        if (++_startedInBurst > StartedInAnyCase && IsOutdated(RequestDispatcher.KeyOf(frame)))
         {
             Drop(frame, share);
             return null;
@@ -146,8 +146,7 @@ internal sealed class RequestStarter(ClientConnection connection, PipeReader inp
     }
 
     // A deletion that has waited on a closed connection would hit what other clients have written since.
-    private bool IsOutdated(ApiKey api) =>
-        !RequestTurns.OutlastsClient(api) && !RequestTurns.OnlyAsks(api) && (ending.IsCancellationRequested || (_client.Socket is { } socket && Peers.HasGone(socket)));
+    private bool IsOutdated(ApiKey api) => !RequestTurns.OutlastsClient(api) && !RequestTurns.OnlyAsks(api) && Peers.HasGone(_client.Socket, ending);
 
     /// <returns>False when the request has to be dropped, because its client has gone.</returns>
     private async ValueTask<bool> TryPassBrakeAsync(ReadOnlySequence<byte> frame)

@@ -99,6 +99,24 @@ public sealed class LeftCommitsTests(TestBroker broker) : IClassFixture<TestBrok
     }
 
     [Fact]
+    public async Task The_first_two_requests_of_a_closed_connection_are_carried_out()
+    {
+        await using var other = await broker.ConnectAsync();
+        await other.CreateAsync("waits");
+        await other.CreateAsync("goes");
+        await using (var client = await broker.ConnectAsync())
+        {
+            var fetch = Fetch("waits", 0);
+            (fetch.MinBytes, fetch.MaxWaitMs) = (1, 60_000);
+            await client.SendBytesAsync((byte[])[.. client.Encode(fetch, 12).Frame, .. client.Encode(new DeleteTopicsRequest { TopicNames = ["goes"], TimeoutMs = 10_000 }, 5).Frame]);
+        }
+
+        await other.AppendAsync("waits", Batches.Of("wakes the fetch"));
+
+        await Until.TrueAsync(() => Task.FromResult(broker.Metadata.Image.TopicOrNull("goes") is null), "the deletion");
+    }
+
+    [Fact]
     public async Task The_last_commit_of_a_closed_connection_replaces_what_another_client_committed_before_it()
     {
         await using var other = await broker.ConnectAsync();

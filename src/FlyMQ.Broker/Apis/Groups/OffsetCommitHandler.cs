@@ -79,7 +79,7 @@ internal sealed class OffsetCommitHandler(GroupCoordinator groups, IMetadataQuor
             request.GroupId,
             (shard, effects, now) => shard.CommitOffsets(
                 request.GroupId, request.GenerationIdOrMemberEpoch, request.MemberId, request.GroupInstanceId, offsets, problems, effects, now, host,
-                new CommitSender(connectionId, busySince, HasGone: closed.IsCancellationRequested || (socket is not null && Peers.HasGone(socket)))),
+                new CommitSender(connectionId, busySince, Peers.HasGone(socket, closed))),
             static error => error,
             context,
             member: request.MemberId);
