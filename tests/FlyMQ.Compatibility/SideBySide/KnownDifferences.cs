@@ -196,7 +196,7 @@ internal static class KnownDifferences
         "A configuration request for broker `01` or `+1` is refused. Kafka accepts it for broker 1, but does not apply the change.",
         "After DeleteRecords has emptied a log, OffsetForLeaderEpoch may still answer where an old epoch ended. Kafka answers the log's start.",
         "Of the requests that a client leaves on a closed connection, Kafka carries out all until an answer cannot be sent, which is about two. "
-            + "FlyMQ carries out the first two, and all later produces, commits, heartbeats and LeaveGroup.",
+            + "FlyMQ carries out the first two, and all later produces, commits, heartbeats and LeaveGroup that it can still read. After a reset of the connection, the last ones may be missing.",
         "A producer without `enable.idempotence` can get more duplicates after a timeout than with Kafka, because FlyMQ writes all that its closed connection has left.",
         "FlyMQ skips the commits of a closed connection that another client has overtaken since FlyMQ began to read them. It may skip its DeleteGroups and OffsetDelete in any place.",
         "In doubt FlyMQ skips a closed connection's commit: if another client's came while the connection waited for any answer, and a group's first one while offsets of other groups are deleted.",
@@ -217,6 +217,7 @@ internal static class KnownDifferences
         "A group that never had a member is forgotten as soon as its last offset is deleted, and described as `Dead`. Kafka keeps it as `Empty` for a while. So does FlyMQ if the offsets went with their topic.",
         "A broker's `log.retention.ms` below −1 is refused. Kafka takes it for −1. Both refuse 0.",
         "Empty elements of `cleanup.policy` are ignored, and a record may have the least possible timestamp. Kafka refuses both.",
+        "An OffsetFetch that names a partition twice gets one answer for it. Kafka gives two.",
         "A produce that names a partition twice appends and answers both batches. Kafka appends one of them.",
         "A produce with `acks=1` waits for the flush like one with `acks=all`, and can time out like it. Kafka answers once the operating system has the records. `storage.sync=interval` does that here.",
         "A batch may have 64 times `max.message.bytes` when it is decompressed (at least 64 MiB, at most 256 MiB). One snappy block may have 128 MiB. A larger one gets MESSAGE_TOO_LARGE. Kafka takes up to 2 GiB.",
