@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using FlyMQ.Broker.Fetching;
 using FlyMQ.Broker.Tests.Running;
+using FlyMQ.Broker.Topics;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Cluster;
 using FlyMQ.Protocol.Messages.Groups;
@@ -37,6 +38,28 @@ public sealed class CollidingIdsTests(TestBroker broker) : IClassFixture<TestBro
     {
         Assert.Single(Colliding.Take(1000).Select(id => id.GetHashCode()).Distinct());
         Assert.InRange(Colliding.Take(1000).Select(id => new FetchKey(id, "", 0).GetHashCode()).Distinct().Count(), 990, 1000);
+    }
+
+    /// <summary>One fetch with such ids stopped the broker for minutes. Most of them have one hash in <see cref="HashCode"/>, whatever its seed is.</summary>
+    [Fact]
+    public void Topic_ids_that_collide_for_every_seed_of_xxHash_have_different_hashes()
+    {
+        string[] heads = ["01881c8a-0462-ccee", "01f01b91-e923-9a0c", "03796e2f-50b6-b47f", "0029e36c-6eca-7515", "01a30686-5414-795b", "0234e8f9-a79f-bb8f"];
+        string[] tails = ["07ff-6700c1e41ecd", "d13d-4f009a4c4357", "2c43-3c04eae62689", "8700-30031c436718", "96ad-d3051064f35d", "cea8-9b0038d96339"];
+        List<Guid> ids = [.. from head in heads from tail in tails select Guid.Parse($"{head}-{tail}")];
+
+        Assert.InRange(ids.DistinctBy(id => new FetchKey(id, "", 0).GetHashCode()).Count(), 35, 36);
+        Assert.InRange(ids.DistinctBy(id => AskedTopicComparer.Instance.GetHashCode((null, id))).Count(), 35, 36);
+    }
+
+    /// <summary>With 65,000 such producers in a partition, every start took 25 s of CPU time. The high half of an id undoes what the low half has done to the state of xxHash.</summary>
+    [Fact]
+    public void Producer_ids_that_collide_for_every_seed_of_xxHash_have_different_hashes()
+    {
+        const uint prime4 = 668_265_263, inverseOfPrime3 = 2_828_982_549;
+        var ids = Enumerable.Range(0, 1000).Select(i => unchecked(((long)((uint)-i * prime4 * inverseOfPrime3) << 32) | (((uint)i << 15) * inverseOfPrime3)));
+
+        Assert.InRange(ids.DistinctBy(SeededComparer<long>.Instance.GetHashCode).Count(), 990, 1000);
     }
 
     [Fact]
