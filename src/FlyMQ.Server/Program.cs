@@ -1,27 +1,28 @@
 using System.Collections;
+using System.Globalization;
+using FlyMQ.Broker;
 using FlyMQ.Server.Commands;
 using FlyMQ.Server.Composition;
 using FlyMQ.Server.Health;
 using FlyMQ.Server.Logging;
 using FlyMQ.Server.Running;
 
+var memoryBytes = MemoryLimit.OfProcess();
+var work = new WorkLimits(memoryBytes, Environment.ProcessorCount);
+
 // Before the first socket: completions run on the polling thread instead of hopping to the pool, which is most of a small request's cost.
-const string inlineCompletions = "DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS";
-if (Environment.GetEnvironmentVariable(inlineCompletions) is null)
-{
-    Environment.SetEnvironmentVariable(inlineCompletions, "1");
-}
+SetUnlessSet("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS", 1);
+SetUnlessSet("DOTNET_SYSTEM_NET_SOCKETS_THREAD_COUNT", work.SocketThreads);
 
 var environment = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
     .ToDictionary(e => (string)e.Key, e => (string?)e.Value ?? "", StringComparer.Ordinal);
 
-var memoryBytes = MemoryLimit.OfProcess();
 var output = new CommandOutput(Console.Out, Console.Error, environment) { MemoryBytes = memoryBytes, IsContainer = memoryBytes < MemoryLimit.OfMachine() };
 var code = await CommandLine.RunAsync(args, output, async (options, warnings) =>
 {
     CrashDeadline.Watch();
     MemoryLimit.WidenHeap(memoryBytes);
-    NativeHeap.Limit();
+    NativeHeap.Limit(work.NativeArenas);
     CryptoLibrary.LoadAhead();
     using var signals = new Signals();
     using var logs = new BrokerLogs(Console.OpenStandardError(), options.Logging, !Console.IsErrorRedirected, TimeProvider.System);
@@ -32,3 +33,6 @@ var code = await CommandLine.RunAsync(args, output, async (options, warnings) =>
 
 // Not a return: a thread that still waits for something must not keep the process.
 Environment.Exit(code);
+
+static void SetUnlessSet(string variable, int value) =>
+    Environment.SetEnvironmentVariable(variable, Environment.GetEnvironmentVariable(variable) ?? value.ToString(CultureInfo.InvariantCulture));

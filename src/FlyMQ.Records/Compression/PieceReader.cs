@@ -37,7 +37,7 @@ internal abstract class PieceReader : IDisposable
         CompressionType.Gzip => new GzipPieces(maxBytes),
         CompressionType.Snappy => new SnappyPieces(maxBytes),
         CompressionType.Lz4 => new Lz4Pieces(maxBytes, Lz4HeaderChecksum.Verified),
-        CompressionType.Zstd => new ZstdPieces(maxBytes),
+        CompressionType.Zstd => new ZstdPieces(maxBytes, ZstdSpares.Shared),
         _ => null,
     };
 

@@ -1,18 +1,11 @@
 using System.Buffers;
-using ZstdSharp;
 
 namespace FlyMQ.Records.Compression;
 
-/// <summary>
-/// As a stream: the Java client's frames do not say how long their content is, and a frame that says so may lie. A thread keeps one decompressor, which costs more
-/// to make than a small batch does to read.
-/// </summary>
-internal sealed class ZstdPieces(long maxBytes) : PieceReader(maxBytes)
+/// <summary>Reads zstd as a stream. The Java client's frames do not say how long their content is, and a frame that says so may lie.</summary>
+internal sealed class ZstdPieces(long maxBytes, ZstdSpares spares) : PieceReader(maxBytes)
 {
-    [ThreadStatic]
-    private static Decompressor? t_spare;
-
-    private Decompressor? _decompressor = TakeSpare();
+    private ZstdSpares.Spare? _taken = spares.Take();
     private byte[] _piece = Rent(PieceSize);
     private int _position;
     private long _written;
@@ -28,21 +21,21 @@ internal sealed class ZstdPieces(long maxBytes) : PieceReader(maxBytes)
 
     public override void Dispose()
     {
-        if (_decompressor is not { } decompressor)
+        if (_taken is not { } taken)
         {
             return;
         }
 
-        _decompressor = null;
+        _taken = null;
         Return(ref _piece);
-        if (t_spare is null && !HasLargeBuffer)
+        if (HasLargeBuffer)
         {
-            decompressor.ResetStream();
-            t_spare = decompressor;
+            taken.Decompressor.Dispose();
         }
         else
         {
-            decompressor.Dispose();
+            // The decompressor may be a block ahead of what it has given out. That is among the bytes without a window.
+            spares.Return(taken with { UsedWindowBytes = Math.Max(taken.UsedWindowBytes, Math.Min(_written, OrdinaryMemory)) });
         }
     }
 
@@ -62,7 +55,7 @@ internal sealed class ZstdPieces(long maxBytes) : PieceReader(maxBytes)
                 end = _position + 1;
             }
 
-            var status = _decompressor!.UnwrapStream(source[_position..end], _piece, out var consumed, out var written);
+            var status = _taken!.Value.Decompressor.UnwrapStream(source[_position..end], _piece, out var consumed, out var written);
             _position += consumed;
             _written += written;
             _isBetweenFrames = status == OperationStatus.Done;
@@ -80,12 +73,5 @@ internal sealed class ZstdPieces(long maxBytes) : PieceReader(maxBytes)
         }
 
         return [];
-    }
-
-    private static Decompressor TakeSpare()
-    {
-        var spare = t_spare ?? new Decompressor();
-        t_spare = null;
-        return spare;
     }
 }

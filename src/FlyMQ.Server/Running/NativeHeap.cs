@@ -5,7 +5,7 @@ namespace FlyMQ.Server.Running;
 /// <summary>The heap of the C library. Codecs and the runtime take memory from it. Both methods do nothing with a library other than glibc.</summary>
 internal static partial class NativeHeap
 {
-    private const int TrimThreshold = -1, MapThreshold = -3;
+    private const int TrimThreshold = -1, MapThreshold = -3, MaxArenas = -8;
 
     /// <summary>More than a codec takes at its usual level. Codecs take such blocks all the time, and new pages would slow them down.</summary>
     private const int KeptBytes = 4 << 20;
@@ -14,8 +14,9 @@ internal static partial class NativeHeap
     /// Has large blocks go back to the system when they are freed. By itself glibc raises its thresholds to the largest block that it has seen. Then each thread's arena keeps up to 64 MiB at its
     /// end, where <see cref="Trim"/> does not reach.
     /// </summary>
-    public static void Limit() => WithGlibc(static () =>
+    public static void Limit(int arenas) => WithGlibc(() =>
     {
+        _ = SetOption(MaxArenas, arenas);
         _ = SetOption(MapThreshold, KeptBytes);
         _ = SetOption(TrimThreshold, KeptBytes);
     });

@@ -239,6 +239,32 @@ public sealed class SmallContainer
         Assert.InRange(grown, 0, 200);
     }
 
+    /// <summary>Each core had a thread for sockets, and each such thread kept the buffers of codecs. A container on a large machine was killed.</summary>
+    [Fact]
+    public async Task The_threads_of_sockets_follow_the_memory_on_a_machine_with_many_cores()
+    {
+        const int cores = 192;
+        SuiteEnvironment.OnlyFlyMQ();
+        await using var broker = await BrokerProcess.StartAsync(new BrokerSettings { Wrapper = ["env", SmallHeap, $"DOTNET_PROCESSOR_COUNT={cores}"] });
+        using var client = await RawConnection.OpenAsync(broker.Port, Cancel);
+        Assert.Equal(0, (await CreateAsync(client, Topic, 1)).Int16());
+
+        var names = Directory.GetDirectories($"/proc/{broker.Pid}/task").Select(NameOf).ToList();
+        Assert.Equal(512 / 64, names.Count(name => name == ".NET Sockets"));
+
+        static string NameOf(string thread)
+        {
+            try
+            {
+                return File.ReadAllText(Path.Combine(thread, "comm")).Trim();
+            }
+            catch (IOException)
+            {
+                return "ended";
+            }
+        }
+    }
+
     /// <summary>Each of these loads fits by itself. Together they got a container killed, three times of three.</summary>
     [Fact]
     public async Task Full_offsets_and_the_largest_batches_and_questions_fit_together()

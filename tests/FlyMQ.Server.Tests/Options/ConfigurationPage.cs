@@ -96,7 +96,7 @@ internal static class ConfigurationPage
 
             ## Threads
 
-            A limit on threads (`TasksMax`, `pids.max`) should allow at least 512. The .NET runtime ends the broker if its thread pool cannot start a thread.
+            A limit on threads (`TasksMax`, `pids.max`) should allow at least 512, or six for each core if that is more. The .NET runtime ends the broker if its thread pool cannot start a thread.
 
             ## Ports
 
