@@ -13,6 +13,9 @@ internal sealed class Lz4Pieces(long maxBytes, Lz4HeaderChecksum headerChecksum)
 {
     private const int UncompressedBlock = unchecked((int)0x8000_0000);
 
+    /// <summary>The most that one compressed byte can add to the length of a match.</summary>
+    private const int MaxPerByte = 255;
+
     // Version 1, independent blocks, no dictionary. The other flags are free.
     private const byte FixedFlags = 0b1110_0011, RequiredFlags = 0b0110_0000, ReservedSizeBits = 0b1000_1111;
 
@@ -64,7 +67,15 @@ internal sealed class Lz4Pieces(long maxBytes, Lz4HeaderChecksum headerChecksum)
             throw Corrupt();
         }
 
-        var target = _block.AsSpan(0, _frame.BlockMaxSize);
+        // A frame of a hundred bytes may announce blocks of 4 MiB. The decoder wants room behind the last match, so the target is a little larger than the block can become.
+        var targetSize = (int)Math.Min(_frame.BlockMaxSize, isCompressed ? (blockSize + 1L) * MaxPerByte : blockSize);
+        if (_block.Length < targetSize)
+        {
+            Return(ref _block);
+            _block = Rent(targetSize);
+        }
+
+        var target = _block.AsSpan(0, targetSize);
         var written = blockSize;
         if (isCompressed)
         {
@@ -142,7 +153,6 @@ internal sealed class Lz4Pieces(long maxBytes, Lz4HeaderChecksum headerChecksum)
         _frame = new Frame(
             HasBlockChecksums: (flags & 0x10) != 0, BlockMaxSize: 1 << (8 + (2 * blockSizeCode)), ContentSize: descriptorSize > 2 ? BinaryPrimitives.ReadInt64LittleEndian(source[6..]) : 0);
         _contentChecksum = (flags & 0x04) != 0 ? new XxHash32() : null;
-        _block = Rent(_frame.BlockMaxSize);
         _position = 4 + descriptorSize + 1;
     }
 
