@@ -14,8 +14,10 @@ public sealed record WorkLimits(long MemoryBytes, int Cores)
     /// <summary>The limits on a machine with plenty of memory.</summary>
     public static WorkLimits Plenty { get; } = new(long.MaxValue, Environment.ProcessorCount);
 
-    /// <summary>The threads that poll sockets and handle small requests. Each keeps some MiB in the pools of buffers, and a small container may see all cores of a large machine.</summary>
-    public int SocketThreads => (int)Math.Min(Cores, Math.Max(2, MemoryBytes / (64 << 20)));
+    /// <summary>
+    /// The threads that poll sockets, and those that the thread pool starts without delay. Each keeps some MiB in the pools of buffers, and a small container may see all cores of a large machine.
+    /// </summary>
+    public int BusyThreads => (int)Math.Min(Cores, Math.Max(2, MemoryBytes / (64 << 20)));
 
     /// <summary>The arenas of the C library's heap. Each keeps up to 4 MiB that nobody can give back. By itself glibc makes eight for each core.</summary>
     public int NativeArenas => (int)Math.Min(8 * Cores, Math.Max(2, MemoryBytes / (64 << 20)));

@@ -1,5 +1,4 @@
 using System.Collections;
-using System.Globalization;
 using FlyMQ.Broker;
 using FlyMQ.Server.Commands;
 using FlyMQ.Server.Composition;
@@ -9,10 +8,7 @@ using FlyMQ.Server.Running;
 
 var memoryBytes = MemoryLimit.OfProcess();
 var work = new WorkLimits(memoryBytes, Environment.ProcessorCount);
-
-// Before the first socket: completions run on the polling thread instead of hopping to the pool, which is most of a small request's cost.
-SetUnlessSet("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS", 1);
-SetUnlessSet("DOTNET_SYSTEM_NET_SOCKETS_THREAD_COUNT", work.SocketThreads);
+RuntimeThreads.Limit(work);
 
 var environment = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
     .ToDictionary(e => (string)e.Key, e => (string?)e.Value ?? "", StringComparer.Ordinal);
@@ -33,6 +29,3 @@ var code = await CommandLine.RunAsync(args, output, async (options, warnings) =>
 
 // Not a return: a thread that still waits for something must not keep the process.
 Environment.Exit(code);
-
-static void SetUnlessSet(string variable, int value) =>
-    Environment.SetEnvironmentVariable(variable, Environment.GetEnvironmentVariable(variable) ?? value.ToString(CultureInfo.InvariantCulture));

@@ -239,9 +239,9 @@ public sealed class SmallContainer
         Assert.InRange(grown, 0, 200);
     }
 
-    /// <summary>Each core had a thread for sockets, and each such thread kept the buffers of codecs. A container on a large machine was killed.</summary>
+    /// <summary>Each core had a thread for sockets and one in the pool, and each thread kept the buffers of codecs. That filled a container on a large machine.</summary>
     [Fact]
-    public async Task The_threads_of_sockets_follow_the_memory_on_a_machine_with_many_cores()
+    public async Task The_threads_of_sockets_and_of_the_pool_follow_the_memory_on_a_machine_with_many_cores()
     {
         const int cores = 192;
         SuiteEnvironment.OnlyFlyMQ();
@@ -249,8 +249,19 @@ public sealed class SmallContainer
         using var client = await RawConnection.OpenAsync(broker.Port, Cancel);
         Assert.Equal(0, (await CreateAsync(client, Topic, 1)).Int16());
 
+        var batch = Frames.Batch("small"u8.ToArray());
+        await Task.WhenAll(Enumerable.Range(0, 300).Select(async _ =>
+        {
+            using var producer = await RawConnection.OpenAsync(broker.Port, Cancel);
+            for (var i = 0; i < 10; i++)
+            {
+                Assert.Equal(0, await ProduceAsync(producer, batch));
+            }
+        }));
+
         var names = Directory.GetDirectories($"/proc/{broker.Pid}/task").Select(NameOf).ToList();
         Assert.Equal(512 / 64, names.Count(name => name == ".NET Sockets"));
+        Assert.InRange(names.Count(name => name == ".NET TP Worker"), 1, 16);
 
         static string NameOf(string thread)
         {
