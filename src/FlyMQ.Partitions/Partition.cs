@@ -39,6 +39,7 @@ public sealed class Partition : ILogListener
     // Under the lock.
     private readonly ProducerKeeper _producers;
     private Offset _flushed;
+    private long _lastAppendTimeMs;
     private string? _fenceReason;
     private bool _closed;
 
@@ -207,8 +208,6 @@ public sealed class Partition : ILogListener
 
         var rules = _rules;
         var nowMs = NowMs();
-        // Append times are taken before the lock, so that two batches that race may have them a moment out of order; a checksum under the
-        // lock would cost every producer of the partition more than that is worth.
         using var verdict = AppendRules.Judge(records, rules, options, _replicas, Log.Config.SegmentBytes, nowMs);
         if (verdict.Error == ErrorCode.None)
         {
@@ -459,9 +458,20 @@ public sealed class Partition : ILogListener
     {
         lock (_gate)
         {
-            return options.Epoch is { } epoch && epoch != _view.LeaderEpoch
-                ? NotLeader()
-                : AppendJudged(verdict, options, rules.TimestampType == TimestampType.LogAppendTime ? nowMs : -1, nowMs);
+            if (options.Epoch is { } epoch && epoch != _view.LeaderEpoch)
+            {
+                return NotLeader();
+            }
+
+            if (rules.TimestampType != TimestampType.LogAppendTime)
+            {
+                return AppendJudged(verdict, options, appendTimeMs: -1, nowMs);
+            }
+
+            // Append times must not go back, or stream processors drop the records as late. Only a batch that was overtaken costs a checksum under the lock.
+            var isOvertaken = nowMs < _lastAppendTimeMs;
+            _lastAppendTimeMs = isOvertaken ? NowMs() : nowMs;
+            return AppendJudged(isOvertaken ? AppendRules.WithHeader(verdict.Batch, verdict.Header, _lastAppendTimeMs) : verdict, options, _lastAppendTimeMs, nowMs);
         }
     }
 

@@ -230,6 +230,22 @@ public class AppendRulesTests
         Assert.Equal(-1, new Scene().Append(Scene.Batch()).LogAppendTimeMs);
     }
 
+    /// <summary>A batch that took long to compress was stored after others, with an earlier time. Kafka Streams dropped its records as late.</summary>
+    [Theory]
+    [InlineData(CompressionType.None)]
+    [InlineData(CompressionType.Zstd)]
+    public void A_batch_that_is_overtaken_gets_no_earlier_append_time(CompressionType ofTopic)
+    {
+        var scene = new Scene(rules: new PartitionRules { TimestampType = TimestampType.LogAppendTime, Compression = ofTopic });
+
+        var outcome = scene.Partition.Append(new ReadOnlySequence<byte>(Scene.Batch(records: 3)), Scene.All, new Overtaking(scene));
+
+        Assert.Equal((1L, Now + 300), (outcome.BaseOffset.Value, outcome.LogAppendTimeMs));
+        Assert.Equal([Now + 300, Now + 300], scene.Log.Headers.Select(header => header.MaxTimestamp));
+        Assert.Equal(RecordBatchFault.None, RecordBatchValidator.ValidateFrame(new ReadOnlySequence<byte>(scene.Log.Batches[1]), out var stored));
+        Assert.Equal((ofTopic, 3, Now + 300), (stored.Compression, stored.RecordCount, stored.MaxTimestamp));
+    }
+
     [Fact]
     public void The_timestamp_type_is_not_the_producers_to_choose()
     {
@@ -389,5 +405,15 @@ public class AppendRulesTests
         public List<(Offset End, bool HasHeaders)> Heard { get; } = [];
 
         public void OnAccepted(Partition partition, bool hasHeaders) => Heard.Add((partition.Log.EndOffset, hasHeaders));
+    }
+
+    /// <summary>Appends another batch between the check of a batch and its append.</summary>
+    private sealed class Overtaking(Scene scene) : IAcceptanceListener
+    {
+        public void OnAccepted(Partition partition, bool hasHeaders)
+        {
+            scene.Time.Advance(TimeSpan.FromMilliseconds(300));
+            scene.Appended(Scene.Batch());
+        }
     }
 }

@@ -167,7 +167,8 @@ internal static class AppendRules
         return AppendVerdict.Accept(stored, rewritten);
     }
 
-    private static AppendVerdict WithHeader(in ReadOnlySequence<byte> batch, in RecordBatchHeader header, long? appendTimeMs)
+    /// <summary>Accepts the same records behind another header. They are not copied.</summary>
+    public static AppendVerdict WithHeader(in ReadOnlySequence<byte> batch, in RecordBatchHeader header, long? appendTimeMs)
     {
         var patched = RecordBatchRewriter.WithHeader(batch, header, appendTimeMs, out var stored);
         return AppendVerdict.Accept(stored, patched);
