@@ -121,8 +121,8 @@ public sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
         _memory = larger;
     }
 
-    /// <summary>Memory of at least this size, from the shared pool or native. Pass all of it to <see cref="Return"/>.</summary>
-    internal static Memory<byte> Rent(int size) => size <= MaxPooledBytes ? ArrayPool<byte>.Shared.Rent(size) : new NativeBytes(size).Memory;
+    /// <summary>Memory of at least this size, pooled or native. Pass all of it to <see cref="Return"/>.</summary>
+    internal static Memory<byte> Rent(int size) => size <= MaxPooledBytes ? CodecBuffers.Rent(size) : new NativeBytes(size).Memory;
 
     internal static void Return(Memory<byte> memory)
     {
@@ -132,7 +132,7 @@ public sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
         }
         else if (MemoryMarshal.TryGetArray<byte>(memory, out var pooled))
         {
-            ArrayPool<byte>.Shared.Return(pooled.Array!);
+            CodecBuffers.Return(pooled.Array!);
         }
     }
 }

@@ -5,7 +5,7 @@ namespace FlyMQ.Records.Compression;
 /// <summary>For codecs that compress blocks of one size independently. Collects the pieces until a block is full.</summary>
 internal abstract class BlockWriter(int blockSize) : PieceWriter
 {
-    private byte[] _block = ArrayPool<byte>.Shared.Rent(blockSize);
+    private byte[] _block = CodecBuffers.Rent(blockSize);
     private int _length;
 
     public sealed override void Write(ReadOnlySpan<byte> piece)
@@ -42,7 +42,7 @@ internal abstract class BlockWriter(int blockSize) : PieceWriter
     {
         if (_block.Length > 0)
         {
-            ArrayPool<byte>.Shared.Return(_block);
+            CodecBuffers.Return(_block);
             _block = [];
         }
     }

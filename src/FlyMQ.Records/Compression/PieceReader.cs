@@ -1,5 +1,3 @@
-using System.Buffers;
-
 namespace FlyMQ.Records.Compression;
 
 /// <summary>
@@ -94,13 +92,13 @@ internal abstract class PieceReader : IDisposable
     protected void BeginTables(long bytes) =>
         _tableBytes += !BoundsWork || bytes <= _maxBytes - _tableBytes ? bytes : throw new BufferLimitException((int)Math.Min(_maxBytes, int.MaxValue));
 
-    protected static byte[] Rent(int size) => ArrayPool<byte>.Shared.Rent(size);
+    protected static byte[] Rent(int size) => CodecBuffers.Rent(size);
 
     protected static void Return(ref byte[] rented)
     {
         if (rented.Length > 0)
         {
-            ArrayPool<byte>.Shared.Return(rented);
+            CodecBuffers.Return(rented);
             rented = [];
         }
     }
