@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
@@ -72,7 +73,17 @@ public sealed class KestrelHost : IAsyncDisposable
     {
         public HttpContext CreateContext(IFeatureCollection contextFeatures) => new DefaultHttpContext(contextFeatures);
 
-        public Task ProcessRequestAsync(HttpContext context) => (answer ?? throw new InvalidOperationException("This server speaks no HTTP."))(context);
+        public Task ProcessRequestAsync(HttpContext context)
+        {
+            if (context.RequestAborted.IsCancellationRequested)
+            {
+                // No answer can reach the client. By itself Kestrel would work through all requests that the connection has left, and keep their bytes meanwhile.
+                context.Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>().RequestClose();
+                return Task.CompletedTask;
+            }
+
+            return (answer ?? throw new InvalidOperationException("This server speaks no HTTP."))(context);
+        }
 
         public void DisposeContext(HttpContext context, Exception? exception)
         {

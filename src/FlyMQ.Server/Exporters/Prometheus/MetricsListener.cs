@@ -3,6 +3,8 @@ using FlyMQ.Server.Options;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Server.Exporters.Prometheus;
@@ -101,7 +103,8 @@ internal sealed class MetricsListener : IAsyncDisposable
     {
         try
         {
-            _host = new KestrelHost(_loggers, Bind);
+            // Requests have no body, so a connection need not read much ahead.
+            _host = new KestrelHost(_loggers, Bind, services => services.Configure<SocketTransportOptions>(sockets => sockets.MaxReadBufferSize = 32 << 10));
             await _host.StartAsync(AnswerAsync, CancellationToken.None).ConfigureAwait(false);
             _events.Listening(_address.Port == 0 ? new Uri(_host.Urls.First()).Authority : _address.ToString());
         }
