@@ -5,12 +5,12 @@ using FlyMQ.Protocol;
 namespace FlyMQ.Broker.Coordinators;
 
 /// <summary>
-/// Requests that wait for their shard. Each address has a line for each group, in which its requests stay in order. The lines take turns in rounds, one request at a time. An address that has had
-/// its time in a round waits for the next, because one client can have hundreds of groups with costly requests. Touched by the shard's owner only.
+/// Requests that wait for their shard. Each address has a line for each group, in which its requests stay in order. The lines take turns in rounds, one request at a time. An address or a group that
+/// has had its time in a round waits for the next. One client can have hundreds of groups with costly requests, and one costly group can have hundreds of addresses. Touched by the shard's owner only.
 /// </summary>
 internal sealed class ShardTurns<TShard>
 {
-    private static readonly TimeSpan TimeOfAddress = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan TimeInRound = TimeSpan.FromMilliseconds(5);
 
     // The requests about no entry are one group more.
     private readonly Dictionary<(string Entry, IPAddress? Network), Line> _lines = [];
@@ -18,7 +18,8 @@ internal sealed class ShardTurns<TShard>
     // Each line is in one of these three. Those that were put off are first in the next round.
     private readonly Queue<Line> _round = new(), _putOff = new(), _next = new();
 
-    private readonly Dictionary<IPAddress, TimeSpan> _usedInRound = [];
+    private readonly Dictionary<IPAddress, TimeSpan> _usedByAddress = [];
+    private readonly Dictionary<string, TimeSpan> _usedByEntry = new(StringComparer.Ordinal);
 
     /// <summary>The number of each entry's requests that its deadlines wait for.</summary>
     private readonly Dictionary<string, int> _awaited = new(StringComparer.Ordinal);
@@ -61,7 +62,7 @@ internal sealed class ShardTurns<TShard>
             }
 
             var line = _round.Dequeue();
-            if (line.Key.Network is { } network && _usedInRound.GetValueOrDefault(network) >= TimeOfAddress)
+            if (line.Key is (var entry, { } network) && (_usedByAddress.GetValueOrDefault(network) >= TimeInRound || _usedByEntry.GetValueOrDefault(entry) >= TimeInRound))
             {
                 _putOff.Enqueue(line);
                 continue;
@@ -78,7 +79,8 @@ internal sealed class ShardTurns<TShard>
     {
         if (_round.Count > 0 && request.Network is { } network)
         {
-            CollectionsMarshal.GetValueRefOrAddDefault(_usedInRound, network, out _) += time;
+            CollectionsMarshal.GetValueRefOrAddDefault(_usedByAddress, network, out _) += time;
+            CollectionsMarshal.GetValueRefOrAddDefault(_usedByEntry, request.Entry ?? "", out _) += time;
         }
     }
 
@@ -114,7 +116,8 @@ internal sealed class ShardTurns<TShard>
 
     private void BeginRound()
     {
-        _usedInRound.Clear();
+        _usedByAddress.Clear();
+        _usedByEntry.Clear();
         while (_putOff.TryDequeue(out var line) || _next.TryDequeue(out line))
         {
             _round.Enqueue(line);

@@ -100,6 +100,20 @@ public sealed class AddressTurnsTests
         })));
     }
 
+    /// <summary>Static members came back from 150 addresses, and each made a record of a MiB. The commits of another group waited for one of each: 14 seconds.</summary>
+    [Fact]
+    public void A_costly_group_with_many_addresses_holds_up_another_for_one_request_and_its_addresses_stay_in_order()
+    {
+        var turns = new ShardTurns<object>();
+        for (var i = 1; i <= 100; i++)
+        {
+            turns.Add(Work("large", IPAddress.Parse($"10.0.1.{i}")) with { Bytes = i });
+        }
+
+        turns.Add(Work("small", Honest) with { Bytes = 1000 });
+        Assert.Equal([1, 1000, .. Enumerable.Range(2, 99).Select(i => (long)i)], TakeCostly(turns, 101));
+    }
+
     /// <summary>Each description of a group waited behind all groups of its client, and the group's own commits behind all of those: 27 seconds.</summary>
     [Fact]
     public void An_address_that_is_put_off_holds_up_neither_the_members_of_a_group_that_it_asks_about_nor_its_deadlines()
