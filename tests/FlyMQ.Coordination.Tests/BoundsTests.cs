@@ -128,6 +128,24 @@ public class BoundsTests
         Assert.Equal("", scene.Groups());
     }
 
+    /// <summary>The numbers of each member were not counted. So the group took more members than its record could hold, and never became stable.</summary>
+    [Fact]
+    public void Group_takes_no_more_small_members_than_its_record_holds()
+    {
+        List<GroupRecord> records = [];
+        var scene = new Scene(Scene.Patient) { MaxRecordBytes = 10_000, Applied = record => records.Add((GroupRecord)record) };
+        var clients = Enumerable.Range(0, 200).Select(i => scene.Client($"c{i}")).ToList();
+        clients.ForEach(client => client.Join());
+        scene.Pass(6000);
+
+        clients.Single(client => client.Leads).Sync();
+
+        // The leader decides on the assignments. The group's own fields take about as much as a member.
+        var record = Assert.Single(records);
+        Assert.InRange(record.Bytes - record.Value!.Members.Sum(member => member.Assignment.Length), 9800, 10_200);
+        Assert.Equal(200 - record.Value.Members.Count, clients.Count(client => client.Error == ErrorCode.GroupMaxSizeReached));
+    }
+
     [Fact]
     public void Member_is_refused_when_its_metadata_does_not_fit_into_the_groups_record()
     {

@@ -39,7 +39,7 @@ public sealed record GroupRecord(string Group, GroupMetadataValue? Value) : Coor
     private const short ValueVersion = 3;
 
     /// <summary>The numbers of a group or of a member, and the lengths of their texts.</summary>
-    private const int MinBytes = 50;
+    internal const int MinBytes = 50;
 
     public override long Bytes => MinBytes + Group.Length + (Value is null ? 0 : BytesOf(Value));
 
