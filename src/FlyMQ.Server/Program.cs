@@ -21,7 +21,7 @@ var code = await CommandLine.RunAsync(args, output, async (options, warnings) =>
     NativeHeap.Limit(work.NativeArenas);
     CryptoLibrary.LoadAhead();
     using var signals = new Signals();
-    using var logs = new BrokerLogs(Console.OpenStandardError(), options.Logging, !Console.IsErrorRedirected, TimeProvider.System);
+    using var logs = new BrokerLogs(Console.OpenStandardError(), options.Logging, !Console.IsErrorRedirected, TimeProvider.System) { HeapIsFull = CrashDeadline.OnFullHeap };
     var process = new BrokerProcess(options, warnings, logs, StandardOutput.Open(), environment.GetValueOrDefault(ServiceNotifier.Variable), TimeProvider.System);
     return await process.RunAsync(
         (started, loggers, watch, failed, cancellation) => BrokerHost.StartAsync(started, loggers, logs.Levels, watch, failed, cancellation), signals.Asked);

@@ -49,6 +49,9 @@ internal sealed class BrokerLogs : ILoggerFactory
     /// <summary>The longest time that <see cref="Dispose"/> waits for the stream.</summary>
     public TimeSpan LastWords { get; init; } = TimeSpan.FromSeconds(2);
 
+    /// <summary>Called when the heap had no room for an entry, on the thread that logs it. It must not need memory.</summary>
+    public Action? HeapIsFull { get; init; }
+
     /// <summary>Entries that were dropped because the stream took nothing, or the heap was full.</summary>
     public long Dropped => Interlocked.Read(ref _dropped);
 
@@ -188,12 +191,13 @@ internal sealed class BrokerLogs : ILoggerFactory
             }
             catch (OutOfMemoryException)
             {
-                // The caller may be handling a full heap. Another exception would end its thread, and with it the process.
+                // The caller may be handling a full heap. Another exception would skip the rest of that.
                 Interlocked.Increment(ref logs._dropped);
+                logs.HeapIsFull?.Invoke();
             }
         }
 
-        private static string? TextOf(Exception? exception)
+        private string? TextOf(Exception? exception)
         {
             try
             {
@@ -201,6 +205,7 @@ internal sealed class BrokerLogs : ILoggerFactory
             }
             catch (OutOfMemoryException)
             {
+                logs.HeapIsFull?.Invoke();
                 return "There was no memory for the stack trace.";
             }
         }

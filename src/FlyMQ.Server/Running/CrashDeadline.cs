@@ -12,7 +12,7 @@ internal static partial class CrashDeadline
     /// <summary>The runtime has so long for its report, which may include a dump of the process.</summary>
     internal const uint Seconds = 30;
 
-    private const int AlarmSignal = 14;
+    private const int AlarmSignal = 14, StandardError = 2;
 
     private static int _isSet;
 
@@ -22,8 +22,9 @@ internal static partial class CrashDeadline
         {
             // The first process of a container gets no signal that has no handler. This handler needs nothing of the runtime, and the signal's number becomes the exit code.
             _ = Handle(AlarmSignal, NativeLibrary.GetExport(NativeLibrary.GetMainProgramHandle(), "_exit"));
-            // The first call looks the function up, which needs memory.
+            // The first call looks a function up, which needs memory.
             _ = Alarm(0);
+            _ = Write(StandardError, [], 0);
             ExceptionHandling.SetUnhandledExceptionHandler(OnUnhandled);
         }
     }
@@ -41,9 +42,27 @@ internal static partial class CrashDeadline
         return false;
     }
 
+    /// <summary>
+    /// Has the process end in a second. An asynchronous method that finds no memory for a wait skips its <c>finally</c> blocks, and keeps its locks and turns for ever. Nobody can tell which
+    /// methods did. Allocates nothing.
+    /// </summary>
+    public static void OnFullHeap()
+    {
+        if (OperatingSystem.IsLinux() && Interlocked.Exchange(ref _isSet, 1) == 0)
+        {
+            // The alarm comes first, because the write may block. The log's thread writes what it has meanwhile.
+            _ = Alarm(1);
+            var words = "The heap is full, so the broker ends. Its next start finds all that it has acknowledged. If the configuration raises limits on memory, lower them.\n"u8;
+            _ = Write(StandardError, words, words.Length);
+        }
+    }
+
     /// <returns>The seconds that were left of the alarm before.</returns>
     [LibraryImport("libc", EntryPoint = "alarm")]
     internal static partial uint Alarm(uint seconds);
+
+    [LibraryImport("libc", EntryPoint = "write")]
+    private static partial nint Write(int file, ReadOnlySpan<byte> bytes, nint count);
 
     [LibraryImport("libc", EntryPoint = "signal")]
     private static partial nint Handle(int signal, nint handler);

@@ -34,6 +34,21 @@ public sealed partial class BrokerLogsTests
     }
 
     [Fact]
+    public void A_full_heap_is_reported_when_the_log_finds_no_memory_and_not_when_only_its_caller_did()
+    {
+        var reports = 0;
+        using var logs = new BrokerLogs(Stream.Null, new LoggingOptions(), terminal: false, TimeProvider.System) { HeapIsFull = () => reports++ };
+        var logger = logs.CreateLogger("Network");
+
+        Broke(logger, new InsufficientMemoryException());
+        Assert.Equal(0, reports);
+        logger.Log(LogLevel.Error, default, 0, null, static (_, _) => throw new InsufficientMemoryException());
+        Assert.Equal(1, reports);
+        logger.Log(LogLevel.Error, default, 0, new Unprintable(), static (_, _) => "the load failed");
+        Assert.Equal(2, reports);
+    }
+
+    [Fact]
     public void On_a_terminal_the_level_has_a_colour_and_elsewhere_nothing_has()
     {
         Assert.Contains("\u001b[33mwarn \u001b[0m", Write(new LoggingOptions(), logger => TopicGone(logger, "orders", 3), terminal: true), StringComparison.Ordinal);
