@@ -15,12 +15,12 @@ public sealed record WorkLimits(long MemoryBytes, int Cores)
     public static WorkLimits Plenty { get; } = new(long.MaxValue, Environment.ProcessorCount);
 
     /// <summary>
-    /// The threads that poll sockets, and those that the thread pool starts without delay. Each keeps some MiB in the pools of buffers, and a small container may see all cores of a large machine.
+    /// The threads that poll sockets, and those that the thread pool starts without delay. Each has a stack and small buffers of its own, and a small container may see all cores of a large machine.
     /// </summary>
-    public int BusyThreads => (int)Math.Min(Cores, Math.Max(2, MemoryBytes / (64 << 20)));
+    public int BusyThreads => (int)Math.Min(Cores, OneForEach64MiB);
 
     /// <summary>The arenas of the C library's heap. Each keeps up to 4 MiB that nobody can give back. By itself glibc makes eight for each core.</summary>
-    public int NativeArenas => (int)Math.Min(8 * Cores, Math.Max(2, MemoryBytes / (64 << 20)));
+    public int NativeArenas => (int)Math.Min(8 * Cores, OneForEach64MiB);
 
     /// <summary>The threads that check ordinary compressed batches. One batch takes up to some 12 MiB.</summary>
     public int CodecThreads => (int)Math.Clamp(MemoryBytes / (128 << 20), 2, Math.Max(16, 4 * Cores));
@@ -68,6 +68,8 @@ public sealed record WorkLimits(long MemoryBytes, int Cores)
 
     /// <summary>The memory that the requests of one address may take while they wait for the group coordinator.</summary>
     public long GroupBacklogBytes => Math.Clamp(MemoryBytes / 32, 4 << 20, ShardBacklogMemory.MaxLimit);
+
+    private long OneForEach64MiB => Math.Max(2, MemoryBytes / (64 << 20));
 
     /// <summary>The shards of groups that load at a time. A load passes through its shard's history, and the shard may once have had all the memory of groups. Loads get half of the memory.</summary>
     internal int LoadingShards(CoordinatorOptions groups) =>

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
+using FlyMQ.Broker.Network;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging;
@@ -17,7 +18,7 @@ internal sealed class AcceptedSockets(ChannelReader<Socket> sockets, ILoggerFact
 
     // Connections run on the thread pool, without queues of their own. Requests have no body, so a connection need not read much ahead.
     private readonly SocketConnectionContextFactory _connections = new(
-        new SocketConnectionFactoryOptions { IOQueueCount = 0, MaxReadBufferSize = 32 << 10 }, loggers.CreateLogger("Microsoft.AspNetCore.Server.Kestrel"));
+        new SocketConnectionFactoryOptions { IOQueueCount = 0, MaxReadBufferSize = KestrelHost.HttpReadAheadBytes }, loggers.CreateLogger("Microsoft.AspNetCore.Server.Kestrel"));
     private readonly CancellationTokenSource _unbound = new();
 
     public EndPoint EndPoint { get; private set; } = new IPEndPoint(IPAddress.None, 0);

@@ -31,6 +31,8 @@ internal static class ProcessFacts
     /// <summary>The same of the threads that have a name.</summary>
     public static double CpuSeconds(int pid, string threads) => Directory.GetDirectories($"/proc/{pid}/task").Where(thread => NameOf(thread) == threads).Sum(CpuSeconds);
 
+    public static IReadOnlyList<string> ThreadNames(int pid) => [.. Directory.GetDirectories($"/proc/{pid}/task").Select(NameOf).OfType<string>()];
+
     private static string? NameOf(string thread)
     {
         try

@@ -259,21 +259,9 @@ public sealed class SmallContainer
             }
         }));
 
-        var names = Directory.GetDirectories($"/proc/{broker.Pid}/task").Select(NameOf).ToList();
+        var names = ProcessFacts.ThreadNames(broker.Pid);
         Assert.Equal(512 / 64, names.Count(name => name == ".NET Sockets"));
         Assert.InRange(names.Count(name => name == ".NET TP Worker"), 1, 16);
-
-        static string NameOf(string thread)
-        {
-            try
-            {
-                return File.ReadAllText(Path.Combine(thread, "comm")).Trim();
-            }
-            catch (IOException)
-            {
-                return "ended";
-            }
-        }
     }
 
     /// <summary>Each of these loads fits by itself. Together they got a container killed, three times of three.</summary>

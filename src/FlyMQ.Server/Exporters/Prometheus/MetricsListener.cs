@@ -104,7 +104,7 @@ internal sealed class MetricsListener : IAsyncDisposable
         try
         {
             // Requests have no body, so a connection need not read much ahead.
-            _host = new KestrelHost(_loggers, Bind, services => services.Configure<SocketTransportOptions>(sockets => sockets.MaxReadBufferSize = 32 << 10));
+            _host = new KestrelHost(_loggers, Bind, services => services.Configure<SocketTransportOptions>(sockets => sockets.MaxReadBufferSize = KestrelHost.HttpReadAheadBytes));
             await _host.StartAsync(AnswerAsync, CancellationToken.None).ConfigureAwait(false);
             _events.Listening(_address.Port == 0 ? new Uri(_host.Urls.First()).Authority : _address.ToString());
         }
