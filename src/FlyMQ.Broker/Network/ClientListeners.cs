@@ -261,7 +261,7 @@ internal sealed class ClientListeners : IAsyncDisposable
             context.Features.Set(queue);
             context.Features.Set(admission);
             await _open.Task.ConfigureAwait(false);
-            await next(context).ConfigureAwait(false);
+            await Hangup.AfterAsync(context, next, ClientConnection.LastAnswersTimeout, _services.Time).ConfigureAwait(false);
         }
         finally
         {

@@ -79,13 +79,11 @@ public sealed class EncryptedFloods(EncryptedBroker broker) : IClassFixture<Encr
     private async Task<SslStream> HandshakeAsync(Stream stream)
     {
         using var certificate = X509Certificate2.CreateFromPemFile(broker.Certificates.ClientFile, broker.Certificates.ClientKeyFile);
-        var trust = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
-        trust.CustomTrustStore.ImportFromPemFile(broker.Certificates.AuthorityFile);
         var encrypted = new SslStream(stream);
         // With TLS 1.2 the broker sends nothing after the handshake, so the buffer is free for writing.
 #pragma warning disable CA5398
         await encrypted.AuthenticateAsClientAsync(
-            new SslClientAuthenticationOptions { TargetHost = "localhost", ClientCertificates = [certificate], CertificateChainPolicy = trust, EnabledSslProtocols = SslProtocols.Tls12 }, Cancel);
+            new SslClientAuthenticationOptions { TargetHost = "localhost", ClientCertificates = [certificate], CertificateChainPolicy = broker.Certificates.Trust(), EnabledSslProtocols = SslProtocols.Tls12 }, Cancel);
 #pragma warning restore CA5398
         return encrypted;
     }

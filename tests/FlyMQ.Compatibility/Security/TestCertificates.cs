@@ -36,6 +36,14 @@ internal sealed class TestCertificates : IDisposable
         ["security.tls.client_auth"] = "required",
     };
 
+    /// <summary>Has a client trust the broker's certificate.</summary>
+    public X509ChainPolicy Trust()
+    {
+        var trust = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+        trust.CustomTrustStore.ImportFromPemFile(AuthorityFile);
+        return trust;
+    }
+
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     private void Issue()

@@ -91,7 +91,7 @@ internal sealed class MetricsListener : IAsyncDisposable
         connection.Features.Set(scraper);
         try
         {
-            await next(connection).ConfigureAwait(false);
+            await Hangup.AfterAsync(connection, next, Hangup.HttpPatience, TimeProvider.System).ConfigureAwait(false);
         }
         finally
         {

@@ -1,0 +1,79 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Text;
+using FlyMQ.Compatibility.Brokers;
+using FlyMQ.Compatibility.Scenarios;
+using FlyMQ.Compatibility.Security;
+using FlyMQ.Compatibility.Wire;
+
+namespace FlyMQ.Compatibility.Limits;
+
+/// <summary>
+/// A client ends its connection with a last request, and reads nothing. The broker stopped counting the connection, and kept its socket for the last bytes. One address filled the heap that way,
+/// and took all file handles. Each test asks for a few more bytes than the sockets hold.
+/// </summary>
+public sealed class UnreadLastBytes
+{
+    private const int Tcp = 6, MaxSegment = 2;
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData("admin", 95)]
+    [InlineData("metrics", 750)]
+    public async Task A_port_of_HTTP_keeps_no_more_sockets_than_it_has_places(string port, int requests)
+    {
+        SuiteEnvironment.OnlyFlyMQ();
+        await using var broker = await BrokerProcess.StartAsync();
+        await broker.UntilLoggedAsync("Metrics at");
+        var bytes = Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat("GET /x HTTP/1.1\r\nHost:a\r\n\r\n", requests)) + "GET /x HTTP/1.0\r\n\r\n");
+
+        await HoldAsync(broker, port == "admin" ? broker.AdminPort : broker.MetricsPort, places: 64, async client =>
+        {
+            await client.SendAsync(bytes, Cancel);
+            await client.ReceiveAsync(new byte[1], SocketFlags.Peek, Cancel);
+            // The broker has to get to the last request before another client takes the place.
+            await Task.Delay(10, Cancel);
+        });
+    }
+
+    [Fact]
+    public async Task A_client_that_is_sent_away_before_its_login_keeps_no_socket()
+    {
+        await using var encrypted = new EncryptedBroker();
+        await encrypted.InitializeAsync();
+        byte[] bytes = [.. Enumerable.Range(0, 100).SelectMany(Frames.ApiVersions), 0xFF, 0xFF, 0xFF, 0xFB];
+
+        await HoldAsync(encrypted.Process, encrypted.Process.Port + 4, places: 0, async client =>
+        {
+            await using var tls = new SslStream(new NetworkStream(client, ownsSocket: false));
+            await tls.AuthenticateAsClientAsync(new SslClientAuthenticationOptions { TargetHost = "localhost", CertificateChainPolicy = encrypted.Certificates.Trust() }, Cancel);
+            await tls.WriteAsync(bytes, Cancel);
+        });
+    }
+
+    private static async Task HoldAsync(BrokerProcess broker, int port, int places, Func<Socket, Task> ask)
+    {
+        // The broker opens some files when it first needs them.
+        var most = ProcessFacts.OpenHandles(broker.Pid) + places + 40;
+        List<Socket> clients = [];
+        try
+        {
+            while (clients.Count < 250)
+            {
+                var client = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { ReceiveBufferSize = 1024 };
+                clients.Add(client);
+                client.SetRawSocketOption(Tcp, MaxSegment, BitConverter.GetBytes(536));
+                await client.ConnectAsync(IPAddress.Loopback, port, Cancel);
+                await ask(client);
+            }
+
+            await Until.TrueAsync($"the broker has at most {most} handles", () => ProcessFacts.OpenHandles(broker.Pid) <= most, describe: () => $"{ProcessFacts.OpenHandles(broker.Pid)} are open");
+        }
+        finally
+        {
+            clients.ForEach(client => client.Dispose());
+        }
+    }
+}
