@@ -49,7 +49,7 @@ internal sealed class BrokerLogs : ILoggerFactory
     /// <summary>The longest time that <see cref="Dispose"/> waits for the stream.</summary>
     public TimeSpan LastWords { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>Called when the heap had no room for an entry, on the thread that logs it. It must not need memory.</summary>
+    /// <summary>Called when the heap had no room for an entry, on the thread that logs or writes it. It must not need memory.</summary>
     public Action? HeapIsFull { get; init; }
 
     /// <summary>Entries that were dropped because the stream took nothing, or the heap was full.</summary>
@@ -90,7 +90,8 @@ internal sealed class BrokerLogs : ILoggerFactory
             }
             catch (OutOfMemoryException)
             {
-                // A moment without memory must not end this thread, and with it the process. The buffer may end in half a line.
+                // An unhandled exception would need memory for its report. The buffer may end in half a line.
+                HeapIsFull?.Invoke();
                 Interlocked.Add(ref _dropped, lines);
                 buffer.ResetWrittenCount();
                 lines = 0;

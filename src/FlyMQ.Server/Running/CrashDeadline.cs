@@ -14,7 +14,7 @@ internal static partial class CrashDeadline
 
     private const int AlarmSignal = 14, StandardError = 2;
 
-    private static int _isSet;
+    private static int _isSet, _heapWasFull;
 
     public static void Watch()
     {
@@ -48,8 +48,9 @@ internal static partial class CrashDeadline
     /// </summary>
     public static void OnFullHeap()
     {
-        if (OperatingSystem.IsLinux() && Interlocked.Exchange(ref _isSet, 1) == 0)
+        if (OperatingSystem.IsLinux() && Interlocked.Exchange(ref _heapWasFull, 1) == 0)
         {
+            Volatile.Write(ref _isSet, 1);
             // The alarm comes first, because the write may block. The log's thread writes what it has meanwhile.
             _ = Alarm(1);
             var words = "The heap is full, so the broker ends. Its next start finds all that it has acknowledged. If the configuration raises limits on memory, lower them.\n"u8;

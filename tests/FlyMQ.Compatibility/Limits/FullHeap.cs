@@ -26,9 +26,8 @@ public sealed class FullHeap
                 FlyMQ = new Dictionary<string, string> { ["network.connection_memory_bytes"] = "8000000000", ["network.request_memory_bytes"] = "8000000000" },
             });
 
-            await FillAsync(broker);
+            Assert.NotEqual(0, await FillAsync(broker));
 
-            Assert.NotEqual(0, await broker.ExitedAsync());
             if ((await File.ReadAllTextAsync(broker.LogFile, Cancel)).Contains(LastWords, StringComparison.Ordinal))
             {
                 return;
@@ -39,24 +38,30 @@ public sealed class FullHeap
     }
 
     /// <summary>Opens connections with unfinished requests until the broker has ended.</summary>
-    private static async Task FillAsync(BrokerProcess broker)
+    /// <returns>The exit code.</returns>
+    private static async Task<int> FillAsync(BrokerProcess broker)
     {
         byte[] unfinished = [0, 0, 0xEA, 0x60, .. new byte[59_000]];
         List<RawConnection> clients = [];
+        // A broker that accepts no more leaves its clients waiting.
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(Cancel);
+        limit.CancelAfter(TimeSpan.FromSeconds(30));
         try
         {
-            for (var i = 0; i < 10_000 && broker.IsRunning; i++)
+            for (var i = 0; i < 10_000 && broker.IsRunning && !limit.IsCancellationRequested; i++)
             {
                 try
                 {
-                    clients.Add(await RawConnection.OpenAsync(broker.Port, IPAddress.Parse($"127.0.1.{(i % 200) + 1}"), Cancel));
-                    await clients[^1].SendAsync(unfinished, Cancel);
+                    clients.Add(await RawConnection.OpenAsync(broker.Port, IPAddress.Parse($"127.0.1.{(i % 200) + 1}"), limit.Token));
+                    await clients[^1].SendAsync(unfinished, limit.Token);
                 }
-                catch (Exception error) when (error is IOException or SocketException)
+                catch (Exception error) when (error is IOException or SocketException or OperationCanceledException)
                 {
                     // The broker closes connections for which it finds no memory, and then all of them.
                 }
             }
+
+            return await broker.ExitedAsync();
         }
         finally
         {
