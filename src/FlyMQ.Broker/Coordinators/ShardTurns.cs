@@ -5,8 +5,9 @@ using FlyMQ.Protocol;
 namespace FlyMQ.Broker.Coordinators;
 
 /// <summary>
-/// Requests that wait for their shard. Each address has a line for each group, in which its requests stay in order. The lines take turns in rounds, one request at a time. An address or a group that
-/// has had its time in a round waits for the next. One client can have hundreds of groups with costly requests, and one costly group can have hundreds of addresses. Touched by the shard's owner only.
+/// Requests that wait for their shard. Each address has a line for each group, in which its requests stay in order. The lines take turns in rounds, one request at a time. An address that has had
+/// its time in a round waits for the next, because one client can have hundreds of groups with costly requests. So do the appends of a group, which can have hundreds of addresses and fill the log.
+/// Touched by the shard's owner only.
 /// </summary>
 internal sealed class ShardTurns<TShard>
 {
@@ -19,7 +20,9 @@ internal sealed class ShardTurns<TShard>
     private readonly Queue<Line> _round = new(), _putOff = new(), _next = new();
 
     private readonly Dictionary<IPAddress, TimeSpan> _usedByAddress = [];
-    private readonly Dictionary<string, TimeSpan> _usedByEntry = new(StringComparer.Ordinal);
+
+    // By the hash of the entry, because its name may take 64 KB, and a round may be the last for days.
+    private readonly Dictionary<int, TimeSpan> _usedByAppends = [];
 
     /// <summary>The number of each entry's requests that its deadlines wait for.</summary>
     private readonly Dictionary<string, int> _awaited = new(StringComparer.Ordinal);
@@ -62,7 +65,7 @@ internal sealed class ShardTurns<TShard>
             }
 
             var line = _round.Dequeue();
-            if (line.Key is (var entry, { } network) && (_usedByAddress.GetValueOrDefault(network) >= TimeInRound || _usedByEntry.GetValueOrDefault(entry) >= TimeInRound))
+            if (HasHadItsTime(line))
             {
                 _putOff.Enqueue(line);
                 continue;
@@ -80,7 +83,10 @@ internal sealed class ShardTurns<TShard>
         if (_round.Count > 0 && request.Network is { } network)
         {
             CollectionsMarshal.GetValueRefOrAddDefault(_usedByAddress, network, out _) += time;
-            CollectionsMarshal.GetValueRefOrAddDefault(_usedByEntry, request.Entry ?? "", out _) += time;
+            if (request.MayAppend)
+            {
+                CollectionsMarshal.GetValueRefOrAddDefault(_usedByAppends, HashOf(request.Entry), out _) += time;
+            }
         }
     }
 
@@ -114,10 +120,16 @@ internal sealed class ShardTurns<TShard>
         return taken;
     }
 
+    // A heartbeat does not wait for its group's appends. Each of them would cost it a whole round.
+    private bool HasHadItsTime(Line line) => line.Key.Network is { } network
+        && (_usedByAddress.GetValueOrDefault(network) >= TimeInRound || (line.Requests.Peek().Request.MayAppend && _usedByAppends.GetValueOrDefault(line.EntryHash) >= TimeInRound));
+
+    private static int HashOf(string? entry) => StringComparer.Ordinal.GetHashCode(entry ?? "");
+
     private void BeginRound()
     {
         _usedByAddress.Clear();
-        _usedByEntry.Clear();
+        _usedByAppends.Clear();
         while (_putOff.TryDequeue(out var line) || _next.TryDequeue(out line))
         {
             _round.Enqueue(line);
@@ -161,6 +173,8 @@ internal sealed class ShardTurns<TShard>
     private sealed class Line((string Entry, IPAddress? Network) key)
     {
         public (string Entry, IPAddress? Network) Key => key;
+
+        public int EntryHash { get; } = HashOf(key.Entry);
 
         public Queue<Waiting> Requests { get; } = new();
     }

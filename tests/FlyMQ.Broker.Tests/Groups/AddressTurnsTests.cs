@@ -1,4 +1,5 @@
 using System.Net;
+using System.Runtime.CompilerServices;
 using FlyMQ.Broker.Apis.Groups;
 using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Dispatch;
@@ -112,6 +113,46 @@ public sealed class AddressTurnsTests
 
         turns.Add(Work("small", Honest) with { Bytes = 1000 });
         Assert.Equal([1, 1000, .. Enumerable.Range(2, 99).Select(i => (long)i)], TakeCostly(turns, 101));
+    }
+
+    /// <summary>With one request of its group in each round, a heartbeat waited for 200 rounds of twelve costly groups. Questions about a group did the same to its commits.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Neither_costly_appends_keep_a_groups_heartbeats_out_of_a_round_nor_costly_questions_its_commits(bool othersAppend)
+    {
+        var turns = new ShardTurns<object>();
+        for (var i = 1; i <= 100; i++)
+        {
+            turns.Add(Work("victim", IPAddress.Parse($"10.0.1.{i}")) with { MayAppend = othersAppend });
+            turns.Add(Work("costly", Hostile) with { Bytes = 1 });
+        }
+
+        turns.Add(Work("victim", Honest) with { Bytes = 2, MayAppend = !othersAppend });
+        Assert.Single(TakeCostly(turns, 201).TakeWhile(bytes => bytes != 2), bytes => bytes == 1);
+    }
+
+    /// <summary>The names of each shard's last round stayed, 64 KB each. They took 400 MB.</summary>
+    [Fact]
+    public void The_turns_keep_no_name_of_a_group_whose_requests_are_over()
+    {
+        var turns = new ShardTurns<object>();
+        var name = PassRound();
+
+        GC.Collect();
+
+        Assert.False(name.IsAlive);
+        GC.KeepAlive(turns);
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        WeakReference PassRound()
+        {
+            var group = new string('g', 32_000);
+            turns.Add(Work(group, Hostile));
+            turns.Add(Work("other", Honest));
+            TakeCostly(turns, 2);
+            return new WeakReference(group);
+        }
     }
 
     /// <summary>Each description of a group waited behind all groups of its client, and the group's own commits behind all of those: 27 seconds.</summary>
