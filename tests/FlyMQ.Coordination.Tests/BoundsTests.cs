@@ -142,7 +142,7 @@ public class BoundsTests
 
         // The leader decides on the assignments. The group's own fields take about as much as a member.
         var record = Assert.Single(records);
-        Assert.InRange(record.Bytes - record.Value!.Members.Sum(member => member.Assignment.Length), 9800, 10_200);
+        Assert.InRange(record.Encode().Value!.Length - record.Value!.Members.Sum(member => member.Assignment.Length), 9800, 10_200);
         Assert.Equal(200 - record.Value.Members.Count, clients.Count(client => client.Error == ErrorCode.GroupMaxSizeReached));
     }
 

@@ -38,8 +38,11 @@ public sealed record GroupRecord(string Group, GroupMetadataValue? Value) : Coor
     internal const short KeyVersion = 2;
     private const short ValueVersion = 3;
 
-    /// <summary>The numbers of a group or of a member, and the lengths of their texts.</summary>
-    internal const int MinBytes = 50;
+    /// <summary>The two timeouts of a member, and the lengths of its six fields.</summary>
+    internal const int MemberBytes = 24;
+
+    /// <summary>The numbers of a group and of its record, and the lengths of its texts.</summary>
+    private const int MinBytes = 50;
 
     public override long Bytes => MinBytes + Group.Length + (Value is null ? 0 : BytesOf(Value));
 
@@ -49,5 +52,5 @@ public sealed record GroupRecord(string Group, GroupMetadataValue? Value) : Coor
         VersionPrefixed.Encode(new GroupMetadataKey { Group = Group }, KeyVersion), Value is null ? null : VersionPrefixed.Encode(Value, ValueVersion));
 
     private static long BytesOf(GroupMetadataValue value) => value.ProtocolType.Length + (value.Protocol?.Length ?? 0) + (value.Leader?.Length ?? 0) + value.Members.Sum(static m =>
-        MinBytes + m.MemberId.Length + m.ClientId.Length + m.ClientHost.Length + (m.GroupInstanceId?.Length ?? 0) + m.Subscription.Length + (long)m.Assignment.Length);
+        MemberBytes + m.MemberId.Length + m.ClientId.Length + m.ClientHost.Length + (m.GroupInstanceId?.Length ?? 0) + m.Subscription.Length + (long)m.Assignment.Length);
 }

@@ -41,7 +41,7 @@ internal sealed class Member
     public long Bytes => OverheadBytes + (sizeof(char) * (long)IdBytes) + _protocolBytes + Assignment.Length;
 
     /// <summary>The least that the member adds to its group's record: one protocol, and no assignment yet.</summary>
-    public long MinRecordBytes => GroupRecord.MinBytes + IdBytes + _minMetadataBytes;
+    public long MinRecordBytes => GroupRecord.MemberBytes + IdBytes + _minMetadataBytes;
 
     public byte[] Assignment
     {
