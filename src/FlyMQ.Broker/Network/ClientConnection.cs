@@ -130,11 +130,14 @@ internal sealed class ClientConnection
 
         _answers.Complete();
         await answering.ConfigureAwait(false);
-        var isOver = await TrySendLastAsync().ConfigureAwait(false);
+        var sending = SendLastAsync();
+        var isOver = await EndsInTimeAsync(sending).ConfigureAwait(false);
         await _ending.CancelAsync().ConfigureAwait(false);
         if (!isOver)
         {
             _connection.Abort(new ConnectionAbortedException(_closeReason ?? "The client does not read its last responses."));
+            // TLS writes its own last bytes after this method, and must not meet a write of ours.
+            await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -432,11 +435,11 @@ internal sealed class ClientConnection
     /// more.
     /// </summary>
     /// <returns>Whether the transport has ended.</returns>
-    private async ValueTask<bool> TrySendLastAsync()
+    private async ValueTask<bool> EndsInTimeAsync(Task sending)
     {
         try
         {
-            await SendAllAsync().WaitAsync(LastAnswersTimeout, _time).ConfigureAwait(false);
+            await sending.WaitAsync(LastAnswersTimeout, _time).ConfigureAwait(false);
             return true;
         }
         catch (TimeoutException)
@@ -448,20 +451,19 @@ internal sealed class ClientConnection
             Report(e, "ending");
             return false;
         }
+    }
 
-        async Task SendAllAsync()
+    private async Task SendLastAsync()
+    {
+        try
         {
-            try
-            {
-                await _answers.FlushIfOwnerAsync().ConfigureAwait(false);
-                await (_output.Queue?.WhenSentAsync() ?? Task.CompletedTask).ConfigureAwait(false);
-                await _connection.DisposeAsync().ConfigureAwait(false);
-            }
-            finally
-            {
-                // After a time-out as well, as soon as the abort has ended the flush.
-                _output.End();
-            }
+            await _answers.FlushIfOwnerAsync().ConfigureAwait(false);
+            await Hangup.CloseWhenSentAsync(_connection).ConfigureAwait(false);
+        }
+        finally
+        {
+            // After a time-out as well, as soon as the abort has ended the flush.
+            _output.End();
         }
     }
 

@@ -19,9 +19,6 @@ namespace FlyMQ.Broker.Network;
 /// </summary>
 public sealed class KestrelHost : IAsyncDisposable
 {
-    /// <summary>The bytes that a connection of HTTP may have sent ahead. By itself Kestrel keeps a MiB for each.</summary>
-    public const int HttpReadAheadBytes = 32 << 10;
-
     private readonly ServiceProvider _services;
     private readonly IServer _server;
 

@@ -17,6 +17,8 @@ internal static class Peers
     private const int PacketsOnTheirWay = 24, BytesTaken = 120, BytesReceived = 128, BytesUnsent = 144, BytesSent = 200, BytesSentAgain = 208;
     private const int TrafficInfoBytes = 136, SendingInfoBytes = 216;
 
+    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(10);
+
     /// <summary>A listening socket whose connections ask silent clients whether they are still there. A machine that was switched off does not say that its clients have gone.</summary>
     public static Socket Listen(EndPoint address)
     {
@@ -57,6 +59,15 @@ internal static class Peers
         // The counters may run ahead, because they include packets that this machine has dropped.
         var sent = BitConverter.ToUInt32(info[PacketsOnTheirWay..]) == 0 ? taken : BitConverter.ToInt64(info[BytesSent..]) - BitConverter.ToInt64(info[BytesSentAgain..]);
         return new Sending(sent + unsent, taken, HasUnsent: unsent > 0);
+    }
+
+    /// <summary>Completes when the system has sent everything, or the socket is closed. After an orderly close the system would keep the rest for minutes, and nobody would count it.</summary>
+    public static async Task WhenSentAsync(Socket socket)
+    {
+        while (!socket.SafeHandle.IsClosed && SendingOf(socket).HasUnsent)
+        {
+            await Task.Delay(LookInterval).ConfigureAwait(false);
+        }
     }
 
     /// <param name="socket">A client's.</param>

@@ -8,8 +8,6 @@ namespace FlyMQ.Broker.Network;
 /// </summary>
 internal sealed class SendQueue(Socket socket, SocketMemory memory) : IDisposable
 {
-    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(10);
-
     /// <summary>The end of each counted piece, as a position in all bytes of the connection.</summary>
     private readonly Queue<long> _pieceEnds = new();
 
@@ -51,15 +49,6 @@ internal sealed class SendQueue(Socket socket, SocketMemory memory) : IDisposabl
         if (_pieceEnds.Count > 0)
         {
             GiveBack(Peers.SendingOf(socket));
-        }
-    }
-
-    /// <summary>Completes when the system has sent everything, or the socket is closed. After an orderly close the system would keep the rest for minutes, and nobody would count it.</summary>
-    public async Task WhenSentAsync()
-    {
-        while (Peers.SendingOf(socket).HasUnsent)
-        {
-            await Task.Delay(LookInterval).ConfigureAwait(false);
         }
     }
 

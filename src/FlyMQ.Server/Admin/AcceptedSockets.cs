@@ -16,9 +16,10 @@ internal sealed class AcceptedSockets(ChannelReader<Socket> sockets, ILoggerFact
 
     private readonly SemaphoreSlim _unended = new(MaxUnended);
 
-    // Connections run on the thread pool, without queues of their own. Requests have no body, so a connection need not read much ahead.
+    // Connections run on the thread pool, without queues of their own.
     private readonly SocketConnectionContextFactory _connections = new(
-        new SocketConnectionFactoryOptions { IOQueueCount = 0, MaxReadBufferSize = KestrelHost.HttpReadAheadBytes }, loggers.CreateLogger("Microsoft.AspNetCore.Server.Kestrel"));
+        new SocketConnectionFactoryOptions { IOQueueCount = 0, MaxReadBufferSize = HttpSockets.ReadAheadBytes, MaxWriteBufferSize = HttpSockets.WriteAheadBytes },
+        loggers.CreateLogger("Microsoft.AspNetCore.Server.Kestrel"));
     private readonly CancellationTokenSource _unbound = new();
 
     public EndPoint EndPoint { get; private set; } = new IPEndPoint(IPAddress.None, 0);

@@ -78,7 +78,7 @@ internal sealed class AdminServer : IAsyncDisposable
         connection.Features.Set(place);
         try
         {
-            await Hangup.AfterAsync(connection, next, Hangup.HttpPatience, TimeProvider.System).ConfigureAwait(false);
+            await HttpSockets.ServeAsync(connection, next).ConfigureAwait(false);
         }
         finally
         {

@@ -11,7 +11,7 @@ namespace FlyMQ.Compatibility.Limits;
 
 /// <summary>
 /// A client ends its connection with a last request, and reads nothing. The broker stopped counting the connection, and kept its socket for the last bytes. One address filled the heap that way,
-/// and took all file handles. Each test asks for a few more bytes than the sockets hold.
+/// and took all file handles. With fewer bytes the broker closed the socket, and the system kept them. The tests ask for both amounts.
 /// </summary>
 public sealed class UnreadLastBytes
 {
@@ -20,7 +20,9 @@ public sealed class UnreadLastBytes
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Theory]
+    [InlineData("admin", 20)]
     [InlineData("admin", 95)]
+    [InlineData("metrics", 100)]
     [InlineData("metrics", 750)]
     public async Task A_port_of_HTTP_keeps_no_more_sockets_than_it_has_places(string port, int requests)
     {
@@ -38,12 +40,14 @@ public sealed class UnreadLastBytes
         });
     }
 
-    [Fact]
-    public async Task A_client_that_is_sent_away_before_its_login_keeps_no_socket()
+    [Theory]
+    [InlineData(20)]
+    [InlineData(100)]
+    public async Task A_client_that_is_sent_away_before_its_login_keeps_no_socket(int requests)
     {
         await using var encrypted = new EncryptedBroker();
         await encrypted.InitializeAsync();
-        byte[] bytes = [.. Enumerable.Range(0, 100).SelectMany(Frames.ApiVersions), 0xFF, 0xFF, 0xFF, 0xFB];
+        byte[] bytes = [.. Enumerable.Range(0, requests).SelectMany(Frames.ApiVersions), 0xFF, 0xFF, 0xFF, 0xFB];
 
         await HoldAsync(encrypted.Process, encrypted.Process.Port + 4, places: 0, async client =>
         {
@@ -52,6 +56,11 @@ public sealed class UnreadLastBytes
             await tls.WriteAsync(bytes, Cancel);
         });
     }
+
+    /// <summary>The system also lists sockets that their process has closed. The second field is the local address, and the fifth begins with the bytes to send.</summary>
+    private static int SocketsWithUnsentBytes(int port) => File.ReadLines("/proc/net/tcp")
+        .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+        .Count(fields => fields[1].EndsWith($":{port:X4}", StringComparison.Ordinal) && !fields[4].StartsWith("00000000", StringComparison.Ordinal));
 
     private static async Task HoldAsync(BrokerProcess broker, int port, int places, Func<Socket, Task> ask)
     {
@@ -70,6 +79,7 @@ public sealed class UnreadLastBytes
             }
 
             await Until.TrueAsync($"the broker has at most {most} handles", () => ProcessFacts.OpenHandles(broker.Pid) <= most, describe: () => $"{ProcessFacts.OpenHandles(broker.Pid)} are open");
+            await Until.TrueAsync($"at most {places} sockets have bytes to send", () => SocketsWithUnsentBytes(port) <= places, describe: () => $"{SocketsWithUnsentBytes(port)} have");
         }
         finally
         {

@@ -91,7 +91,7 @@ internal sealed class MetricsListener : IAsyncDisposable
         connection.Features.Set(scraper);
         try
         {
-            await Hangup.AfterAsync(connection, next, Hangup.HttpPatience, TimeProvider.System).ConfigureAwait(false);
+            await HttpSockets.ServeAsync(connection, next).ConfigureAwait(false);
         }
         finally
         {
@@ -103,8 +103,8 @@ internal sealed class MetricsListener : IAsyncDisposable
     {
         try
         {
-            // Requests have no body, so a connection need not read much ahead.
-            _host = new KestrelHost(_loggers, Bind, services => services.Configure<SocketTransportOptions>(sockets => sockets.MaxReadBufferSize = KestrelHost.HttpReadAheadBytes));
+            _host = new KestrelHost(_loggers, Bind, services => services.Configure<SocketTransportOptions>(
+                sockets => (sockets.MaxReadBufferSize, sockets.MaxWriteBufferSize) = (HttpSockets.ReadAheadBytes, HttpSockets.WriteAheadBytes)));
             await _host.StartAsync(AnswerAsync, CancellationToken.None).ConfigureAwait(false);
             _events.Listening(_address.Port == 0 ? new Uri(_host.Urls.First()).Authority : _address.ToString());
         }
