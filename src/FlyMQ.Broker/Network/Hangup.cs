@@ -41,6 +41,7 @@ internal static class Hangup
         if (connection.Features.Get<IConnectionSocketFeature>() is { Socket: var socket })
         {
             await Peers.WhenSentAsync(socket).ConfigureAwait(false);
+            Peers.SetDropsAtClose(socket, drops: false);
         }
 
         await connection.DisposeAsync().ConfigureAwait(false);

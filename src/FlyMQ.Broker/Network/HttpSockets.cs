@@ -23,6 +23,8 @@ public static class HttpSockets
         if (connection.Features.Get<IConnectionSocketFeature>() is { Socket: var socket })
         {
             Peers.LimitBuffers(socket, unsentBytes: SocketBytes, receiveBytes: SocketBytes);
+            // Kestrel closes the socket by itself when the client closes its side. Only the hang-up may close it in order.
+            Peers.SetDropsAtClose(socket, drops: true);
         }
 
         return Hangup.AfterAsync(connection, serve, Patience, TimeProvider.System);

@@ -90,6 +90,22 @@ internal static class Peers
         }
     }
 
+    /// <summary>Decides whether closing the socket drops the bytes that the client has not taken, or has the system go on sending them.</summary>
+    public static void SetDropsAtClose(Socket socket, bool drops)
+    {
+        try
+        {
+            if (!socket.SafeHandle.IsClosed)
+            {
+                socket.LingerState = new LingerOption(drops, seconds: 0);
+            }
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            // The connection has ended meanwhile.
+        }
+    }
+
     private static bool HasEnded(Socket socket, bool halfCounts)
     {
         if (!OperatingSystem.IsLinux())

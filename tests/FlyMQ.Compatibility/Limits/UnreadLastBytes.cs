@@ -10,8 +10,8 @@ using FlyMQ.Compatibility.Wire;
 namespace FlyMQ.Compatibility.Limits;
 
 /// <summary>
-/// A client ends its connection with a last request, and reads nothing. The broker stopped counting the connection, and kept its socket for the last bytes. One address filled the heap that way,
-/// and took all file handles. With fewer bytes the broker closed the socket, and the system kept them. The tests ask for both amounts.
+/// A client ends its connection with a last request or by closing its side, and reads nothing. The broker stopped counting the connection, and kept its socket for the last bytes. One address filled
+/// the heap that way, and took all file handles. With fewer bytes the broker closed the socket, and the system kept them. The tests ask for both amounts.
 /// </summary>
 public sealed class UnreadLastBytes
 {
@@ -20,16 +20,18 @@ public sealed class UnreadLastBytes
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Theory]
-    [InlineData("admin", 20)]
-    [InlineData("admin", 95)]
-    [InlineData("metrics", 100)]
-    [InlineData("metrics", 750)]
-    public async Task A_port_of_HTTP_keeps_no_more_sockets_than_it_has_places(string port, int requests)
+    [InlineData("admin", 20, false)]
+    [InlineData("admin", 200, true)]
+    [InlineData("admin", 95, false)]
+    [InlineData("metrics", 100, false)]
+    [InlineData("metrics", 1000, true)]
+    [InlineData("metrics", 750, false)]
+    public async Task A_port_of_HTTP_keeps_no_more_sockets_than_it_has_places(string port, int requests, bool closesItsSide)
     {
         SuiteEnvironment.OnlyFlyMQ();
         await using var broker = await BrokerProcess.StartAsync();
         await broker.UntilLoggedAsync("Metrics at");
-        var bytes = Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat("GET /x HTTP/1.1\r\nHost:a\r\n\r\n", requests)) + "GET /x HTTP/1.0\r\n\r\n");
+        var bytes = Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat("GET /x HTTP/1.1\r\nHost:a\r\n\r\n", requests)) + (closesItsSide ? "" : "GET /x HTTP/1.0\r\n\r\n"));
 
         await HoldAsync(broker, port == "admin" ? broker.AdminPort : broker.MetricsPort, places: 64, async client =>
         {
@@ -37,6 +39,10 @@ public sealed class UnreadLastBytes
             await client.ReceiveAsync(new byte[1], SocketFlags.Peek, Cancel);
             // The broker has to get to the last request before another client takes the place.
             await Task.Delay(10, Cancel);
+            if (closesItsSide)
+            {
+                client.Shutdown(SocketShutdown.Send);
+            }
         });
     }
 
