@@ -430,10 +430,7 @@ internal sealed class ClientConnection
         Drain();
     }
 
-    /// <summary>
-    /// Sends the answers that are left, and waits until the client's socket has taken them. Without the time-out a client that does not read would keep a socket that nobody counts any
-    /// more.
-    /// </summary>
+    /// <summary>Waits until the client's socket has taken the last answers. Without the time-out a client that does not read would keep its place for ever.</summary>
     /// <returns>Whether the transport has ended.</returns>
     private async ValueTask<bool> EndsInTimeAsync(Task sending)
     {

@@ -53,7 +53,7 @@ internal static partial class CrashDeadline
             Volatile.Write(ref _isSet, 1);
             // The alarm comes first, because the write may block. The log's thread writes what it has meanwhile.
             _ = Alarm(1);
-            var words = "The heap is full, so the broker ends. Its next start finds all that it has acknowledged. If the configuration raises limits on memory, lower them.\n"u8;
+            var words = "The heap is full, so the broker ends. If the configuration raises limits on memory, lower them.\n"u8;
             _ = Write(StandardError, words, words.Length);
         }
     }
