@@ -455,7 +455,7 @@ internal sealed class ClientConnection
         try
         {
             await _answers.FlushIfOwnerAsync().ConfigureAwait(false);
-            await Hangup.CloseWhenSentAsync(_connection).ConfigureAwait(false);
+            await Hangup.CloseWhenTakenAsync(_connection).ConfigureAwait(false);
         }
         finally
         {

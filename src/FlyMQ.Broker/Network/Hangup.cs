@@ -22,7 +22,7 @@ internal static class Hangup
         }
         finally
         {
-            var closing = CloseWhenSentAsync(connection);
+            var closing = CloseWhenTakenAsync(connection);
             try
             {
                 await closing.WaitAsync(patience, time).ConfigureAwait(false);
@@ -35,12 +35,12 @@ internal static class Hangup
         }
     }
 
-    /// <summary>Closes a connection in order, once the system has sent all its bytes. An abort ends the wait.</summary>
-    public static async Task CloseWhenSentAsync(ConnectionContext connection)
+    /// <summary>Closes a connection in order, once all its bytes have arrived. An abort ends the wait.</summary>
+    public static async Task CloseWhenTakenAsync(ConnectionContext connection)
     {
         if (connection.Features.Get<IConnectionSocketFeature>() is { Socket: var socket })
         {
-            await Peers.WhenSentAsync(socket).ConfigureAwait(false);
+            await Peers.WhenTakenAsync(socket).ConfigureAwait(false);
             Peers.SetDropsAtClose(socket, drops: false);
         }
 

@@ -58,13 +58,13 @@ internal static class Peers
         var (taken, unsent) = (BitConverter.ToInt64(info[BytesTaken..]), BitConverter.ToUInt32(info[BytesUnsent..]));
         // The counters may run ahead, because they include packets that this machine has dropped.
         var sent = BitConverter.ToUInt32(info[PacketsOnTheirWay..]) == 0 ? taken : BitConverter.ToInt64(info[BytesSent..]) - BitConverter.ToInt64(info[BytesSentAgain..]);
-        return new Sending(sent + unsent, taken, HasUnsent: unsent > 0);
+        return new Sending(sent + unsent, taken);
     }
 
-    /// <summary>Completes when the system has sent everything, or the socket is closed. After an orderly close the system would keep the rest for minutes, and nobody would count it.</summary>
-    public static async Task WhenSentAsync(Socket socket)
+    /// <summary>Completes when the client's system has acknowledged everything, or the socket is closed. After an orderly close the system would keep the rest for minutes, and nobody would count it.</summary>
+    public static async Task WhenTakenAsync(Socket socket)
     {
-        while (!socket.SafeHandle.IsClosed && SendingOf(socket).HasUnsent)
+        while (!socket.SafeHandle.IsClosed && SendingOf(socket) is var sending && sending.Taken < sending.Written)
         {
             await Task.Delay(LookInterval).ConfigureAwait(false);
         }
@@ -139,8 +139,7 @@ internal static class Peers
 
     /// <param name="Written">The bytes of answers that the broker has given to the socket.</param>
     /// <param name="Taken">Those of them that have arrived at the client.</param>
-    /// <param name="HasUnsent">True if some have not left this machine yet.</param>
-    internal readonly record struct Sending(long Written, long Taken, bool HasUnsent);
+    internal readonly record struct Sending(long Written, long Taken);
 
     /// <param name="Received">The bytes that have arrived from the client, whether the broker has read them or not.</param>
     /// <param name="Taken">The bytes of answers that have arrived at the client, whether it has read them or not.</param>

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
 using System.Text;
 using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Scenarios;
@@ -15,7 +16,9 @@ namespace FlyMQ.Compatibility.Limits;
 /// </summary>
 public sealed class UnreadLastBytes
 {
-    private const int Tcp = 6, MaxSegment = 2;
+    private const int Tcp = 6, MaxSegment = 2, SocketLevel = 1, AttachFilter = 26;
+
+    private static readonly TimeSpan BeforeTheSystemGivesUp = TimeSpan.FromSeconds(25);
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -44,6 +47,26 @@ public sealed class UnreadLastBytes
                 client.Shutdown(SocketShutdown.Send);
             }
         });
+    }
+
+    [Fact]
+    public async Task A_client_that_acknowledges_nothing_keeps_no_socket_beyond_the_places()
+    {
+        SuiteEnvironment.OnlyFlyMQ();
+        await using var broker = await BrokerProcess.StartAsync();
+        await broker.UntilLoggedAsync("Metrics at");
+        // A filter of one instruction, "return 0", drops every packet.
+        var filter = GC.AllocateArray<long>(1, pinned: true);
+        filter[0] = 6;
+        byte[] program = [.. BitConverter.GetBytes(1L), .. BitConverter.GetBytes(Marshal.UnsafeAddrOfPinnedArrayElement(filter, 0))];
+
+        await HoldAsync(broker, broker.MetricsPort, places: 64, async client =>
+        {
+            client.SetRawSocketOption(SocketLevel, AttachFilter, program);
+            await client.SendAsync("GET /x HTTP/1.0\r\n\r\n"u8.ToArray(), Cancel);
+            await Task.Delay(10, Cancel);
+        });
+        GC.KeepAlive(filter);
     }
 
     [Theory]
@@ -85,7 +108,7 @@ public sealed class UnreadLastBytes
             }
 
             await Until.TrueAsync($"the broker has at most {most} handles", () => ProcessFacts.OpenHandles(broker.Pid) <= most, describe: () => $"{ProcessFacts.OpenHandles(broker.Pid)} are open");
-            await Until.TrueAsync($"at most {places} sockets have bytes to send", () => SocketsWithUnsentBytes(port) <= places, describe: () => $"{SocketsWithUnsentBytes(port)} have");
+            await Until.TrueAsync($"at most {places} sockets have bytes to send", () => SocketsWithUnsentBytes(port) <= places, BeforeTheSystemGivesUp, () => $"{SocketsWithUnsentBytes(port)} have");
         }
         finally
         {
