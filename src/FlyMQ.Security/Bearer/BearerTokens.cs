@@ -54,7 +54,7 @@ public sealed class BearerTokens(BearerOptions options, Func<CancellationToken, 
         {
             token = _handler.ReadJsonWebToken(text);
         }
-        catch (Exception e) when (e is ArgumentException or SecurityTokenException)
+        catch (Exception e) when (e is ArgumentException or FormatException or SecurityTokenException)
         {
             return default(TokenAnswer);
         }

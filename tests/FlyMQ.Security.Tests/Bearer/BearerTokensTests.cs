@@ -124,6 +124,14 @@ public sealed class BearerTokensTests : IDisposable
         Assert.Null(await UserOfAsync($"{forged}.{Base64UrlEncoder.Encode(HMACSHA256.HashData(_key.ExportSubjectPublicKeyInfo(), Encoding.ASCII.GetBytes(forged)))}"));
     }
 
+    /// <summary>The library throws another exception for a token of five parts. The client got no answer, and the log a stack trace.</summary>
+    [Fact]
+    public async Task A_token_with_a_part_that_is_no_base64_is_refused()
+    {
+        var tokens = new BearerTokens(new BearerOptions { Issuer = "https://issuer.test", Audience = "flymq" }, _ => Task.FromResult(_keys), _failures.Add, _time);
+        Assert.Null((await CheckAsync(tokens, IPAddress.Loopback, "e30.A.AAAA.AAAA.AAAA")).User);
+    }
+
     [Fact]
     public async Task New_keys_are_read_when_a_token_names_one_but_not_for_every_token()
     {
