@@ -4,15 +4,12 @@ using System.Net.Sockets;
 
 namespace FlyMQ.Server.Health;
 
-/// <summary>One request on one connection, with blocking calls on a thread of its own, within a bounded time and memory.</summary>
+/// <summary>One request on one connection, on a thread of its own, within a bounded time and memory. The socket never blocks. The thread waits only in <see cref="WaitFor"/>, which has a deadline.</summary>
 internal sealed class HealthConnection(Socket socket, HealthSources sources, int timeoutMs, TimeProvider time)
 {
     public const int MaxBytes = 8192;
 
     private const int MaxIgnoredBytes = 128 * 1024;
-
-    /// <summary>An empty socket takes so much at once, and the answers to probes are shorter.</summary>
-    private const int PieceBytes = 4096;
 
     /// <summary>The time that each client has for its request, however many others come meanwhile.</summary>
     private static readonly TimeSpan TimeToAsk = TimeSpan.FromMilliseconds(5);
@@ -26,13 +23,14 @@ internal sealed class HealthConnection(Socket socket, HealthSources sources, int
     private readonly long _beganAt = Stopwatch.GetTimestamp();
     private volatile bool _isBusy;
     private volatile bool _isAnswered;
+    private volatile bool _readsSlowly;
     private volatile bool _isGivenUp;
 
     /// <summary>
-    /// The connection waits for its client, to ask, to read or to close, and the client has had time to ask. From a whole request until the beginning of its answer is sent, the
+    /// The connection waits for its client, to ask, to read or to close, and the client has had time to ask. From a whole request until the socket takes no more of its answer, the
     /// client waits for the broker.
     /// </summary>
-    public bool WaitsForClient => !_isGivenUp && (_isAnswered || Stopwatch.GetElapsedTime(_beganAt) >= TimeToAsk) && !HasUnread && !_isBusy;
+    public bool WaitsForClient => !_isGivenUp && (_readsSlowly || ((_isAnswered || Stopwatch.GetElapsedTime(_beganAt) >= TimeToAsk) && !HasUnread && !_isBusy));
 
     /// <summary>
     /// True if the client has not finished its request, although it has had time in the backlog. Asked before the connection is served. Otherwise each of hundreds of such clients would get its
@@ -42,13 +40,14 @@ internal sealed class HealthConnection(Socket socket, HealthSources sources, int
     {
         try
         {
+            socket.Blocking = false;
             Span<byte> bytes = stackalloc byte[MaxBytes];
             return OperatingSystem.IsLinux() && socket.GetRawSocketOption((int)SocketOptionLevel.Tcp, TcpInfo, bytes[..(SilentMsAt + sizeof(int))]) > SilentMsAt
                 && BitConverter.ToUInt32(bytes[SilentMsAt..]) >= SilentInBacklogMs && (socket.Available == 0 || HttpHead.EndOf(bytes[..socket.Receive(bytes, SocketFlags.Peek)]) <= 0);
         }
         catch (SocketException)
         {
-            // The client has gone.
+            // The client has gone, or has sent nothing that can be read.
             return true;
         }
     }
@@ -72,11 +71,10 @@ internal sealed class HealthConnection(Socket socket, HealthSources sources, int
         try
         {
             socket.NoDelay = true;
-            socket.SendTimeout = timeoutMs;
+            socket.Blocking = false;
             var (answer, withBody, hasMore) = Receive();
-            if (answer is not null)
+            if (answer is not null && TrySend(answer.ToBytes(withBody, time.GetUtcNow())))
             {
-                Send(answer.ToBytes(withBody, time.GetUtcNow()));
                 _isAnswered = true;
                 Linger(hasMore);
             }
@@ -119,28 +117,45 @@ internal sealed class HealthConnection(Socket socket, HealthSources sources, int
         }
     }
 
-    // Null when the time is over.
+    // Null when the time is over. A socket can seem readable and have no byte, for example after an urgent one.
     private int? Read(Span<byte> buffer)
     {
-        _isBusy = false;
-        if (Remaining() is not (> 0 and var left) || !socket.Poll(TimeSpan.FromMilliseconds(left), SelectMode.SelectRead))
+        while (true)
         {
-            return null;
-        }
+            _isBusy = false;
+            if (!WaitFor(SelectMode.SelectRead, _beganAt))
+            {
+                return null;
+            }
 
-        // Before the bytes leave the socket, and WaitsForClient looks in the other order. Otherwise a prober could be given up while its request is read.
-        _isBusy = true;
-        return socket.Receive(buffer);
+            // Before the bytes leave the socket, and WaitsForClient looks in the other order. Otherwise a prober could be given up while its request is read.
+            _isBusy = true;
+            var read = socket.Receive(buffer, SocketFlags.None, out var error);
+            if (!HasToWait(error))
+            {
+                return read;
+            }
+        }
     }
 
-    private void Send(ReadOnlySpan<byte> bytes)
+    // False when the time is over. The answer has a time of its own, because the request may have used up all of the other.
+    private bool TrySend(ReadOnlySpan<byte> bytes)
     {
+        var beganAt = Stopwatch.GetTimestamp();
         while (bytes.Length > 0)
         {
-            bytes = bytes[socket.Send(bytes[..Math.Min(bytes.Length, PieceBytes)])..];
-            // The rest of a long answer may have to wait for a client that reads slowly.
-            _isBusy = false;
+            bytes = bytes[socket.Send(bytes, SocketFlags.None, out var error)..];
+            if (HasToWait(error))
+            {
+                _readsSlowly = true;
+                if (!WaitFor(SelectMode.SelectWrite, beganAt))
+                {
+                    return false;
+                }
+            }
         }
+
+        return true;
     }
 
     // Closing over bytes that were not read resets the connection, and the answer would be lost with it.
@@ -179,5 +194,13 @@ internal sealed class HealthConnection(Socket socket, HealthSources sources, int
         }
     }
 
-    private int Remaining() => timeoutMs - (int)Stopwatch.GetElapsedTime(_beganAt).TotalMilliseconds;
+    private bool WaitFor(SelectMode mode, long since) =>
+        timeoutMs - (int)Stopwatch.GetElapsedTime(since).TotalMilliseconds is > 0 and var leftMs && socket.Poll(TimeSpan.FromMilliseconds(leftMs), mode);
+
+    private static bool HasToWait(SocketError error) => error switch
+    {
+        SocketError.Success => false,
+        SocketError.WouldBlock => true,
+        _ => throw new SocketException((int)error),
+    };
 }

@@ -307,8 +307,36 @@ public sealed class HealthServerTests : IDisposable
         Assert.Equal(sent.Length, accepted.Available);
     }
 
+    /// <summary>Linux calls a socket readable if it has only an urgent byte and its buffer is full. The read then waited for ever, and sixteen such clients closed the port.</summary>
+    [Fact]
+    public async Task A_socket_that_only_seems_readable_is_answered_in_bounded_time()
+    {
+        using var listener = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        listener.Listen();
+        using var client = Ask.Connect((IPEndPoint)listener.LocalEndPoint!);
+        using var accepted = listener.Accept();
+        client.Send(Encoding.ASCII.GetBytes(new string('x', 4000)), SocketFlags.OutOfBand);
+        Assert.True(accepted.Poll(TimeSpan.FromSeconds(20), SelectMode.SelectRead));
+        // An attacker fills the buffer with packets that are out of order.
+        accepted.ReceiveBufferSize = 1;
+
+        await Task.Run(new HealthConnection(accepted, null!, TimeoutMs, TimeProvider.System).Serve).WaitAsync(TimeSpan.FromSeconds(30));
+
+        Assert.Equal(408, Answer.Parse(Ask.ReadToEnd(client)).Status);
+    }
+
+    [Fact]
+    public void An_answer_that_is_longer_than_the_sockets_buffers_arrives_whole()
+    {
+        _slowest = [.. Enumerable.Repeat(Slow, 20_000)];
+        using var server = Start(new ListenAddress("127.0.0.1", 0), timeoutMs: 60_000);
+
+        Assert.Equal(_slowest.Count, JsonNode.Parse(Ask.Get(server.Bound[0], "/debug/slow").Body)!["requests"]!.AsArray().Count);
+    }
+
     public static TheoryData<string> Nuisances =>
-        ["says nothing", "sends half a request", "sends a byte too many", "sends a body without an end", "reads nothing", "ends its side", "does not end its side"];
+        ["says nothing", "sends half a request", "sends a byte too many", "sends a body without an end", "reads nothing", "reads nothing and sends on", "ends its side", "does not end its side"];
 
     [Fact]
     public void Localhost_is_both_addresses_on_one_port()
@@ -383,6 +411,7 @@ public sealed class HealthServerTests : IDisposable
             "sends a byte too many" => live + "X",
             "sends a body without an end" => live.Replace("\r\n\r\n", "\r\nContent-Length: 1000000\r\n\r\nbody", StringComparison.Ordinal),
             "reads nothing" => "GET /debug/slow HTTP/1.1\r\nHost: localhost\r\n\r\n",
+            "reads nothing and sends on" => "GET /debug/slow HTTP/1.1\r\nHost: localhost\r\n\r\n" + new string('x', HealthConnection.MaxBytes),
             _ => live,
         }));
         if (nuisance == "ends its side")
