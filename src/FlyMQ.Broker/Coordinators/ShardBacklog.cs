@@ -32,7 +32,7 @@ internal sealed class ShardBacklog<TShard>(ShardBacklogMemory memory)
     }
 
     /// <inheritdoc cref="ShardTurns{TShard}.Charge"/>
-    public void Charge(in ShardWork<TShard> request, TimeSpan time) => _turns.Charge(request, time);
+    public void Charge(in ShardWork<TShard> request, TimeSpan time, bool hasAppended) => _turns.Charge(request, time, hasAppended);
 
     /// <inheritdoc cref="ShardTurns{TShard}.HasOf"/>
     public bool HasOf(string entry) => _turns.HasOf(entry);

@@ -553,11 +553,11 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
 
     private void Handle(in ShardWork<TShard> work)
     {
-        var began = _time.GetTimestamp();
+        var (began, end) = (_time.GetTimestamp(), _log.Required);
         _requests.Handle(_shard, work, Now());
-        var took = _time.GetElapsedTime(began);
-        _turns.Charge(work, took);
-        _backlog.Charge(work, took);
+        var (took, hasAppended) = (_time.GetElapsedTime(began), _log.Required > end);
+        _turns.Charge(work, took, hasAppended);
+        _backlog.Charge(work, took, hasAppended);
         ArmForDeadlines();
     }
 

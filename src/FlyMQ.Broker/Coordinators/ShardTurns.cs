@@ -78,12 +78,12 @@ internal sealed class ShardTurns<TShard>
     }
 
     /// <summary>Notes how long the owner has worked on a request.</summary>
-    public void Charge(in ShardWork<TShard> request, TimeSpan time)
+    public void Charge(in ShardWork<TShard> request, TimeSpan time, bool hasAppended)
     {
         if (_round.Count > 0 && request.Network is { } network)
         {
             CollectionsMarshal.GetValueRefOrAddDefault(_usedByAddress, network, out _) += time;
-            if (request.MayAppend)
+            if (hasAppended)
             {
                 CollectionsMarshal.GetValueRefOrAddDefault(_usedByAppends, HashOf(request.Entry), out _) += time;
             }

@@ -4,6 +4,7 @@ using FlyMQ.Broker.Apis.Groups;
 using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Tests.Running;
+using FlyMQ.Coordination.Groups;
 using FlyMQ.Metadata;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Groups;
@@ -77,7 +78,7 @@ public sealed class AddressTurnsTests
                 var request = turns.Take();
                 Assert.Equal(waiting[(request.Entry, request.Network)][0], request.Bytes);
                 waiting[(request.Entry, request.Network)].RemoveAt(0);
-                turns.Charge(request, TimeSpan.FromMilliseconds(random.Next(8)));
+                turns.Charge(request, TimeSpan.FromMilliseconds(random.Next(8)), request.MayAppend);
             }
         }
 
@@ -96,7 +97,7 @@ public sealed class AddressTurnsTests
         Assert.Equal("abcabc", string.Concat(Enumerable.Range(0, 6).Select(_ =>
         {
             var request = turns.Take();
-            turns.Charge(request, TimeSpan.FromSeconds(1));
+            turns.Charge(request, TimeSpan.FromSeconds(1), request.MayAppend);
             return request.Entry;
         })));
     }
@@ -130,6 +131,44 @@ public sealed class AddressTurnsTests
 
         turns.Add(Work("victim", Honest) with { Bytes = 2, MayAppend = !othersAppend });
         Assert.Single(TakeCostly(turns, 201).TakeWhile(bytes => bytes != 2), bytes => bytes == 1);
+    }
+
+    /// <summary>Deletions of offsets that deleted nothing used up their group's time. A commit waited a round for each of their 30 addresses: 46 seconds.</summary>
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 20)]
+    public async Task Only_requests_that_have_appended_use_up_the_time_of_their_groups_appends(bool append, int roundsWaited)
+    {
+        var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        await using var scene = new ShardScene(time);
+        await using var coordinator = await GroupCoordinatorTests.LeadAsync(scene, time: time);
+        List<IPAddress> decided = [];
+        List<Task<ErrorCode>> asked = [];
+        await coordinator.ReadAsync(
+            "first",
+            (_, _) =>
+            {
+                asked.AddRange(Enumerable.Range(1, 20).SelectMany(i => new[] { Ask("victim", IPAddress.Parse($"10.0.1.{i}")), Ask("costly", Hostile) }));
+                asked.Add(Ask("victim", Honest));
+                return true;
+            },
+            _ => false,
+            From(Honest));
+
+        Assert.All(await Task.WhenAll(asked), error => Assert.Equal(ErrorCode.None, error));
+        Assert.Equal(roundsWaited, decided.TakeWhile(from => !from.Equals(Honest)).Count(Hostile.Equals));
+
+        Task<ErrorCode> Ask(string group, IPAddress from) => coordinator.AskAsync(
+            group,
+            (_, effects, _) =>
+            {
+                decided.Add(from);
+                time.Advance(TimeSpan.FromMilliseconds(10));
+                effects.Records.AddRange(append ? [new GroupRecord(group, null)] : []);
+                return ErrorCode.None;
+            },
+            error => error,
+            From(from)).AsTask();
     }
 
     /// <summary>The names of each shard's last round stayed, 64 KB each. They took 400 MB.</summary>
@@ -354,7 +393,7 @@ public sealed class AddressTurnsTests
         .. Enumerable.Range(0, count).Select(_ =>
         {
             var request = turns.Take();
-            turns.Charge(request, TimeSpan.FromSeconds(1));
+            turns.Charge(request, TimeSpan.FromSeconds(1), request.MayAppend);
             return request.Bytes;
         }),
     ];
