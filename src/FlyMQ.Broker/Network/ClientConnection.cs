@@ -219,6 +219,10 @@ internal sealed class ClientConnection
             // TLS has exceptions of its own for that.
             case IOException or ObjectDisposedException when _client.Protocol.IsEncrypted && (Socket is not { } socket || Peers.HasGone(socket)):
                 break;
+            // OpenSSL encrypts nothing after a damaged record of the client. The type of its exception is not public.
+            case IOException { InnerException: { } cause } when cause.GetType().Name == "SslException":
+                NoteClosing($"Its TLS session is broken. {cause.Message}");
+                break;
             default:
                 _closeReason ??= e.Message;
                 _events.RequestFailed(e, _client.ConnectionId, _client.Remote, _client.ClientId, api);
