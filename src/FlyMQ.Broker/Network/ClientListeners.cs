@@ -93,7 +93,7 @@ internal sealed class ClientListeners : IAsyncDisposable
     public DateTimeOffset? CertificateExpiry => _certificates?.Expiry;
 
     /// <summary>Adds TLS to the listener of the admin API. Each connection gets the newest certificate.</summary>
-    public void UseTlsForHttp(ListenOptions listen) => _termination.Use(listen, (_, _) => _certificates!.ForHttp);
+    public void UseTlsForHttp(ListenOptions listen) => _termination.UseForHttp(listen, () => _certificates!.ForHttp);
 
     /// <summary>Requests that are started and not answered yet, of all connections.</summary>
     public int InFlight

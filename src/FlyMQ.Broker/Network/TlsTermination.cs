@@ -12,7 +12,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Https;
 
 namespace FlyMQ.Broker.Network;
 
-/// <summary>Adds TLS to listeners, with the limits that keep strangers from taking the broker's threads and memory. The admin API has the same ones as Kafka's clients.</summary>
+/// <summary>Adds TLS to listeners, with the limits that keep strangers from taking the broker's threads and memory. The admin API shares the threads with Kafka's clients.</summary>
 internal sealed class TlsTermination(NetworkEvents events, ConnectionMemory memory)
 {
     // Places for handshakes. The other cores serve clients that are connected.
@@ -21,7 +21,13 @@ internal sealed class TlsTermination(NetworkEvents events, ConnectionMemory memo
     /// <param name="listen">The listener.</param>
     /// <param name="optionsFor">Returns the certificate and the checks for a client. The checks ask the function for the memory that the client's certificates keep.</param>
     /// <param name="asksForCertificates">Whether those options make the client send certificates.</param>
-    public void Use(ListenOptions listen, Func<IPEndPoint, Func<long, bool>, SslServerAuthenticationOptions> optionsFor, bool asksForCertificates = false)
+    public void Use(ListenOptions listen, Func<IPEndPoint, Func<long, bool>, SslServerAuthenticationOptions> optionsFor, bool asksForCertificates) =>
+        Use(listen, optionsFor, asksForCertificates, ConnectionMemory.BytesOfHandshake);
+
+    /// <summary>Adds TLS to the admin API. Its few places bound its handshakes. They do not count as memory of Kafka's connections, because no Kafka client could take that back.</summary>
+    public void UseForHttp(ListenOptions listen, Func<SslServerAuthenticationOptions> options) => Use(listen, (_, _) => options(), asksForCertificates: false, countedBytes: 0);
+
+    private void Use(ListenOptions listen, Func<IPEndPoint, Func<long, bool>, SslServerAuthenticationOptions> optionsFor, bool asksForCertificates, int countedBytes)
     {
         listen.Use(next => async connection =>
         {
@@ -35,7 +41,7 @@ internal sealed class TlsTermination(NetworkEvents events, ConnectionMemory memo
             connection.Transport = handshake;
             connection.Features.Set(records);
             connection.Features.Set(handshake);
-            memory.Add(ConnectionMemory.BytesOfHandshake);
+            memory.Add(countedBytes);
             try
             {
                 await next(connection).ConfigureAwait(false);
@@ -51,7 +57,7 @@ internal sealed class TlsTermination(NetworkEvents events, ConnectionMemory memo
             }
             finally
             {
-                EndOnce(handshake);
+                EndOnce(handshake, countedBytes);
                 memory.Add(-handshake.KeptBytes);
             }
 
@@ -60,7 +66,7 @@ internal sealed class TlsTermination(NetworkEvents events, ConnectionMemory memo
         listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = hello => ValueTask.FromResult(OptionsOf(hello.Connection, optionsFor)) });
         listen.Use(next => connection =>
         {
-            EndOnce(connection.Features.Get<HandshakeTransport>()!);
+            EndOnce(connection.Features.Get<HandshakeTransport>()!, countedBytes);
             connection.Transport = connection.Features.Get<TlsRecordTransport>()!.Establish(connection.Transport);
             return next(connection);
         });
@@ -88,12 +94,12 @@ internal sealed class TlsTermination(NetworkEvents events, ConnectionMemory memo
         return true;
     }
 
-    private void EndOnce(HandshakeTransport handshake)
+    private void EndOnce(HandshakeTransport handshake, int countedBytes)
     {
         if (!handshake.IsOver)
         {
             handshake.EndHandshake();
-            memory.Add(-ConnectionMemory.BytesOfHandshake);
+            memory.Add(-countedBytes);
         }
     }
 }
