@@ -553,9 +553,9 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
 
     private void Handle(in ShardWork<TShard> work)
     {
-        var (began, end) = (_time.GetTimestamp(), _log.Required);
+        var (began, requiredBefore) = (_time.GetTimestamp(), _log.Required);
         _requests.Handle(_shard, work, Now());
-        var (took, hasAppended) = (_time.GetElapsedTime(began), _log.Required > end);
+        var (took, hasAppended) = (_time.GetElapsedTime(began), _log.Required > requiredBefore);
         _turns.Charge(work, took, hasAppended);
         _backlog.Charge(work, took, hasAppended);
         ArmForDeadlines();

@@ -6,8 +6,8 @@ namespace FlyMQ.Broker.Coordinators;
 
 /// <summary>
 /// Requests that wait for their shard. Each address has a line for each group, in which its requests stay in order. The lines take turns in rounds, one request at a time. An address that has had
-/// its time in a round waits for the next, because one client can have hundreds of groups with costly requests. So do the appends of a group, which can have hundreds of addresses and fill the log.
-/// Touched by the shard's owner only.
+/// its time in a round waits for the next, because one client can have hundreds of groups with costly requests.
+/// A group's appends have the same limit, because a group can have hundreds of addresses and fill the log. Touched by the shard's owner only.
 /// </summary>
 internal sealed class ShardTurns<TShard>
 {
@@ -21,7 +21,7 @@ internal sealed class ShardTurns<TShard>
 
     private readonly Dictionary<IPAddress, TimeSpan> _usedByAddress = [];
 
-    // By the hash of the entry, because its name may take 64 KB, and a round may be the last for days.
+    // The key is a hash, because a name may take 64 KB, and an idle shard keeps its last keys. Entries with equal hashes share their time.
     private readonly Dictionary<int, TimeSpan> _usedByAppends = [];
 
     /// <summary>The number of each entry's requests that its deadlines wait for.</summary>
@@ -120,7 +120,7 @@ internal sealed class ShardTurns<TShard>
         return taken;
     }
 
-    // A heartbeat does not wait for its group's appends. Each of them would cost it a whole round.
+    // The limit on a group's appends does not apply to a heartbeat. Otherwise each append from another address would delay it by a round.
     private bool HasHadItsTime(Line line) => line.Key.Network is { } network
         && (_usedByAddress.GetValueOrDefault(network) >= TimeInRound || (line.Requests.Peek().Request.MayAppend && _usedByAppends.GetValueOrDefault(line.EntryHash) >= TimeInRound));
 

@@ -219,7 +219,7 @@ internal sealed class ClientConnection
             // TLS has exceptions of its own for that.
             case IOException or ObjectDisposedException when _client.Protocol.IsEncrypted && (Socket is not { } socket || Peers.HasGone(socket)):
                 break;
-            // OpenSSL encrypts nothing after a damaged record of the client. The type of its exception is not public.
+            // OpenSSL encrypts nothing after the client has sent a corrupt TLS record. The type of its exception is not public.
             case IOException { InnerException: { } cause } when cause.GetType().Name == "SslException":
                 NoteClosing($"Its TLS session is broken. {cause.Message}");
                 break;

@@ -35,7 +35,7 @@ internal static class Hangup
         }
     }
 
-    /// <summary>Closes a connection in order, once all its bytes have arrived. An abort ends the wait.</summary>
+    /// <summary>Closes a connection gracefully, once all its bytes have arrived. An abort ends the wait.</summary>
     public static async Task CloseWhenTakenAsync(ConnectionContext connection)
     {
         if (connection.Features.Get<IConnectionSocketFeature>() is { Socket: var socket })

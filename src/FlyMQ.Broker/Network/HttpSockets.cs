@@ -14,7 +14,7 @@ public static class HttpSockets
 
     private const int SocketBytes = 128 << 10;
 
-    /// <summary>The time that a client has for the end of its last answer. A new client can take its place meanwhile.</summary>
+    /// <summary>The time that a client has for the end of its last answer. A new client can evict it sooner.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     /// <summary>Serves a connection within these limits. Its socket is closed when this returns, so call it while the connection has its place.</summary>
@@ -23,7 +23,7 @@ public static class HttpSockets
         if (connection.Features.Get<IConnectionSocketFeature>() is { Socket: var socket })
         {
             Peers.LimitBuffers(socket, unsentBytes: SocketBytes, receiveBytes: SocketBytes);
-            // Kestrel closes the socket by itself when the client closes its side. Only the hang-up may close it in order.
+            // Kestrel closes the socket by itself when the client closes its side. Only the hang-up may close it gracefully.
             Peers.SetDropsAtClose(socket, drops: true);
         }
 

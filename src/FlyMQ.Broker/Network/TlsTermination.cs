@@ -24,7 +24,7 @@ internal sealed class TlsTermination(NetworkEvents events, ConnectionMemory memo
     public void Use(ListenOptions listen, Func<IPEndPoint, Func<long, bool>, SslServerAuthenticationOptions> optionsFor, bool asksForCertificates) =>
         Use(listen, optionsFor, asksForCertificates, ConnectionMemory.BytesOfHandshake);
 
-    /// <summary>Adds TLS to the admin API. Its few places bound its handshakes. They do not count as memory of Kafka's connections, because no Kafka client could take that back.</summary>
+    /// <summary>Adds TLS to the admin API. Its own limit on connections bounds the handshakes. If they counted as memory of Kafka's connections, they could keep Kafka clients out.</summary>
     public void UseForHttp(ListenOptions listen, Func<SslServerAuthenticationOptions> options) => Use(listen, (_, _) => options(), asksForCertificates: false, countedBytes: 0);
 
     private void Use(ListenOptions listen, Func<IPEndPoint, Func<long, bool>, SslServerAuthenticationOptions> optionsFor, bool asksForCertificates, int countedBytes)

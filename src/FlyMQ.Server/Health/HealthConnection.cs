@@ -138,7 +138,7 @@ internal sealed class HealthConnection(Socket socket, HealthSources sources, int
         }
     }
 
-    // False when the time is over. The answer has a time of its own, because the request may have used up all of the other.
+    // False when the time is over. Sending has its own timeout, because reading may have used up the first one.
     private bool TrySend(ReadOnlySpan<byte> bytes)
     {
         var beganAt = Stopwatch.GetTimestamp();

@@ -192,7 +192,7 @@ internal sealed class BrokerLogs : ILoggerFactory
             }
             catch (OutOfMemoryException)
             {
-                // The caller may be handling a full heap. Another exception would skip the rest of that.
+                // The caller may be handling a full heap. Another exception would interrupt its cleanup.
                 Interlocked.Increment(ref logs._dropped);
                 logs.HeapIsFull?.Invoke();
             }

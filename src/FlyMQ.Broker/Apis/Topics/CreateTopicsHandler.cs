@@ -18,7 +18,7 @@ namespace FlyMQ.Broker.Apis.Topics;
 /// <summary>
 /// Handles CreateTopics. Each topic succeeds or fails on its own. A partition count or replication factor of −1 means the broker's default (KIP-464).
 /// With <c>validate_only</c> nothing is created (KIP-4). The answer is sent once this node has created the topics' logs, or when the request times out.
-/// The answer includes each topic's configuration if the client may describe it (KIP-525).
+/// The answer includes each topic's configuration if the client has the DescribeConfigs permission (KIP-525).
 /// </summary>
 internal sealed class CreateTopicsHandler(
     IMetadataQuorum metadata, TopicProposals proposals, ConfigResolver configs, TopicDefaults defaults, WorkLimits limits, Func<Guid> newId)
@@ -33,7 +33,7 @@ internal sealed class CreateTopicsHandler(
 
     public async ValueTask<CreateTopicsResponse> HandleAsync(CreateTopicsRequest request, RequestContext context)
     {
-        // A huge partition count could use up all memory, so a request has a limit. Kafka has the same one.
+        // As in Kafka, one request can create only a limited number of partitions. A huge number could use up all memory.
         var requested = request.Topics.Sum(t => Math.Max(t.NumPartitions == -1 ? defaults.NumPartitions : (long)t.NumPartitions, t.Assignments.Count));
         if (requested > MaxPartitions)
         {
@@ -141,7 +141,7 @@ internal sealed class CreateTopicsHandler(
             return Refuse(ErrorCode.InvalidConfig, $"Null value not supported for topic configs: {empty.Name}");
         }
 
-        // As in Kafka, the last value of a key counts.
+        // If the request sets a configuration key more than once, the last value is used, as in Kafka.
         var given = Enumerable.Reverse(topic.Configs).DistinctBy(c => c.Name, StringComparer.Ordinal).Reverse()
             .Select(c => KeyValuePair.Create(c.Name, TopicConfigs.Table.Canonical(c.Name, c.Value!))).ToList();
         if (TopicConfigs.Table.Problem(given) is { } invalid)
@@ -233,7 +233,7 @@ internal sealed class CreateTopicsHandler(
         return ([.. byIndex.Select(a => a.BrokerIds.ToImmutableArray())], ErrorCode.None, "");
     }
 
-    /// <param name="why">The client may not describe the configuration, or the answer is full.</param>
+    /// <param name="why">The reason for omitting the configuration: the client lacks the DescribeConfigs permission, or the answer has reached its size limit.</param>
     private static CreatableTopicResult AcceptedWithoutConfigs(NewTopic topic, ErrorCode why) => new() { Name = topic.Name, TopicId = topic.TopicId, TopicConfigErrorCode = why, Configs = [] };
 
     private static CreatableTopicResult Accepted(NewTopic topic, List<CreateTopicsResponse.CreatableTopicConfigs> described) =>
