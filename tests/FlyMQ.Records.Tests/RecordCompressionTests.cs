@@ -128,6 +128,18 @@ public class RecordCompressionTests
         Assert.Equal(RecordBatchFault.CorruptCompression, RecordCompression.TryDecompress(CompressionType.Snappy, block, destination));
     }
 
+    /// <summary>The library took the first two blocks, and consumers never got past them. In the release binary it misread a literal whose length has four bytes.</summary>
+    [Theory]
+    [InlineData(new byte[] { 0, 0x00, (byte)'a' }, null)]
+    [InlineData(new byte[] { 2, 0xFC, 2, 0, 0, 0, (byte)'a', 0x00, (byte)'b' }, null)]
+    [InlineData(new byte[] { 2, 0xFC, 1, 0, 0, 0, (byte)'a', (byte)'b' }, "ab")]
+    [InlineData(new byte[] { 0 }, "")]
+    public void An_odd_snappy_block_is_judged_as_consumers_judge_it(byte[] block, string? expected)
+    {
+        using var read = new PooledBuffer();
+        Assert.Equal(expected, RecordCompression.TryDecompress(CompressionType.Snappy, block, read) == RecordBatchFault.None ? Encoding.ASCII.GetString(read.WrittenSpan) : null);
+    }
+
     /// <summary>The shared pool kept two arrays of 32 MiB for each thread that had seen such a block. Forty clients filled the heap of a small container.</summary>
     [Fact]
     public void A_large_snappy_block_takes_no_memory_from_the_heap()
@@ -172,7 +184,7 @@ public class RecordCompressionTests
     }
 
     [Fact]
-    public void Large_snappy_blocks_are_judged_as_the_library_judges_small_ones()
+    public void A_changed_snappy_block_is_accepted_only_with_the_content_that_the_library_reads()
     {
         var random = new Random(1);
         var accepted = 0;
@@ -182,17 +194,18 @@ public class RecordCompressionTests
             random.NextBytes(bytes.AsSpan(0, random.Next(bytes.Length)));
             bytes.AsSpan(0, bytes.Length / 4).CopyTo(bytes.AsSpan(random.Next(bytes.Length / 2)));
             var block = Snappier.Snappy.CompressToArray(bytes);
-            for (var changes = random.Next(3); changes > 0; changes--)
+            var changes = random.Next(3);
+            for (var change = 0; change < changes; change++)
             {
                 // The length stays.
                 block[random.Next(2, block.Length)] = (byte)random.Next(256);
             }
 
-            using var expected = new PooledBuffer();
-            var isValid = RecordCompression.TryDecompress(CompressionType.Snappy, block, expected) == RecordBatchFault.None;
+            // Bytes that the buffer had before must not show.
+            bytes.AsSpan().Fill(0xEE);
+            var isValid = SnappyBlock.TryDecompress(block, bytes);
 
-            Assert.Equal((i, isValid), (i, LargeSnappyBlock.TryDecompress(block, bytes)));
-            Assert.True(!isValid || expected.WrittenSpan.SequenceEqual(bytes));
+            Assert.True(isValid ? Snappier.Snappy.DecompressToArray(block).AsSpan().SequenceEqual(bytes) : changes > 0, $"block {i}");
             accepted += isValid ? 1 : 0;
         }
 
@@ -205,12 +218,12 @@ public class RecordCompressionTests
     [InlineData(0u, null)]
     [InlineData(3u, null)]
     [InlineData(uint.MaxValue, null)]
-    public void A_copy_in_a_large_snappy_block_stays_within_what_is_written(uint distance, string? expected)
+    public void A_copy_in_a_snappy_block_stays_within_what_is_written(uint distance, string? expected)
     {
         byte[] block = [6, 0xFC, 1, 0, 0, 0, (byte)'a', (byte)'b', 0x0F, .. BitConverter.GetBytes(distance)];
         var bytes = new byte[6];
 
-        Assert.Equal(expected, LargeSnappyBlock.TryDecompress(block, bytes) ? Encoding.ASCII.GetString(bytes) : null);
+        Assert.Equal(expected, SnappyBlock.TryDecompress(block, bytes) ? Encoding.ASCII.GetString(bytes) : null);
     }
 
     [Theory]

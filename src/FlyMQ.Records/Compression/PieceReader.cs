@@ -55,7 +55,7 @@ internal abstract class PieceReader : IDisposable
             piece = default;
             return RecordBatchFault.DecompressionLimitExceeded;
         }
-        catch (Exception e) when (e is InvalidDataException or EndOfStreamException or ZstdSharp.ZstdException)
+        catch (Exception e) when (e is InvalidDataException or EndOfStreamException)
         {
             piece = default;
             return RecordBatchFault.CorruptCompression;

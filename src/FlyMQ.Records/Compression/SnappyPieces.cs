@@ -12,9 +12,6 @@ internal sealed class SnappyPieces(long maxBytes) : PieceReader(maxBytes)
     // Three bytes copy 64 at most. A block that claims to become more lies, and gets no memory.
     private const int MaxPerByte = 22;
 
-    /// <summary>The bytes that an element takes in the block, by its tag; 0 for a long literal.</summary>
-    private static readonly byte[] ElementSizes = [.. Enumerable.Range(0, 256).Select(ElementSize)];
-
     /// <summary>
     /// The most that one block may become, however large a batch the topic takes. A block may refer to any byte before it, so that all of it is in memory. Clients bound a batch before they
     /// compress it, and no request has more than 100 MB by default.
@@ -25,13 +22,13 @@ internal sealed class SnappyPieces(long maxBytes) : PieceReader(maxBytes)
     private const int MaxPooledBytes = 1 << 20;
 
     private byte[] _piece = [];
-    private LargeSnappyBlock? _large;
+    private NativeBytes? _large;
     private int _position;
 
     public override void Dispose()
     {
         Return(ref _piece);
-        _large?.Dispose();
+        FreeLarge();
     }
 
     protected override ReadOnlySpan<byte> Read(ReadOnlySpan<byte> source)
@@ -78,9 +75,17 @@ internal sealed class SnappyPieces(long maxBytes) : PieceReader(maxBytes)
 
         EnsureRoomFor(length);
         EnsureMemoryFor(length);
+        var piece = BufferOf(length);
+        return SnappyBlock.TryDecompress(block, piece) ? piece : throw new InvalidDataException("not a snappy block");
+    }
+
+    private Span<byte> BufferOf(int length)
+    {
         if (length > MaxPooledBytes)
         {
-            return (_large ??= new LargeSnappyBlock()).Decompress(block, length);
+            FreeLarge();
+            _large = new NativeBytes(length);
+            return _large.GetSpan();
         }
 
         if (_piece.Length < length)
@@ -89,52 +94,12 @@ internal sealed class SnappyPieces(long maxBytes) : PieceReader(maxBytes)
             _piece = Rent(length);
         }
 
-        return Snappy.TryDecompress(block, _piece, out var written) && written == length && EndsWithAnElement(block)
-            ? _piece.AsSpan(0, written)
-            : throw new InvalidDataException("not a snappy block");
+        return _piece.AsSpan(0, length);
     }
 
-    /// <summary>
-    /// Steps over the elements of a block that decompresses. Our decompressor stops once it has all the bytes it was promised. That of the Java client refuses
-    /// a block that goes on with part of an element, and its consumers would never get past the batch.
-    /// </summary>
-    private static bool EndsWithAnElement(ReadOnlySpan<byte> block)
+    private void FreeLarge()
     {
-        var position = 0L;
-        // The promised length, a varint.
-        while ((block[(int)position++] & 0x80) != 0)
-        {
-        }
-
-        while (position < block.Length)
-        {
-            var size = ElementSizes[block[(int)position]];
-            position += size > 0 ? size : LongLiteralSize(block[(int)position..]);
-        }
-
-        return position == block.Length;
-    }
-
-    private static byte ElementSize(int tag) => (tag & 3) switch
-    {
-        0 => (byte)(tag >> 2 < 60 ? (tag >> 2) + 2 : 0),
-        1 => 2,
-        2 => 3,
-        _ => 5,
-    };
-
-    /// <summary>A literal of more than 60 bytes: the tag says in how many bytes its length follows.</summary>
-    private static long LongLiteralSize(ReadOnlySpan<byte> element)
-    {
-        var lengthBytes = (element[0] >> 2) - 59;
-        if (element.Length <= lengthBytes)
-        {
-            return 1 + lengthBytes;
-        }
-
-        Span<byte> length = stackalloc byte[sizeof(uint)];
-        length.Clear();
-        element.Slice(1, lengthBytes).CopyTo(length);
-        return 2L + lengthBytes + BinaryPrimitives.ReadUInt32LittleEndian(length);
+        ((IDisposable?)_large)?.Dispose();
+        _large = null;
     }
 }

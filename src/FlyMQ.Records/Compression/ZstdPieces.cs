@@ -1,5 +1,3 @@
-using System.Buffers;
-
 namespace FlyMQ.Records.Compression;
 
 /// <summary>Reads zstd as a stream. The Java client's frames do not say how long their content is, and a frame that says so may lie.</summary>
@@ -12,7 +10,6 @@ internal sealed class ZstdPieces(long maxBytes, ZstdSpares spares) : PieceReader
     private ZstdFrame _frame;
     private int _frameEnd;
     private long _writtenBeforeFrame;
-    private bool _isBetweenFrames = true;
 
     // The decompressor keeps the largest buffer that a frame has asked for. Later frames fill all of it, however small their own windows are.
     private long _largestWindow;
@@ -41,25 +38,22 @@ internal sealed class ZstdPieces(long maxBytes, ZstdSpares spares) : PieceReader
 
     protected override ReadOnlySpan<byte> Read(ReadOnlySpan<byte> source)
     {
+        var decompressor = _taken!.Value.Decompressor;
         // Frames may follow one another.
-        while (_position == 0 || _position < source.Length || !_isBetweenFrames)
+        while (_position == 0 || _position < source.Length || !decompressor.IsBetweenFrames)
         {
-            var end = _frameEnd;
-            if (_isBetweenFrames)
+            if (decompressor.IsBetweenFrames)
             {
                 _frame = ZstdFrame.Read(source[_position..]);
                 BeginTables(_frame.TableBytes + (_position > 0 ? ZstdFrame.WorkOfTables : 0));
                 _largestWindow = Math.Max(_largestWindow, (long)Math.Min(_frame.WindowBytes, int.MaxValue));
                 (_frameEnd, _writtenBeforeFrame) = (_position + _frame.Length, _written);
-                // The first byte goes alone. The library decodes a frame that it has whole by a shortcut, which skips checks such as that of the window's size. The Java client makes them.
-                end = _position + 1;
             }
 
-            var status = _taken!.Value.Decompressor.UnwrapStream(source[_position..end], _piece, out var consumed, out var written);
+            var isValid = decompressor.TryDecompress(source[_position.._frameEnd], _piece, out var consumed, out var written);
             _position += consumed;
             _written += written;
-            _isBetweenFrames = status == OperationStatus.Done;
-            if (status == OperationStatus.InvalidData || (consumed == 0 && written == 0) || (_isBetweenFrames && _frame.ContentSize is { } size && size != (ulong)(_written - _writtenBeforeFrame)))
+            if (!isValid || (consumed == 0 && written == 0) || (decompressor.IsBetweenFrames && _frame.ContentSize is { } size && size != (ulong)(_written - _writtenBeforeFrame)))
             {
                 throw new InvalidDataException("not a whole zstd frame");
             }

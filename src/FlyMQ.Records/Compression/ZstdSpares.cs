@@ -1,5 +1,3 @@
-using ZstdSharp;
-
 namespace FlyMQ.Records.Compression;
 
 /// <summary>
@@ -29,13 +27,13 @@ internal sealed class ZstdSpares(long maxBytes)
             }
         }
 
-        return new Spare(new Decompressor(), UsedWindowBytes: 0);
+        return new Spare(new ZstdDecoder(), UsedWindowBytes: 0);
     }
 
     /// <summary>Keeps the decompressor if there is room for it, and disposes it otherwise.</summary>
     public void Return(Spare spare)
     {
-        spare.Decompressor.ResetStream();
+        spare.Decompressor.Reset();
         lock (_lock)
         {
             if (_bytes + spare.Bytes <= maxBytes)
@@ -51,7 +49,7 @@ internal sealed class ZstdSpares(long maxBytes)
 
     /// <param name="Decompressor">Used by one thread at a time.</param>
     /// <param name="UsedWindowBytes">The most that it has ever written to its window. Other pages take no memory.</param>
-    internal readonly record struct Spare(Decompressor Decompressor, long UsedWindowBytes)
+    internal readonly record struct Spare(ZstdDecoder Decompressor, long UsedWindowBytes)
     {
         public long Bytes => BytesWithoutWindow + UsedWindowBytes;
     }
