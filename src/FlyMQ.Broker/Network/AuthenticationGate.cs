@@ -26,7 +26,7 @@ internal sealed class AuthenticationGate(Authenticator authenticator, RequestDis
 
     internal const int LargePlaces = 16;
 
-    /// <summary>A client may keep a place for so long while its request arrives. After that it is disconnected if others wait.</summary>
+    /// <summary>A client may keep a place for so long while its request arrives, and again while it reads the answer. After that it is disconnected if others wait.</summary>
     internal static readonly TimeSpan ArrivalTime = TimeSpan.FromSeconds(2);
 
     private readonly FairPlaces _largeRequests = new(LargePlaces);
@@ -146,7 +146,7 @@ internal sealed class AuthenticationGate(Authenticator authenticator, RequestDis
     {
         var input = connection.Transport.Input;
         // Set while the client has a place for a large request.
-        ITimer? arrival = null;
+        ITimer? eviction = null;
         try
         {
             while (true)
@@ -157,17 +157,18 @@ internal sealed class AuthenticationGate(Authenticator authenticator, RequestDis
                 {
                     if (buffer.Length >= Frame.SizePrefix + size)
                     {
-                        arrival?.Dispose();
+                        // The check of a token may take long, which is not the client's fault.
+                        eviction?.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
                         var frame = buffer.Slice(Frame.SizePrefix, size);
-                        await (client.Sasl.TakesBareTokens ? AnswerTokenAsync(frame, client, pipe, ending) : AnswerAsync(frame, client, output, services.Time, ending)).ConfigureAwait(false);
+                        await (client.Sasl.TakesBareTokens ? AnswerTokenAsync(frame, client, pipe, eviction, ending) : AnswerAsync(frame, client, output, eviction, services.Time, ending)).ConfigureAwait(false);
                         input.AdvanceTo(frame.End);
                         return true;
                     }
 
-                    if (size > (services.ConnectionMemory.IsShort ? BlockPool.SmallBytes : SmallRequestBytes) && arrival is null)
+                    if (size > (services.ConnectionMemory.IsShort ? BlockPool.SmallBytes : SmallRequestBytes) && eviction is null)
                     {
                         await _largeRequests.WaitAsync(client.Network, ending).ConfigureAwait(false);
-                        arrival = services.Time.CreateTimer(_ => MakeWay(connection, client, services.Events), null, ArrivalTime, ArrivalTime);
+                        eviction = services.Time.CreateTimer(_ => MakeWay(connection, client, services.Events), null, ArrivalTime, ArrivalTime);
                     }
                 }
 
@@ -180,9 +181,9 @@ internal sealed class AuthenticationGate(Authenticator authenticator, RequestDis
         }
         finally
         {
-            if (arrival is not null)
+            if (eviction is not null)
             {
-                arrival.Dispose();
+                eviction.Dispose();
                 _largeRequests.Release();
             }
         }
@@ -192,7 +193,7 @@ internal sealed class AuthenticationGate(Authenticator authenticator, RequestDis
     {
         if (_largeRequests.IsAwaited)
         {
-            events.NotAuthenticated(client.ConnectionId, client.Remote, client.Listener, client.ClientId, "its large request arrives too slowly, and other clients wait.");
+            events.NotAuthenticated(client.ConnectionId, client.Remote, client.Listener, client.ClientId, "it is too slow with a large request or its answer, and other clients wait.");
             connection.Abort();
         }
     }
@@ -213,7 +214,7 @@ internal sealed class AuthenticationGate(Authenticator authenticator, RequestDis
             : throw new CloseConnectionException($"A request of {size} bytes before authentication; accepted: {min} to {authenticator.Options.MaxReceiveBytes} (security.sasl_max_receive_bytes). Is the client configured for this kind of listener?");
     }
 
-    private async ValueTask AnswerAsync(ReadOnlySequence<byte> frame, ClientInfo client, ResponseWriter output, TimeProvider time, CancellationToken ending)
+    private async ValueTask AnswerAsync(ReadOnlySequence<byte> frame, ClientInfo client, ResponseWriter output, ITimer? eviction, TimeProvider time, CancellationToken ending)
     {
         var dispatched = dispatcher.Start(frame, client, time.GetTimestamp(), turn: null, ending);
         var started = await dispatched.Started.ConfigureAwait(false);
@@ -224,16 +225,18 @@ internal sealed class AuthenticationGate(Authenticator authenticator, RequestDis
             context.Times.HandledAt = answeredAt;
         }
 
+        eviction?.Change(ArrivalTime, ArrivalTime);
         await output.WriteAsync(dispatched, response, answeredAt).ConfigureAwait(false);
         await output.FlushAsync().ConfigureAwait(false);
     }
 
     // KIP-152: nothing but a size goes around the tokens of old clients. A failure has no place in them, so only the end of the connection tells it.
-    private static async ValueTask AnswerTokenAsync(ReadOnlySequence<byte> token, ClientInfo client, PipeWriter output, CancellationToken ending)
+    private static async ValueTask AnswerTokenAsync(ReadOnlySequence<byte> token, ClientInfo client, PipeWriter output, ITimer? eviction, CancellationToken ending)
     {
         var (step, _) = await client.Sasl!.NextAsync(token.ToArray(), client.ClientId, ending).ConfigureAwait(false);
         if (step.Failure is null)
         {
+            eviction?.Change(ArrivalTime, ArrivalTime);
             BinaryPrimitives.WriteInt32BigEndian(output.GetSpan(Frame.SizePrefix), step.Token.Length);
             output.Advance(Frame.SizePrefix);
             output.Write(step.Token);

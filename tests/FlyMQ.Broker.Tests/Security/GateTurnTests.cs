@@ -58,9 +58,11 @@ public sealed class GateTurnTests
         Assert.InRange(handler.HandledBySender, 1, Requests / 10);
     }
 
-    /// <summary>Strangers announced large requests and stalled. A client with a large token then waited until their logins timed out.</summary>
-    [Fact]
-    public void A_stranger_that_stalls_in_a_large_request_keeps_its_place_only_while_nobody_waits()
+    /// <summary>Strangers announced large requests and stalled, or read no answer to them. A client with a large token then waited until their logins timed out.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_stranger_that_stalls_in_a_large_request_keeps_its_place_only_while_nobody_waits(bool stallsAtAnswer)
     {
         var time = new FakeTimeProvider();
         var memory = new ConnectionMemory(1 << 30, new RequestMemory(1 << 20));
@@ -68,24 +70,33 @@ public sealed class GateTurnTests
         var dispatcher = new RequestDispatcher(new ApiRegistry(time, new LatencyBuckets(TimeSpan.FromSeconds(1))).Add(new Counter()), AccessControl.AllowAll, time);
         var gate = new AuthenticationGate(new Authenticator(new SaslOptions(), () => ClusterImage.Empty, null, length => new byte[length], time), dispatcher);
         var services = new ConnectionServices(dispatcher, memory, blocks, new SlowRequests(time), new NetworkEvents(NullLogger.Instance), time) { Gate = gate };
-        var strangers = Enumerable.Range(0, AuthenticationGate.LargePlaces).Select(_ => Stall()).ToList();
+        var strangers = Enumerable.Range(0, AuthenticationGate.LargePlaces).Select(_ => Stall(hasPlace: true)).ToList();
 
         time.Advance(AuthenticationGate.ArrivalTime);
         Assert.DoesNotContain(strangers, stranger => stranger.IsAborted);
 
-        var waiting = Stall();
+        var waiting = Stall(hasPlace: false);
         time.Advance(AuthenticationGate.ArrivalTime);
         Assert.Contains(strangers, stranger => stranger.IsAborted);
         Assert.False(waiting.IsAborted);
 
-        AbortableConnection Stall()
+        AbortableConnection Stall(bool hasPlace)
         {
-            var (sent, remote) = (new Pipe(), new IPEndPoint(IPAddress.Loopback, 4242));
-            // The size of a request of 256 KiB.
-            sent.Writer.Write<byte>([0, 4, 0, 0]);
+            var sent = new Pipe(new PipeOptions(readerScheduler: PipeScheduler.Inline, pauseWriterThreshold: 0, useSynchronizationContext: false));
+            var unread = new Pipe(new PipeOptions(pauseWriterThreshold: 1, resumeWriterThreshold: 1));
+            var remote = new IPEndPoint(IPAddress.Loopback, 4242);
+            var (request, text) = (new ArrayBufferWriter<byte>(), new string('a', 30_000));
+            Frame.WriteRequest(request, 3, 1, text, new ApiVersionsRequest { ClientSoftwareName = text, ClientSoftwareVersion = text });
+            sent.Writer.Write(request.WrittenSpan[..Frame.SizePrefix]);
             Assert.True(sent.Writer.FlushAsync().AsTask().IsCompletedSuccessfully);
-            var connection = new AbortableConnection { Transport = new Duplex(sent.Reader, new Pipe().Writer) };
+            var connection = new AbortableConnection { Transport = new Duplex(sent.Reader, unread.Writer) };
             _ = gate.LetInAsync(connection, new ClientInfo(1, "guarded", remote) { Sasl = gate.NewSession(1, "guarded", remote) }, services, CancellationToken.None);
+            if (stallsAtAnswer)
+            {
+                Assert.True(sent.Writer.WriteAsync(request.WrittenMemory[Frame.SizePrefix..]).AsTask().IsCompletedSuccessfully);
+                Assert.True(!hasPlace || SpinWait.SpinUntil(() => unread.Reader.TryRead(out _), TimeSpan.FromSeconds(30)));
+            }
+
             return connection;
         }
     }
