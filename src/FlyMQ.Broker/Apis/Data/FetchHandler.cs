@@ -37,7 +37,8 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
         return fetch.IsLargeSession ? FetchLargeSessionAsync(request, fetch, context) : FetchAsync(request, fetch, context);
     }
 
-    // Clear the large fields to save memory, because the request is kept until it is answered. This is safe: sessions.Enter() has already taken what the fetch needs.
+    // A fetch can wait a long time, and its request stays in memory meanwhile. To save memory, clear the request's lists and strings.
+    // This is safe: sessions.Enter() has already taken what the fetch needs.
     private static void ClearLargeFields(FetchRequest request)
     {
         request.Topics = [];
@@ -63,11 +64,11 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
                 return sessions.AnswerWithoutRecords(fetch);
             }
 
-            // Wait for min_bytes. If the broker does not let the fetch wait (for example, because too many fetches are waiting already), TryWaitAsync returns false at once.
+            // Wait for min_bytes. A fetch is not always allowed to wait. For example, too many others may be waiting already. In that case TryWaitAsync returns false at once.
             var isWaitRefused = round.ShouldWait && !await round.TryWaitAsync().ConfigureAwait(false);
             if (isWaitRefused)
             {
-                // The fetch is answered without waiting. Throttle the client so that it does not ask again in a tight loop.
+                // This fetch was not allowed to wait, so it is answered now. Delay the client's next request, so that it does not ask again in a tight loop.
                 context.Throttle(Math.Min(request.MaxWaitMs, MaxThrottleMs));
             }
 

@@ -18,7 +18,7 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
     /// <summary>Estimates how much memory the answer will take.</summary>
     public long EstimateAnswerBytes(ref WireReader body, short version, long max) => ProduceAnswerSize.Estimate(ref body, version, max);
 
-    /// <summary>Appends the batches, and returns without waiting for the disk. The connection sends the answer later, when the batches are on disk.</summary>
+    /// <summary>Queues the batches for writing. The client gets its answer later, when the batches are on disk.</summary>
     public async ValueTask<StartedRequest> StartAsync(ProduceRequest request, RequestContext context)
     {
         await ApplyBackPressureAsync(request, context).ConfigureAwait(false);
@@ -27,8 +27,8 @@ internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHa
         return request.Acks == 0 ? WithoutAnswer(round, context) : round.ToStartedRequest();
     }
 
-    // A partition's tail keeps a copy of each new batch in memory until the batch is in a segment. The memory for the tails is limited.
-    // When that memory is nearly full, large requests are delayed by up to 40 ms to slow their producers down. When it is full, every produce request waits until memory is freed.
+    // Slows producers down when memory runs short. Each partition keeps its new batches in memory until they are written to a segment file.
+    // All partitions share one memory limit. Near the limit, large requests are delayed by up to 40 ms. At the limit, every produce request waits.
     private async ValueTask ApplyBackPressureAsync(ProduceRequest request, RequestContext context)
     {
         if (services.Logs.PauseBefore(context.Bytes) is { Ticks: > 0 } pause)

@@ -51,7 +51,7 @@ internal sealed class CreateTopicsHandler(
         var duplicates = request.Topics.GroupBy(t => t.Name, StringComparer.Ordinal).Where(g => g.Count() > 1).Select(g => g.Key).ToHashSet(StringComparer.Ordinal);
         var results = new Dictionary<string, CreatableTopicResult>(StringComparer.Ordinal);
         var wanted = new List<NewTopic>();
-        // The answer lists each topic's configuration, which takes kilobytes. To save memory, topics with the default configuration share one list.
+        // Each topic's configuration takes kilobytes in the answer. To save memory, the default configuration is built once and reused.
         List<CreateTopicsResponse.CreatableTopicConfigs>? defaultConfigs = null;
         List<CreateTopicsResponse.CreatableTopicConfigs> ConfigsOf(NewTopic topic) => topic.Configs.IsEmpty ? defaultConfigs ??= Describe(image, topic) : Describe(image, topic);
         var text = 0L;
