@@ -339,6 +339,19 @@ public class RecordCompressionTests
         Assert.Equal(expected, FaultOf(CompressionType.Zstd, [.. skippable, .. Compress(CompressionType.Zstd, new byte[300]), .. frame, .. skippable]));
     }
 
+    /// <summary>Where such a header crossed the end of its buffer, the Java consumer stopped, or read records that the broker had never seen.</summary>
+    /// <param name="header">The bytes after the magic number. They tell a size of <paramref name="size"/>. The first block has three bytes, so its header begins with 0x18.</param>
+    [Theory]
+    [InlineData(new byte[] { 0x50, 0x2A, 0x4D, 0x18 }, 0x184D + 256, RecordBatchFault.CorruptCompression)]
+    [InlineData(new byte[] { 0x40, 0x5F, 0x2A, 0x4D }, 0x4D2A + 256, RecordBatchFault.CorruptCompression)]
+    [InlineData(new byte[] { 0x40, 0x2A, 0x4D, 0x18 }, 0x184D + 256, RecordBatchFault.None)]
+    public void The_header_of_a_later_zstd_frame_must_not_hide_the_beginning_of_another(byte[] header, int size, RecordBatchFault expected)
+    {
+        byte[] frame = [0x28, 0xB5, 0x2F, 0xFD, .. header, 3 << 3, 0, 0, .. "abc"u8, .. BitConverter.GetBytes(((size - 3) << 3) | 3)[..3], 7];
+        Assert.Equal(RecordBatchFault.None, FaultOf(CompressionType.Zstd, frame));
+        Assert.Equal(expected, FaultOf(CompressionType.Zstd, [.. Compress(CompressionType.Zstd, "first"u8), .. frame]));
+    }
+
     [Fact]
     public void A_raw_block_that_would_take_more_memory_than_any_client_needs_is_not_opened()
     {

@@ -24,12 +24,14 @@ internal readonly record struct ZstdFrame(int Length, ulong? ContentSize, long T
     private const int RepeatedByteBlock = 1, CompressedBlock = 2, BlockHeaderSize = 3, MinCompressedBlock = 2;
 
     /// <summary>Reads the frame that the bytes begin with.</summary>
+    /// <param name="source">The rest of a batch.</param>
+    /// <param name="isFirst">True for the batch's first frame, whose header every consumer has in one piece.</param>
     /// <exception cref="InvalidDataException">There is no whole one.</exception>
-    public static ZstdFrame Read(ReadOnlySpan<byte> source)
+    public static ZstdFrame Read(ReadOnlySpan<byte> source, bool isFirst)
     {
         var rest = source;
         var magic = Take(ref rest, sizeof(uint));
-        if ((magic & ~0xFu) == SkippableMagic)
+        if (IsSkippable(magic))
         {
             var skipped = Take(ref rest, sizeof(uint));
             Skip(ref rest, skipped);
@@ -43,6 +45,11 @@ internal readonly record struct ZstdFrame(int Length, ulong? ContentSize, long T
         Skip(ref rest, (ulong)dictionaryIdSize);
         var sizeOfSize = 1 << (flags >> 6);
         ulong? contentSize = sizeOfSize == 1 && hasWindow ? null : Take(ref rest, sizeOfSize) + (sizeOfSize == 2 ? 256u : 0);
+        if (!isFirst && HidesAnotherFrame(source, headerBytes: source.Length - rest.Length))
+        {
+            throw Corrupt();
+        }
+
         var tinyBlocks = 0L;
         for (var isLast = false; !isLast;)
         {
@@ -57,6 +64,26 @@ internal readonly record struct ZstdFrame(int Length, ulong? ContentSize, long T
         {
             WindowBytes = Math.Min(windowBytes, contentSize ?? ulong.MaxValue),
         };
+    }
+
+    private static bool IsSkippable(ulong magic) => (magic & ~0xFu) == SkippableMagic;
+
+    /// <summary>
+    /// True if a magic number begins within the header. When libzstd gets a header in two pieces, it looks for a frame at the start of the second. The Java consumer would then read other records
+    /// than the broker has checked.
+    /// </summary>
+    private static bool HidesAnotherFrame(ReadOnlySpan<byte> frame, int headerBytes)
+    {
+        for (var at = 1; at < headerBytes && BinaryPrimitives.TryReadUInt32LittleEndian(frame[at..], out var magic); at++)
+        {
+            // The numbers of older formats differ in their first byte.
+            if (IsSkippable(magic) || magic >> 8 == Magic >> 8)
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     // Five bits are an exponent, and three bits add eighths.

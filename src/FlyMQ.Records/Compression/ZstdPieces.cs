@@ -44,7 +44,7 @@ internal sealed class ZstdPieces(long maxBytes, ZstdSpares spares) : PieceReader
         {
             if (decompressor.IsBetweenFrames)
             {
-                _frame = ZstdFrame.Read(source[_position..]);
+                _frame = ZstdFrame.Read(source[_position..], isFirst: _position == 0);
                 BeginTables(_frame.TableBytes + (_position > 0 ? ZstdFrame.WorkOfTables : 0));
                 _largestWindow = Math.Max(_largestWindow, (long)Math.Min(_frame.WindowBytes, int.MaxValue));
                 (_frameEnd, _writtenBeforeFrame) = (_position + _frame.Length, _written);
