@@ -140,7 +140,7 @@ internal static class KnownDifferences
             "Kafka answers an unknown error and an invalid record."),
         new(
             ["wire: error of a batch that only Java reads*"], "87",
-            "Compressed records are refused unless they are exactly one gzip member, snappy stream or lz4 frame, or whole zstd frames, with the right size and checksums.",
+            "Compressed records are refused unless they are exactly one gzip member, snappy stream or lz4 frame, or whole zstd frames, with the right size and checksums. A zstd frame must keep to its declared window.",
             "Kafka takes what its Java client can read. Consumers with librdkafka would never get past such a batch, or miss records."),
         new(
             ["wire: error of a batch that is odd*"], "87",
