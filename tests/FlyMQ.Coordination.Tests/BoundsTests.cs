@@ -35,6 +35,47 @@ public class BoundsTests
         Assert.Equal(1, late.Generation);
     }
 
+    /// <summary>A few joins with a long client id pushed out the ids of all other hosts, whose consumers then never got into their groups.</summary>
+    [Theory]
+    [InlineData(1, 10)]
+    [InlineData(1, 30_000)]
+    [InlineData(20, 30_000)]
+    public void Hosts_that_ask_for_many_member_ids_lose_their_own_first(int hosts, int clientIdLength)
+    {
+        var scene = new Scene { Host = "modest" };
+        var modest = AskForId(scene, "g");
+        for (var i = 0; i < 600; i++)
+        {
+            var request = new JoinRequest(
+                "other", "", null, new string('c', clientIdLength), $"greedy {i % hosts}", 10_000, 60_000, "consumer", modest.Protocols, RequiresKnownMemberId: true, KnowsSkipAssignment: true);
+            scene.Decide(effects => scene.Shard.Join(request, _ => { }, effects, scene.Context));
+        }
+
+        modest.Join();
+        scene.Pass(3000);
+
+        Assert.Equal(1, modest.Generation);
+    }
+
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 300)]
+    public void The_old_member_ids_of_many_hosts_give_way_to_new_ones(bool areUsed, int newcomers)
+    {
+        var scene = new Scene();
+        for (var i = 0; i < 1000; i++)
+        {
+            scene.Host = $"host {i}";
+            var old = AskForId(scene, "old");
+            Assert.Equal(ErrorCode.None, areUsed ? old.Leave() : ErrorCode.None);
+        }
+
+        scene.Host = "new";
+        var ids = Enumerable.Range(0, newcomers).Select(_ => AskForId(scene, "g").MemberId).ToHashSet();
+
+        Assert.Equal(ids, scene.Shard.Groups.Single(group => group.Id == "g").Pending.Keys.ToHashSet());
+    }
+
     /// <summary>Each keeps a whole group of over 2 KB in memory. All shards together held 115 MB of them.</summary>
     [Fact]
     public void A_shard_keeps_fewer_unused_member_ids_if_each_has_a_group_of_its_own()
@@ -214,6 +255,46 @@ public class BoundsTests
             Say(client, 5000);
             client.Join();
             return client.Waiting > 0;
+        }
+    }
+
+    /// <summary>A rebalance doubles what a group is charged. One client closed the reserve that way, and kept all new consumers out for half an hour.</summary>
+    [Fact]
+    public void The_rebalances_of_a_host_that_fills_the_memory_of_members_leave_the_reserve_open()
+    {
+        var scene = new Scene(new GroupOptions()) { Host = "greedy" };
+        var greedy = Enumerable.Range(0, 19).Select(i => scene.Client("client", $"group {i}")).ToList();
+        foreach (var bytes in (int[])[10, 100_000])
+        {
+            foreach (var client in greedy)
+            {
+                Say(client, bytes);
+                client.Join();
+                client.Sync();
+            }
+        }
+
+        greedy.ForEach(client => client.Join());
+        var charged = scene.Memory.Used;
+        Assert.InRange(charged, 3 * scene.Memory.Limit, 4 * scene.Memory.Limit);
+
+        Assert.False(JoinsAndRebalances("greedy"));
+        Assert.True(JoinsAndRebalances("modest"));
+        // The rebalances of small hosts make no room in the reserve, either.
+        Assert.InRange(Enumerable.Range(0, 200).Count(i => JoinsAndRebalances($"host {i}")), 15, 25);
+        Assert.InRange(scene.Memory.Used - charged, 0, scene.Memory.Limit / 2);
+        scene.Pass(100_000);
+        Assert.Equal(0, scene.Memory.Used);
+
+        bool JoinsAndRebalances(string host)
+        {
+            scene.Host = host;
+            var client = scene.Client("client", host);
+            Say(client, 10_000);
+            client.Join();
+            client.Sync();
+            client.Join();
+            return client.Generation == 2;
         }
     }
 

@@ -24,6 +24,7 @@ public sealed class GroupMemory(long limit, Action? refused = null)
     private readonly Dictionary<string, long> _ofPayer = new(StringComparer.Ordinal);
     private long _used;
     private long _ofSmallPayers;
+    private long _ofRebalances;
 
     public long Limit => limit;
 
@@ -68,12 +69,27 @@ public sealed class GroupMemory(long limit, Action? refused = null)
         }
     }
 
+    /// <summary>Counts what groups take only while they rebalance. No rebalance is refused, so these bytes must neither close the reserve nor move a payer out of it.</summary>
+    internal void ChangeRebalances(long bytes)
+    {
+        if (bytes == 0)
+        {
+            return;
+        }
+
+        lock (_lock)
+        {
+            _used += bytes;
+            _ofRebalances += bytes;
+        }
+    }
+
     private bool HasReserveFor(long added, string payer)
     {
         lock (_lock)
         {
             var reserve = limit / ReservePart;
-            return IsLittle(_ofPayer.GetValueOrDefault(payer) + added) && _ofSmallPayers + added <= reserve && (_used + added - reserve) / 2 <= limit;
+            return IsLittle(_ofPayer.GetValueOrDefault(payer) + added) && _ofSmallPayers + added <= reserve && (_used - _ofRebalances + added - reserve) / 2 <= limit;
         }
     }
 

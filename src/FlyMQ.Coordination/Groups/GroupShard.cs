@@ -27,13 +27,13 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
     private readonly Dictionary<string, ClassicGroup> _groups = new(StringComparer.Ordinal);
     private readonly CommittedOffsets _offsets = new(options, offsetMemory ?? new GroupMemory(long.MaxValue));
     private readonly Deadlines _deadlines = new();
-    private readonly Dictionary<string, (long Bytes, string Payer)> _memberBytes = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (long Bytes, long RebalanceBytes, string Payer)> _memberBytes = new(StringComparer.Ordinal);
 
     /// <summary>Groups whose members or deadlines may have changed since <see cref="TakeStock"/>. Heartbeats only move a deadline further away: it is computed again when it passes.</summary>
     private readonly HashSet<string> _changed = new(StringComparer.Ordinal);
 
     /// <summary>Groups that have neither members nor offsets. They stay until their next upkeep, which comes early when there are too many.</summary>
-    private readonly Unused<string> _unused = new(options.UnusedBytes);
+    private readonly UnusedGroups _unused = new(options.UnusedBytes);
 
     private readonly ClassicProtocol _classic = new(options, memory ?? new GroupMemory(long.MaxValue), newId);
 
@@ -62,16 +62,12 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
 
         MarkChanged(request.GroupId, effects);
         _classic.Join(GroupOf(request.GroupId, context), request, reply, effects, context);
-        while (_classic.Unused.TryTakeSurplus(out var surplus))
+        while (_classic.Unused.TakeSurplus(_groups) is var (other, memberId))
         {
-            var (other, memberId) = surplus;
-            if (_groups.TryGetValue(other, out var waiting) && waiting.Pending.ContainsKey(memberId))
-            {
-                MarkChanged(other, effects);
-                // The rebalances of many groups may end here. Each adds one record at most, and none of them should fail because there are others.
-                effects.MaySplit = true;
-                _classic.ForgetPending(waiting, memberId, effects, context);
-            }
+            MarkChanged(other.Id, effects);
+            // The rebalances of many groups may end here. Each adds one record at most, and none of them should fail because there are others.
+            effects.MaySplit = true;
+            _classic.ForgetPending(other, memberId, effects, context);
         }
     }
 
@@ -242,7 +238,7 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
         {
             case GroupRecord { Group: var id }:
                 var group = _groups.GetValueOrDefault(id);
-                NoteMembers(group?.Id ?? id, group?.Bytes ?? 0, group?.Payer ?? "");
+                NoteMembers(group?.Id ?? id, group);
                 break;
             case OffsetRecord { Value: null, Group: var id } when _groups.GetValueOrDefault(id) is { Recorded: null } && _offsets.Of(id).Count == 0:
                 // The log may have no tombstone for this group.
@@ -288,7 +284,7 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
         // The group keeps what it decodes. That is counted at once, because it decides whether the next group has room.
         var group = _groups[entry];
         _ = group.Assigned;
-        NoteMembers(entry, group.Bytes, group.Payer);
+        NoteMembers(entry, group);
     }
 
     public void Loaded(ShardContext context)
@@ -404,7 +400,7 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
             _listener.Gone(group.Id);
             // Not by way of TakeStock, whose list takes memory. The heap may be full.
             _deadlines.Set(group.Id, long.MaxValue);
-            NoteMembers(group.Id, 0, "");
+            NoteMembers(group.Id, group: null);
         }
 
         _groups.Clear();
@@ -469,7 +465,7 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
             }
 
             _deadlines.Set(id, group is null ? long.MaxValue : ClassicProtocol.NextDeadline(group));
-            NoteMembers(id, group?.Bytes ?? 0, group?.Payer ?? "");
+            NoteMembers(id, group);
         }
 
         _changed.Clear();
@@ -484,23 +480,25 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
     {
         if (IsUnused(group))
         {
-            _unused.Add(group.Id, group.Id.Length + (group.ProtocolType?.Length ?? 0), keepsGroup: true);
+            _unused.Add(group.Id, group.Id.Length + (group.ProtocolType?.Length ?? 0));
         }
     }
 
-    private void NoteMembers(string groupId, long bytes, string payer)
+    private void NoteMembers(string groupId, ClassicGroup? group)
     {
+        var (bytes, rebalanceBytes, payer) = group is null ? (0, 0, "") : (group.Bytes - group.RebalanceBytes, group.RebalanceBytes, group.Payer);
         if (_memberBytes.Remove(groupId, out var before))
         {
             // In one step for the same payer, so that other shards see no room that is not there.
             _memory.Change(before.Payer == payer ? bytes - before.Bytes : -before.Bytes, before.Payer);
         }
 
-        _bytesOfMembers += bytes - before.Bytes;
+        _bytesOfMembers += bytes + rebalanceBytes - before.Bytes - before.RebalanceBytes;
         _memory.Change(before.Payer == payer ? 0 : bytes, payer);
-        if (bytes > 0)
+        _memory.ChangeRebalances(rebalanceBytes - before.RebalanceBytes);
+        if (bytes + rebalanceBytes > 0)
         {
-            _memberBytes.Add(groupId, (bytes, payer));
+            _memberBytes.Add(groupId, (bytes, rebalanceBytes, payer));
         }
     }
 

@@ -19,7 +19,7 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
     /// <summary>
     /// The ids that no member has used yet (KIP-394), of all groups of the shard. A client that comes back with a forgotten one hears UNKNOWN_MEMBER_ID and asks for another.
     /// </summary>
-    public Unused<(string Group, string MemberId)> Unused { get; } = new(options.UnusedBytes);
+    public UnusedMemberIds Unused { get; } = new(options.UnusedBytes);
 
     public void Join(ClassicGroup group, JoinRequest request, Action<JoinGroupResponse> reply, Effects effects, ShardContext context)
     {
@@ -271,7 +271,7 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
         {
             // KIP-394: a client that gives up before it learns its id leaves nothing behind but this.
             group.Pending[memberId] = context.NowMs + request.SessionTimeoutMs;
-            Unused.Add((group.Id, memberId), group.Id.Length + memberId.Length, keepsGroup: group is { Members.Count: 0, Pending.Count: 1 });
+            Unused.Add(group, memberId, GroupMemory.PayerOf(request.ClientHost));
             effects.Answer(reply, MemberAnswers.Refused(memberId, ErrorCode.MemberIdRequired));
         }
         else
