@@ -58,9 +58,10 @@ public class BoundsTests
     }
 
     [Theory]
-    [InlineData(false, 1)]
-    [InlineData(true, 300)]
-    public void The_old_member_ids_of_many_hosts_give_way_to_new_ones(bool areUsed, int newcomers)
+    [InlineData(false, 0, 1)]
+    [InlineData(false, 2000, 300)]
+    [InlineData(true, 0, 300)]
+    public void The_old_member_ids_of_many_hosts_give_way_to_new_ones(bool areUsed, int ageMs, int newcomers)
     {
         var scene = new Scene();
         for (var i = 0; i < 1000; i++)
@@ -70,6 +71,7 @@ public class BoundsTests
             Assert.Equal(ErrorCode.None, areUsed ? old.Leave() : ErrorCode.None);
         }
 
+        scene.Pass(ageMs);
         scene.Host = "new";
         var ids = Enumerable.Range(0, newcomers).Select(_ => AskForId(scene, "g").MemberId).ToHashSet();
 

@@ -62,7 +62,7 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
 
         MarkChanged(request.GroupId, effects);
         _classic.Join(GroupOf(request.GroupId, context), request, reply, effects, context);
-        while (_classic.Unused.TakeSurplus(_groups) is var (other, memberId))
+        while (_classic.Unused.TakeSurplus(_groups, context.NowMs) is var (other, memberId))
         {
             MarkChanged(other.Id, effects);
             // The rebalances of many groups may end here. Each adds one record at most, and none of them should fail because there are others.

@@ -271,7 +271,7 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
         {
             // KIP-394: a client that gives up before it learns its id leaves nothing behind but this.
             group.Pending[memberId] = context.NowMs + request.SessionTimeoutMs;
-            Unused.Add(group, memberId, GroupMemory.PayerOf(request.ClientHost));
+            Unused.Add(group, memberId, GroupMemory.PayerOf(request.ClientHost), context.NowMs);
             effects.Answer(reply, MemberAnswers.Refused(memberId, ErrorCode.MemberIdRequired));
         }
         else
