@@ -282,8 +282,8 @@ public class BoundsTests
 
         Assert.False(JoinsAndRebalances("greedy"));
         Assert.True(JoinsAndRebalances("modest"));
-        // The rebalances of small hosts make no room in the reserve, either.
-        Assert.InRange(Enumerable.Range(0, 200).Count(i => JoinsAndRebalances($"host {i}")), 15, 25);
+        // The reserve has sixteen shares. A host that has outgrown its share by a rebalance still takes it.
+        Assert.Equal(14, Enumerable.Range(0, 200).Count(i => JoinsAndRebalances($"host {i}")));
         Assert.InRange(scene.Memory.Used - charged, 0, scene.Memory.Limit / 2);
         scene.Pass(100_000);
         Assert.Equal(0, scene.Memory.Used);
@@ -298,6 +298,41 @@ public class BoundsTests
             client.Join();
             return client.Generation == 2;
         }
+    }
+
+    /// <summary>Shards that admit large members at the same moment pass the limit. So does a load, which cannot ask for room.</summary>
+    [Fact]
+    public void A_host_takes_only_one_share_of_the_reserve_however_far_it_has_passed_the_limit()
+    {
+        var memory = new GroupMemory(64_000);
+        for (var host = 0; host < 16; host++)
+        {
+            Assert.True(memory.HasRoomFor(1000, MemoryClaim.New, $"host {host}"));
+            memory.Change(640_000, $"host {host}");
+            Assert.False(memory.HasRoomFor(1, MemoryClaim.Known, $"host {host}"));
+        }
+
+        Assert.False(memory.HasRoomFor(1, MemoryClaim.New, "late"));
+        memory.Change(-640_000, "host 0");
+        Assert.True(memory.HasRoomFor(1000, MemoryClaim.New, "late"));
+    }
+
+    [Fact]
+    public void Offsets_do_not_grow_by_a_reserve_with_each_start()
+    {
+        var (scene, metadata) = (new Scene(), new string('m', 4000));
+        var groups = 0;
+        for (var start = 0; start < 16; start++)
+        {
+            do
+            {
+                scene.Host = $"host {++groups}";
+            }
+            while (scene.Commit($"group {groups}", "orders", 0, 1, metadata) == ErrorCode.None);
+            scene.Reload();
+        }
+
+        Assert.InRange(scene.OffsetMemory.Used, 2 * scene.OffsetMemory.Limit, 3 * scene.OffsetMemory.Limit);
     }
 
     [Fact]

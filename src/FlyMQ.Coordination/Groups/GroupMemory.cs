@@ -24,7 +24,7 @@ public sealed class GroupMemory(long limit, Action? refused = null)
     private readonly Dictionary<string, long> _ofPayer = new(StringComparer.Ordinal);
     private long _used;
     private long _ofSmallPayers;
-    private long _ofRebalances;
+    private int _largePayers;
 
     public long Limit => limit;
 
@@ -41,10 +41,11 @@ public sealed class GroupMemory(long limit, Action? refused = null)
     /// <param name="added">The bytes that are taken in addition. There is always room for less than before.</param>
     /// <param name="claim">Decides how far they may go beyond the limit.</param>
     /// <param name="payer">The host that the group is charged to.</param>
-    public bool HasRoomFor(long added, MemoryClaim claim, string payer)
+    /// <param name="maxLimits">The reserve ends where all groups together take this many times the limit.</param>
+    public bool HasRoomFor(long added, MemoryClaim claim, string payer, double maxLimits = double.PositiveInfinity)
     {
         var limits = claim switch { MemoryClaim.Known => 2, MemoryClaim.Admitted => 1.5, _ => 1 };
-        if (added <= 0 || Used + added <= limits * limit || HasReserveFor(added, payer))
+        if (added <= 0 || Used + added <= limits * limit || (Used + added <= maxLimits * limit && HasReserveFor(added, payer)))
         {
             return true;
         }
@@ -66,21 +67,7 @@ public sealed class GroupMemory(long limit, Action? refused = null)
             var before = after - bytes;
             _used += bytes;
             _ofSmallPayers += (IsLittle(after) ? after : 0) - (IsLittle(before) ? before : 0);
-        }
-    }
-
-    /// <summary>Counts what groups take only while they rebalance. No rebalance is refused, so these bytes must neither close the reserve nor move a payer out of it.</summary>
-    internal void ChangeRebalances(long bytes)
-    {
-        if (bytes == 0)
-        {
-            return;
-        }
-
-        lock (_lock)
-        {
-            _used += bytes;
-            _ofRebalances += bytes;
+            _largePayers += (IsLittle(after) ? 0 : 1) - (IsLittle(before) ? 0 : 1);
         }
     }
 
@@ -89,7 +76,10 @@ public sealed class GroupMemory(long limit, Action? refused = null)
         lock (_lock)
         {
             var reserve = limit / ReservePart;
-            return IsLittle(_ofPayer.GetValueOrDefault(payer) + added) && _ofSmallPayers + added <= reserve && (_used - _ofRebalances + added - reserve) / 2 <= limit;
+            // Rebalances and loads take memory without asking. Far beyond the limit, each large payer therefore counts with one share of the reserve.
+            // So one host cannot close the reserve, and hosts cannot outgrow it one after the other.
+            var ofLargePayers = (_used + added - reserve) / 2 <= limit ? 0 : _largePayers * (limit / LittlePart);
+            return IsLittle(_ofPayer.GetValueOrDefault(payer) + added) && _ofSmallPayers + ofLargePayers + added <= reserve;
         }
     }
 

@@ -27,7 +27,7 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
     private readonly Dictionary<string, ClassicGroup> _groups = new(StringComparer.Ordinal);
     private readonly CommittedOffsets _offsets = new(options, offsetMemory ?? new GroupMemory(long.MaxValue));
     private readonly Deadlines _deadlines = new();
-    private readonly Dictionary<string, (long Bytes, long RebalanceBytes, string Payer)> _memberBytes = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (long Bytes, string Payer)> _memberBytes = new(StringComparer.Ordinal);
 
     /// <summary>Groups whose members or deadlines may have changed since <see cref="TakeStock"/>. Heartbeats only move a deadline further away: it is computed again when it passes.</summary>
     private readonly HashSet<string> _changed = new(StringComparer.Ordinal);
@@ -238,7 +238,7 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
         {
             case GroupRecord { Group: var id }:
                 var group = _groups.GetValueOrDefault(id);
-                NoteMembers(group?.Id ?? id, group);
+                NoteMembers(group?.Id ?? id, group?.Bytes ?? 0, group?.Payer ?? "");
                 break;
             case OffsetRecord { Value: null, Group: var id } when _groups.GetValueOrDefault(id) is { Recorded: null } && _offsets.Of(id).Count == 0:
                 // The log may have no tombstone for this group.
@@ -284,7 +284,7 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
         // The group keeps what it decodes. That is counted at once, because it decides whether the next group has room.
         var group = _groups[entry];
         _ = group.Assigned;
-        NoteMembers(entry, group);
+        NoteMembers(entry, group.Bytes, group.Payer);
     }
 
     public void Loaded(ShardContext context)
@@ -400,7 +400,7 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
             _listener.Gone(group.Id);
             // Not by way of TakeStock, whose list takes memory. The heap may be full.
             _deadlines.Set(group.Id, long.MaxValue);
-            NoteMembers(group.Id, group: null);
+            NoteMembers(group.Id, 0, "");
         }
 
         _groups.Clear();
@@ -465,7 +465,7 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
             }
 
             _deadlines.Set(id, group is null ? long.MaxValue : ClassicProtocol.NextDeadline(group));
-            NoteMembers(id, group);
+            NoteMembers(id, group?.Bytes ?? 0, group?.Payer ?? "");
         }
 
         _changed.Clear();
@@ -484,21 +484,19 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
         }
     }
 
-    private void NoteMembers(string groupId, ClassicGroup? group)
+    private void NoteMembers(string groupId, long bytes, string payer)
     {
-        var (bytes, rebalanceBytes, payer) = group is null ? (0, 0, "") : (group.Bytes - group.RebalanceBytes, group.RebalanceBytes, group.Payer);
         if (_memberBytes.Remove(groupId, out var before))
         {
             // In one step for the same payer, so that other shards see no room that is not there.
             _memory.Change(before.Payer == payer ? bytes - before.Bytes : -before.Bytes, before.Payer);
         }
 
-        _bytesOfMembers += bytes + rebalanceBytes - before.Bytes - before.RebalanceBytes;
+        _bytesOfMembers += bytes - before.Bytes;
         _memory.Change(before.Payer == payer ? 0 : bytes, payer);
-        _memory.ChangeRebalances(rebalanceBytes - before.RebalanceBytes);
-        if (bytes + rebalanceBytes > 0)
+        if (bytes > 0)
         {
-            _memberBytes.Add(groupId, (bytes, rebalanceBytes, payer));
+            _memberBytes.Add(groupId, (bytes, payer));
         }
     }
 

@@ -11,6 +11,9 @@ namespace FlyMQ.Coordination.Offsets;
 /// </summary>
 internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
 {
+    /// <summary>Loaded offsets have no payer, so each start empties the reserve. This multiple of the limit keeps them from growing with every start.</summary>
+    private const int MaxLimits = 3;
+
     /// <summary>The numbers of a committed offset, in its key and its value.</summary>
     private const int MinRecordBytes = 40;
 
@@ -49,7 +52,7 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
 
     /// <summary>Whether a group has offsets, or there is memory for its first one.</summary>
     public bool HasRoomFor(string group, MemoryClaim claim, string clientHost) =>
-        _byGroup.ContainsKey(group) || memory.HasRoomFor(SizeOf(group) + TopicBytes + OffsetBytes, claim, GroupMemory.PayerOf(clientHost));
+        _byGroup.ContainsKey(group) || memory.HasRoomFor(SizeOf(group) + TopicBytes + OffsetBytes, claim, GroupMemory.PayerOf(clientHost), MaxLimits);
 
     /// <param name="group">The group's id.</param>
     /// <param name="clientHost">Pays for the group's memory if these are its first offsets, or the first since it was loaded.</param>
@@ -109,7 +112,7 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
             // A request names the partitions of a topic in a row.
             var isNewTopic = before is null && (i == 0 || offsets[i - 1].Topic != offset.Topic) && (ofGroup is null || !Has(ofGroup, offset.Topic, offset.TopicId));
             var more = SizeOf(value) - SizeOf(before) + (isNewTopic ? SizeOfTopic(offset.Topic) : 0);
-            if (more > 0 && !memory.HasRoomFor(added + more, before is not null ? MemoryClaim.Known : isMember ? MemoryClaim.Admitted : MemoryClaim.New, payer))
+            if (more > 0 && !memory.HasRoomFor(added + more, before is not null ? MemoryClaim.Known : isMember ? MemoryClaim.Admitted : MemoryClaim.New, payer, MaxLimits))
             {
                 problems[i] = ErrorCode.CoordinatorNotAvailable;
                 continue;

@@ -138,9 +138,6 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
     /// <remarks>Members that have left count until the next record. A load or a failed append brings them back, and cannot ask for room.</remarks>
     public long Bytes => (_assignments?.Bytes ?? 0) + Math.Max(OldRecordBytes + BytesOfMembers, IsRebalancing ? _bytesOfRecordedMembers : 0);
 
-    /// <summary>The part of <see cref="Bytes"/> that no request has asked room for. It is about a half at most.</summary>
-    public long RebalanceBytes => Math.Clamp(OldRecordBytes + BytesOfMembers - _bytesOfRecordedMembers, 0, OldRecordBytes);
-
     private long BytesOfMembers => Members.Count == 0 ? 0 : OverheadBytes + (sizeof(char) * ((long)id.Length + (ProtocolType?.Length ?? 0))) + _totals.Bytes;
 
     private bool IsRebalancing => State is GroupState.PreparingRebalance or GroupState.CompletingRebalance;
