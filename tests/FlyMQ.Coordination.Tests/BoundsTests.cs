@@ -300,21 +300,21 @@ public class BoundsTests
         }
     }
 
-    /// <summary>Shards that admit large members at the same moment pass the limit. So does a load, which cannot ask for room.</summary>
+    /// <summary>Rebalances and loads pass the limit, because they cannot ask for room.</summary>
     [Fact]
     public void A_host_takes_only_one_share_of_the_reserve_however_far_it_has_passed_the_limit()
     {
         var memory = new GroupMemory(64_000);
         for (var host = 0; host < 16; host++)
         {
-            Assert.True(memory.HasRoomFor(1000, MemoryClaim.New, $"host {host}"));
-            memory.Change(640_000, $"host {host}");
-            Assert.False(memory.HasRoomFor(1, MemoryClaim.Known, $"host {host}"));
+            Assert.True(memory.TryTake(1000, MemoryClaim.New, $"host {host}"));
+            memory.Change(639_000, $"host {host}");
+            Assert.False(memory.TryTake(1, MemoryClaim.Known, $"host {host}"));
         }
 
-        Assert.False(memory.HasRoomFor(1, MemoryClaim.New, "late"));
+        Assert.False(memory.TryTake(1, MemoryClaim.New, "late"));
         memory.Change(-640_000, "host 0");
-        Assert.True(memory.HasRoomFor(1000, MemoryClaim.New, "late"));
+        Assert.True(memory.TryTake(1000, MemoryClaim.New, "late"));
     }
 
     [Fact]
@@ -332,7 +332,7 @@ public class BoundsTests
             scene.Reload();
         }
 
-        Assert.InRange(scene.OffsetMemory.Used, 2 * scene.OffsetMemory.Limit, 3 * scene.OffsetMemory.Limit);
+        Assert.InRange(scene.OffsetMemory.Used, 2 * scene.OffsetMemory.Limit, 2.25 * scene.OffsetMemory.Limit);
     }
 
     [Fact]

@@ -14,6 +14,11 @@ namespace FlyMQ.Coordination.Groups;
 /// <param name="refused">Is told whenever there is no room. Clients only get an error that they retry, so somebody has to tell the operator.</param>
 public sealed class GroupMemory(long limit, Action? refused = null)
 {
+    /// <summary>The multiple of the limit that running groups and the reserve may take together.</summary>
+    public const double LimitsWithReserve = KnownLimits + (1.0 / ReservePart);
+
+    private const int KnownLimits = 2;
+
     /// <summary>The reserve is this part of the limit.</summary>
     private const int ReservePart = 4;
 
@@ -37,17 +42,26 @@ public sealed class GroupMemory(long limit, Action? refused = null)
     public static string PayerOf(string host) =>
         IPAddress.TryParse(host.AsSpan().TrimStart('/'), out var address) && address.AddressFamily == AddressFamily.InterNetworkV6 ? Convert.ToHexString(address.GetAddressBytes(), 0, 8) : host;
 
-    /// <summary>Shards that take something at the same moment may pass the limit by one request each.</summary>
-    /// <param name="added">The bytes that are taken in addition. There is always room for less than before.</param>
+    /// <summary>Takes memory if there is room for it.</summary>
+    /// <param name="added">The bytes that are taken in addition. There is always room for less than before, and nothing is given back then.</param>
     /// <param name="claim">Decides how far they may go beyond the limit.</param>
     /// <param name="payer">The host that the group is charged to.</param>
     /// <param name="maxLimits">The reserve ends where all groups together take this many times the limit.</param>
-    public bool HasRoomFor(long added, MemoryClaim claim, string payer, double maxLimits = double.PositiveInfinity)
+    internal bool TryTake(long added, MemoryClaim claim, string payer, double maxLimits = double.PositiveInfinity)
     {
-        var limits = claim switch { MemoryClaim.Known => 2, MemoryClaim.Admitted => 1.5, _ => 1 };
-        if (added <= 0 || Used + added <= limits * limit || (Used + added <= maxLimits * limit && HasReserveFor(added, payer)))
+        if (added <= 0)
         {
             return true;
+        }
+
+        var limits = claim switch { MemoryClaim.Known => KnownLimits, MemoryClaim.Admitted => 1.5, _ => 1 };
+        lock (_lock)
+        {
+            if (_used + added <= limits * limit || (_used + added <= maxLimits * limit && HasReserveFor(added, payer)))
+            {
+                Count(added, payer);
+                return true;
+            }
         }
 
         refused?.Invoke();
@@ -63,24 +77,25 @@ public sealed class GroupMemory(long limit, Action? refused = null)
 
         lock (_lock)
         {
-            var after = _ofPayer.AddTo(payer, bytes);
-            var before = after - bytes;
-            _used += bytes;
-            _ofSmallPayers += (IsLittle(after) ? after : 0) - (IsLittle(before) ? before : 0);
-            _largePayers += (IsLittle(after) ? 0 : 1) - (IsLittle(before) ? 0 : 1);
+            Count(bytes, payer);
         }
+    }
+
+    private void Count(long bytes, string payer)
+    {
+        var after = _ofPayer.AddTo(payer, bytes);
+        var before = after - bytes;
+        _used += bytes;
+        _ofSmallPayers += (IsLittle(after) ? after : 0) - (IsLittle(before) ? before : 0);
+        _largePayers += (IsLittle(after) ? 0 : 1) - (IsLittle(before) ? 0 : 1);
     }
 
     private bool HasReserveFor(long added, string payer)
     {
-        lock (_lock)
-        {
-            var reserve = limit / ReservePart;
-            // Rebalances and loads take memory without asking. Far beyond the limit, each large payer therefore counts with one share of the reserve.
-            // So one host cannot close the reserve, and hosts cannot outgrow it one after the other.
-            var ofLargePayers = (_used + added - reserve) / 2 <= limit ? 0 : _largePayers * (limit / LittlePart);
-            return IsLittle(_ofPayer.GetValueOrDefault(payer) + added) && _ofSmallPayers + ofLargePayers + added <= reserve;
-        }
+        // Rebalances and loads take memory without asking. Far beyond the limit, each large payer therefore counts with one share of the reserve.
+        // So one host cannot close the reserve, and hosts cannot outgrow it one after the other.
+        var ofLargePayers = _used + added <= LimitsWithReserve * limit ? 0 : _largePayers * (limit / LittlePart);
+        return IsLittle(_ofPayer.GetValueOrDefault(payer) + added) && _ofSmallPayers + ofLargePayers + added <= limit / ReservePart;
     }
 
     private bool IsLittle(long bytes) => bytes <= limit / LittlePart;

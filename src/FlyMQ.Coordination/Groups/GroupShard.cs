@@ -9,12 +9,7 @@ namespace FlyMQ.Coordination.Groups;
 /// <summary>
 /// The groups of one partition of <c>__consumer_offsets</c>, with their committed offsets. Not thread-safe: one owner.
 /// </summary>
-/// <param name="options">The settings of its groups.</param>
-/// <param name="newId">Makes members' ids.</param>
-/// <param name="memory">Counts the members of all shards; null when this is the only one.</param>
-/// <param name="listener">Hears of the groups; null for nobody.</param>
-/// <param name="offsetMemory">Counts the committed offsets of all shards; null when this is the only one.</param>
-public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemory? memory = null, IGroupListener? listener = null, GroupMemory? offsetMemory = null) : ICoordinatorShard
+public sealed class GroupShard : ICoordinatorShard
 {
     /// <summary>The most unused groups that are dropped in one turn. Requests come in between.</summary>
     private const int DroppedTogether = 100;
@@ -22,10 +17,11 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
     /// <summary>The most characters of a new group's id. The shard keeps the id as long as the group, and each record has it. Groups that the log has already may have longer ones.</summary>
     private const int LongestNewId = 255;
 
-    private readonly GroupMemory _memory = memory ?? new GroupMemory(long.MaxValue);
-    private readonly IGroupListener _listener = listener ?? new NoGroupListener();
+    private readonly GroupOptions _options;
+    private readonly MemoryAccount _memory;
+    private readonly IGroupListener _listener;
     private readonly Dictionary<string, ClassicGroup> _groups = new(StringComparer.Ordinal);
-    private readonly CommittedOffsets _offsets = new(options, offsetMemory ?? new GroupMemory(long.MaxValue));
+    private readonly CommittedOffsets _offsets;
     private readonly Deadlines _deadlines = new();
     private readonly Dictionary<string, (long Bytes, string Payer)> _memberBytes = new(StringComparer.Ordinal);
 
@@ -33,14 +29,29 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
     private readonly HashSet<string> _changed = new(StringComparer.Ordinal);
 
     /// <summary>Groups that have neither members nor offsets. They stay until their next upkeep, which comes early when there are too many.</summary>
-    private readonly UnusedGroups _unused = new(options.UnusedBytes);
+    private readonly UnusedGroups _unused;
 
-    private readonly ClassicProtocol _classic = new(options, memory ?? new GroupMemory(long.MaxValue), newId);
+    private readonly ClassicProtocol _classic;
 
     /// <summary>The <see cref="GroupRecord.Bytes"/> of the groups' records.</summary>
     private long _groupRecordBytes;
     private long _bytesOfMembers;
     private long _expirationBeginsMs;
+
+    /// <param name="options">The settings of its groups.</param>
+    /// <param name="newId">Makes members' ids.</param>
+    /// <param name="memory">Counts the members of all shards; null when this is the only one.</param>
+    /// <param name="listener">Hears of the groups; null for nobody.</param>
+    /// <param name="offsetMemory">Counts the committed offsets of all shards; null when this is the only one.</param>
+    public GroupShard(GroupOptions options, Func<Guid> newId, GroupMemory? memory = null, IGroupListener? listener = null, GroupMemory? offsetMemory = null)
+    {
+        _options = options;
+        _memory = new MemoryAccount(memory ?? new GroupMemory(long.MaxValue));
+        _listener = listener ?? new NoGroupListener();
+        _offsets = new CommittedOffsets(options, new MemoryAccount(offsetMemory ?? new GroupMemory(long.MaxValue)));
+        _unused = new UnusedGroups(options.UnusedBytes);
+        _classic = new ClassicProtocol(options, _memory, newId);
+    }
 
     public IReadOnlyCollection<string> Entries => _groups.Keys;
 
@@ -289,7 +300,7 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
 
     public void Loaded(ShardContext context)
     {
-        _expirationBeginsMs = context.NowMs + options.ExpirationDelayMs;
+        _expirationBeginsMs = context.NowMs + _options.ExpirationDelayMs;
         foreach (var group in _groups.Values)
         {
             group.BeginSessions(context);
@@ -469,9 +480,10 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
         }
 
         _changed.Clear();
+        _memory.Release();
         _groups.ShrinkIfSparse();
         _memberBytes.ShrinkIfSparse();
-        _offsets.ShrinkTables();
+        _offsets.FreeUnused();
     }
 
     private bool IsUnused(ClassicGroup group) => group is { IsEmpty: true, Pending.Count: 0 } && _offsets.Of(group.Id).Count == 0;
@@ -503,7 +515,7 @@ public sealed class GroupShard(GroupOptions options, Func<Guid> newId, GroupMemo
     private ErrorCode JoinProblem(JoinRequest request)
     {
         var group = _groups.GetValueOrDefault(request.GroupId);
-        if (request.SessionTimeoutMs < options.MinSessionTimeoutMs || request.SessionTimeoutMs > options.MaxSessionTimeoutMs)
+        if (request.SessionTimeoutMs < _options.MinSessionTimeoutMs || request.SessionTimeoutMs > _options.MaxSessionTimeoutMs)
         {
             return ErrorCode.InvalidSessionTimeout;
         }

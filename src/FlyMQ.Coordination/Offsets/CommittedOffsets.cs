@@ -9,10 +9,10 @@ namespace FlyMQ.Coordination.Offsets;
 /// The committed offsets of all groups of a shard, whatever protocol a group speaks. Decisions say which records to append; only <see cref="Apply"/> and
 /// <see cref="Forget"/> change what is kept. Touched by the shard's owner only.
 /// </summary>
-internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
+internal sealed class CommittedOffsets(GroupOptions options, MemoryAccount memory)
 {
     /// <summary>Loaded offsets have no payer, so each start empties the reserve. This multiple of the limit keeps them from growing with every start.</summary>
-    private const int MaxLimits = 3;
+    private const double MaxLimits = GroupMemory.LimitsWithReserve;
 
     /// <summary>The numbers of a committed offset, in its key and its value.</summary>
     private const int MinRecordBytes = 40;
@@ -50,9 +50,9 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
     /// <summary>Whether a group has offsets that belong to a topic, as <see cref="IsOf"/> says.</summary>
     public bool Has(GroupOffsets group, string topic, Guid current) => IsCounted(group, topic, current) || IsCounted(group, topic, Guid.Empty);
 
-    /// <summary>Whether a group has offsets, or there is memory for its first one.</summary>
+    /// <summary>Whether a group has offsets, or there is memory for its first one. That memory is reserved only until the decision ends.</summary>
     public bool HasRoomFor(string group, MemoryClaim claim, string clientHost) =>
-        _byGroup.ContainsKey(group) || memory.HasRoomFor(SizeOf(group) + TopicBytes + OffsetBytes, claim, GroupMemory.PayerOf(clientHost), MaxLimits);
+        _byGroup.ContainsKey(group) || memory.TryReserve(SizeOf(group) + TopicBytes + OffsetBytes, claim, GroupMemory.PayerOf(clientHost), MaxLimits);
 
     /// <param name="group">The group's id.</param>
     /// <param name="clientHost">Pays for the group's memory if these are its first offsets, or the first since it was loaded.</param>
@@ -71,8 +71,9 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
     public ErrorCode Commit(
         string group, string clientHost, CommitSender sender, bool isMember, IReadOnlyList<OffsetToCommit> offsets, ErrorCode[] problems, Effects effects, ShardContext context)
     {
-        var (bytes, added) = (0L, 0L);
+        var bytes = 0L;
         var ofGroup = Find(group);
+        var ofNewGroup = ofGroup is null ? SizeOf(group) : 0;
         var payer = ofGroup is { Payer: not "" and var known } ? known : GroupMemory.PayerOf(clientHost);
         var committed = Of(group);
         for (var i = 0; i < offsets.Count; i++)
@@ -111,15 +112,15 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
             };
             // A request names the partitions of a topic in a row.
             var isNewTopic = before is null && (i == 0 || offsets[i - 1].Topic != offset.Topic) && (ofGroup is null || !Has(ofGroup, offset.Topic, offset.TopicId));
-            var more = SizeOf(value) - SizeOf(before) + (isNewTopic ? SizeOfTopic(offset.Topic) : 0);
-            if (more > 0 && !memory.HasRoomFor(added + more, before is not null ? MemoryClaim.Known : isMember ? MemoryClaim.Admitted : MemoryClaim.New, payer, MaxLimits))
+            var more = ofNewGroup + SizeOf(value) - SizeOf(before) + (isNewTopic ? SizeOfTopic(offset.Topic) : 0);
+            // Room that an entry frees does not count. The request may name its partition again, and take it back.
+            if (!memory.TryReserve(more, before is not null ? MemoryClaim.Known : isMember ? MemoryClaim.Admitted : MemoryClaim.New, payer, MaxLimits))
             {
                 problems[i] = ErrorCode.CoordinatorNotAvailable;
                 continue;
             }
 
-            // Room that an entry frees does not count. The request may name its partition again, and take it back.
-            added += Math.Max(0, more);
+            ofNewGroup = 0;
             effects.Records.Add(new OffsetRecord(group, offset.Topic, offset.Partition, value) { Payer = payer });
         }
 
@@ -210,14 +211,13 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
         {
             if (!_byGroup.TryGetValue(record.Group, out var group))
             {
-                _byGroup.Add(record.Group, group = new GroupOffsets(record.Group, this));
+                _byGroup.Add(record.Group, group = new GroupOffsets(record.Group, this) { Payer = record.Payer });
                 Charge(group, SizeOf(record.Group));
             }
 
             if (group.Payer.Length == 0 && record.Payer.Length > 0)
             {
-                memory.Change(group.Bytes, record.Payer);
-                memory.Change(-group.Bytes, group.Payer);
+                memory.Move(group.Bytes, group.Payer, record.Payer);
                 group.Payer = record.Payer;
             }
 
@@ -258,9 +258,10 @@ internal sealed class CommittedOffsets(GroupOptions options, GroupMemory memory)
         }
     }
 
-    /// <summary>Gives back the room of groups and topics that are gone. Called between decisions.</summary>
-    public void ShrinkTables()
+    /// <summary>Gives back the room of groups and topics that are gone, and of commits that were not appended. Called between decisions.</summary>
+    public void FreeUnused()
     {
+        memory.Release();
         _byGroup.ShrinkIfSparse();
         _groupsOf.ShrinkIfSparse();
     }

@@ -11,8 +11,8 @@ internal sealed class Assignments
     private readonly long _nameBytes;
 
     /// <param name="assigned">As the members' assignments have them.</param>
-    /// <param name="hasRoomFor">Whether so many bytes may be kept. A partition takes 4 in an assignment and 232 here. Without room the group's metrics say less. Nothing else may depend on them.</param>
-    public Assignments(IEnumerable<AssignedPartition> assigned, Func<long, bool> hasRoomFor)
+    /// <param name="tryReserve">Reserves memory for so many bytes. A partition takes 4 in an assignment and 232 here. Without room the group's metrics say less. Nothing else may depend on them.</param>
+    public Assignments(IEnumerable<AssignedPartition> assigned, Func<long, bool> tryReserve)
     {
         List<AssignedPartition> attributed = [];
         HashSet<(string Topic, int Partition)> partitions = [];
@@ -28,8 +28,11 @@ internal sealed class Assignments
         _nameBytes = partitions.Select(one => one.Topic).Distinct(StringComparer.Ordinal).Sum(topic => (long)sizeof(char) * topic.Length);
         Attributed = attributed.Count > ClassicGroup.MaxAttributed ? [] : attributed;
         Partitions = [.. partitions];
-        Attributed = hasRoomFor(Bytes) ? Attributed : [];
-        Partitions = hasRoomFor(Bytes) ? Partitions : [];
+        if (!tryReserve(Bytes))
+        {
+            Attributed = [];
+            Partitions = tryReserve(Bytes) ? Partitions : [];
+        }
     }
 
     /// <summary>Each member's partitions. Empty if there are more than <see cref="ClassicGroup.MaxAttributed"/>.</summary>

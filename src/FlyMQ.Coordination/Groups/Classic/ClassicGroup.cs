@@ -5,7 +5,7 @@ using FlyMQ.Protocol.Messages.Groups;
 namespace FlyMQ.Coordination.Groups.Classic;
 
 /// <summary>One classic group. Touched by its shard's owner only.</summary>
-internal sealed class ClassicGroup(string id, Func<string, GroupCounters> countersOf, GroupMemory memory)
+internal sealed class ClassicGroup(string id, Func<string, GroupCounters> countersOf, MemoryAccount memory)
 {
     /// <summary>How many members offer each protocol.</summary>
     private readonly Dictionary<string, int> _offers = new(StringComparer.Ordinal);
@@ -303,7 +303,7 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
 
     private Assignments Decode()
     {
-        var decoded = new Assignments(ReadAssigned(), bytes => memory.HasRoomFor(bytes - _decodedBytes, MemoryClaim.New, Payer));
+        var decoded = new Assignments(ReadAssigned(), bytes => memory.TryReserve(bytes - _decodedBytes, MemoryClaim.New, Payer));
         _decodedBytes = decoded.Bytes;
         return decoded;
     }

@@ -8,7 +8,7 @@ namespace FlyMQ.Coordination.Groups.Classic;
 /// <see cref="ClassicGroup.Apply"/>, and members, generation and protocol run ahead of it here. KIP-62, KIP-345 and KIP-814 (static members), KIP-394
 /// (known member ids). Used by its shard's owner only.
 /// </summary>
-internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, Func<Guid> newId)
+internal sealed class ClassicProtocol(GroupOptions options, MemoryAccount memory, Func<Guid> newId)
 {
     // A client that joins may take long to do so for the first time (Kafka's NEW_MEMBER_JOIN_TIMEOUT_MS).
     private const int NewMemberJoinTimeoutMs = 5 * 60 * 1000;
@@ -29,7 +29,7 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
         {
             Refuse(ErrorCode.InconsistentGroupProtocol);
         }
-        else if (_room.ProblemOf(group, request, context) is var noRoom and not ErrorCode.None)
+        else if (_room.Reserve(group, request, context) is var noRoom and not ErrorCode.None)
         {
             Refuse(noRoom);
         }
@@ -99,7 +99,7 @@ internal sealed class ClassicProtocol(GroupOptions options, GroupMemory memory, 
         member.Seen(context.NowMs);
         switch (group.State)
         {
-            case GroupState.CompletingRebalance when memberId == group.LeaderId && !_room.HasRoomFor(group, assignments):
+            case GroupState.CompletingRebalance when memberId == group.LeaderId && !_room.TryReserve(group, assignments):
                 Refuse(ErrorCode.CoordinatorNotAvailable);
                 break;
             case GroupState.CompletingRebalance:

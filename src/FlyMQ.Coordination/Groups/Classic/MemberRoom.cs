@@ -3,10 +3,11 @@ using FlyMQ.Protocol;
 namespace FlyMQ.Coordination.Groups.Classic;
 
 /// <summary>Checks the limits on members: the size of a group, the size of its record, and the memory of all groups.</summary>
-internal sealed class MemberRoom(GroupOptions options, GroupMemory memory)
+internal sealed class MemberRoom(GroupOptions options, MemoryAccount memory)
 {
-    /// <summary>Whether there is room for what a member tells of itself, instead of what it told before.</summary>
-    public ErrorCode ProblemOf(ClassicGroup group, JoinRequest request, ShardContext context)
+    /// <summary>Reserves room for what a member tells of itself, instead of what it told before.</summary>
+    /// <returns>The error for the member if there is no room.</returns>
+    public ErrorCode Reserve(ClassicGroup group, JoinRequest request, ShardContext context)
     {
         var before = group.Members.GetValueOrDefault(request.InstanceId is null ? request.MemberId : group.Instances.GetValueOrDefault(request.InstanceId, ""));
         // A member keeps its assignment, and the ids of its first join unless it is replaced.
@@ -16,16 +17,16 @@ internal sealed class MemberRoom(GroupOptions options, GroupMemory memory)
         var others = group.MinRecordBytes - (before?.MinRecordBytes ?? 0);
         var (bytesOfGroup, payer) = group.Members.Count == 0 ? (ClassicGroup.OverheadBytes, GroupMemory.PayerOf(request.ClientHost)) : (0, group.Payer);
         return others + member.MinRecordBytes > context.MaxRecordBytes ? ErrorCode.GroupMaxSizeReached
-            : !memory.HasRoomFor(bytesOfGroup + member.Bytes - (before?.Bytes ?? 0), before is null ? MemoryClaim.New : MemoryClaim.Known, payer) ? ErrorCode.CoordinatorNotAvailable
+            : !memory.TryReserve(bytesOfGroup + member.Bytes - (before?.Bytes ?? 0), before is null ? MemoryClaim.New : MemoryClaim.Known, payer) ? ErrorCode.CoordinatorNotAvailable
             : ErrorCode.None;
     }
 
-    /// <summary>Whether there is room for new assignments instead of those that the members have.</summary>
-    public bool HasRoomFor(ClassicGroup group, IReadOnlyDictionary<string, byte[]> assignments)
+    /// <summary>Reserves room for new assignments instead of those that the members have.</summary>
+    public bool TryReserve(ClassicGroup group, IReadOnlyDictionary<string, byte[]> assignments)
     {
         var before = group.Members.Values.Sum(m => (long)m.Assignment.Length);
         // The group's last record takes memory until the new assignments replace it. A group whose members are all new must not stand still because of that.
-        return memory.HasRoomFor(assignments.Values.Sum(a => (long)a.Length) - before, group.Recorded is { Members.Count: > 0 } ? MemoryClaim.Known : MemoryClaim.New, group.Payer);
+        return memory.TryReserve(assignments.Values.Sum(a => (long)a.Length) - before, group.Recorded is { Members.Count: > 0 } ? MemoryClaim.Known : MemoryClaim.New, group.Payer);
     }
 
     // Member ids that were handed out but never used do not count towards the maximum. A client that lost our answer asks for a new id, and a refusal would be fatal to it.
