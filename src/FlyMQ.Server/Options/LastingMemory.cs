@@ -6,8 +6,8 @@ namespace FlyMQ.Server.Options;
 /// <summary>Adds up what clients can leave in the broker's memory for good. Every limit on lasting state has to appear here (docs/decisions/0036). Pure.</summary>
 internal static class LastingMemory
 {
-    /// <summary>Groups that have committed before may take twice their limit, and their tables take some more.</summary>
-    private const double GroupsWithReserve = 2.25;
+    /// <summary>The multiple of their limit that members can take. A rebalance keeps them twice: as they are, and in the group's last record.</summary>
+    private const double MemberLimits = 2 * GroupMemory.LimitsWithReserve;
 
     /// <summary>The results of recent metadata commands.</summary>
     private const double RememberedResults = 11e6;
@@ -30,7 +30,7 @@ internal static class LastingMemory
         var ofMetadata = (2.5 * state.Image.ConfigBytes) + (4 * work.AclBytes) + RememberedResults;
         var shards = Math.Max(GroupOptions.UsualShards, options.Topics.OffsetsPartitions);
         var ofShards = (2.4 * shards * groups.Groups.ForOneOf(shards).UnusedBytes) + ((long)(shards - GroupOptions.UsualShards) * BytesOfShard);
-        var ofGroups = (GroupsWithReserve * ((double)groups.OffsetMemoryBytes + groups.MemberMemoryBytes)) + ofShards + (100L * work.FirstOffsets) + (350L * work.LagPositions);
+        var ofGroups = (GroupMemory.LimitsWithReserve * groups.OffsetMemoryBytes) + (MemberLimits * groups.MemberMemoryBytes) + ofShards + (100L * work.FirstOffsets) + (350L * work.LagPositions);
         return ofLogs + ofMetadata + ofGroups + ((long)BytesOfPair * state.Limit(options.Metrics.Limits).MaxPairs);
     }
 

@@ -44,7 +44,8 @@ public sealed class MemoryDefaultsTests
             "With offsets.memory_bytes, offsets.topic_num_partitions and groups.member_memory_bytes as they are set, clients can fill 5",
             Assert.Single(Load(512 * Mebi, ("offsets.memory_bytes", 128 * Mebi)).Warnings), StringComparison.Ordinal);
         Assert.Single(Load(512 * Mebi, ("offsets.topic_num_partitions", 2000)).Warnings);
-        Assert.Empty(Load(512 * Mebi, ("offsets.memory_bytes", 40 * Mebi), ("groups.member_memory_bytes", 8 * Mebi)).Warnings);
+        Assert.Empty(Load(512 * Mebi, ("offsets.memory_bytes", 40 * Mebi), ("groups.member_memory_bytes", 4 * Mebi)).Warnings);
+        Assert.Single(Load(512 * Mebi, ("groups.member_memory_bytes", 16 * Mebi)).Warnings);
     }
 
     [Fact]
