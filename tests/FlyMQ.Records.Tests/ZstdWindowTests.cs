@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.InteropServices;
 using FlyMQ.Records.Compression;
 using ZstdSharp;
 using ZstdSharp.Unsafe;
@@ -83,6 +84,21 @@ public sealed class ZstdWindowTests
         }
 
         Assert.InRange(accepted, 500, 4900);
+    }
+
+    /// <summary>The library freed its old buffer twice then, which ends the process.</summary>
+    [Fact]
+    public unsafe void A_window_that_finds_no_memory_fails_only_its_own_batch()
+    {
+        var content = Text(seed: 1, 1000);
+        _spares.Return(new ZstdSpares.Spare(new ZstdDecoder(&AllocateLittle), UsedWindowBytes: 0));
+        Assert.Equal(content, Read(Compress(content, windowLog: 17)));
+
+        Assert.Throws<InsufficientMemoryException>(() => Read(Compress(content, windowLog: 21)));
+
+        Assert.Equal(content, Read(Compress(content, windowLog: 17)));
+
+        static void* AllocateLittle(nuint bytes) => bytes <= 1 << 20 ? NativeMemory.Alloc(bytes) : throw new InsufficientMemoryException();
     }
 
     private static byte[] Text(int seed, int length) => new Random(seed).GetItems("0123456789abcdef"u8, length);

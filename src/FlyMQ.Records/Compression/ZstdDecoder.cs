@@ -14,8 +14,18 @@ internal sealed unsafe class ZstdDecoder : SafeHandle
 
     /// <exception cref="InsufficientMemoryException"/>
     public ZstdDecoder()
-        : base(invalidHandleValue: 0, ownsHandle: true) =>
-        SetHandle((nint)Methods.ZSTD_createDCtx() is not 0 and var context ? context : throw new InsufficientMemoryException("There is no memory for a zstd decompressor."));
+        : this(&NativeMemory.Alloc)
+    {
+    }
+
+    /// <param name="allocate">Works as <see cref="NativeMemory.Alloc(nuint)"/>. Tests let it fail.</param>
+    /// <exception cref="InsufficientMemoryException"/>
+    public ZstdDecoder(delegate*<nuint, void*> allocate)
+        : base(invalidHandleValue: 0, ownsHandle: true)
+    {
+        var memory = new ZSTD_customMem { customAlloc = (delegate*<void*, nuint, void*>)&AllocateOrNull, customFree = (delegate*<void*, void*, void>)&Free, opaque = allocate };
+        SetHandle((nint)Methods.ZSTD_createDCtx_advanced(memory) is not 0 and var context ? context : throw NoMemory());
+    }
 
     public override bool IsInvalid => handle == 0;
 
@@ -25,6 +35,7 @@ internal sealed unsafe class ZstdDecoder : SafeHandle
 
     /// <summary>Decompresses one block at most. Bytes that do not fit the destination come with the next call.</summary>
     /// <returns>False if the frame is corrupt.</returns>
+    /// <exception cref="InsufficientMemoryException"/>
     public bool TryDecompress(ReadOnlySpan<byte> source, Span<byte> destination, out int consumed, out int written)
     {
         ObjectDisposedException.ThrowIf(IsClosed, this);
@@ -39,7 +50,7 @@ internal sealed unsafe class ZstdDecoder : SafeHandle
         }
 
         GC.KeepAlive(this);
-        return !Methods.ZSTD_isError(_wanted);
+        return Methods.ZSTD_getErrorCode(_wanted) == ZSTD_ErrorCode.ZSTD_error_memory_allocation ? throw NoMemory() : !Methods.ZSTD_isError(_wanted);
     }
 
     /// <summary>Gives up the frame that is under way.</summary>
@@ -50,6 +61,23 @@ internal sealed unsafe class ZstdDecoder : SafeHandle
     }
 
     protected override bool ReleaseHandle() => !Methods.ZSTD_isError(Methods.ZSTD_freeDCtx(Context));
+
+    private static InsufficientMemoryException NoMemory() => new("There is no memory for a zstd decompressor.");
+
+    // The library frees its buffer before it allocates a larger one. After an exception it would still point to the old buffer, and free it a second time.
+    private static void* AllocateOrNull(void* allocate, nuint bytes)
+    {
+        try
+        {
+            return ((delegate*<nuint, void*>)allocate)(bytes);
+        }
+        catch (OutOfMemoryException)
+        {
+            return null;
+        }
+    }
+
+    private static void Free(void* allocate, void* address) => NativeMemory.Free(address);
 
     // The library refuses a match that begins before both of these pointers. prefixStart is the first byte since the buffer last wrapped, and virtualStart includes the bytes before that wrap.
     private void HideBytesBeforeWindow()
