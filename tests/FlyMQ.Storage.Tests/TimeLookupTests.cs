@@ -1,3 +1,4 @@
+using System.Buffers;
 using FlyMQ.Records;
 using FlyMQ.Files;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -207,6 +208,28 @@ public sealed class TimeLookupTests : IDisposable
             Assert.Equal(expected is { } e ? new TimestampedOffset(new Offset(e.Offset), e.TimestampMs, Epoch) : null, log.FindMaxTimestamp(log.EndOffset));
             Assert.Null(log.FindByTimestamp(10, log.EndOffset));
         }
+    }
+
+    // The search looked for the headers' −1 in every batch of the log. For a million batches that took hours.
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_timestamp_below_minus_one_counts_as_none_so_a_search_ends_at_the_first_batch(bool settle)
+    {
+        await using var store = Open();
+        var log = await store.CreateAsync(Orders, "orders", LogConfig.Default);
+        foreach (var sent in new[] { Batch(-7, -2), Batch(-2), Batch(-1) })
+        {
+            // As the leader corrects the header.
+            RecordBatchHeader.TryRead(sent, out var header);
+            log.Append(RecordBatchRewriter.WithHeader(new ReadOnlySequence<byte>(sent), header with { MaxTimestamp = -1 }, appendTimeMs: null, out _).ToArray(), Epoch);
+        }
+
+        store.FlushOnce();
+        if (settle)
+        {
+            store.SettleOnce();
+        }
+
+        Assert.Equal(new TimestampedOffset(Offset.Zero, -1, Epoch), log.FindMaxTimestamp(log.EndOffset));
     }
 
     // 583 KB once took 1.6 GB.

@@ -186,7 +186,9 @@ internal sealed class LogContents(LogState state, long maxBytes = long.MaxValue)
     private static TimestampedOffset Current(in RecordWalker records, in RecordBatchHeader header) => new(
         header.BaseOffset + records.OffsetDelta,
         // KIP-32: with append time every record has the batch's; the deltas are still the producer's.
-        header.TimestampType == TimestampType.LogAppendTime ? header.MaxTimestamp : header.BaseTimestamp + records.TimestampDelta,
+        header.TimestampType == TimestampType.LogAppendTime ? header.MaxTimestamp
+            // Headers and indexes have −1 for every negative timestamp. Records must agree, or a search for the greatest would open each batch of the log.
+            : Math.Max(-1, header.BaseTimestamp + records.TimestampDelta),
         header.LeaderEpoch);
 
     private PooledBuffer Read(Segment segment, long position, in RecordBatchHeader header)
