@@ -208,7 +208,7 @@ public sealed class Partition : ILogListener
 
         var rules = _rules;
         var nowMs = NowMs();
-        using var verdict = AppendRules.Judge(records, rules, options, _replicas, Log.Config.SegmentBytes, nowMs);
+        using var verdict = AppendRules.Judge(records, rules, options, _replicas, Log.Config.SegmentBytes, nowMs, _time);
         if (verdict.Error == ErrorCode.None)
         {
             listener?.OnAccepted(this, verdict.HasHeaders);

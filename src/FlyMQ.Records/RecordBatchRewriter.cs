@@ -43,7 +43,9 @@ public static class RecordBatchRewriter
     /// <param name="appendTimeMs">Null to keep create times.</param>
     /// <param name="destination">Empty, or the fault leaves unfinished bytes at its end.</param>
     /// <param name="rewritten">The new header.</param>
+    /// <param name="limit">The time that the codecs may take, and the clock for it; null for no limit.</param>
     /// <exception cref="BufferLimitException">The new batch is larger than <paramref name="destination"/> may become.</exception>
+    /// <exception cref="TimeoutException"/>
     public static RecordBatchFault TryRewrite(
         in ReadOnlySequence<byte> batch,
         in RecordBatchHeader header,
@@ -52,13 +54,15 @@ public static class RecordBatchRewriter
         int? level,
         long? appendTimeMs,
         PooledBuffer destination,
-        out RecordBatchHeader rewritten)
+        out RecordBatchHeader rewritten,
+        (TimeSpan Length, TimeProvider Time)? limit = null)
     {
         rewritten = appendTimeMs is { } now ? WithAppendTime(header, now) : header;
         var start = destination.Length;
         destination.GetSpan(RecordBatchHeader.Size)[..RecordBatchHeader.Size].Clear();
         destination.Advance(RecordBatchHeader.Size);
-        using (var writer = PieceWriter.Open(target, level, recordBytes, destination))
+        var codec = PieceWriter.Open(target, level, recordBytes, destination);
+        using (var writer = limit is var (length, time) ? new TimedWriter(codec, time, length) : codec)
         {
             var fault = Copy(batch.Slice(RecordBatchHeader.Size, header.SizeInBytes - RecordBatchHeader.Size), header.Compression, recordBytes, writer);
             if (fault != RecordBatchFault.None)

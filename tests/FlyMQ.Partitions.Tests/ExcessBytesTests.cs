@@ -161,6 +161,30 @@ public sealed class ExcessBytesTests
         }
     }
 
+    /// <summary>Two letters in random order kept a codec busy for more than a minute.</summary>
+    [Theory]
+    [InlineData(CompressionType.None, CompressionType.Gzip, null, 2)]
+    [InlineData(CompressionType.Snappy, CompressionType.Gzip, 7, 2)]
+    [InlineData(CompressionType.Snappy, CompressionType.Lz4, 4, null)]
+    [InlineData(CompressionType.None, CompressionType.Zstd, 9, null)]
+    public void A_batch_whose_level_takes_seconds_is_compressed_at_a_quick_one(CompressionType sent, CompressionType codec, int? level, int? quickLevel)
+    {
+        using var builder = new RecordBatchBuilder { Compression = sent };
+        var batch = builder.Append(Scene.Start, null, new Random(1).GetItems("ab"u8, 400_000)).Build();
+        var quick = Stored(quickLevel, TimeSpan.Zero);
+
+        Assert.NotEqual(quick, Stored(level, TimeSpan.Zero));
+        Assert.Equal(quick, Stored(level, TimeSpan.FromSeconds(1)));
+
+        byte[] Stored(int? wanted, TimeSpan betweenLooks)
+        {
+            var scene = new Scene(rules: new PartitionRules { Compression = codec, CompressionLevel = wanted });
+            scene.Time.AutoAdvanceAmount = betweenLooks;
+            scene.Appended(batch);
+            return scene.Log.Batches[0];
+        }
+    }
+
     private static byte[] Zeros(CompressionType codec)
     {
         using var builder = new RecordBatchBuilder { Compression = codec };

@@ -13,8 +13,11 @@ internal static class AppendRules
     /// <summary>The most bytes of records that are compressed at a slow level. Above it a batch would keep its place among the heavy work, and its request's memory, for up to minutes.</summary>
     private const int MaxSlowBytes = 8 << 20;
 
+    /// <summary>The time that a topic's compression level gets for one batch. Then the batch begins again at a quick level.</summary>
+    private static readonly TimeSpan LevelPatience = TimeSpan.FromSeconds(3);
+
     public static AppendVerdict Judge(
-        in ReadOnlySequence<byte> batch, PartitionRules rules, in AppendOptions options, ReplicaCounts replicas, int segmentBytes, long nowMs)
+        in ReadOnlySequence<byte> batch, PartitionRules rules, in AppendOptions options, ReplicaCounts replicas, int segmentBytes, long nowMs, TimeProvider time)
     {
         if (options.Origin == AppendOrigin.Compaction)
         {
@@ -76,7 +79,7 @@ internal static class AppendRules
         }
 
         var recordBytes = plainBytes + opened.Bytes;
-        return Form(batch, header, recordBytes, rules, options.MaxRewrittenBytes, segmentBytes, nowMs, maxTimestampMs)
+        return Form(batch, header, recordBytes, rules, options.MaxRewrittenBytes, segmentBytes, nowMs, maxTimestampMs, time)
             with { ExcessBytes = ordinary.ExcessOf(plainBytes + opened.WorkBytes), HasHeaders = opened.HasHeaders };
     }
 
@@ -125,7 +128,7 @@ internal static class AppendRules
 
     /// <summary>The client's own bytes, unless the topic wants another codec or append times, or the header is wrong about its records.</summary>
     private static AppendVerdict Form(
-        in ReadOnlySequence<byte> batch, in RecordBatchHeader header, long recordBytes, PartitionRules rules, int maxRewrittenBytes, int segmentBytes, long nowMs, long maxTimestampMs)
+        in ReadOnlySequence<byte> batch, in RecordBatchHeader header, long recordBytes, PartitionRules rules, int maxRewrittenBytes, int segmentBytes, long nowMs, long maxTimestampMs, TimeProvider time)
     {
         var appendTimeMs = rules.TimestampType == TimestampType.LogAppendTime ? nowMs : (long?)null;
         var codec = CodecOf(header, rules);
@@ -143,8 +146,7 @@ internal static class AppendRules
         RecordBatchHeader stored = default;
         try
         {
-            var fault = RecordBatchRewriter.TryRewrite(
-                batch, header with { MaxTimestamp = maxTimestampMs }, recordBytes, codec, level, appendTimeMs, rewritten, out stored);
+            var fault = Recompress(batch, header with { MaxTimestamp = maxTimestampMs });
             refusal = fault == RecordBatchFault.None ? TooLarge(stored, rules, segmentBytes) : AppendVerdict.Refuse(fault);
         }
         catch (BufferLimitException)
@@ -165,6 +167,20 @@ internal static class AppendRules
         }
 
         return AppendVerdict.Accept(stored, rewritten);
+
+        RecordBatchFault Recompress(in ReadOnlySequence<byte> sent, in RecordBatchHeader corrected)
+        {
+            var quick = RecordCompression.QuickLevel(codec);
+            try
+            {
+                return RecordBatchRewriter.TryRewrite(sent, corrected, recordBytes, codec, level, appendTimeMs, rewritten, out stored, level == quick ? null : (LevelPatience, time));
+            }
+            catch (TimeoutException)
+            {
+                rewritten.Clear();
+                return RecordBatchRewriter.TryRewrite(sent, corrected, recordBytes, codec, quick, appendTimeMs, rewritten, out stored);
+            }
+        }
     }
 
     /// <summary>Accepts the same records behind another header. They are not copied.</summary>
