@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using FlyMQ.Broker.Telemetry;
 using FlyMQ.Protocol;
 using FlyMQ.Storage;
 
@@ -19,10 +20,16 @@ internal static class BrokerSpans
     /// <summary>Which API such a request calls, a string: <c>CreateTopics</c>.</summary>
     public const string Api = "flymq.api";
 
+    /// <summary>The names of topics and of new groups are shorter, so they are never cut.</summary>
+    private const int MaxNameChars = 256;
+
     public static readonly ActivitySource Source = new(RequestTracing.SourceName);
 
     extension(Activity span)
     {
+        /// <summary>Sets a name that a client has chosen. A long one is cut, because the queue of spans counts spans and not bytes.</summary>
+        public void SetName(string attribute, string? name) => span.SetTag(attribute, name is null ? null : LabelText.Bounded(name, MaxNameChars));
+
         public void SetError(ErrorCode error)
         {
             if (error != ErrorCode.None)
@@ -38,7 +45,7 @@ internal static class BrokerSpans
         {
             if (topic.Length > 0)
             {
-                span.SetTag(SpanAttributes.Topic, topic);
+                span.SetName(SpanAttributes.Topic, topic);
             }
 
             span.SetTag(SpanAttributes.Partition, partition);
@@ -54,7 +61,7 @@ internal static class BrokerSpans
             span.SetTag("messaging.system", "kafka");
             span.SetTag("messaging.operation.name", operation);
             span.SetTag("messaging.operation.type", operationType);
-            span.SetTag("messaging.client.id", clientId);
+            span.SetName("messaging.client.id", clientId);
             if (error != ErrorCode.None)
             {
                 span.SetTag("error.type", error.KafkaName());
@@ -65,7 +72,7 @@ internal static class BrokerSpans
         {
             if (topic.Length > 0)
             {
-                span.SetTag("messaging.destination.name", topic);
+                span.SetName("messaging.destination.name", topic);
             }
 
             span.SetTag("messaging.destination.partition.id", partition.ToString(CultureInfo.InvariantCulture));

@@ -29,7 +29,7 @@ internal sealed class CommitTrace(RequestTracing tracing, RequestContext request
             return default;
         }
 
-        span.SetTag(SpanAttributes.GroupId, groupId);
+        span.SetName(SpanAttributes.GroupId, groupId);
         span.SetError(_error);
         if (_only is var (topic, partition, offset))
         {
@@ -39,7 +39,7 @@ internal sealed class CommitTrace(RequestTracing tracing, RequestContext request
         if (tracing.Settings.MessagingAttributes)
         {
             span.SetMessaging("commit", "settle", request.ClientId, _error);
-            span.SetTag("messaging.consumer.group.name", groupId);
+            span.SetName("messaging.consumer.group.name", groupId);
             if (_only is var (name, index, committed))
             {
                 span.SetMessagingPlace(name, index, committed, records: -1);

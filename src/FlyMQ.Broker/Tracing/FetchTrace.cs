@@ -73,7 +73,7 @@ internal sealed class FetchTrace(RequestTracing tracing, RequestContext request,
 
         if (first.Group is not null && parts.TrueForAll(p => p.Group == first.Group))
         {
-            span.SetTag(SpanAttributes.GroupId, first.Group);
+            span.SetName(SpanAttributes.GroupId, first.Group);
         }
 
         span.SetTag(SpanAttributes.MessageSize, parts.Sum(p => (long)p.Bytes));
@@ -111,14 +111,14 @@ internal sealed class FetchTrace(RequestTracing tracing, RequestContext request,
         span.SetTag(SpanAttributes.MessageSize, part.Bytes);
         if (part.Group is not null)
         {
-            span.SetTag(SpanAttributes.GroupId, part.Group);
+            span.SetName(SpanAttributes.GroupId, part.Group);
         }
 
         if (tracing.Settings.MessagingAttributes)
         {
             span.SetMessaging("consume", "receive", request.ClientId, ErrorCode.None);
             span.SetMessagingPlace(part.Topic, part.Partition, part.Offset, part.Records);
-            span.SetTag("messaging.consumer.group.name", part.Group);
+            span.SetName("messaging.consumer.group.name", part.Group);
         }
 
         span.SetEndTime(clock.Now.UtcDateTime);

@@ -1,9 +1,11 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using FlyMQ.Broker.Telemetry;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Tracing;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Data;
+using FlyMQ.Protocol.Messages.Groups;
 using FlyMQ.Storage;
 using static FlyMQ.Broker.Tests.Running.Words;
 
@@ -30,6 +32,22 @@ public sealed class SpansTests(SpansTests.Traced broker) : IClassFixture<SpansTe
         var appends = await _spans.UntilAsync("two", "flymq.storage.append", 2);
         Assert.All(produces, p => Assert.Contains(appends, a => a.ParentSpanId == p.SpanId && a.TraceId == p.TraceId && a.GetTagItem("flymq.partition")!.Equals(p.GetTagItem("flymq.partition"))));
         Assert.All(produces, p => Assert.Equal((ActivityKind.Server, 0L, ActivityStatusCode.Unset), (p.Kind, p.GetTagItem("flymq.offset"), p.Status)));
+    }
+
+    /// <summary>The queue of spans is limited by their number. With long names it took half of a small broker's memory.</summary>
+    [Fact]
+    public async Task A_span_keeps_only_the_beginning_of_a_long_name()
+    {
+        var name = new string('n', 30_000);
+        await using var client = await broker.ConnectAsync();
+        await client.CreateAsync("long-names");
+        await client.AskAsync(Produce(name, Batches.Of("a")), 12);
+        await client.AskAsync(new OffsetCommitRequest { GroupId = name, Topics = [new() { Name = "long-names", Partitions = [new()] }] }, 8);
+
+        var cut = LabelText.Bounded(name, 256);
+        Activity[] spans = [.. await _spans.UntilAsync(cut, "flymq.produce", 1), .. await _spans.UntilAsync("long-names", "flymq.commit", 1)];
+        Assert.Equal(cut, spans[1].GetTagItem("flymq.group_id"));
+        Assert.All(spans.SelectMany(span => span.Tags), tag => Assert.InRange(tag.Value!.Length, 0, 256));
     }
 
     [Fact]
