@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Security;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using System.Text;
@@ -80,8 +79,7 @@ public sealed class UnreadLastBytes
 
         await HoldAsync(encrypted.Process, encrypted.Process.Port + 4, places: 0, async client =>
         {
-            await using var tls = new SslStream(new NetworkStream(client, ownsSocket: false));
-            await tls.AuthenticateAsClientAsync(new SslClientAuthenticationOptions { TargetHost = "localhost", CertificateChainPolicy = encrypted.Certificates.Trust() }, Cancel);
+            await using var tls = await encrypted.Certificates.HandshakeAsync(new NetworkStream(client, ownsSocket: false), Cancel);
             await tls.WriteAsync(bytes, Cancel);
         });
     }

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Security;
 using System.Net.Sockets;
 using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Wire;
@@ -27,8 +26,7 @@ public sealed class AdminHandshakes
             // The broker accepts in order. After this handshake it has begun those of the silent clients.
             using var last = new TcpClient();
             await last.ConnectAsync(IPAddress.Loopback, broker.AdminPort, Cancel);
-            await using var tls = new SslStream(last.GetStream());
-            await tls.AuthenticateAsClientAsync(new SslClientAuthenticationOptions { TargetHost = "localhost", CertificateChainPolicy = certificates.Trust() }, Cancel);
+            await using var tls = await certificates.HandshakeAsync(last.GetStream(), Cancel);
 
             using var client = await RawConnection.OpenAsync(broker.Port, Cancel);
             await client.SendAsync(Frames.ApiVersions(7), Cancel);

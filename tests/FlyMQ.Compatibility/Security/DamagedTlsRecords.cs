@@ -1,7 +1,5 @@
 using System.Net;
-using System.Net.Security;
 using System.Net.Sockets;
-using System.Security.Cryptography.X509Certificates;
 using FlyMQ.Compatibility.Wire;
 
 namespace FlyMQ.Compatibility.Security;
@@ -32,10 +30,7 @@ public sealed class DamagedTlsRecords(EncryptedBroker broker) : IClassFixture<En
     {
         using var client = new TcpClient { NoDelay = true };
         await client.ConnectAsync(IPAddress.Loopback, broker.MutualPort, Cancel);
-        using var certificate = X509Certificate2.CreateFromPemFile(broker.Certificates.ClientFile, broker.Certificates.ClientKeyFile);
-        await using var tls = new SslStream(client.GetStream());
-        await tls.AuthenticateAsClientAsync(
-            new SslClientAuthenticationOptions { TargetHost = "localhost", ClientCertificates = [certificate], CertificateChainPolicy = broker.Certificates.Trust() }, Cancel);
+        await using var tls = await broker.Certificates.HandshakeAsync(client.GetStream(), Cancel);
         byte[] damaged = [23, 3, 3, 0, 32, .. new byte[32]];
         await tls.WriteAsync(Frames.ProduceTo(1, "damaged", 0, acks: -1, Frames.Batch(new byte[100])), Cancel);
         await client.GetStream().WriteAsync(damaged, Cancel);

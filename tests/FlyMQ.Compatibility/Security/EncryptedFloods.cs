@@ -4,7 +4,6 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
-using System.Security.Cryptography.X509Certificates;
 using FlyMQ.Compatibility.Wire;
 
 namespace FlyMQ.Compatibility.Security;
@@ -76,15 +75,8 @@ public sealed class EncryptedFloods(EncryptedBroker broker) : IClassFixture<Encr
         }
     }
 
-    private async Task<SslStream> HandshakeAsync(Stream stream)
-    {
-        using var certificate = X509Certificate2.CreateFromPemFile(broker.Certificates.ClientFile, broker.Certificates.ClientKeyFile);
-        var encrypted = new SslStream(stream);
-        // With TLS 1.2 the broker sends nothing after the handshake, so the buffer is free for writing.
+    // With TLS 1.2 the broker sends nothing after the handshake, so the buffer is free for writing.
 #pragma warning disable CA5398
-        await encrypted.AuthenticateAsClientAsync(
-            new SslClientAuthenticationOptions { TargetHost = "localhost", ClientCertificates = [certificate], CertificateChainPolicy = broker.Certificates.Trust(), EnabledSslProtocols = SslProtocols.Tls12 }, Cancel);
+    private Task<SslStream> HandshakeAsync(Stream stream) => broker.Certificates.HandshakeAsync(stream, Cancel, SslProtocols.Tls12);
 #pragma warning restore CA5398
-        return encrypted;
-    }
 }

@@ -1,4 +1,6 @@
 using System.Net;
+using System.Net.Security;
+using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
@@ -36,15 +38,25 @@ internal sealed class TestCertificates : IDisposable
         ["security.tls.client_auth"] = "required",
     };
 
+    /// <summary>Makes a client's handshake. The client shows its certificate if the broker asks for one.</summary>
+    public async Task<SslStream> HandshakeAsync(Stream stream, CancellationToken cancellation, SslProtocols protocols = SslProtocols.None)
+    {
+        using var certificate = X509Certificate2.CreateFromPemFile(ClientFile, ClientKeyFile);
+        var encrypted = new SslStream(stream);
+        await encrypted.AuthenticateAsClientAsync(
+            new SslClientAuthenticationOptions { TargetHost = "localhost", ClientCertificates = [certificate], CertificateChainPolicy = Trust(), EnabledSslProtocols = protocols }, cancellation);
+        return encrypted;
+    }
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
     /// <summary>Has a client trust the broker's certificate.</summary>
-    public X509ChainPolicy Trust()
+    private X509ChainPolicy Trust()
     {
         var trust = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
         trust.CustomTrustStore.ImportFromPemFile(AuthorityFile);
         return trust;
     }
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     private void Issue()
     {
