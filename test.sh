@@ -58,8 +58,12 @@ dotnet msbuild FlyMQ.slnx -restore -p:Configuration=Release -v:quiet -tl:off || 
 results=$(mktemp -d) logs=artifacts/test-logs
 rm -rf "$logs"
 trap 'rm -rf "$results"' EXIT
+# Tests kill thousands of processes, and .NET leaves three files behind for each. Some run as another user.
+export TMPDIR=$results/tmp
+chmod 711 "$results" && mkdir -m 1777 "$TMPDIR"
+# Runs the tests of the project $1. $2 is the name of the run, if the project runs twice.
 run() {
-  local name=$1 binary="tests/$1/bin/Release/net10.0/$1" without=() limit=15m
+  local name=${2:-$1} binary="tests/$1/bin/Release/net10.0/$1" without=() limit=15m
   [ "$name" = FlyMQ.Compatibility ] && limit=70m
   [ "$mode" = fast ] && without=(-trait- needs=processes)
   # A test that hangs is named in the log, and ends its project's run.
@@ -98,6 +102,8 @@ for project in tests/*/; do
   if [ "$name" = FlyMQ.Compatibility ]; then last=$name; continue; fi
   run "$name"
 done
+# The release binary is compiled for processors without AVX2, and the codecs' libraries take other paths there.
+[ "$mode" = all ] && DOTNET_EnableAVX2=0 run FlyMQ.Records.Tests FlyMQ.Records.Tests-without-AVX2
 [ "$mode" = clients ] && export FLYMQ_CLIENTS_TABLE="$PWD/docs/clients.md"
 [ -n "${last:-}" ] && run "$last"
 
