@@ -185,6 +185,22 @@ public sealed class ExcessBytesTests
         }
     }
 
+    /// <summary>Clients give a batch up after MESSAGE_TOO_LARGE, so that answer must not depend on the broker's load.</summary>
+    [Fact]
+    public void A_batch_that_is_too_large_only_at_the_quick_level_is_stored_as_it_was_sent()
+    {
+        using var builder = new RecordBatchBuilder { Compression = CompressionType.Gzip };
+        var batch = builder.Append(Scene.Start, null, new Random(1).GetItems("ACGT"u8, 400_000)).Build();
+        var scene = new Scene(rules: new PartitionRules { Compression = CompressionType.Zstd, CompressionLevel = 19, MaxMessageBytes = batch.Length });
+        scene.Appended(batch);
+
+        scene.Time.AutoAdvanceAmount = TimeSpan.FromSeconds(1);
+        scene.Appended(batch);
+
+        Assert.InRange(scene.Log.Batches[0].Length, 0, batch.Length - 1);
+        Assert.Equal(batch[RecordBatchHeader.CrcCoverageStart..], scene.Log.Batches[1][RecordBatchHeader.CrcCoverageStart..]);
+    }
+
     private static byte[] Zeros(CompressionType codec)
     {
         using var builder = new RecordBatchBuilder { Compression = codec };

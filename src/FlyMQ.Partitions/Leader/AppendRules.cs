@@ -10,12 +10,6 @@ namespace FlyMQ.Partitions.Leader;
 /// </summary>
 internal static class AppendRules
 {
-    /// <summary>The most bytes of records that are compressed at a slow level. Above it a batch would keep its place among the heavy work, and its request's memory, for up to minutes.</summary>
-    private const int MaxSlowBytes = 8 << 20;
-
-    /// <summary>The time that a topic's compression level gets for one batch. Then the batch begins again at a quick level.</summary>
-    private static readonly TimeSpan LevelPatience = TimeSpan.FromSeconds(3);
-
     public static AppendVerdict Judge(
         in ReadOnlySequence<byte> batch, PartitionRules rules, in AppendOptions options, ReplicaCounts replicas, int segmentBytes, long nowMs, TimeProvider time)
     {
@@ -132,55 +126,22 @@ internal static class AppendRules
     {
         var appendTimeMs = rules.TimestampType == TimestampType.LogAppendTime ? nowMs : (long?)null;
         var codec = CodecOf(header, rules);
+        // As Kafka does, the broker corrects the greatest timestamp. Time index and retention depend on it, and not every client computes it.
+        var corrected = header with { MaxTimestamp = maxTimestampMs };
         if (codec == header.Compression)
         {
-            // As Kafka does, the broker corrects the greatest timestamp. Time index and retention depend on it, and not every client computes it.
-            var isRight = appendTimeMs is null && maxTimestampMs == header.MaxTimestamp;
-            return isRight ? AppendVerdict.Accept(header, batch) : WithHeader(batch, header with { MaxTimestamp = maxTimestampMs }, appendTimeMs);
+            return appendTimeMs is null && maxTimestampMs == header.MaxTimestamp ? AppendVerdict.Accept(header, batch) : WithHeader(batch, corrected, appendTimeMs);
         }
 
-        var level = recordBytes > MaxSlowBytes && RecordCompression.IsSlow(codec, rules.CompressionLevel) ? null : rules.CompressionLevel;
         var maxBytes = Math.Min(rules.MaxMessageBytes, Math.Max(maxRewrittenBytes, header.SizeInBytes));
-        var rewritten = new PooledBuffer(maxBytes, codec == CompressionType.None ? (int)Math.Min(RecordBatchHeader.Size + recordBytes, maxBytes) : header.SizeInBytes);
-        AppendVerdict? refusal;
-        RecordBatchHeader stored = default;
-        try
+        var verdict = new Recompression(batch, corrected, recordBytes, codec, appendTimeMs, maxBytes, rules).Run(time);
+        if (verdict.Error == ErrorCode.None && TooLarge(verdict.Header, rules, segmentBytes) is { } tooLarge)
         {
-            var fault = Recompress(batch, header with { MaxTimestamp = maxTimestampMs });
-            refusal = fault == RecordBatchFault.None ? TooLarge(stored, rules, segmentBytes) : AppendVerdict.Refuse(fault);
-        }
-        catch (BufferLimitException)
-        {
-            refusal = AppendVerdict.Refuse(
-                ErrorCode.MessageTooLarge, $"The record batch has more than {maxBytes} bytes when it is compressed as the topic wants it. {(maxBytes < rules.MaxMessageBytes ? "No batch may grow further." : "max.message.bytes allows no more.")}");
-        }
-        catch
-        {
-            rewritten.Dispose();
-            throw;
+            verdict.Dispose();
+            return tooLarge;
         }
 
-        if (refusal is { } refused)
-        {
-            rewritten.Dispose();
-            return refused;
-        }
-
-        return AppendVerdict.Accept(stored, rewritten);
-
-        RecordBatchFault Recompress(in ReadOnlySequence<byte> sent, in RecordBatchHeader corrected)
-        {
-            var quick = RecordCompression.QuickLevel(codec);
-            try
-            {
-                return RecordBatchRewriter.TryRewrite(sent, corrected, recordBytes, codec, level, appendTimeMs, rewritten, out stored, level == quick ? null : (LevelPatience, time));
-            }
-            catch (TimeoutException)
-            {
-                rewritten.Clear();
-                return RecordBatchRewriter.TryRewrite(sent, corrected, recordBytes, codec, quick, appendTimeMs, rewritten, out stored);
-            }
-        }
+        return verdict;
     }
 
     /// <summary>Accepts the same records behind another header. They are not copied.</summary>
