@@ -216,7 +216,8 @@ public class BoundsTests
         var clients = Enumerable.Range(0, 20).Select(i => scene.Client("client", $"group {i}")).ToList();
         foreach (var client in clients)
         {
-            Say(client, 100_000);
+            // Members count twice.
+            Say(client, 50_000);
             client.Join();
         }
 
@@ -254,19 +255,19 @@ public class BoundsTests
         {
             scene.Host = host;
             var client = scene.Client("client", $"group {groups++}");
-            Say(client, 5000);
+            Say(client, 2000);
             client.Join();
             return client.Waiting > 0;
         }
     }
 
-    /// <summary>A rebalance doubles what a group is charged. One client closed the reserve that way, and kept all new consumers out for half an hour.</summary>
+    /// <summary>A rebalance doubled what a group was charged. One client closed the reserve that way, and kept all new consumers out for half an hour.</summary>
     [Fact]
     public void The_rebalances_of_a_host_that_fills_the_memory_of_members_leave_the_reserve_open()
     {
         var scene = new Scene(new GroupOptions()) { Host = "greedy" };
         var greedy = Enumerable.Range(0, 19).Select(i => scene.Client("client", $"group {i}")).ToList();
-        foreach (var bytes in (int[])[10, 100_000])
+        foreach (var bytes in (int[])[10, 53_000])
         {
             foreach (var client in greedy)
             {
@@ -278,13 +279,13 @@ public class BoundsTests
 
         greedy.ForEach(client => client.Join());
         var charged = scene.Memory.Used;
-        Assert.InRange(charged, 3 * scene.Memory.Limit, 4 * scene.Memory.Limit);
+        Assert.InRange(charged, scene.Memory.Limit * 19 / 10, 2 * scene.Memory.Limit);
 
         Assert.False(JoinsAndRebalances("greedy"));
         Assert.True(JoinsAndRebalances("modest"));
-        // The reserve has sixteen shares. A host that has outgrown its share by a rebalance still takes it.
-        Assert.Equal(14, Enumerable.Range(0, 200).Count(i => JoinsAndRebalances($"host {i}")));
-        Assert.InRange(scene.Memory.Used - charged, 0, scene.Memory.Limit / 2);
+        // The reserve has sixteen shares.
+        Assert.Equal(15, Enumerable.Range(0, 200).Count(i => JoinsAndRebalances($"host {i}")));
+        Assert.InRange(scene.Memory.Used - charged, 0, scene.Memory.Limit / 4);
         scene.Pass(100_000);
         Assert.Equal(0, scene.Memory.Used);
 
@@ -292,7 +293,7 @@ public class BoundsTests
         {
             scene.Host = host;
             var client = scene.Client("client", host);
-            Say(client, 10_000);
+            Say(client, 6300);
             client.Join();
             client.Sync();
             client.Join();
@@ -300,21 +301,60 @@ public class BoundsTests
         }
     }
 
-    /// <summary>Rebalances and loads pass the limit, because they cannot ask for room.</summary>
-    [Fact]
-    public void A_host_takes_only_one_share_of_the_reserve_however_far_it_has_passed_the_limit()
+    /// <summary>The second host became the payer, so the first had its share of the reserve again. The two filled the heap that way.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_host_pays_for_its_group_also_after_another_host_has_taken_it_over(bool isRestored)
     {
-        var memory = new GroupMemory(64_000);
-        for (var host = 0; host < 16; host++)
+        var scene = new Scene(new GroupOptions());
+        for (var i = 0; i < 500; i++)
         {
-            Assert.True(memory.TryTake(1000, MemoryClaim.New, $"host {host}"));
-            memory.Change(639_000, $"host {host}");
-            Assert.False(memory.TryTake(1, MemoryClaim.Known, $"host {host}"));
+            Join("first", $"group {i}").Sync();
+            Join("second", $"group {i}");
+            scene.NextAppendFails = isRestored;
+            Join("second", $"group {i}");
+            scene.NextAppendFails = false;
         }
 
-        Assert.False(memory.TryTake(1, MemoryClaim.New, "late"));
-        memory.Change(-640_000, "host 0");
-        Assert.True(memory.TryTake(1000, MemoryClaim.New, "late"));
+        Assert.InRange(scene.Memory.Used, scene.Memory.Limit / 2, scene.Memory.Limit * 66 / 64);
+        Assert.Equal(1, Join("modest", "billing").Generation);
+
+        Client Join(string host, string group)
+        {
+            scene.Host = host.PadRight(10);
+            var client = scene.Static("client", group);
+            Say(client, 5000);
+            client.Join();
+            return client;
+        }
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Members_never_take_more_than_twice_their_limit_and_the_shares_of_their_hosts(int seed)
+    {
+        const int Hosts = 3;
+        var (scene, random) = (new Scene(new GroupOptions()), new Random(seed));
+        var clients = Enumerable.Range(0, 120).Select(NewClient).ToArray();
+        var most = 0L;
+        for (var step = 0; step < 5000; step++)
+        {
+            var i = random.Next(clients.Length);
+            (scene.Host, scene.NextAppendFails) = ($"host {random.Next(Hosts)}", random.Next(20) == 0);
+            var client = clients[i] = random.Next(10) == 0 ? NewClient(i) : clients[i];
+            Say(client, random.Next(1 + (step * 20)));
+            client.Join();
+            _ = random.Next(30) == 0 ? client.Leave() : ErrorCode.None;
+            clients[random.Next(clients.Length)].Sync();
+            most = Math.Max(most, scene.Memory.Used);
+        }
+
+        Assert.InRange(most, scene.Memory.Limit * 19 / 10, scene.Memory.Limit * (128 + Hosts) / 64);
+
+        Client NewClient(int i) => new(scene, new string('c', random.Next(1, 500)), $"group {i % 80}") { InstanceId = i % 3 == 0 ? null : $"instance {i}" };
     }
 
     [Fact]
@@ -424,7 +464,7 @@ public class BoundsTests
         var shard = new GroupShard(new GroupOptions(), Guid.NewGuid, scene.Memory);
 
         shard.Load(new GroupRecord("g", new GroupMetadataValue { Members = [new() { MemberId = "m", Subscription = new byte[100_000] }] }), scene.Context);
-        Assert.InRange(scene.Memory.Used, 100_000, 110_000);
+        Assert.InRange(scene.Memory.Used, 200_000, 210_000);
 
         shard.Load(new GroupRecord("g", null), scene.Context);
         Assert.Equal(0, scene.Memory.Used);
@@ -523,7 +563,7 @@ public class BoundsTests
             client.Join();
         }
 
-        Assert.InRange(clients.Count(client => client.Waiting > 0), 50, 150);
+        Assert.InRange(clients.Count(client => client.Waiting > 0), 25, 75);
         Assert.Equal(ErrorCode.CoordinatorNotAvailable, clients[^1].Error);
     }
 
@@ -546,7 +586,7 @@ public class BoundsTests
         bool Takes(string group)
         {
             var (client, other) = (scene.Client("client", group), new Client(scene, "other", group) { RequiresKnownMemberId = true });
-            Say(client, 100_000);
+            Say(client, 50_000);
             client.Join();
             if (client.Error != ErrorCode.None)
             {
@@ -637,7 +677,7 @@ public class BoundsTests
         LoadGroups(scene, groups);
         var clients = groups.Select(group => scene.Client("client", group)).ToList();
         clients.ForEach(client => client.Join());
-        Assert.InRange(clients.Count(client => client.Waiting > 0), 10, 14);
+        Assert.InRange(clients.Count(client => client.Waiting > 0), 14, 17);
         Assert.Equal(ErrorCode.CoordinatorNotAvailable, clients[^1].Error);
     }
 
@@ -672,7 +712,7 @@ public class BoundsTests
         var scene = new Scene(new GroupOptions());
         var errors = new List<ErrorCode>();
         var clients = Enumerable.Range(0, 20).Select(i => scene.Client("client", $"{i}")).ToList();
-        clients.ForEach(client => Assign(client, 98_000));
+        clients.ForEach(client => Assign(client, 48_500));
         Assert.Equal([.. Enumerable.Repeat(ErrorCode.None, 10), .. Enumerable.Repeat(ErrorCode.CoordinatorNotAvailable, 10)], errors);
         Assert.InRange(scene.Memory.Used, 1_000_000, scene.Memory.Limit);
         // A group that has assignments can go on: a member may have to take what another one had.
@@ -698,7 +738,7 @@ public class BoundsTests
         var members = Enumerable.Range(0, 8).Select(i => scene.Client("client", $"{i}")).ToList();
         foreach (var member in members)
         {
-            member.Protocols = [("range", new byte[50_000]), ("roundrobin", new byte[50_000])];
+            member.Protocols = [("range", new byte[25_000]), ("roundrobin", new byte[25_000])];
             member.Join();
             member.Sync();
         }

@@ -42,7 +42,7 @@ public sealed class ChargedMemoryTests
     {
         var context = new Scene().Context;
         var memory = new GroupMemory(long.MaxValue);
-        var shard = new GroupShard(new GroupOptions(), Guid.NewGuid, memory, offsetMemory: memory);
+        var shard = new GroupShard(new GroupOptions(), Guid.NewGuid, memory, offsetMemory: memory, assignmentMemory: memory);
         var before = GC.GetTotalMemory(forceFullCollection: true);
 
         for (var i = 0; i < Groups; i++)

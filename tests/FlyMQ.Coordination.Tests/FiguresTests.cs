@@ -72,10 +72,10 @@ public class FiguresTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Decoded_assignments_stay_within_the_memory_of_members(bool isLoaded)
+    public void Decoded_assignments_stay_within_a_memory_of_their_own(bool isLoaded)
     {
-        var memory = new GroupMemory(1 << 20);
-        var shard = new GroupShard(new GroupOptions(), Guid.NewGuid, memory);
+        var (members, memory) = (new GroupMemory(1 << 20), new GroupMemory(1 << 20));
+        var shard = new GroupShard(new GroupOptions(), Guid.NewGuid, members, assignmentMemory: memory);
         string[] groups = [.. Enumerable.Range(0, 200).Select(i => $"g{i}")];
         foreach (var group in groups)
         {
@@ -97,7 +97,8 @@ public class FiguresTests
         }
 
         shard.NextDeadlineMs();
-        Assert.InRange(memory.Used, memory.Limit / 2, 2 * memory.Limit);
+        Assert.InRange(memory.Used, memory.Limit * 9 / 10, memory.Limit);
+        Assert.InRange(members.Used, 1, members.Limit * 9 / 10);
         Assert.Equal((100, 0), (AssignedOf(shard, groups[0]).Count, AssignedOf(shard, groups[^1]).Count));
     }
 
@@ -108,7 +109,7 @@ public class FiguresTests
     [InlineData(1 << 20, 99)]
     public void Offsets_of_an_assigned_topic_stay_although_no_subscription_names_it(int memoryBytes, byte assignmentVersion)
     {
-        var shard = new GroupShard(new GroupOptions(), Guid.NewGuid, new GroupMemory(memoryBytes));
+        var shard = new GroupShard(new GroupOptions(), Guid.NewGuid, assignmentMemory: new GroupMemory(memoryBytes));
         var assignment = Assignment(("returns", []), ("refunds", [1, 2]), ("orders", [0]));
         assignment[1] = assignmentVersion;
         shard.Load(Record("g", "consumer", assignment, Scene.Subscription("payments")), Now);
@@ -309,14 +310,14 @@ public class FiguresTests
     [Fact]
     public void A_group_is_charged_for_the_names_of_its_assigned_topics()
     {
-        Assert.Equal(3 * 200, BytesWith(new string('t', 201)) - BytesWith("t"));
+        Assert.Equal(4 * 200, BytesWith(new string('t', 201)) - BytesWith("t"));
 
-        // A character takes one byte in the assignment, and two when it is decoded.
+        // A character takes one byte in the assignment, which counts twice, and two when it is decoded.
         static long BytesWith(string topic)
         {
             var shard = new GroupShard(new GroupOptions(), Guid.NewGuid);
             shard.Apply(Record("g", "consumer", Assignment((topic, [0, 1]))), Now, new Effects());
-            return Assert.Single(shard.Groups).Bytes;
+            return shard.Groups.Sum(group => group.Bytes + group.AssignedBytes);
         }
     }
 
@@ -392,12 +393,12 @@ public class FiguresTests
         shard.Apply(Record("g", "consumer", Assignment(("orders", [.. Enumerable.Range(0, Scene.Partitions)]))), Now, new Effects());
         var group = Assert.Single(shard.Groups);
         group.Remove(group.Members["m"]);
-        Assert.InRange(group.Bytes, Scene.Partitions * 200, long.MaxValue);
+        Assert.InRange(group.AssignedBytes, Scene.Partitions * 200, long.MaxValue);
 
         var empty = Record("g", "consumer", []);
         empty.Value!.Members = [];
         shard.Apply(empty, Now, new Effects());
-        Assert.Equal(0, group.Bytes);
+        Assert.Equal((0, 0), (group.Bytes, group.AssignedBytes));
     }
 
     [Fact]

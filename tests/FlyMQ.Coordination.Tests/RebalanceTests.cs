@@ -668,8 +668,28 @@ public class RebalanceTests
             a syncs
               a: NotCoordinator
               b: NotCoordinator
-            a heartbeats: IllegalGeneration
+            a heartbeats: RebalanceInProgress
             """);
+    }
+
+    /// <summary>The group went back to its last record. An evicted member could then rewind the offsets, and a static member was fenced by its predecessor.</summary>
+    [Fact]
+    public void Assignments_that_cannot_be_stored_bring_no_former_member_back()
+    {
+        var scene = new Scene();
+        var (replaced, gone, successor) = (scene.Static("a"), scene.Client("b"), scene.Static("a"));
+        scene.Settle(replaced, gone);
+        gone.Leave();
+        replaced.Commit("orders", 0, 100);
+        successor.Join();
+        scene.NextAppendFails = true;
+        successor.Sync();
+
+        Assert.Equal(ErrorCode.UnknownMemberId, gone.Commit("orders", 0, 7));
+        Assert.Equal((ErrorCode.FencedInstanceId, ErrorCode.RebalanceInProgress), (replaced.Heartbeat(), successor.Heartbeat()));
+        successor.Join();
+        successor.Sync();
+        Assert.Equal(("g Stable", "orders-0=100"), (scene.Groups(), scene.Offsets("g")));
     }
 
     [Fact]

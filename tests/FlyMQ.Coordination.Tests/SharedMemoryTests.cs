@@ -95,7 +95,7 @@ public sealed class SharedMemoryTests
     {
         ErrorCode? error = null;
         var effects = new Effects();
-        var request = new JoinRequest("g", "", null, "client", "host", 10_000, 10_000, "other", [("range", new byte[MoreThanHalf])], requiresKnownId, KnowsSkipAssignment: true);
+        var request = new JoinRequest("g", "", null, "client", "host", 10_000, 10_000, "other", [("range", new byte[MoreThanHalf / 2])], requiresKnownId, KnowsSkipAssignment: true);
         shard.Join(request, answer => error = answer.ErrorCode, effects, _context);
         effects.Answers.ForEach(answer => answer.Give());
         return error;

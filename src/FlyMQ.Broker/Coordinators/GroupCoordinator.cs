@@ -21,6 +21,9 @@ public sealed record CoordinatorOptions
     /// <summary>The memory that the members of all groups may take.</summary>
     public long MemberMemoryBytes { get; init; } = 256L << 20;
 
+    /// <summary>The memory for assignments that are decoded for metrics. It is apart from that of members, so that metrics keep no consumer out.</summary>
+    public long AssignmentMemoryBytes => MemberMemoryBytes / 2;
+
     /// <summary>The memory that the committed offsets of all groups may take.</summary>
     public long OffsetMemoryBytes { get; init; } = 1L << 30;
 
@@ -65,6 +68,7 @@ internal sealed class GroupCoordinator : IAsyncDisposable
     private readonly ITopicLookup _topics;
     private readonly GroupMemory _members;
     private readonly GroupMemory _offsets;
+    private readonly GroupMemory _assignments;
     private readonly ITimer _upkeep;
     private bool _disposed;
 
@@ -81,6 +85,7 @@ internal sealed class GroupCoordinator : IAsyncDisposable
         _events = new CoordinatorEvents(loggers.CreateLogger("FlyMQ.Groups"));
         _members = new GroupMemory(options.MemberMemoryBytes, new FullMemoryWarning(MemberMemoryKey, options.MemberMemoryBytes, _events, time).Refused);
         _offsets = new GroupMemory(options.OffsetMemoryBytes, new FullMemoryWarning(OffsetMemoryKey, options.OffsetMemoryBytes, _events, time).Refused);
+        _assignments = new GroupMemory(options.AssignmentMemoryBytes);
         _loads = new ShardLoads(work.LoadingShards(options), _offsets, _members);
         var interval = TimeSpan.FromMilliseconds(Math.Min(options.ExpirationCheckIntervalMs, int.MaxValue));
         _upkeep = time.CreateTimer(static state => ((GroupCoordinator)state!).AskForUpkeep(), this, interval, interval);
@@ -362,7 +367,7 @@ internal sealed class GroupCoordinator : IAsyncDisposable
         return hash;
     }
 
-    private GroupShard NewShard() => new(_options.Groups.ForOneOf(_topics.PartitionsOf(TopicNames.ConsumerOffsets)), Guid.NewGuid, _members, Metrics, _offsets);
+    private GroupShard NewShard() => new(_options.Groups.ForOneOf(_topics.PartitionsOf(TopicNames.ConsumerOffsets)), Guid.NewGuid, _members, Metrics, _offsets, _assignments);
 
     private void AskForUpkeep()
     {

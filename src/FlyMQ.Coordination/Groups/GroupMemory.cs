@@ -5,7 +5,7 @@ using FlyMQ.Protocol;
 namespace FlyMQ.Coordination.Groups;
 
 /// <summary>
-/// A bound on the memory that all groups of a node take for one purpose: for their members, or for their committed offsets. Every shard counts its own groups here. Safe to use from any thread.
+/// A bound on the memory that all groups of a node take for one purpose: for their members, their committed offsets, or their decoded assignments. Every shard counts its own groups here. Safe to use from any thread.
 /// </summary>
 /// <remarks>
 /// One client can fill the memory for a long time. So each group is charged to a payer, the host that began it, and payers that hold little share a reserve above the limit.
@@ -14,7 +14,7 @@ namespace FlyMQ.Coordination.Groups;
 /// <param name="refused">Is told whenever there is no room. Clients only get an error that they retry, so somebody has to tell the operator.</param>
 public sealed class GroupMemory(long limit, Action? refused = null)
 {
-    /// <summary>The multiple of the limit that running groups and the reserve may take together.</summary>
+    /// <summary>The multiple of the limit that running groups and the reserve may take together. No request gets memory beyond it.</summary>
     public const double LimitsWithReserve = KnownLimits + (1.0 / ReservePart);
 
     private const int KnownLimits = 2;
@@ -29,7 +29,6 @@ public sealed class GroupMemory(long limit, Action? refused = null)
     private readonly Dictionary<string, long> _ofPayer = new(StringComparer.Ordinal);
     private long _used;
     private long _ofSmallPayers;
-    private int _largePayers;
 
     public long Limit => limit;
 
@@ -46,8 +45,7 @@ public sealed class GroupMemory(long limit, Action? refused = null)
     /// <param name="added">The bytes that are taken in addition. There is always room for less than before, and nothing is given back then.</param>
     /// <param name="claim">Decides how far they may go beyond the limit.</param>
     /// <param name="payer">The host that the group is charged to.</param>
-    /// <param name="maxLimits">The reserve ends where all groups together take this many times the limit.</param>
-    internal bool TryTake(long added, MemoryClaim claim, string payer, double maxLimits = double.PositiveInfinity)
+    internal bool TryTake(long added, MemoryClaim claim, string payer)
     {
         if (added <= 0)
         {
@@ -57,7 +55,7 @@ public sealed class GroupMemory(long limit, Action? refused = null)
         var limits = claim switch { MemoryClaim.Known => KnownLimits, MemoryClaim.Admitted => 1.5, _ => 1 };
         lock (_lock)
         {
-            if (_used + added <= limits * limit || (_used + added <= maxLimits * limit && HasReserveFor(added, payer)))
+            if (_used + added <= limits * limit || HasReserveFor(added, payer))
             {
                 Count(added, payer);
                 return true;
@@ -87,16 +85,11 @@ public sealed class GroupMemory(long limit, Action? refused = null)
         var before = after - bytes;
         _used += bytes;
         _ofSmallPayers += (IsLittle(after) ? after : 0) - (IsLittle(before) ? before : 0);
-        _largePayers += (IsLittle(after) ? 0 : 1) - (IsLittle(before) ? 0 : 1);
     }
 
-    private bool HasReserveFor(long added, string payer)
-    {
-        // Rebalances and loads take memory without asking. Far beyond the limit, each large payer therefore counts with one share of the reserve.
-        // So one host cannot close the reserve, and hosts cannot outgrow it one after the other.
-        var ofLargePayers = _used + added <= LimitsWithReserve * limit ? 0 : _largePayers * (limit / LittlePart);
-        return IsLittle(_ofPayer.GetValueOrDefault(payer) + added) && _ofSmallPayers + ofLargePayers + added <= limit / ReservePart;
-    }
+    // A load gives groups other payers, so the shares alone would let the sum grow with each start.
+    private bool HasReserveFor(long added, string payer) =>
+        IsLittle(_ofPayer.GetValueOrDefault(payer) + added) && _ofSmallPayers + added <= limit / ReservePart && _used + added <= LimitsWithReserve * limit;
 
     private bool IsLittle(long bytes) => bytes <= limit / LittlePart;
 }

@@ -18,12 +18,11 @@ public sealed class GroupShard : ICoordinatorShard
     private const int LongestNewId = 255;
 
     private readonly GroupOptions _options;
-    private readonly MemoryAccount _memory;
+    private readonly GroupCharges _members, _assignments;
     private readonly IGroupListener _listener;
     private readonly Dictionary<string, ClassicGroup> _groups = new(StringComparer.Ordinal);
     private readonly CommittedOffsets _offsets;
     private readonly Deadlines _deadlines = new();
-    private readonly Dictionary<string, (long Bytes, string Payer)> _memberBytes = new(StringComparer.Ordinal);
 
     /// <summary>Groups whose members or deadlines may have changed since <see cref="TakeStock"/>. Heartbeats only move a deadline further away: it is computed again when it passes.</summary>
     private readonly HashSet<string> _changed = new(StringComparer.Ordinal);
@@ -35,7 +34,6 @@ public sealed class GroupShard : ICoordinatorShard
 
     /// <summary>The <see cref="GroupRecord.Bytes"/> of the groups' records.</summary>
     private long _groupRecordBytes;
-    private long _bytesOfMembers;
     private long _expirationBeginsMs;
 
     /// <param name="options">The settings of its groups.</param>
@@ -43,21 +41,24 @@ public sealed class GroupShard : ICoordinatorShard
     /// <param name="memory">Counts the members of all shards; null when this is the only one.</param>
     /// <param name="listener">Hears of the groups; null for nobody.</param>
     /// <param name="offsetMemory">Counts the committed offsets of all shards; null when this is the only one.</param>
-    public GroupShard(GroupOptions options, Func<Guid> newId, GroupMemory? memory = null, IGroupListener? listener = null, GroupMemory? offsetMemory = null)
+    /// <param name="assignmentMemory">Counts the assignments that all shards have decoded for metrics; null when this is the only one.</param>
+    public GroupShard(
+        GroupOptions options, Func<Guid> newId, GroupMemory? memory = null, IGroupListener? listener = null, GroupMemory? offsetMemory = null, GroupMemory? assignmentMemory = null)
     {
         _options = options;
-        _memory = new MemoryAccount(memory ?? new GroupMemory(long.MaxValue));
+        _members = new GroupCharges(memory ?? new GroupMemory(long.MaxValue));
+        _assignments = new GroupCharges(assignmentMemory ?? new GroupMemory(long.MaxValue));
         _listener = listener ?? new NoGroupListener();
         _offsets = new CommittedOffsets(options, new MemoryAccount(offsetMemory ?? new GroupMemory(long.MaxValue)));
         _unused = new UnusedGroups(options.UnusedBytes);
-        _classic = new ClassicProtocol(options, _memory, newId);
+        _classic = new ClassicProtocol(options, _members.Account, newId);
     }
 
     public IReadOnlyCollection<string> Entries => _groups.Keys;
 
     public long RecordBytes => _groupRecordBytes + _offsets.RecordBytes;
 
-    public long MemoryBytes => _bytesOfMembers + _offsets.MemoryBytes;
+    public long MemoryBytes => _members.Bytes + _assignments.Bytes + _offsets.MemoryBytes;
 
     internal IReadOnlyCollection<ClassicGroup> Groups => _groups.Values;
 
@@ -249,7 +250,7 @@ public sealed class GroupShard : ICoordinatorShard
         {
             case GroupRecord { Group: var id }:
                 var group = _groups.GetValueOrDefault(id);
-                NoteMembers(group?.Id ?? id, group?.Bytes ?? 0, group?.Payer ?? "");
+                Charge(group?.Id ?? id, group);
                 break;
             case OffsetRecord { Value: null, Group: var id } when _groups.GetValueOrDefault(id) is { Recorded: null } && _offsets.Of(id).Count == 0:
                 // The log may have no tombstone for this group.
@@ -295,7 +296,7 @@ public sealed class GroupShard : ICoordinatorShard
         // The group keeps what it decodes. That is counted at once, because it decides whether the next group has room.
         var group = _groups[entry];
         _ = group.Assigned;
-        NoteMembers(entry, group.Bytes, group.Payer);
+        Charge(entry, group);
     }
 
     public void Loaded(ShardContext context)
@@ -380,12 +381,18 @@ public sealed class GroupShard : ICoordinatorShard
 
     public void Restore(string entry, ErrorCode error, Effects effects, ShardContext context)
     {
-        if (!_groups.Remove(entry, out var failed))
+        if (!_groups.TryGetValue(entry, out var failed))
         {
             return;
         }
 
         _changed.Add(entry);
+        if (_classic.TryRebalanceAfterFailedSync(failed, error, effects, context))
+        {
+            return;
+        }
+
+        _groups.Remove(entry);
         ClassicProtocol.Abandon(failed, error, effects);
         if (failed.Recorded is null && _offsets.Of(entry).Count == 0)
         {
@@ -397,6 +404,7 @@ public sealed class GroupShard : ICoordinatorShard
         if (failed.Recorded is { } value)
         {
             restored.Apply(value, context);
+            restored.Payer = failed.Payer;
             restored.BeginSessions(context);
         }
 
@@ -411,7 +419,7 @@ public sealed class GroupShard : ICoordinatorShard
             _listener.Gone(group.Id);
             // Not by way of TakeStock, whose list takes memory. The heap may be full.
             _deadlines.Set(group.Id, long.MaxValue);
-            NoteMembers(group.Id, 0, "");
+            Charge(group.Id, group: null);
         }
 
         _groups.Clear();
@@ -476,14 +484,14 @@ public sealed class GroupShard : ICoordinatorShard
             }
 
             _deadlines.Set(id, group is null ? long.MaxValue : ClassicProtocol.NextDeadline(group));
-            NoteMembers(id, group?.Bytes ?? 0, group?.Payer ?? "");
+            Charge(id, group);
         }
 
         _changed.Clear();
-        _memory.Release();
-        _groups.ShrinkIfSparse();
-        _memberBytes.ShrinkIfSparse();
+        _members.FreeUnused();
+        _assignments.FreeUnused();
         _offsets.FreeUnused();
+        _groups.ShrinkIfSparse();
     }
 
     private bool IsUnused(ClassicGroup group) => group is { IsEmpty: true, Pending.Count: 0 } && _offsets.Of(group.Id).Count == 0;
@@ -496,20 +504,12 @@ public sealed class GroupShard : ICoordinatorShard
         }
     }
 
-    private void NoteMembers(string groupId, long bytes, string payer)
+    /// <param name="groupId">The group's id.</param>
+    /// <param name="group">Null if it is gone.</param>
+    private void Charge(string groupId, ClassicGroup? group)
     {
-        if (_memberBytes.Remove(groupId, out var before))
-        {
-            // In one step for the same payer, so that other shards see no room that is not there.
-            _memory.Change(before.Payer == payer ? bytes - before.Bytes : -before.Bytes, before.Payer);
-        }
-
-        _bytesOfMembers += bytes - before.Bytes;
-        _memory.Change(before.Payer == payer ? 0 : bytes, payer);
-        if (bytes > 0)
-        {
-            _memberBytes.Add(groupId, (bytes, payer));
-        }
+        _members.Set(groupId, group?.Bytes ?? 0, group?.Payer ?? "");
+        _assignments.Set(groupId, group?.AssignedBytes ?? 0, group?.Payer ?? "");
     }
 
     private ErrorCode JoinProblem(JoinRequest request)
@@ -562,7 +562,7 @@ public sealed class GroupShard : ICoordinatorShard
     {
         if (!_groups.TryGetValue(id, out var group))
         {
-            group = new ClassicGroup(id, _listener.CountersOf, _memory) { StateSinceMs = context.UnixMs };
+            group = new ClassicGroup(id, _listener.CountersOf, _assignments.Account) { StateSinceMs = context.UnixMs };
             _groups.Add(id, group);
         }
 

@@ -10,7 +10,7 @@ internal sealed class MemoryAccount(GroupMemory memory)
     private string _payer = "";
 
     /// <inheritdoc cref="GroupMemory.TryTake"/>
-    public bool TryReserve(long added, MemoryClaim claim, string payer, double maxLimits = double.PositiveInfinity)
+    public bool TryReserve(long added, MemoryClaim claim, string payer)
     {
         if (payer != _payer)
         {
@@ -19,7 +19,7 @@ internal sealed class MemoryAccount(GroupMemory memory)
             _payer = payer;
         }
 
-        var isTaken = memory.TryTake(added, claim, payer, maxLimits);
+        var isTaken = memory.TryTake(added, claim, payer);
         _reserved += isTaken ? Math.Max(0, added) : 0;
         return isTaken;
     }

@@ -9,7 +9,7 @@ public enum RebalanceReason
     /// <summary>A member wants to read something else, or gives partitions back (KIP-429).</summary>
     MetadataChanged,
 
-    /// <summary>The leader wants to assign anew: the topics have changed.</summary>
+    /// <summary>The leader has to assign anew: the topics have changed, or its assignments could not be stored.</summary>
     LeaderRejoined,
 
     /// <summary>A static member came back (KIP-345) and could not just take its place again.</summary>

@@ -11,9 +11,6 @@ namespace FlyMQ.Coordination.Offsets;
 /// </summary>
 internal sealed class CommittedOffsets(GroupOptions options, MemoryAccount memory)
 {
-    /// <summary>Loaded offsets have no payer, so each start empties the reserve. This multiple of the limit keeps them from growing with every start.</summary>
-    private const double MaxLimits = GroupMemory.LimitsWithReserve;
-
     /// <summary>The numbers of a committed offset, in its key and its value.</summary>
     private const int MinRecordBytes = 40;
 
@@ -52,7 +49,7 @@ internal sealed class CommittedOffsets(GroupOptions options, MemoryAccount memor
 
     /// <summary>Whether a group has offsets, or there is memory for its first one. That memory is reserved only until the decision ends.</summary>
     public bool HasRoomFor(string group, MemoryClaim claim, string clientHost) =>
-        _byGroup.ContainsKey(group) || memory.TryReserve(SizeOf(group) + TopicBytes + OffsetBytes, claim, GroupMemory.PayerOf(clientHost), MaxLimits);
+        _byGroup.ContainsKey(group) || memory.TryReserve(SizeOf(group) + TopicBytes + OffsetBytes, claim, GroupMemory.PayerOf(clientHost));
 
     /// <param name="group">The group's id.</param>
     /// <param name="clientHost">Pays for the group's memory if these are its first offsets, or the first since it was loaded.</param>
@@ -114,7 +111,7 @@ internal sealed class CommittedOffsets(GroupOptions options, MemoryAccount memor
             var isNewTopic = before is null && (i == 0 || offsets[i - 1].Topic != offset.Topic) && (ofGroup is null || !Has(ofGroup, offset.Topic, offset.TopicId));
             var more = ofNewGroup + SizeOf(value) - SizeOf(before) + (isNewTopic ? SizeOfTopic(offset.Topic) : 0);
             // Room that an entry frees does not count. The request may name its partition again, and take it back.
-            if (!memory.TryReserve(more, before is not null ? MemoryClaim.Known : isMember ? MemoryClaim.Admitted : MemoryClaim.New, payer, MaxLimits))
+            if (!memory.TryReserve(more, before is not null ? MemoryClaim.Known : isMember ? MemoryClaim.Admitted : MemoryClaim.New, payer))
             {
                 problems[i] = ErrorCode.CoordinatorNotAvailable;
                 continue;

@@ -6,8 +6,8 @@ namespace FlyMQ.Server.Options;
 /// <summary>Adds up what clients can leave in the broker's memory for good. Every limit on lasting state has to appear here (docs/decisions/0036). Pure.</summary>
 internal static class LastingMemory
 {
-    /// <summary>The multiple of their limit that members can take. A rebalance keeps them twice: as they are, and in the group's last record.</summary>
-    private const double MemberLimits = 2 * GroupMemory.LimitsWithReserve;
+    /// <summary>Decoded assignments have a reserve too, but running groups get no more than others.</summary>
+    private const double AssignmentsWithReserve = 1.25;
 
     /// <summary>The results of recent metadata commands.</summary>
     private const double RememberedResults = 11e6;
@@ -16,7 +16,7 @@ internal static class LastingMemory
     private const int BytesOfShard = 20 << 10;
 
     /// <summary>An estimate for a pair of a group and a topic, with its counters of fetches, commits and lost records.</summary>
-    private const int BytesOfPair = 800;
+    private const int BytesOfPair = 1000;
 
     /// <summary>The bytes with every limit reached at once. The sizes are measured, or the most that a limit allows.</summary>
     public static double MostBytes(BrokerOptions options)
@@ -30,7 +30,8 @@ internal static class LastingMemory
         var ofMetadata = (2.5 * state.Image.ConfigBytes) + (4 * work.AclBytes) + RememberedResults;
         var shards = Math.Max(GroupOptions.UsualShards, options.Topics.OffsetsPartitions);
         var ofShards = (2.4 * shards * groups.Groups.ForOneOf(shards).UnusedBytes) + ((long)(shards - GroupOptions.UsualShards) * BytesOfShard);
-        var ofGroups = (GroupMemory.LimitsWithReserve * groups.OffsetMemoryBytes) + (MemberLimits * groups.MemberMemoryBytes) + ofShards + (100L * work.FirstOffsets) + (350L * work.LagPositions);
+        var ofGroups = (GroupMemory.LimitsWithReserve * ((double)groups.OffsetMemoryBytes + groups.MemberMemoryBytes)) + (AssignmentsWithReserve * groups.AssignmentMemoryBytes)
+            + ofShards + (100L * work.FirstOffsets) + (350L * work.LagPositions);
         return ofLogs + ofMetadata + ofGroups + ((long)BytesOfPair * state.Limit(options.Metrics.Limits).MaxPairs);
     }
 

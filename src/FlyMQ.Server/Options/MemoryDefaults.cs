@@ -20,8 +20,7 @@ internal static class MemoryDefaults
         (NetworkKeys.RequestMemoryBytes, 8),
         (NetworkKeys.SocketRequestMaxBytes, 16),
         (FetchKeys.MaxBytes, 32),
-        // Running groups can take several times this limit (LastingMemory).
-        (GroupKeys.MemberMemoryBytes, 64),
+        (GroupKeys.MemberMemoryBytes, 40),
         // Every start loads all offsets. Groups that have committed before may take twice the limit.
         (OffsetKeys.MemoryBytes, 16),
         (MetricsKeys.MaxBytes, 16),

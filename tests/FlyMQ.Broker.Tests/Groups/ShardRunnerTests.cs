@@ -412,9 +412,9 @@ public class ShardRunnerTests
         }
 
         Assert.False(waiting.IsCompleted);
-        var late = new string('n', 15_000);
+        var late = new string('n', 19_500);
         await LoadAsync(late);
-        var newcomer = await JoinAsync(late, "", [1], requiresKnownMemberId: true, clientId: late);
+        var newcomer = await JoinAsync(late, "", [1], requiresKnownMemberId: true, clientId: late[..9500]);
         var answer = await waiting;
         Assert.Equal((ErrorCode.None, 2), (answer.ErrorCode, answer.GenerationId));
         Assert.Equal(ErrorCode.MemberIdRequired, newcomer.ErrorCode);

@@ -78,7 +78,8 @@ public sealed class HostileBroker : IAsyncLifetime
                 ["network.socket_request_max_bytes"] = $"{16 << 20}",
                 ["network.request_memory_bytes"] = $"{48 << 20}",
                 ["storage.tail_memory_bytes"] = $"{16 << 20}",
-                ["groups.member_memory_bytes"] = $"{32 << 20}",
+                // Members count twice, so this holds 32 MiB of them.
+                ["groups.member_memory_bytes"] = $"{64 << 20}",
                 ["logging.level"] = "error",
             },
         });

@@ -427,7 +427,8 @@ public sealed class SmallContainer
     public async Task Assignments_of_many_unknown_topics_take_little_memory_and_are_there_after_a_crash()
     {
         const int groups = 12, topics = 100_000;
-        await using var broker = await StartAsync();
+        // The assignments have 11 MB, and count twice.
+        await using var broker = await StartAsync(new() { ["groups.member_memory_bytes"] = $"{24 << 20}" });
         var assignment = new FrameWriter().Int16(0).Int32(topics).Each(topics, (frame, i) => frame.Int16(3).Int8(1 + (i % 127)).Int8(1 + (i / 127 % 127)).Int8(1 + (i / 16129)).Int32(0)).Int32(-1).ToArray();
         var before = ProcessFacts.ResidentBytes(broker.Pid);
 

@@ -5,7 +5,7 @@ using FlyMQ.Protocol.Messages.Groups;
 namespace FlyMQ.Coordination.Groups.Classic;
 
 /// <summary>One classic group. Touched by its shard's owner only.</summary>
-internal sealed class ClassicGroup(string id, Func<string, GroupCounters> countersOf, MemoryAccount memory)
+internal sealed class ClassicGroup(string id, Func<string, GroupCounters> countersOf, MemoryAccount assignmentMemory)
 {
     /// <summary>How many members offer each protocol.</summary>
     private readonly Dictionary<string, int> _offers = new(StringComparer.Ordinal);
@@ -37,7 +37,7 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
     public const int MaxAttributed = 10_000;
 
     /// <summary>The memory of a group with its tables, without its members.</summary>
-    public const int OverheadBytes = 2000;
+    private const int OverheadBytes = 2000;
 
     public string Id => id;
 
@@ -67,8 +67,8 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
 
     public string? LeaderId { get; set; }
 
-    /// <summary>The host of the group's first member. The group's memory is charged to it (<see cref="GroupMemory"/>).</summary>
-    public string Payer { get; private set; } = "";
+    /// <summary>The host of the group's first member. The group's memory is charged to it (<see cref="GroupMemory"/>) for as long as it takes any.</summary>
+    public string Payer { get; set; } = "";
 
     public Dictionary<string, Member> Members { get; } = new(StringComparer.Ordinal);
 
@@ -134,25 +134,26 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
     /// <summary>When the group lost its last member, in ms since 1970. 0 if it has members or never had any.</summary>
     public long EmptySinceMs => IsEmpty && ProtocolType is not null ? StateSinceMs : 0;
 
-    /// <summary>The memory that the group takes because it has members, or had some before a rebalance, about.</summary>
+    /// <summary>The memory that the group may take because it has members, or had some before a rebalance, about.</summary>
     /// <remarks>Members that have left count until the next record. A load or a failed append brings them back, and cannot ask for room.</remarks>
-    public long Bytes => (_assignments?.Bytes ?? 0) + Math.Max(OldRecordBytes + BytesOfMembers, IsRebalancing ? _bytesOfRecordedMembers : 0);
+    public long Bytes => Math.Max(BytesOfMembers, _bytesOfRecordedMembers);
 
-    private long BytesOfMembers => Members.Count == 0 ? 0 : OverheadBytes + (sizeof(char) * ((long)id.Length + (ProtocolType?.Length ?? 0))) + _totals.Bytes;
+    /// <summary>The memory of <see cref="Assigned"/>, about.</summary>
+    public long AssignedBytes => _assignments?.Bytes ?? 0;
 
-    private bool IsRebalancing => State is GroupState.PreparingRebalance or GroupState.CompletingRebalance;
-
-    /// <summary>
-    /// The memory that the last record takes during a rebalance, until the next record replaces it: members may have left since, or say something else. Those of a stable group share their
-    /// subscriptions and assignments with the record.
-    /// </summary>
-    private long OldRecordBytes => IsRebalancing ? RecordBytes : 0;
+    private long BytesOfMembers => Members.Count == 0 ? 0 : ChargeOf(_totals.Bytes, ProtocolType);
 
     /// <summary>The least that all members add to the group's record.</summary>
     public long MinRecordBytes => _totals.MinRecordBytes;
 
     /// <summary>No member's session ends before this time.</summary>
     public long EarliestDeadlineMs => _totals.EarliestDeadlineMs;
+
+    /// <summary>The group's payer if a member from this host joins.</summary>
+    public string PayerWith(string clientHost) => Bytes == 0 ? GroupMemory.PayerOf(clientHost) : Payer;
+
+    /// <summary>The growth of <see cref="Bytes"/> if the members take so many bytes more. Zero or less if it does not grow.</summary>
+    public long GrowthBy(long memberBytes, string? protocolType) => ChargeOf(_totals.Bytes + memberBytes, protocolType) - Bytes;
 
     public void MoveTo(GroupState state, ShardContext context)
     {
@@ -171,7 +172,7 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
     public void Add(Member member)
     {
         LeaderId = Members.Count == 0 ? LeaderId ?? member.Id : LeaderId;
-        Payer = Members.Count == 0 ? GroupMemory.PayerOf(member.ClientHost) : Payer;
+        Payer = PayerWith(member.ClientHost);
         Members[member.Id] = member;
         ForgetAnswers();
         member.CountIn(_totals);
@@ -303,7 +304,7 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
 
     private Assignments Decode()
     {
-        var decoded = new Assignments(ReadAssigned(), bytes => memory.TryReserve(bytes - _decodedBytes, MemoryClaim.New, Payer));
+        var decoded = new Assignments(ReadAssigned(), bytes => assignmentMemory.TryReserve(bytes - _decodedBytes, MemoryClaim.New, Payer));
         _decodedBytes = decoded.Bytes;
         return decoded;
     }
@@ -432,6 +433,9 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
             Uncommitted = [.. Assignments.Partitions.Where(p => !offsets.ContainsKey(p))],
         };
     }
+
+    // Members count twice, because a rebalance keeps them as they are and as the last record has them. A rebalance cannot be refused, so its memory is paid in advance.
+    private long ChargeOf(long memberBytes, string? protocolType) => OverheadBytes + (sizeof(char) * ((long)id.Length + (protocolType?.Length ?? 0))) + (2 * memberBytes);
 
     // An assignment that stays is the same array.
     private static HashSet<(string ClientId, string ClientHost, byte[] Assignment)> ReadersIn(GroupMetadataValue value)

@@ -143,6 +143,23 @@ internal sealed class ClassicProtocol(GroupOptions options, MemoryAccount memory
         }
     }
 
+    /// <summary>
+    /// Called after a group's record was refused. If that had the leader's assignments, the group keeps its members and rebalances again, as in Kafka. Its last record may name members that are gone or fenced.
+    /// </summary>
+    /// <returns>False if it was another record.</returns>
+    public bool TryRebalanceAfterFailedSync(ClassicGroup group, ErrorCode error, Effects effects, ShardContext context)
+    {
+        // A leader waits for its assignment only until its record is applied.
+        if (group.State != GroupState.CompletingRebalance || group.Members.GetValueOrDefault(group.LeaderId ?? "")?.AwaitingSync is null)
+        {
+            return false;
+        }
+
+        Rebalances.EndSyncs(group, error, effects, context);
+        _rebalances.Begin(group, RebalanceReason.LeaderRejoined, effects, context);
+        return true;
+    }
+
     public ErrorCode Heartbeat(ClassicGroup group, int generation, string memberId, string? instanceId, ShardContext context)
     {
         var problem = IdentityProblem(group, memberId, instanceId);

@@ -13,16 +13,7 @@ internal sealed class Rebalances(GroupOptions options)
     {
         if (group.State != GroupState.PreparingRebalance)
         {
-            foreach (var member in group.Members.Values)
-            {
-                if (member.AwaitingSync is not null)
-                {
-                    // It sent no heartbeats while it waited.
-                    member.Seen(context.NowMs);
-                    MemberAnswers.EndSync(member, ErrorCode.RebalanceInProgress, effects);
-                }
-            }
-
+            EndSyncs(group, ErrorCode.RebalanceInProgress, effects, context);
             group.PendingSync.Clear();
             group.SyncDeadlineMs = long.MaxValue;
             var rebalanceTimeoutMs = group.Members.Values.Max(m => m.RebalanceTimeoutMs);
@@ -42,6 +33,17 @@ internal sealed class Rebalances(GroupOptions options)
         }
 
         CompleteJoinWhenAll(group, effects, context);
+    }
+
+    /// <summary>Refuses the members that wait for their assignments.</summary>
+    public static void EndSyncs(ClassicGroup group, ErrorCode error, Effects effects, ShardContext context)
+    {
+        foreach (var member in group.Members.Values.Where(member => member.AwaitingSync is not null))
+        {
+            // It sent no heartbeats while it waited.
+            member.Seen(context.NowMs);
+            MemberAnswers.EndSync(member, error, effects);
+        }
     }
 
     /// <summary>If the time of the join phase is over, extends the initial delay or goes on without the missing members.</summary>
