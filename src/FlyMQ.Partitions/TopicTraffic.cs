@@ -15,6 +15,7 @@ public sealed class TopicTraffic
 
     private readonly MeasuringLimits _limits;
     private readonly SeriesBudget _series;
+    private readonly TopicsOfGroups _topicsOfGroups;
     private readonly Lock _growing = new();
     private readonly ConcurrentDictionary<string, ConsumedTraffic> _byGroup = new(StringComparer.Ordinal);
     private readonly long[] _unattributed = new long[Enum.GetValues<UnattributedReason>().Length];
@@ -27,20 +28,22 @@ public sealed class TopicTraffic
     private bool _forgotten;
 
     public TopicTraffic(Guid topicId)
-        : this(topicId, MeasuringLimits.None, new SeriesBudget(long.MaxValue), partitions: 1, taken: 0)
+        : this(topicId, MeasuringLimits.None, new SeriesBudget(long.MaxValue), new TopicsOfGroups(), partitions: 1, taken: 0)
     {
     }
 
     /// <param name="topicId">The topic's id.</param>
     /// <param name="limits">In how much detail.</param>
     /// <param name="series">The budget of series that all topics share.</param>
+    /// <param name="topicsOfGroups">The index that all topics share.</param>
     /// <param name="partitions">The number of the topic's partitions.</param>
     /// <param name="taken">The number of series that was taken from <paramref name="series"/> for the topic.</param>
-    internal TopicTraffic(Guid topicId, MeasuringLimits limits, SeriesBudget series, int partitions, long taken)
+    internal TopicTraffic(Guid topicId, MeasuringLimits limits, SeriesBudget series, TopicsOfGroups topicsOfGroups, int partitions, long taken)
     {
         TopicId = topicId;
         _limits = limits;
         _series = series;
+        _topicsOfGroups = topicsOfGroups;
         _partitions = partitions;
         _taken = taken;
         ProduceLatency = new LatencyHistogram(limits.Buckets);
@@ -95,14 +98,9 @@ public sealed class TopicTraffic
 
     public void ForgetGroup(string group)
     {
-        // Most groups read few of the topics.
-        if (!_byGroup.ContainsKey(group))
-        {
-            return;
-        }
-
         lock (_growing)
         {
+            _topicsOfGroups.Remove(group, this);
             if (_byGroup.TryRemove(group, out var consumed) && !_forgotten)
             {
                 _taken -= consumed.Series;
@@ -133,6 +131,10 @@ public sealed class TopicTraffic
         {
             _series.Give(_taken, _forgotten ? 0 : _byGroup.Count);
             (_forgotten, _taken) = (true, 0);
+            foreach (var (group, _) in _byGroup)
+            {
+                _topicsOfGroups.Remove(group, this);
+            }
         }
     }
 
@@ -159,6 +161,7 @@ public sealed class TopicTraffic
             }
 
             _taken += series;
+            _topicsOfGroups.Add(group, this);
             return _byGroup[group] = new ConsumedTraffic(_limits.Buckets) { Series = series };
         }
     }

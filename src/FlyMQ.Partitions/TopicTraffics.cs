@@ -11,6 +11,7 @@ public sealed class TopicTraffics
 {
     private readonly ConcurrentDictionary<Guid, TopicTraffic> _byId = new();
     private readonly SeriesBudget _series;
+    private readonly TopicsOfGroups _topicsOfGroups = new();
     private int _own;
 
     /// <param name="limits">How many topics have traffic of their own, and how many series they and their groups.</param>
@@ -18,7 +19,7 @@ public sealed class TopicTraffics
     {
         Limits = limits;
         _series = new SeriesBudget(limits.MaxSeries, limits.MaxPairs);
-        Other = new TopicTraffic(Guid.Empty, limits, _series, partitions: 1, taken: 0);
+        Other = new TopicTraffic(Guid.Empty, limits, _series, _topicsOfGroups, partitions: 1, taken: 0);
     }
 
     /// <summary>The shared counters of all topics beyond the maximum, shown as <c>&lt;other&gt;</c>.</summary>
@@ -42,7 +43,7 @@ public sealed class TopicTraffics
         }
 
         var series = Limits.SeriesOfTopic(partitions);
-        var traffic = _own < Limits.MaxTopics && _series.TryTake(series) ? new TopicTraffic(topicId, Limits, _series, partitions, series) : Other;
+        var traffic = _own < Limits.MaxTopics && _series.TryTake(series) ? new TopicTraffic(topicId, Limits, _series, _topicsOfGroups, partitions, series) : Other;
         _own += ReferenceEquals(traffic, Other) ? 0 : 1;
         _byId[topicId] = traffic;
         return traffic;
@@ -61,8 +62,7 @@ public sealed class TopicTraffics
     /// <summary>The group is gone.</summary>
     public void ForgetGroup(string group)
     {
-        Other.ForgetGroup(group);
-        foreach (var (_, traffic) in _byId)
+        foreach (var traffic in _topicsOfGroups.Of(group))
         {
             traffic.ForgetGroup(group);
         }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using FlyMQ.Protocol;
 
 namespace FlyMQ.Partitions.Tests;
@@ -80,6 +81,49 @@ public sealed class TopicTrafficTests
         {
             Array.ForEach(groups, group => second.ConsumedBy(group));
             return second.ByGroup.Select(g => g.Key).Order(StringComparer.Ordinal);
+        }
+    }
+
+    /// <summary>Each group that went visited every topic. One DeleteGroups took minutes, and so did a stop.</summary>
+    [Fact]
+    public async Task A_group_that_goes_visits_only_the_topics_that_it_has_read()
+    {
+        var traffics = new TopicTraffics(MeasuringLimits.None);
+        var topics = Enumerable.Range(0, 20_000).Select(_ => traffics.Of(Guid.NewGuid(), 1)).ToList();
+        topics[0].ConsumedBy("stays");
+
+        await Task.Run(ReadAndGo, TestContext.Current.CancellationToken).WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
+
+        Assert.Equal(["stays"], topics.SelectMany(topic => topic.ByGroup).Select(pair => pair.Key));
+
+        void ReadAndGo()
+        {
+            for (var i = 0; i < 200_000; i++)
+            {
+                topics[i % topics.Count].ConsumedBy($"group {i}");
+                topics[0].ConsumedBy($"group {i}");
+                traffics.ForgetGroup($"group {i}");
+            }
+        }
+    }
+
+    [Fact]
+    public void A_group_keeps_no_topic_in_memory_that_is_gone()
+    {
+        var traffics = new TopicTraffics(MeasuringLimits.None);
+        var topic = ReadAndDelete();
+
+        GC.Collect();
+        Assert.False(topic.IsAlive);
+        GC.KeepAlive(traffics);
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        WeakReference ReadAndDelete()
+        {
+            var read = traffics.Of(First, 1);
+            read.ConsumedBy("stays");
+            traffics.Forget(First);
+            return new WeakReference(read);
         }
     }
 
