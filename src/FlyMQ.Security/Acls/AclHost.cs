@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
@@ -8,10 +9,18 @@ namespace FlyMQ.Security.Acls;
 /// <summary>The clients that a rule is for: those at one address, those in one network, or all.</summary>
 public readonly record struct AclHost
 {
+    private const int IPv4Bits = 32, IPv6Bits = 128;
+
     private readonly IPAddress? _address;
     private readonly IPNetwork? _network;
 
     private AclHost(IPAddress? address, IPNetwork? network) => (_address, _network) = (address, network);
+
+    /// <summary>Sorts hosts. Every client that matches has this <see cref="KeyOf"/>. A few others have it too, because it leaves out the version of IP and the zone.</summary>
+    internal (int FreeBits, UInt128 Prefix) Key =>
+        _network is { BaseAddress: var first, PrefixLength: var length } ? KeyOf(first, (first.AddressFamily == AddressFamily.InterNetwork ? IPv4Bits : IPv6Bits) - length)
+        : _address is null ? (IPv6Bits, 0)
+        : KeyOf(_address, freeBits: 0);
 
     /// <summary>Reads <c>*</c>, an address, or a network such as <c>10.0.0.0/8</c>.</summary>
     /// <returns>Null for other text, such as a name. It never matches a client, as in Kafka.</returns>
@@ -33,6 +42,15 @@ public readonly record struct AclHost
     /// <summary>Allocates nothing.</summary>
     /// <param name="client">An IPv4 address as such, not mapped to IPv6.</param>
     public bool Matches(IPAddress client) => _network is { } network ? network.Contains(client) : _address is null || _address.Equals(client);
+
+    /// <summary>The <see cref="Key"/> of the network around an address in which so many of the last bits may differ.</summary>
+    internal static (int FreeBits, UInt128 Prefix) KeyOf(IPAddress address, int freeBits)
+    {
+        Span<byte> bytes = stackalloc byte[IPv6Bits / 8];
+        address.TryWriteBytes(bytes, out var length);
+        var number = length == bytes.Length ? BinaryPrimitives.ReadUInt128BigEndian(bytes) : BinaryPrimitives.ReadUInt32BigEndian(bytes);
+        return (freeBits, freeBits == IPv6Bits ? 0 : number >> freeBits);
+    }
 
     private static IPNetwork? NetworkOf(string address, string bits)
     {

@@ -13,8 +13,8 @@ public sealed class AclIndex
     private static readonly Principal Everybody = Principal.User(AclRule.Wildcard);
     private static readonly int Types = (int)Enum.GetValues<AclResourceType>().Max() + 1;
 
-    private readonly Dictionary<Principal, PatternTable<RuleEffect[]>?[]> _principals;
-    private readonly PatternTable<RuleEffect[]>?[]? _everybody;
+    private readonly Dictionary<Principal, PatternTable<HostTable>?[]> _principals;
+    private readonly PatternTable<HostTable>?[]? _everybody;
     private readonly PatternTable<bool>?[] _named;
 
     private AclIndex(ImmutableSortedSet<AclRule> rules, IEnumerable<AclRule> ofRoles)
@@ -74,23 +74,16 @@ public sealed class AclIndex
     }
 
     private static void Add(
-        PatternTable<RuleEffect[]>?[] tables, IPAddress host, AclResourceType type, string name, ref OperationSet allowed, ref OperationSet denied)
+        PatternTable<HostTable>?[] tables, IPAddress host, AclResourceType type, string name, ref OperationSet allowed, ref OperationSet denied)
     {
         if (tables[(int)type] is not { } table)
         {
             return;
         }
 
-        foreach (var effects in table.Of(name))
+        foreach (var hosts in table.Of(name))
         {
-            foreach (var effect in effects)
-            {
-                if (effect.Host.Matches(host))
-                {
-                    allowed |= effect.Allowed;
-                    denied |= effect.Denied;
-                }
-            }
+            hosts.AddTo(host, ref allowed, ref denied);
         }
     }
 
@@ -106,14 +99,12 @@ public sealed class AclIndex
         return tables;
     }
 
-    private static RuleEffect[] Effects(IEnumerable<AclRule> rules) =>
-    [
-        .. from rule in rules
-           let host = AclHost.Parse(rule.Host)
-           where host.HasValue
-           group rule by host.GetValueOrDefault() into ofHost
-           select new RuleEffect(ofHost.Key, Union(ofHost, AclPermission.Allow), Union(ofHost, AclPermission.Deny)),
-    ];
+    private static HostTable Effects(IEnumerable<AclRule> rules) => new(
+        from rule in rules
+        let host = AclHost.Parse(rule.Host)
+        where host.HasValue
+        group rule by host.GetValueOrDefault() into ofHost
+        select new RuleEffect(ofHost.Key, Union(ofHost, AclPermission.Allow), Union(ofHost, AclPermission.Deny)));
 
     private static OperationSet Union(IEnumerable<AclRule> rules, AclPermission permission) =>
         rules.Where(r => r.Permission == permission).Aggregate(OperationSet.None, static (all, rule) => all | RuleEffect.Of(rule));
