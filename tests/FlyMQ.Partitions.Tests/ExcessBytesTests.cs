@@ -186,12 +186,15 @@ public sealed class ExcessBytesTests
     }
 
     /// <summary>Clients give a batch up after MESSAGE_TOO_LARGE, so that answer must not depend on the broker's load.</summary>
-    [Fact]
-    public void A_batch_that_is_too_large_only_at_the_quick_level_is_stored_as_it_was_sent()
+    [Theory]
+    [InlineData(1, 2)]
+    [InlineData(2, 1)]
+    public void A_batch_that_is_too_large_only_at_the_quick_level_is_stored_as_it_was_sent(int batchesInMessage, int batchesInSegment)
     {
         using var builder = new RecordBatchBuilder { Compression = CompressionType.Gzip };
         var batch = builder.Append(Scene.Start, null, new Random(1).GetItems("ACGT"u8, 400_000)).Build();
-        var scene = new Scene(rules: new PartitionRules { Compression = CompressionType.Zstd, CompressionLevel = 19, MaxMessageBytes = batch.Length });
+        var scene = new Scene(rules: new PartitionRules { Compression = CompressionType.Zstd, CompressionLevel = 19, MaxMessageBytes = batchesInMessage * batch.Length });
+        scene.Log.Config = scene.Log.Config with { SegmentBytes = batchesInSegment * batch.Length };
         scene.Appended(batch);
 
         scene.Time.AutoAdvanceAmount = TimeSpan.FromSeconds(1);
@@ -199,6 +202,43 @@ public sealed class ExcessBytesTests
 
         Assert.InRange(scene.Log.Batches[0].Length, 0, batch.Length - 1);
         Assert.Equal(batch[RecordBatchHeader.CrcCoverageStart..], scene.Log.Batches[1][RecordBatchHeader.CrcCoverageStart..]);
+    }
+
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(9 << 20, false)]
+    public void Only_a_gzip_batch_that_is_too_large_because_its_slow_level_is_skipped_is_stored_as_it_was_sent(int zeros, bool sparesWork)
+    {
+        var batch = Sent(CompressionType.Gzip);
+        var rules = new PartitionRules { Compression = CompressionType.Lz4, MaxMessageBytes = Math.Max(batch.Length, Sent(CompressionType.Zstd).Length) };
+        var options = Scene.All with { SparesWork = sparesWork };
+        new Scene(rules).Refused(ErrorCode.MessageTooLarge, batch, options);
+
+        var scene = new Scene(rules with { CompressionLevel = 12 });
+        scene.Appended(batch, options);
+
+        Assert.Equal(batch[RecordBatchHeader.CrcCoverageStart..], scene.Log.Batches[0][RecordBatchHeader.CrcCoverageStart..]);
+        // kafkajs could not read this one.
+        scene.Refused(ErrorCode.MessageTooLarge, Sent(CompressionType.Zstd), options);
+
+        byte[] Sent(CompressionType codec)
+        {
+            using var builder = new RecordBatchBuilder { Compression = codec };
+            return builder.Append(Scene.Start, new byte[zeros], new Random(1).GetItems("ACGT"u8, 100_000)).Build();
+        }
+    }
+
+    [Fact]
+    public void Gzip_level_1_does_not_make_random_bytes_too_large()
+    {
+        var value = new byte[999_000];
+        new Random(1).NextBytes(value);
+        using var builder = new RecordBatchBuilder();
+        var scene = new Scene(new PartitionRules { Compression = CompressionType.Gzip, CompressionLevel = 1 });
+
+        scene.Appended(builder.Append(Scene.Start, null, value).Build());
+
+        Assert.InRange(scene.Log.Batches[0].Length, value.Length, value.Length + 1000);
     }
 
     private static byte[] Zeros(CompressionType codec)

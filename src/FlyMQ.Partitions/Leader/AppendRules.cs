@@ -54,10 +54,9 @@ internal static class AppendRules
             return refusal;
         }
 
-        rules = options.SparesWork && rules.CompressionLevel is not null ? rules with { CompressionLevel = null } : rules;
         var maxOpened = header.Compression == CompressionType.None ? rules.MaxOpenedBytes : Math.Min(rules.MaxOpenedBytes, options.MaxOpenedBytes);
         var codec = CodecOf(header, rules);
-        var ordinary = OrdinaryWork.Of(header, codec, rules.CompressionLevel);
+        var ordinary = OrdinaryWork.Of(header, codec, options.SparesWork ? null : rules.CompressionLevel);
         // Only compressing can be spared, not decompressing.
         var mayOpen = ordinary.Within(options.SparesWork && codec == header.Compression ? 0 : options.MaxExcessBytes);
         var plainBytes = header.Compression == CompressionType.None ? header.SizeInBytes - RecordBatchHeader.Size : 0;
@@ -73,7 +72,7 @@ internal static class AppendRules
         }
 
         var recordBytes = plainBytes + opened.Bytes;
-        return Form(batch, header, recordBytes, rules, options.MaxRewrittenBytes, segmentBytes, nowMs, maxTimestampMs, time)
+        return Form(batch, header, recordBytes, rules, options, segmentBytes, nowMs, maxTimestampMs, time)
             with { ExcessBytes = ordinary.ExcessOf(plainBytes + opened.WorkBytes), HasHeaders = opened.HasHeaders };
     }
 
@@ -105,7 +104,8 @@ internal static class AppendRules
             : null;
     }
 
-    private static AppendVerdict? TooLarge(in RecordBatchHeader header, PartitionRules rules, int segmentBytes)
+    /// <returns>Null if the batch fits.</returns>
+    public static AppendVerdict? TooLarge(in RecordBatchHeader header, PartitionRules rules, int segmentBytes)
     {
         if (header.SizeInBytes > rules.MaxMessageBytes)
         {
@@ -122,7 +122,7 @@ internal static class AppendRules
 
     /// <summary>The client's own bytes, unless the topic wants another codec or append times, or the header is wrong about its records.</summary>
     private static AppendVerdict Form(
-        in ReadOnlySequence<byte> batch, in RecordBatchHeader header, long recordBytes, PartitionRules rules, int maxRewrittenBytes, int segmentBytes, long nowMs, long maxTimestampMs, TimeProvider time)
+        in ReadOnlySequence<byte> batch, in RecordBatchHeader header, long recordBytes, PartitionRules rules, in AppendOptions options, int segmentBytes, long nowMs, long maxTimestampMs, TimeProvider time)
     {
         var appendTimeMs = rules.TimestampType == TimestampType.LogAppendTime ? nowMs : (long?)null;
         var codec = CodecOf(header, rules);
@@ -133,15 +133,8 @@ internal static class AppendRules
             return appendTimeMs is null && maxTimestampMs == header.MaxTimestamp ? AppendVerdict.Accept(header, batch) : WithHeader(batch, corrected, appendTimeMs);
         }
 
-        var maxBytes = Math.Min(rules.MaxMessageBytes, Math.Max(maxRewrittenBytes, header.SizeInBytes));
-        var verdict = new Recompression(batch, corrected, recordBytes, codec, appendTimeMs, maxBytes, rules).Run(time);
-        if (verdict.Error == ErrorCode.None && TooLarge(verdict.Header, rules, segmentBytes) is { } tooLarge)
-        {
-            verdict.Dispose();
-            return tooLarge;
-        }
-
-        return verdict;
+        var maxBytes = Math.Min(rules.MaxMessageBytes, Math.Max(options.MaxRewrittenBytes, header.SizeInBytes));
+        return new Recompression(batch, corrected, recordBytes, codec, appendTimeMs, maxBytes, segmentBytes, rules).Run(options.SparesWork, time);
     }
 
     /// <summary>Accepts the same records behind another header. They are not copied.</summary>

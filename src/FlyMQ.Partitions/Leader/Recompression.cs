@@ -4,36 +4,46 @@ using FlyMQ.Records;
 
 namespace FlyMQ.Partitions.Leader;
 
-/// <summary>Compresses one valid batch with its topic's codec. A client chooses the records, so the topic's level gives way where it would take too long.</summary>
+/// <summary>Compresses one valid batch with its topic's codec. If the topic's level takes too long for these records, a quicker level is used.</summary>
 /// <param name="batch">The batch as it was sent.</param>
 /// <param name="header">Its header, with the true greatest timestamp.</param>
 /// <param name="recordBytes">The length of its records when they are not compressed.</param>
 /// <param name="codec">The topic's codec.</param>
 /// <param name="appendTimeMs">Null to keep create times.</param>
 /// <param name="maxBytes">The most that the new batch may have.</param>
+/// <param name="segmentBytes">The size of the log's segments.</param>
 /// <param name="rules">The topic's rules.</param>
-internal readonly struct Recompression(ReadOnlySequence<byte> batch, RecordBatchHeader header, long recordBytes, CompressionType codec, long? appendTimeMs, int maxBytes, PartitionRules rules)
+internal readonly struct Recompression(
+    ReadOnlySequence<byte> batch, RecordBatchHeader header, long recordBytes, CompressionType codec, long? appendTimeMs, int maxBytes, int segmentBytes, PartitionRules rules)
 {
     /// <summary>The most bytes of records for which a slow level is tried at all.</summary>
     private const int MaxSlowBytes = 8 << 20;
 
-    /// <summary>The time that a level gets for one batch. The batch keeps its place among the heavy work meanwhile, and its request's memory.</summary>
+    /// <summary>The time that a level gets for one batch. Other clients may be waiting for the codecs meanwhile.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
-    public AppendVerdict Run(TimeProvider time)
+    /// <param name="sparesWork">True to use the codec's default level from the start.</param>
+    /// <param name="time">The clock.</param>
+    public AppendVerdict Run(bool sparesWork, TimeProvider time)
     {
-        var level = recordBytes > MaxSlowBytes && RecordCompression.IsSlow(codec, rules.CompressionLevel) ? null : rules.CompressionLevel;
+        var level = sparesWork || (recordBytes > MaxSlowBytes && RecordCompression.IsSlow(codec, rules.CompressionLevel)) ? null : rules.CompressionLevel;
         var quick = RecordCompression.QuickLevel(codec);
+        AppendVerdict verdict;
         try
         {
-            return At(level, level == quick ? null : (Patience, time));
+            verdict = At(level, level == quick ? null : (Patience, time));
         }
         catch (TimeoutException)
         {
-            // The batch might have fitted at the topic's level, and its client would give it up after a refusal.
-            var verdict = At(quick, limit: null);
-            return verdict.Error == ErrorCode.MessageTooLarge ? AppendRules.WithHeader(batch, header, appendTimeMs) : verdict;
+            level = quick;
+            verdict = At(level, limit: null);
         }
+
+        // Clients do not retry these refusals. So a batch that might have fitted at the topic's level is stored in its producer's codec.
+        var isTooLarge = verdict.Error is ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge;
+        // A consumer that lacks that codec would stop at the batch for good, which is worse than a refusal. Every client has gzip.
+        var isReadByAll = header.Compression is CompressionType.None or CompressionType.Gzip;
+        return isTooLarge && isReadByAll && level != rules.CompressionLevel ? AppendRules.WithHeader(batch, header, appendTimeMs) : verdict;
     }
 
     private AppendVerdict At(int? level, (TimeSpan, TimeProvider)? limit)
@@ -43,8 +53,9 @@ internal readonly struct Recompression(ReadOnlySequence<byte> batch, RecordBatch
         try
         {
             var fault = RecordBatchRewriter.TryRewrite(batch, header, recordBytes, codec, level, appendTimeMs, rewritten, out var stored, limit);
-            isAccepted = fault == RecordBatchFault.None;
-            return isAccepted ? AppendVerdict.Accept(stored, rewritten) : AppendVerdict.Refuse(fault);
+            var refusal = fault == RecordBatchFault.None ? AppendRules.TooLarge(stored, rules, segmentBytes) : AppendVerdict.Refuse(fault);
+            isAccepted = refusal is null;
+            return refusal ?? AppendVerdict.Accept(stored, rewritten);
         }
         catch (BufferLimitException)
         {

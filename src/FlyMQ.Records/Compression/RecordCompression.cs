@@ -10,9 +10,6 @@ public static class RecordCompression
 {
     private const int SlowZstdLevel = 13, SlowGzipLevel = 8, SlowLz4Level = 7;
 
-    /// <summary>Level 1 is hardly quicker, and can make records larger than they were.</summary>
-    private const int QuickGzipLevel = 2;
-
     /// <summary>Whether a level takes more than a tenth of a second for each MiB of records that it finds hard, such as random letters. Some take seconds.</summary>
     /// <inheritdoc cref="Compress"/>
     public static bool IsSlow(CompressionType codec, int? level) => codec switch
@@ -24,7 +21,7 @@ public static class RecordCompression
     };
 
     /// <summary>A level that is quick whatever the records are. Null is the codec's default.</summary>
-    public static int? QuickLevel(CompressionType codec) => codec == CompressionType.Gzip ? QuickGzipLevel : null;
+    public static int? QuickLevel(CompressionType codec) => codec == CompressionType.Gzip ? GzipWriter.QuickLevel : null;
 
     /// <summary>Appends the decompressed bytes to <paramref name="destination"/>, whose limit is the bound.</summary>
     /// <returns><see cref="RecordBatchFault.None"/>, or why not; the buffer's contents are then meaningless.</returns>

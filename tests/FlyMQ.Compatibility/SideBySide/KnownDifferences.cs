@@ -248,7 +248,7 @@ internal static class KnownDifferences
         "`min.compaction.lag.ms` may be greater than `max.compaction.lag.ms`. Kafka refuses that. Neither key has an effect yet.",
         "FlyMQ expires offsets that nobody reads in two cases where Kafka keeps them. One is a topic that a static member was not assigned and no longer subscribes to. The other is a member whose subscription is cut off after the list of topics.",
         "FlyMQ keeps offsets longer in two cases. A commit to an empty group renews them. The offsets of a static member's assigned topics stay if it rejoins with different topics.",
-        "A topic's compression level gets three seconds for one batch. Then the broker uses a quick level, or keeps the producer's codec if the result would be too large. Kafka takes as long as the level needs.",
+        "A topic's compression level gets three seconds for one batch, and a slow level is [skipped for large amounts](internals/partitions.md). Then the broker uses a quicker level. If that result is too large, a gzip or uncompressed batch is stored as it was sent, and any other gets MESSAGE_TOO_LARGE. Kafka takes as long as the level needs. gzip level 1 works as level 2.",
         "If all timestamps of a log are below −1, the search for the greatest finds the first record, with the timestamp −1. Kafka finds no record.",
         "A member whose metadata fits no record of its group is refused when it joins (GROUP_MAX_SIZE_REACHED). Kafka lets it join, and then fails the leader's SyncGroup.",
         "The session timeout replaces a negative rebalance timeout. Kafka takes it for 0, and removes the member at once.",
