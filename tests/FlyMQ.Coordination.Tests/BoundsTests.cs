@@ -303,14 +303,20 @@ public class BoundsTests
 
     /// <summary>The second host became the payer, so the first had its share of the reserve again. The two filled the heap that way.</summary>
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_host_pays_for_its_group_also_after_another_host_has_taken_it_over(bool isRestored)
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void A_host_pays_for_its_group_also_after_another_host_has_taken_it_over(bool isRecorded, bool isRestored)
     {
         var scene = new Scene(new GroupOptions());
         for (var i = 0; i < 500; i++)
         {
-            Join("first", $"group {i}").Sync();
+            var first = Join("first", $"group {i}");
+            if (isRecorded)
+            {
+                first.Sync();
+            }
+
             Join("second", $"group {i}");
             scene.NextAppendFails = isRestored;
             Join("second", $"group {i}");

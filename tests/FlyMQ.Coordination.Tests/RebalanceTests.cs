@@ -692,6 +692,26 @@ public class RebalanceTests
         Assert.Equal(("g Stable", "orders-0=100"), (scene.Groups(), scene.Offsets("g")));
     }
 
+    /// <summary>Its subscription may be what makes the record too large. Each new rebalance renewed its session, so the group never recovered.</summary>
+    [Fact]
+    public void A_dead_static_member_expires_although_every_sync_fails()
+    {
+        var scene = new Scene();
+        var (alive, dead) = (scene.Client("a"), scene.Static("b"));
+        alive.RebalanceTimeoutMs = dead.RebalanceTimeoutMs = 6000;
+        scene.Settle(alive, dead);
+
+        for (var rebalance = 0; rebalance < 7; rebalance++)
+        {
+            alive.Join();
+            scene.Pass(alive.Waiting > 0 ? 6000 : 0);
+            scene.NextAppendFails = alive.Told.Contains(dead.MemberId);
+            alive.Sync();
+        }
+
+        Assert.Equal(("g Stable", alive.MemberId), (scene.Groups(), Assert.Single(alive.Told)));
+    }
+
     [Fact]
     public void A_place_that_did_not_make_it_into_the_log_is_not_taken()
     {

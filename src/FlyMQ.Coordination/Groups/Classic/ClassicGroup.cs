@@ -67,7 +67,7 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
 
     public string? LeaderId { get; set; }
 
-    /// <summary>The host of the group's first member. The group's memory is charged to it (<see cref="GroupMemory"/>) for as long as it takes any.</summary>
+    /// <summary>The host of the group's first member. The group's memory is charged to it (<see cref="GroupMemory"/>) until <see cref="Bytes"/> is 0.</summary>
     public string Payer { get; set; } = "";
 
     public Dictionary<string, Member> Members { get; } = new(StringComparer.Ordinal);
@@ -111,6 +111,9 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
     public long? InitialDelayLeftMs { get; set; }
 
     public bool MemberCameDuringDelay { get; set; }
+
+    /// <summary>True from a refused record with assignments until the next record.</summary>
+    public bool HasFailedSync { get; set; }
 
     /// <summary>From the end of a join until every member has asked for its assignment: the time at which members that have not are removed, even if the group is stable.</summary>
     public long SyncDeadlineMs { get; set; } = long.MaxValue;
@@ -172,7 +175,6 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
     public void Add(Member member)
     {
         LeaderId = Members.Count == 0 ? LeaderId ?? member.Id : LeaderId;
-        Payer = PayerWith(member.ClientHost);
         Members[member.Id] = member;
         ForgetAnswers();
         member.CountIn(_totals);
@@ -356,6 +358,7 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
                     ClientId = member.ClientId,
                     ClientHost = member.ClientHost,
                 };
+                Payer = PayerWith(known.ClientHost);
                 Add(known);
             }
 
@@ -393,7 +396,7 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
             Counters.Completed(LastRebalanceMs.Value);
         }
 
-        _rebalanceBeganMs = null;
+        (_rebalanceBeganMs, HasFailedSync) = (null, false);
         _bytesOfRecordedMembers = BytesOfMembers;
         (_assignments, _topics) = (reassigns ? null : _assignments, context.Topics);
         State = Members.Count == 0 ? GroupState.Empty : GroupState.Stable;
@@ -434,7 +437,7 @@ internal sealed class ClassicGroup(string id, Func<string, GroupCounters> counte
         };
     }
 
-    // Members count twice, because a rebalance keeps them as they are and as the last record has them. A rebalance cannot be refused, so its memory is paid in advance.
+    // Members count twice, because a rebalance keeps two copies: the current members, and those in the last record. A rebalance cannot be refused, so its memory is paid in advance.
     private long ChargeOf(long memberBytes, string? protocolType) => OverheadBytes + (sizeof(char) * ((long)id.Length + (protocolType?.Length ?? 0))) + (2 * memberBytes);
 
     // An assignment that stays is the same array.

@@ -144,7 +144,8 @@ internal sealed class ClassicProtocol(GroupOptions options, MemoryAccount memory
     }
 
     /// <summary>
-    /// Called after a group's record was refused. If that had the leader's assignments, the group keeps its members and rebalances again, as in Kafka. Its last record may name members that are gone or fenced.
+    /// Called after a group's record was refused. If that had the leader's assignments, the group keeps its members and rebalances again, as in Kafka.
+    /// Going back to the last record would bring back members that are gone or fenced.
     /// </summary>
     /// <returns>False if it was another record.</returns>
     public bool TryRebalanceAfterFailedSync(ClassicGroup group, ErrorCode error, Effects effects, ShardContext context)
@@ -155,6 +156,7 @@ internal sealed class ClassicProtocol(GroupOptions options, MemoryAccount memory
             return false;
         }
 
+        group.HasFailedSync = true;
         Rebalances.EndSyncs(group, error, effects, context);
         _rebalances.Begin(group, RebalanceReason.LeaderRejoined, effects, context);
         return true;
@@ -310,6 +312,7 @@ internal sealed class ClassicProtocol(GroupOptions options, MemoryAccount memory
             group.LeaderId = null;
         }
 
+        group.Payer = group.PayerWith(member.ClientHost);
         group.Add(member);
         group.MemberCameDuringDelay = true;
         _rebalances.Begin(group, RebalanceReason.Join, effects, context);

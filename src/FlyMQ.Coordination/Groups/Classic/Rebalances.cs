@@ -140,7 +140,12 @@ internal sealed class Rebalances(GroupOptions options)
         foreach (var member in group.Members.Values)
         {
             member.IsNew = false;
-            member.Seen(context.NowMs);
+            // Syncs may fail again and again because of an absent member's subscription. Its session has to end then.
+            if (member.AwaitingJoin is not null || !group.HasFailedSync)
+            {
+                member.Seen(context.NowMs);
+            }
+
             // Also a static member that has not joined, as in Kafka. Otherwise each rebalance would give a dead one a new session, and partitions that nobody reads.
             group.PendingSync.Add(member.Id);
             if (member.AwaitingJoin is { } reply)
