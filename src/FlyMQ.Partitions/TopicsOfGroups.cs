@@ -24,6 +24,7 @@ internal sealed class TopicsOfGroups
             if (_topics.TryGetValue(group, out var topics) && topics.Remove(topic) && topics.Count == 0)
             {
                 _topics.Remove(group);
+                _topics.ShrinkIfSparse();
             }
 
             topics?.ShrinkIfSparse();

@@ -21,7 +21,7 @@ public sealed record CoordinatorOptions
     /// <summary>The memory that the members of all groups may take.</summary>
     public long MemberMemoryBytes { get; init; } = 256L << 20;
 
-    /// <summary>The memory for assignments that are decoded for metrics. It is apart from that of members, so that metrics keep no consumer out.</summary>
+    /// <summary>The memory for assignments that are decoded for metrics. It is separate from the memory of members, so that metrics never prevent a join.</summary>
     public long AssignmentMemoryBytes => MemberMemoryBytes / 2;
 
     /// <summary>The memory that the committed offsets of all groups may take.</summary>

@@ -20,7 +20,7 @@ internal static class BrokerSpans
     /// <summary>Which API such a request calls, a string: <c>CreateTopics</c>.</summary>
     public const string Api = "flymq.api";
 
-    /// <summary>The names of topics and of new groups are shorter, so they are never cut.</summary>
+    /// <summary>A valid name of a topic or of a new group has 255 characters at most, and is never cut.</summary>
     private const int MaxNameChars = 256;
 
     public static readonly ActivitySource Source = new(RequestTracing.SourceName);

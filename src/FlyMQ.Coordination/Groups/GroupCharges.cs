@@ -17,7 +17,7 @@ internal sealed class GroupCharges(GroupMemory memory)
     {
         if (_ofGroup.Remove(groupId, out var before))
         {
-            // In one step for the same payer, so that other shards see no room that is not there.
+            // The same payer is charged the difference. If the old bytes were freed first, another shard could take them.
             Account.Change(before.Payer == payer ? bytes - before.Bytes : -before.Bytes, before.Payer);
         }
 

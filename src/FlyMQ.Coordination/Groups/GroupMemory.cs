@@ -17,6 +17,9 @@ public sealed class GroupMemory(long limit, Action? refused = null)
     /// <summary>The multiple of the limit that running groups and the reserve may take together. No request gets memory beyond it.</summary>
     public const double LimitsWithReserve = KnownLimits + (1.0 / ReservePart);
 
+    /// <summary>The same for a memory in which every claim is <see cref="MemoryClaim.New"/>.</summary>
+    public const double NewLimitsWithReserve = 1 + (1.0 / ReservePart);
+
     private const int KnownLimits = 2;
 
     /// <summary>The reserve is this part of the limit.</summary>
@@ -42,7 +45,7 @@ public sealed class GroupMemory(long limit, Action? refused = null)
         IPAddress.TryParse(host.AsSpan().TrimStart('/'), out var address) && address.AddressFamily == AddressFamily.InterNetworkV6 ? Convert.ToHexString(address.GetAddressBytes(), 0, 8) : host;
 
     /// <summary>Takes memory if there is room for it.</summary>
-    /// <param name="added">The bytes that are taken in addition. There is always room for less than before, and nothing is given back then.</param>
+    /// <param name="added">The bytes that are taken in addition. Zero or a negative number always succeeds, and changes nothing.</param>
     /// <param name="claim">Decides how far they may go beyond the limit.</param>
     /// <param name="payer">The host that the group is charged to.</param>
     internal bool TryTake(long added, MemoryClaim claim, string payer)
@@ -87,7 +90,7 @@ public sealed class GroupMemory(long limit, Action? refused = null)
         _ofSmallPayers += (IsLittle(after) ? after : 0) - (IsLittle(before) ? before : 0);
     }
 
-    // A load gives groups other payers, so the shares alone would let the sum grow with each start.
+    // The last condition is the ceiling. A start charges groups to other payers, so without it each start would open a new reserve.
     private bool HasReserveFor(long added, string payer) =>
         IsLittle(_ofPayer.GetValueOrDefault(payer) + added) && _ofSmallPayers + added <= limit / ReservePart && _used + added <= LimitsWithReserve * limit;
 

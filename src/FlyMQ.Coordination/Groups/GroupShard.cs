@@ -533,7 +533,7 @@ public sealed class GroupShard : ICoordinatorShard
         // A first consumer waits until it can commit. Otherwise it would read, begin at the end of the log after a restart, and skip the records in between.
         var isFirstConsumer = request.ProtocolType == ClassicGroup.ConsumerProtocol && group is not { IsEmpty: false };
         var claim = group?.Recorded is null ? MemoryClaim.New : MemoryClaim.Admitted;
-        return isFirstConsumer && !_offsets.HasRoomFor(request.GroupId, claim, request.ClientHost) ? ErrorCode.CoordinatorNotAvailable : ErrorCode.None;
+        return isFirstConsumer && !_offsets.TryReserveFirst(request.GroupId, claim, request.ClientHost) ? ErrorCode.CoordinatorNotAvailable : ErrorCode.None;
     }
 
     private static ErrorCode CommitProblem(string groupId, ClassicGroup? group, int generation, string memberId, string? instanceId)

@@ -32,7 +32,7 @@ internal sealed class MemoryAccount(GroupMemory memory)
         memory.Change(bytes - prepaid, payer);
     }
 
-    /// <summary>Charges a group's bytes to another payer. Other shards see no room meanwhile that is not there.</summary>
+    /// <summary>Charges a group's bytes to another payer. The new charge comes first, so that no other shard can take the bytes in between.</summary>
     public void Move(long bytes, string from, string to)
     {
         memory.Change(bytes, to);

@@ -48,7 +48,7 @@ internal sealed class CommittedOffsets(GroupOptions options, MemoryAccount memor
     public bool Has(GroupOffsets group, string topic, Guid current) => IsCounted(group, topic, current) || IsCounted(group, topic, Guid.Empty);
 
     /// <summary>Whether a group has offsets, or there is memory for its first one. That memory is reserved only until the decision ends.</summary>
-    public bool HasRoomFor(string group, MemoryClaim claim, string clientHost) =>
+    public bool TryReserveFirst(string group, MemoryClaim claim, string clientHost) =>
         _byGroup.ContainsKey(group) || memory.TryReserve(SizeOf(group) + TopicBytes + OffsetBytes, claim, GroupMemory.PayerOf(clientHost));
 
     /// <param name="group">The group's id.</param>

@@ -16,7 +16,7 @@ public readonly record struct AclHost
 
     private AclHost(IPAddress? address, IPNetwork? network) => (_address, _network) = (address, network);
 
-    /// <summary>Sorts hosts. Every client that matches has this <see cref="KeyOf"/>. A few others have it too, because it leaves out the version of IP and the zone.</summary>
+    /// <summary>The key that hosts are sorted by. Every client that matches has this <see cref="KeyOf"/>. A few others have it too, because it leaves out the version of IP and the zone.</summary>
     internal (int FreeBits, UInt128 Prefix) Key =>
         _network is { BaseAddress: var first, PrefixLength: var length } ? KeyOf(first, (first.AddressFamily == AddressFamily.InterNetwork ? IPv4Bits : IPv6Bits) - length)
         : _address is null ? (IPv6Bits, 0)
@@ -43,7 +43,7 @@ public readonly record struct AclHost
     /// <param name="client">An IPv4 address as such, not mapped to IPv6.</param>
     public bool Matches(IPAddress client) => _network is { } network ? network.Contains(client) : _address is null || _address.Equals(client);
 
-    /// <summary>The <see cref="Key"/> of the network around an address in which so many of the last bits may differ.</summary>
+    /// <summary>The <see cref="Key"/> of the network around an address whose last <paramref name="freeBits"/> bits may differ.</summary>
     internal static (int FreeBits, UInt128 Prefix) KeyOf(IPAddress address, int freeBits)
     {
         Span<byte> bytes = stackalloc byte[IPv6Bits / 8];

@@ -6,9 +6,6 @@ namespace FlyMQ.Server.Options;
 /// <summary>Adds up what clients can leave in the broker's memory for good. Every limit on lasting state has to appear here (docs/decisions/0036). Pure.</summary>
 internal static class LastingMemory
 {
-    /// <summary>Decoded assignments have a reserve too, but running groups get no more than others.</summary>
-    private const double AssignmentsWithReserve = 1.25;
-
     /// <summary>The results of recent metadata commands.</summary>
     private const double RememberedResults = 11e6;
 
@@ -30,7 +27,7 @@ internal static class LastingMemory
         var ofMetadata = (2.5 * state.Image.ConfigBytes) + (4 * work.AclBytes) + RememberedResults;
         var shards = Math.Max(GroupOptions.UsualShards, options.Topics.OffsetsPartitions);
         var ofShards = (2.4 * shards * groups.Groups.ForOneOf(shards).UnusedBytes) + ((long)(shards - GroupOptions.UsualShards) * BytesOfShard);
-        var ofGroups = (GroupMemory.LimitsWithReserve * ((double)groups.OffsetMemoryBytes + groups.MemberMemoryBytes)) + (AssignmentsWithReserve * groups.AssignmentMemoryBytes)
+        var ofGroups = (GroupMemory.LimitsWithReserve * ((double)groups.OffsetMemoryBytes + groups.MemberMemoryBytes)) + (GroupMemory.NewLimitsWithReserve * groups.AssignmentMemoryBytes)
             + ofShards + (100L * work.FirstOffsets) + (350L * work.LagPositions);
         return ofLogs + ofMetadata + ofGroups + ((long)BytesOfPair * state.Limit(options.Metrics.Limits).MaxPairs);
     }

@@ -16,7 +16,10 @@ namespace FlyMQ.Broker.Apis.Data;
 /// Handles DeleteRecords (KIP-107): raises the start offset of partitions, and answers when that is on disk.
 /// It is refused for internal topics, and for topics whose only cleanup policy is compaction.
 /// </summary>
-/// <remarks>Each deletion is written to the audit trail before it is answered. If the trail cannot be written, records are still deleted, because that may free a full disk.</remarks>
+/// <remarks>
+/// Each deletion is written to the audit trail before it is answered. If the trail's file cannot be written, records are still deleted, because that may free a full disk.
+/// But if the trail's queue in memory is full, nothing is deleted, and the client has to ask again.
+/// </remarks>
 internal sealed class DeleteRecordsHandler(PartitionSet partitions, IMetadataQuorum metadata, IAuditTrail audit) : IApiHandler<DeleteRecordsRequest, DeleteRecordsResponse>
 {
     /// <summary>This many deletions are started together, so that they share a flush.</summary>
@@ -74,7 +77,7 @@ internal sealed class DeleteRecordsHandler(PartitionSet partitions, IMetadataQuo
 
     private static async Task DeleteAsync(Deletion deletion, int timeoutMs, RequestContext context)
     {
-        // A record that the client has sent with acks=0 may not be committed yet. Wait for it, because the client may want to delete it.
+        // A record that the client has sent with acks=0 may still be above the high watermark. Wait for it, because the client may want to delete it.
         await deletion.Partition.WhenCommittedAsync(timeoutMs > 0 ? timeoutMs : int.MaxValue, context.Aborted).ConfigureAwait(false);
         var outcome = await deletion.Partition.DeleteRecordsAsync(deletion.Asked).ConfigureAwait(false);
         (deletion.Answer.ErrorCode, deletion.Answer.LowWatermark) = (outcome.Error, outcome.LowWatermark.Value);

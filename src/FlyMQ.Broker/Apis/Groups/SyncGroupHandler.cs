@@ -44,7 +44,7 @@ internal sealed class SyncGroupHandler(GroupCoordinator groups) : IApiHandler<Sy
             assignments[assignment.MemberId] = assignment.Assignment;
         }
 
-        // The request stays in memory until it is answered, which may take minutes. So clear its large field.
+        // The request stays in memory until it is answered, which may take minutes. It must not keep the assignments alive after the shard has used or dropped them.
         request.Assignments = [];
         return groups.AskAsync(
             request.GroupId,

@@ -11,7 +11,7 @@ internal sealed class Assignments
     private readonly long _nameBytes;
 
     /// <param name="assigned">As the members' assignments have them.</param>
-    /// <param name="tryReserve">Reserves memory for so many bytes. A partition takes 4 in an assignment and 232 here. Without room the group's metrics say less. Nothing else may depend on them.</param>
+    /// <param name="tryReserve">Reserves the given number of bytes. If it refuses, the lists of this class stay empty. So only metrics may use them.</param>
     public Assignments(IEnumerable<AssignedPartition> assigned, Func<long, bool> tryReserve)
     {
         List<AssignedPartition> attributed = [];
