@@ -214,8 +214,24 @@ public sealed class Partition : ILogListener
             listener?.OnAccepted(this, verdict.HasHeaders);
         }
 
-        return (verdict.Error != ErrorCode.None ? Refused(verdict.Error, verdict.Message, verdict.RecordErrors) : Append(verdict, options, rules, nowMs))
-            with { ExcessBytes = verdict.ExcessBytes };
+        return (verdict.Error != ErrorCode.None ? RefusedUnlessStored(verdict, rules) : Append(verdict, options, rules, nowMs)) with { ExcessBytes = verdict.ExcessBytes };
+    }
+
+    // A producer takes a refusal as proof that the log lacks the batch, and may send its records again under other sequence numbers.
+    private AppendOutcome RefusedUnlessStored(in AppendVerdict verdict, PartitionRules rules)
+    {
+        if (verdict.DependsOnLoad)
+        {
+            lock (_gate)
+            {
+                if (_producers.States?.OriginalOf(verdict.Header) is { } original)
+                {
+                    return Duplicate(original, hasAppendTime: rules.TimestampType == TimestampType.LogAppendTime);
+                }
+            }
+        }
+
+        return Refused(verdict.Error, verdict.Message, verdict.RecordErrors);
     }
 
     /// <summary>
@@ -516,8 +532,7 @@ public sealed class Partition : ILogListener
 
         if (judged.Original is { } original)
         {
-            ProducerFigures.Duplicate();
-            return new AppendOutcome(ErrorCode.None, null, original.FirstOffset, original.NextOffset, appendTimeMs < 0 ? -1 : original.TimestampMs, _view.LogStartOffset, null);
+            return Duplicate(original, hasAppendTime: appendTimeMs >= 0);
         }
 
         if (!producers.HasRoomFor(header, options.Network))
@@ -617,6 +632,12 @@ public sealed class Partition : ILogListener
     }
 
     private long NowMs() => _time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    private AppendOutcome Duplicate(AppendedBatch original, bool hasAppendTime)
+    {
+        ProducerFigures.Duplicate();
+        return new AppendOutcome(ErrorCode.None, null, original.FirstOffset, original.NextOffset, hasAppendTime ? original.TimestampMs : -1, _view.LogStartOffset, null);
+    }
 
     private AppendOutcome NotLeader() => Refused(ErrorCode.NotLeaderOrFollower, "This broker does not lead the partition.");
 

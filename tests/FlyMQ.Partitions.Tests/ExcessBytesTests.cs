@@ -228,6 +228,27 @@ public sealed class ExcessBytesTests
         }
     }
 
+    /// <summary>After MESSAGE_TOO_LARGE the Java producer splits the batch and sends it again. Its records were then stored twice.</summary>
+    [Fact]
+    public void The_retry_of_a_stored_batch_succeeds_although_it_is_too_large_at_the_quick_level()
+    {
+        var (first, second) = (Sent(sequence: 0), Sent(sequence: 1));
+        var scene = new Scene(new PartitionRules { Compression = CompressionType.Gzip, CompressionLevel = 6, MaxMessageBytes = 120_000 });
+        scene.Appended(Scene.Batch(records: 3));
+        Assert.Equal(new Offset(3), scene.Appended(first));
+
+        scene.Time.AutoAdvanceAmount = TimeSpan.FromSeconds(1);
+
+        Assert.Equal((new Offset(3), new Offset(4)), (scene.Appended(first), scene.Log.EndOffset));
+        scene.Refused(ErrorCode.MessageTooLarge, second);
+
+        static byte[] Sent(int sequence)
+        {
+            using var builder = new RecordBatchBuilder { Compression = CompressionType.Zstd, CompressionLevel = 16, ProducerId = 7, ProducerEpoch = 0, BaseSequence = sequence };
+            return builder.Append(Scene.Start, null, new Random(1).GetItems("ACGT"u8, 400_000)).Build();
+        }
+    }
+
     [Fact]
     public void Gzip_level_1_does_not_make_random_bytes_too_large()
     {

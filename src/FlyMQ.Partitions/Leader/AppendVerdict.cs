@@ -36,8 +36,11 @@ internal readonly struct AppendVerdict : IDisposable
     /// <summary>True if a record of an accepted batch has a header.</summary>
     public bool HasHeaders { get; init; }
 
-    /// <summary>The header of <see cref="Batch"/>.</summary>
-    public RecordBatchHeader Header { get; }
+    /// <summary>True for the refusal of a valid batch that the broker may accept when it has more time. So the log may have that batch already.</summary>
+    public bool DependsOnLoad { get; init; }
+
+    /// <summary>The header of <see cref="Batch"/>, or that of the refused batch if the refusal <see cref="DependsOnLoad"/>.</summary>
+    public RecordBatchHeader Header { get; init; }
 
     /// <summary>The bytes to store: the client's own records, unless they had to be compressed anew.</summary>
     public ReadOnlySequence<byte> Batch => _rewritten is null ? _sent : new ReadOnlySequence<byte>(_rewritten.WrittenMemory);

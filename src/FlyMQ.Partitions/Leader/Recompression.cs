@@ -39,11 +39,16 @@ internal readonly struct Recompression(
             verdict = At(level, limit: null);
         }
 
-        // Clients do not retry these refusals. So a batch that might have fitted at the topic's level is stored in its producer's codec.
-        var isTooLarge = verdict.Error is ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge;
-        // A consumer that lacks that codec would stop at the batch for good, which is worse than a refusal. Every client has gzip.
-        var isReadByAll = header.Compression is CompressionType.None or CompressionType.Gzip;
-        return isTooLarge && isReadByAll && level != rules.CompressionLevel ? AppendRules.WithHeader(batch, header, appendTimeMs) : verdict;
+        if (level == rules.CompressionLevel || verdict.Error is not (ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge))
+        {
+            return verdict;
+        }
+
+        // The batch might have fitted at the topic's level, so it is stored as it was sent if every client can read that.
+        // A consumer that lacks the codec would stop at the batch for good, which is worse than a refusal.
+        return header.Compression is CompressionType.None or CompressionType.Gzip
+            ? AppendRules.WithHeader(batch, header, appendTimeMs)
+            : verdict with { DependsOnLoad = true, Header = header };
     }
 
     private AppendVerdict At(int? level, (TimeSpan, TimeProvider)? limit)

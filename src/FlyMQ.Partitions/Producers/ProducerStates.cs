@@ -126,6 +126,9 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
         return verdict;
     }
 
+    /// <summary>The stored batch that a client's batch repeats; null if there is none.</summary>
+    public AppendedBatch? OriginalOf(in RecordBatchHeader batch) => batch.HasProducerId ? _states.GetValueOrDefault(batch.ProducerId)?.Judge(batch).Original : null;
+
     /// <summary>Whether the batch's producer can be remembered. No other producer is forgotten for it.</summary>
     /// <param name="network">Null for the broker's own batches, which always have room.</param>
     public bool HasRoomFor(in RecordBatchHeader batch, IPAddress? network) =>
