@@ -253,6 +253,7 @@ internal static class KnownDifferences
         "A member whose metadata fits no record of its group is refused when it joins (GROUP_MAX_SIZE_REACHED). Kafka lets it join, and then fails the leader's SyncGroup.",
         "The session timeout replaces a negative rebalance timeout. Kafka takes it for 0, and removes the member at once.",
         "A static member that returns with another session timeout has that timeout from its join on. In Kafka it applies from the first heartbeat.",
+        "While a group's assignments cannot be stored, an absent static member expires with its session. Kafka renews that session at each rebalance.",
         "The number of idempotent producers [has a bound](internals/partitions.md#idempotence). Kafka has none.",
         "kafkajs 2.2.4 can lose and repeat records of an idempotent producer when a connection closes, at Kafka too. FlyMQ also closes the connection of a producer beyond that bound. Await each `send`, and give each record a key or a partition.",
     ];

@@ -17,15 +17,15 @@ namespace FlyMQ.Broker.Apis.Data;
 /// It is refused for internal topics, and for topics whose only cleanup policy is compaction.
 /// </summary>
 /// <remarks>
-/// Each deletion is written to the audit trail before it is answered. If the trail's file cannot be written, records are still deleted, because that may free a full disk.
-/// But if the trail's queue in memory is full, nothing is deleted, and the client has to ask again.
+/// Normally the audit event is on disk before the client gets its answer. But deleting records may free a full disk, so it also succeeds while the audit trail cannot be written.
+/// The event then waits in a queue, and is written later. If that queue is full, nothing is deleted and the client gets REQUEST_TIMED_OUT.
 /// </remarks>
 internal sealed class DeleteRecordsHandler(PartitionSet partitions, IMetadataQuorum metadata, IAuditTrail audit) : IApiHandler<DeleteRecordsRequest, DeleteRecordsResponse>
 {
-    /// <summary>This many deletions are started together, so that they share a flush.</summary>
+    /// <summary>The number of partitions that the handler works on at once, so that they share a flush.</summary>
     private const int Together = 1000;
 
-    /// <summary>A request starts no further deletions after this time. Its client asks again for the rest.</summary>
+    /// <summary>The time limit for one request. Partitions that the handler has not reached by then get REQUEST_TIMED_OUT.</summary>
     private static readonly TimeSpan MaxDeleting = TimeSpan.FromSeconds(5);
 
     public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Delete, AclResourceType.Topic));
@@ -77,7 +77,7 @@ internal sealed class DeleteRecordsHandler(PartitionSet partitions, IMetadataQuo
 
     private static async Task DeleteAsync(Deletion deletion, int timeoutMs, RequestContext context)
     {
-        // A record that the client has sent with acks=0 may still be above the high watermark. Wait for it, because the client may want to delete it.
+        // Only records below the high watermark can be deleted. The client may just have sent some with acks=0, so wait until the high watermark has passed them.
         await deletion.Partition.WhenCommittedAsync(timeoutMs > 0 ? timeoutMs : int.MaxValue, context.Aborted).ConfigureAwait(false);
         var outcome = await deletion.Partition.DeleteRecordsAsync(deletion.Asked).ConfigureAwait(false);
         (deletion.Answer.ErrorCode, deletion.Answer.LowWatermark) = (outcome.Error, outcome.LowWatermark.Value);

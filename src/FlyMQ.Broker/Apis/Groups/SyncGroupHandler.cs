@@ -44,7 +44,7 @@ internal sealed class SyncGroupHandler(GroupCoordinator groups) : IApiHandler<Sy
             assignments[assignment.MemberId] = assignment.Assignment;
         }
 
-        // The request stays in memory until it is answered, which may take minutes. It must not keep the assignments alive after the shard has used or dropped them.
+        // The request stays in memory until it is answered, which may take minutes. Remove its reference to the assignments, so that they can be garbage collected sooner.
         request.Assignments = [];
         return groups.AskAsync(
             request.GroupId,
