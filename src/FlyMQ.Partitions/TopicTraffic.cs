@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Storage;
 
@@ -17,8 +18,9 @@ public sealed class TopicTraffic
     private readonly SeriesBudget _series;
     private readonly TopicsOfGroups _topicsOfGroups;
     private readonly Lock _growing = new();
-    private readonly ConcurrentDictionary<string, ConsumedTraffic> _byGroup = new(StringComparer.Ordinal);
     private readonly long[] _unattributed = new long[Enum.GetValues<UnattributedReason>().Length];
+    private volatile ConcurrentDictionary<string, ConsumedTraffic> _byGroup = TableOf([]);
+    private int _mostGroups;
     private long _records;
     private long _bytes;
     private long _departedBytesWritten;
@@ -100,11 +102,19 @@ public sealed class TopicTraffic
     {
         lock (_growing)
         {
+            _mostGroups = Math.Max(_mostGroups, _byGroup.Count);
             _topicsOfGroups.Remove(group, this);
             if (_byGroup.TryRemove(group, out var consumed) && !_forgotten)
             {
                 _taken -= consumed.Series;
                 _series.Give(consumed.Series, pairs: 1);
+            }
+
+            if (SparseTables.IsSparse(_byGroup.Count, _mostGroups))
+            {
+                // This kind of table cannot shrink.
+                _byGroup = TableOf(_byGroup);
+                _mostGroups = 0;
             }
         }
     }
@@ -137,6 +147,9 @@ public sealed class TopicTraffic
             }
         }
     }
+
+    // One writer at a time changes the table, so one lock in it is enough.
+    private static ConcurrentDictionary<string, ConsumedTraffic> TableOf(IEnumerable<KeyValuePair<string, ConsumedTraffic>> groups) => new(concurrencyLevel: 1, groups, StringComparer.Ordinal);
 
     private ConsumedTraffic FirstBy(string group)
     {

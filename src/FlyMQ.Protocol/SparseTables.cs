@@ -42,6 +42,14 @@ public static class SparseTables
         }
     }
 
+    public static void ShrinkIfSparse<T>(this Queue<T> queue)
+    {
+        if (IsSparse(queue.Count, queue.Capacity))
+        {
+            queue.TrimExcess();
+        }
+    }
+
     // A table doubles when it is full. At a quarter, one that goes up and down by a few entries is not copied each time.
-    private static bool IsSparse(int count, int capacity) => capacity > 8 && count < capacity / 4;
+    public static bool IsSparse(int count, int capacity) => capacity > 8 && count < capacity / 4;
 }

@@ -107,6 +107,21 @@ public sealed class TopicTrafficTests
         }
     }
 
+    /// <summary>Thousands of groups could read one topic after the other, and leave a large empty table in each.</summary>
+    [Fact]
+    public void A_topic_gives_up_its_table_when_most_of_its_groups_are_gone()
+    {
+        var topic = new TopicTraffic(First);
+        var groups = Enumerable.Range(0, 1000).Select(i => $"group {i}").ToList();
+        groups.ForEach(group => topic.ConsumedBy(group).Fetched(7, 70));
+        var large = topic.ByGroup;
+
+        groups[1..].ForEach(topic.ForgetGroup);
+
+        Assert.NotSame(large, topic.ByGroup);
+        Assert.Equal([("group 0", 7)], topic.ByGroup.Select(pair => (pair.Key, pair.Value.Records)));
+    }
+
     [Fact]
     public void A_group_keeps_no_topic_in_memory_that_is_gone()
     {

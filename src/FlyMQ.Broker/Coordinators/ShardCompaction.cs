@@ -233,6 +233,8 @@ internal sealed class ShardCompaction(ShardLog log, CoordinatorEvents events)
     {
         _entries.Clear();
         _records.Clear();
+        _entries.ShrinkIfSparse();
+        _records.ShrinkIfSparse();
         _state = State.Idle;
     }
 }

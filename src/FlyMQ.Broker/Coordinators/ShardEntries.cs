@@ -1,3 +1,5 @@
+using FlyMQ.Protocol;
+
 namespace FlyMQ.Broker.Coordinators;
 
 /// <summary>Entries of a shard that wait for their turn, in order, each once. Touched by the shard's owner only.</summary>
@@ -23,6 +25,8 @@ internal sealed class ShardEntries
     {
         var entry = _entries.Dequeue();
         _names.Remove(entry);
+        _entries.ShrinkIfSparse();
+        _names.ShrinkIfSparse();
         return entry;
     }
 

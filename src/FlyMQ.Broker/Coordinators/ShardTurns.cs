@@ -165,6 +165,7 @@ internal sealed class ShardTurns<TShard>
         else
         {
             _lines.Remove(line.Key);
+            _lines.ShrinkIfSparse();
         }
     }
 

@@ -3,6 +3,7 @@ using FlyMQ.Broker.Coordinators;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Metadata;
 using FlyMQ.Partitions;
+using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Storage;
 
@@ -70,6 +71,18 @@ internal sealed class GroupLags : IAsyncDisposable
             lock (_gate)
             {
                 return _known;
+            }
+        }
+    }
+
+    /// <summary>The positions that the tables of all groups have room for.</summary>
+    public int Capacity
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _positions.Values.Sum(positions => positions.Capacity);
             }
         }
     }
@@ -209,6 +222,7 @@ internal sealed class GroupLags : IAsyncDisposable
                 }
             }
 
+            positions.ShrinkIfSparse();
             if (positions.Count == 0)
             {
                 _positions.Remove(group);

@@ -488,6 +488,7 @@ public sealed class GroupShard : ICoordinatorShard
         }
 
         _changed.Clear();
+        _changed.ShrinkIfSparse();
         _members.FreeUnused();
         _assignments.FreeUnused();
         _offsets.FreeUnused();

@@ -64,6 +64,23 @@ public sealed class GroupLagsTests : IAsyncLifetime
         Assert.Empty(_filesRead);
     }
 
+    /// <summary>A client could leave a large empty table behind with each scrape, until the heap was full.</summary>
+    [Fact]
+    public async Task A_group_keeps_no_room_for_positions_that_are_forgotten()
+    {
+        var orders = await CreateAsync("orders", partitions: 50);
+        Array.ForEach(orders, partition => Append(partition, 1));
+        var inOne = Group("g", await CreateAsync("payments"), 0);
+        Append(_partitions.Find("payments", 0)!, 1);
+        var inAll = inOne with { Committed = [.. inOne.Committed, .. orders.SelectMany(partition => Group("g", partition, 0).Committed)] };
+        await _lags.TakeAsync([inAll], _metadata.Image, TestContext.Current.CancellationToken);
+        Assert.Equal(51, _lags.Known);
+
+        await _lags.TakeAsync([inOne], _metadata.Image, TestContext.Current.CancellationToken);
+
+        Assert.InRange(_lags.Capacity, 1, 8);
+    }
+
     [Fact]
     public async Task A_look_that_fails_keeps_nobody_else_from_being_looked_at_and_is_tried_again()
     {
