@@ -103,12 +103,14 @@ internal sealed class ClientInstance(ClientIdentity identity, TimeProvider time)
         return pushed.Values.Count - kept;
     }
 
+    public void ForgetSeries() => Series = ImmutableDictionary<SeriesKey, double>.Empty;
+
     private void Resubscribe(ClientSubscription subscription)
     {
         if (subscription.PrefixesHash != Subscription.PrefixesHash)
         {
             // Metrics that no subscription asks for any more would keep their last values for ever.
-            Series = ImmutableDictionary<SeriesKey, double>.Empty;
+            ForgetSeries();
         }
 
         Subscription = subscription;

@@ -86,7 +86,8 @@ internal sealed class ClientInstances(int max, TimeProvider time)
 
     private void Remove(LinkedListNode<ClientInstance> node)
     {
-        SeriesCount -= node.Value.SeriesCount;
+        // A waiting push may keep the instance in memory.
+        Change(node.Value, static instance => instance.ForgetSeries());
         _byLastHeard.Remove(node);
         _byId.Remove(node.Value.Identity.InstanceId);
     }

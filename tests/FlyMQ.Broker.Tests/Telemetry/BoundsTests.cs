@@ -47,6 +47,33 @@ public sealed class BoundsTests
         Assert.Equal(["m=1"], bench.Shown(second.Id));
     }
 
+    /// <summary>No limit counted them any more, and thousands of pushes can wait.</summary>
+    [Fact]
+    public async Task A_waiting_push_does_not_keep_the_series_of_its_evicted_client()
+    {
+        var heavy = new HeavyWork(places: 1);
+        var bench = new TelemetryBench(new TelemetryLimits { MaxClients = 1 }, heavy);
+        bench.Configure("all", ("metrics", "*"), ("interval.ms", "1000"));
+        var data = Otlp.MetricsData(Otlp.Total("m", 1));
+        var (id, subscription) = await bench.TellAsync(data);
+        var series = SeriesOf(bench);
+        bench.Time.Advance(TimeSpan.FromSeconds(1));
+        Task<ErrorCode> waiting;
+        using (await heavy.WaitToReadMetricsAsync(TelemetryBench.From("other").Client, TestContext.Current.CancellationToken))
+        {
+            waiting = bench.PushAsync(id, subscription, data);
+            await bench.AskAsync();
+
+            GC.Collect();
+            Assert.Equal((false, false), (waiting.IsCompleted, series.IsAlive));
+        }
+
+        Assert.Equal(ErrorCode.None, await waiting);
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        static WeakReference SeriesOf(TelemetryBench bench) => new(Assert.Single(bench.Telemetry.Clients()).Series);
+    }
+
     [Fact]
     public void Ids_that_somebody_makes_up_do_not_fill_the_memory()
     {
