@@ -17,7 +17,7 @@ namespace FlyMQ.Broker.Apis.Data;
 /// It is refused for internal topics, and for topics whose only cleanup policy is compaction.
 /// </summary>
 /// <remarks>
-/// Normally the audit event is on disk before the client gets its answer. But deleting records may free a full disk, so it also succeeds while the audit trail cannot be written.
+/// Normally the audit event is on disk before the client gets its answer. On a full disk, the audit trail cannot be written. The handler deletes records anyway, because that makes room.
 /// The event then waits in a queue, and is written later. If that queue is full, nothing is deleted and the client gets REQUEST_TIMED_OUT.
 /// </remarks>
 internal sealed class DeleteRecordsHandler(PartitionSet partitions, IMetadataQuorum metadata, IAuditTrail audit) : IApiHandler<DeleteRecordsRequest, DeleteRecordsResponse>
@@ -25,7 +25,7 @@ internal sealed class DeleteRecordsHandler(PartitionSet partitions, IMetadataQuo
     /// <summary>The number of partitions that the handler works on at once, so that they share a flush.</summary>
     private const int Together = 1000;
 
-    /// <summary>The time limit for one request. Partitions that the handler has not reached by then get REQUEST_TIMED_OUT.</summary>
+    /// <summary>After this time the handler begins no more partitions, whatever the client's timeout is. The remaining partitions get REQUEST_TIMED_OUT.</summary>
     private static readonly TimeSpan MaxDeleting = TimeSpan.FromSeconds(5);
 
     public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Delete, AclResourceType.Topic));
@@ -77,7 +77,7 @@ internal sealed class DeleteRecordsHandler(PartitionSet partitions, IMetadataQuo
 
     private static async Task DeleteAsync(Deletion deletion, int timeoutMs, RequestContext context)
     {
-        // Only records below the high watermark can be deleted. The client may just have sent some with acks=0, so wait until the high watermark has passed them.
+        // Only records below the high watermark can be deleted. Records that were just sent with acks=0 may still be above it, so wait for them to be committed.
         await deletion.Partition.WhenCommittedAsync(timeoutMs > 0 ? timeoutMs : int.MaxValue, context.Aborted).ConfigureAwait(false);
         var outcome = await deletion.Partition.DeleteRecordsAsync(deletion.Asked).ConfigureAwait(false);
         (deletion.Answer.ErrorCode, deletion.Answer.LowWatermark) = (outcome.Error, outcome.LowWatermark.Value);

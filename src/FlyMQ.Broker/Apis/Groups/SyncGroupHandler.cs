@@ -44,7 +44,7 @@ internal sealed class SyncGroupHandler(GroupCoordinator groups) : IApiHandler<Sy
             assignments[assignment.MemberId] = assignment.Assignment;
         }
 
-        // The request stays in memory until it is answered, which may take minutes. Remove its reference to the assignments, so that they can be garbage collected sooner.
+        // The dictionary is garbage once the shard has run the lambda. But the request lives until it is answered, which may take minutes, so it must not refer to the assignments.
         request.Assignments = [];
         return groups.AskAsync(
             request.GroupId,
