@@ -185,47 +185,37 @@ public sealed class ExcessBytesTests
         }
     }
 
-    /// <summary>Clients give a batch up after MESSAGE_TOO_LARGE, so that answer must not depend on the broker's load.</summary>
+    /// <summary>Another attempt of the same batch may be under way, and may be stored. So a final refusal must not depend on the broker's load.</summary>
     [Theory]
-    [InlineData(1, 2)]
-    [InlineData(2, 1)]
-    public void A_batch_that_is_too_large_only_at_the_quick_level_is_stored_as_it_was_sent(int batchesInMessage, int batchesInSegment)
+    [InlineData(1, 2, false)]
+    [InlineData(2, 1, false)]
+    [InlineData(1, 2, true)]
+    public void A_batch_that_is_too_large_only_at_a_quicker_level_can_be_sent_again(int batchesInMessage, int batchesInSegment, bool sparesWork)
     {
         using var builder = new RecordBatchBuilder { Compression = CompressionType.Gzip };
         var batch = builder.Append(Scene.Start, null, new Random(1).GetItems("ACGT"u8, 400_000)).Build();
         var scene = new Scene(rules: new PartitionRules { Compression = CompressionType.Zstd, CompressionLevel = 19, MaxMessageBytes = batchesInMessage * batch.Length });
         scene.Log.Config = scene.Log.Config with { SegmentBytes = batchesInSegment * batch.Length };
-        scene.Appended(batch);
+        scene.Time.AutoAdvanceAmount = TimeSpan.FromSeconds(sparesWork ? 0 : 1);
 
-        scene.Time.AutoAdvanceAmount = TimeSpan.FromSeconds(1);
-        scene.Appended(batch);
+        scene.Refused(ErrorCode.RequestTimedOut, batch, Scene.All with { SparesWork = sparesWork });
 
-        Assert.InRange(scene.Log.Batches[0].Length, 0, batch.Length - 1);
-        Assert.Equal(batch[RecordBatchHeader.CrcCoverageStart..], scene.Log.Batches[1][RecordBatchHeader.CrcCoverageStart..]);
+        scene.Time.AutoAdvanceAmount = TimeSpan.Zero;
+        Assert.Equal(Offset.Zero, scene.Appended(batch));
     }
 
     [Theory]
-    [InlineData(0, true)]
-    [InlineData(9 << 20, false)]
-    public void Only_a_gzip_batch_that_is_too_large_because_its_slow_level_is_skipped_is_stored_as_it_was_sent(int zeros, bool sparesWork)
+    [InlineData(0, 4, false)]
+    [InlineData(0, null, true)]
+    [InlineData(9 << 20, 12, false)]
+    [InlineData(9 << 20, 12, true)]
+    public void A_batch_that_is_too_large_under_any_load_is_refused_for_good(int zeros, int? level, bool sparesWork)
     {
-        var batch = Sent(CompressionType.Gzip);
-        var rules = new PartitionRules { Compression = CompressionType.Lz4, MaxMessageBytes = Math.Max(batch.Length, Sent(CompressionType.Zstd).Length) };
-        var options = Scene.All with { SparesWork = sparesWork };
-        new Scene(rules).Refused(ErrorCode.MessageTooLarge, batch, options);
+        using var builder = new RecordBatchBuilder { Compression = CompressionType.Gzip };
+        var batch = builder.Append(Scene.Start, new byte[zeros], new Random(1).GetItems("ACGT"u8, 100_000)).Build();
+        var scene = new Scene(new PartitionRules { Compression = CompressionType.Lz4, CompressionLevel = level, MaxMessageBytes = batch.Length });
 
-        var scene = new Scene(rules with { CompressionLevel = 12 });
-        scene.Appended(batch, options);
-
-        Assert.Equal(batch[RecordBatchHeader.CrcCoverageStart..], scene.Log.Batches[0][RecordBatchHeader.CrcCoverageStart..]);
-        // kafkajs could not read this one.
-        scene.Refused(ErrorCode.MessageTooLarge, Sent(CompressionType.Zstd), options);
-
-        byte[] Sent(CompressionType codec)
-        {
-            using var builder = new RecordBatchBuilder { Compression = codec };
-            return builder.Append(Scene.Start, new byte[zeros], new Random(1).GetItems("ACGT"u8, 100_000)).Build();
-        }
+        scene.Refused(ErrorCode.MessageTooLarge, batch, Scene.All with { SparesWork = sparesWork });
     }
 
     /// <summary>After MESSAGE_TOO_LARGE the Java producer splits the batch and sends it again. Its records were then stored twice.</summary>
@@ -240,13 +230,28 @@ public sealed class ExcessBytesTests
         scene.Time.AutoAdvanceAmount = TimeSpan.FromSeconds(1);
 
         Assert.Equal((new Offset(3), new Offset(4)), (scene.Appended(first), scene.Log.EndOffset));
-        scene.Refused(ErrorCode.MessageTooLarge, second);
+        scene.Refused(ErrorCode.RequestTimedOut, second);
 
         static byte[] Sent(int sequence)
         {
             using var builder = new RecordBatchBuilder { Compression = CompressionType.Zstd, CompressionLevel = 16, ProducerId = 7, ProducerEpoch = 0, BaseSequence = sequence };
             return builder.Append(Scene.Start, null, new Random(1).GetItems("ACGT"u8, 400_000)).Build();
         }
+    }
+
+    [Fact]
+    public void A_batch_that_fits_only_at_a_higher_level_than_its_topics_is_refused_under_any_load()
+    {
+        using var builder = new RecordBatchBuilder { Compression = CompressionType.Gzip };
+        var batch = builder.Append(Scene.Start, null, new Random(1).GetItems("ACGT"u8, 400_000)).Build();
+        var rules = new PartitionRules { Compression = CompressionType.Zstd, MaxMessageBytes = 150_000 };
+        new Scene(rules).Appended(batch);
+        var scene = new Scene(rules with { CompressionLevel = -100 });
+
+        scene.Refused(ErrorCode.MessageTooLarge, batch);
+        scene.Refused(ErrorCode.MessageTooLarge, batch, Scene.All with { SparesWork = true });
+        scene.Time.AutoAdvanceAmount = TimeSpan.FromSeconds(4);
+        scene.Refused(ErrorCode.MessageTooLarge, batch);
     }
 
     [Fact]

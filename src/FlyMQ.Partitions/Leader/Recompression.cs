@@ -22,12 +22,15 @@ internal readonly struct Recompression(
     /// <summary>The time that a level gets for one batch. Other clients may be waiting for the codecs meanwhile.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
-    /// <param name="sparesWork">True to use the codec's default level from the start.</param>
+    /// <param name="sparesWork">True to use the codec's default level instead of a slow one.</param>
     /// <param name="time">The clock.</param>
     public AppendVerdict Run(bool sparesWork, TimeProvider time)
     {
-        var level = sparesWork || (recordBytes > MaxSlowBytes && RecordCompression.IsSlow(codec, rules.CompressionLevel)) ? null : rules.CompressionLevel;
-        var quick = RecordCompression.QuickLevel(codec);
+        var isSlow = RecordCompression.IsSlow(codec, rules.CompressionLevel);
+        // The level that an idle broker uses for this batch.
+        var proper = isSlow && recordBytes > MaxSlowBytes ? null : rules.CompressionLevel;
+        var level = isSlow && sparesWork ? null : proper;
+        var quick = RecordCompression.QuickLevel(codec, level);
         AppendVerdict verdict;
         try
         {
@@ -39,16 +42,16 @@ internal readonly struct Recompression(
             verdict = At(level, limit: null);
         }
 
-        if (level == rules.CompressionLevel || verdict.Error is not (ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge))
+        if (verdict.Error is not (ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge))
         {
             return verdict;
         }
 
-        // The batch might have fitted at the topic's level, so it is stored as it was sent if every client can read that.
-        // A consumer that lacks the codec would stop at the batch for good, which is worse than a refusal.
-        return header.Compression is CompressionType.None or CompressionType.Gzip
-            ? AppendRules.WithHeader(batch, header, appendTimeMs)
-            : verdict with { DependsOnLoad = true, Header = header };
+        // Only the proper level gives a final refusal. Otherwise one attempt could be stored while another is refused, and the producer would send the records again in smaller batches.
+        var refusal = level == proper
+            ? verdict
+            : AppendVerdict.Refuse(ErrorCode.RequestTimedOut, "The broker had no time for the topic's compression level, and the batch is too large at a quicker one. Try again, or send smaller batches.");
+        return refusal with { DependsOnLoad = true, Header = header };
     }
 
     private AppendVerdict At(int? level, (TimeSpan, TimeProvider)? limit)

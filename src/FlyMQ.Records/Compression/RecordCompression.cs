@@ -20,8 +20,13 @@ public static class RecordCompression
         _ => false,
     };
 
-    /// <summary>A level that is quick whatever the records are. Null is the codec's default.</summary>
-    public static int? QuickLevel(CompressionType codec) => codec == CompressionType.Gzip ? GzipWriter.QuickLevel : null;
+    /// <summary>A level that is quick whatever the records are, and no higher than the given one. Null is the codec's default.</summary>
+    public static int? QuickLevel(CompressionType codec, int? level) => (codec, level) switch
+    {
+        (CompressionType.Gzip, 1) or (CompressionType.Zstd, <= ZstdWriter.DefaultLevel) or (CompressionType.Lz4, Lz4Writer.DefaultLevel) => level,
+        (CompressionType.Gzip, _) => GzipWriter.QuickLevel,
+        _ => null,
+    };
 
     /// <summary>Appends the decompressed bytes to <paramref name="destination"/>, whose limit is the bound.</summary>
     /// <returns><see cref="RecordBatchFault.None"/>, or why not; the buffer's contents are then meaningless.</returns>

@@ -7,7 +7,7 @@ namespace FlyMQ.Records.Compression;
 internal sealed class ZstdWriter : PieceWriter
 {
     // KIP-390, and the library's own.
-    private const int DefaultLevel = 3;
+    internal const int DefaultLevel = 3;
 
     /// <summary>The last level with a window and tables of a few MiB.</summary>
     private const int LastSmallLevel = 16;
