@@ -204,7 +204,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
             return answer;
         }
 
-        // Here this error means that the batch has more excess bytes than allowed, or that its codec needs much memory. Nothing was appended, so it can be tried again.
+        // Here this error means that the batch has more excess bytes than allowed, that its codec needs much memory, or that its level took too long. Nothing was appended, so it can be tried again.
         _place = new KeptPlace(await WaitForPlaceAndRoomAsync(partition, batch.Length).ConfigureAwait(false), services.Time);
         await WorkThreads.Heavy.EnterAsync();
         return AppendInPlace(partition, batch);
