@@ -30,6 +30,9 @@ public readonly record struct AppendOptions(
     /// <summary>The client's address, or its /64. A new producer is charged to it (<see cref="ProducerRoom"/>). Null for the broker's own batches.</summary>
     public IPAddress? Network { get; init; }
 
+    /// <summary>The number of the client's connection. A newer connection has a higher one.</summary>
+    public long Connection { get; init; }
+
     /// <summary>The most bytes that the batch may grow to when it is compressed anew, whatever <c>max.message.bytes</c> is. A batch is in memory as a whole.</summary>
     public int MaxRewrittenBytes { get; init; } = LargestRewrittenBytes;
 

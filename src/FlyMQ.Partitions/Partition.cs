@@ -188,15 +188,15 @@ public sealed class Partition : ILogListener
     {
         var outcome = TryAppend(records, options, listener);
         return outcome.Error != ErrorCode.None && options.Origin == AppendOrigin.Client
-            ? outcome with { IsUnremembered = !TryNoteRefusal(records, outcome.Error, options.Network) }
+            ? outcome with { IsUnremembered = !TryNoteRefusal(records, outcome.Error, options.Network, options.Connection) }
             : outcome;
     }
 
     /// <summary>Refuses a client's batch for now, without reading it. Later batches of its producer are refused until it comes again.</summary>
-    public AppendOutcome PutOff(in ReadOnlySequence<byte> records, IPAddress? network = null)
+    public AppendOutcome PutOff(in ReadOnlySequence<byte> records, IPAddress? network = null, long connection = 0)
     {
         using var verdict = AppendVerdict.PutOff();
-        return Refused(verdict.Error, verdict.Message, verdict.RecordErrors) with { IsUnremembered = !TryNoteRefusal(records, verdict.Error, network) };
+        return Refused(verdict.Error, verdict.Message, verdict.RecordErrors) with { IsUnremembered = !TryNoteRefusal(records, verdict.Error, network, connection) };
     }
 
     private AppendOutcome TryAppend(in ReadOnlySequence<byte> records, in AppendOptions options, IAcceptanceListener? listener)
@@ -491,7 +491,7 @@ public sealed class Partition : ILogListener
         }
     }
 
-    private bool TryNoteRefusal(in ReadOnlySequence<byte> records, ErrorCode error, IPAddress? network)
+    private bool TryNoteRefusal(in ReadOnlySequence<byte> records, ErrorCode error, IPAddress? network, long connection)
     {
         if (RecordBatchValidator.ValidateLayout(records, out var header) != RecordBatchFault.None || !header.HasProducerId
             || RecordBatchValidator.ValidateProducerFields(header) != RecordBatchFault.None)
@@ -501,7 +501,7 @@ public sealed class Partition : ILogListener
 
         lock (_gate)
         {
-            return _closed || _producers.ForRefusals.Refuse(header, error.IsRetriable(), network, NowMs());
+            return _closed || _producers.ForRefusals.Refuse(header, error.IsRetriable(), network, connection, NowMs());
         }
     }
 
@@ -519,7 +519,7 @@ public sealed class Partition : ILogListener
         }
 
         var (header, origin) = (verdict.Header, options.Origin);
-        var judged = producers.Judge(header, origin, nowMs);
+        var judged = producers.Judge(header, origin, options.Connection, nowMs);
         if (judged.Error != ErrorCode.None)
         {
             if (origin == AppendOrigin.Client)

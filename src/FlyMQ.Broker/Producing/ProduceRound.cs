@@ -213,7 +213,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     /// <summary>Refuses a batch with an error after which its client sends it again.</summary>
     private PartitionProduceResponse PutOff(Partition partition, in ReadOnlySequence<byte> batch, string? reason = null)
     {
-        var putOff = partition.PutOff(batch, context.Client.Network);
+        var putOff = partition.PutOff(batch, context.Client.Network, context.Client.ConnectionId);
         NoteOrder(partition, putOff);
         return Failed(partition.Id.Partition, putOff.Error, reason ?? putOff.Message);
     }
@@ -314,6 +314,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         var options = new AppendOptions(request.Acks, context.Version >= ZstdSince, MaxExcessBytes: maxExcessBytes, SparesWork: sparesWork)
         {
             Network = context.Client.Network,
+            Connection = context.Client.ConnectionId,
             MaxRewrittenBytes = services.Limits.RewrittenBytes,
             MaxOpenedBytes = services.Limits.OpenedBytes,
         };

@@ -9,12 +9,7 @@ namespace FlyMQ.Partitions.Producers;
 internal sealed class ProducerState(long producerId)
 {
     private BatchWindow _window;
-
-    // The sequence of a refused batch that the client sends again.
-    private int? _awaitedSequence;
-
-    // The sequence of the first batch that came in its place.
-    private int? _laterSequence;
+    private AwaitedBatch? _awaited;
 
     public long ProducerId { get; } = producerId;
 
@@ -23,7 +18,7 @@ internal sealed class ProducerState(long producerId)
     public int LastSequence => _window.IsEmpty ? -1 : _window.Newest.LastSequence;
 
     /// <summary>The log has nothing of the producer yet. Its first batch was refused, and has to come before all others.</summary>
-    public bool IsAwaited => _awaitedSequence is not null;
+    public bool IsAwaited => _awaited is not null;
 
     /// <summary>The number of entries that the producer has in a snapshot. A client that is awaited begins anew after a restart, with its first batch.</summary>
     public int SnapshotEntries => IsAwaited ? 0 : Math.Max(1, _window.Count);
@@ -51,8 +46,8 @@ internal sealed class ProducerState(long producerId)
     }
 
     /// <summary>A producer that is known by a refused batch alone.</summary>
-    public static ProducerState Awaited(in RecordBatchHeader refused, long nowMs)
-        => new(refused.ProducerId) { Epoch = refused.ProducerEpoch, _awaitedSequence = refused.BaseSequence, LastAppendMs = nowMs };
+    public static ProducerState Awaited(in RecordBatchHeader refused, long connection, long nowMs)
+        => new(refused.ProducerId) { Epoch = refused.ProducerEpoch, _awaited = new AwaitedBatch(refused.BaseSequence, connection), LastAppendMs = nowMs };
 
     /// <summary>Takes the next entry of a snapshot: a newer batch of the same epoch.</summary>
     public void Restore(in ProducerSnapshotEntry entry)
@@ -78,21 +73,8 @@ internal sealed class ProducerState(long producerId)
         _ => OutOfOrder(batch, NextSequence),
     };
 
-    /// <summary>
-    /// Called for a batch that is out of order. True when the client sends it for the second time, and has not sent the awaited one in between: clients send batches again in their order, so this one has
-    /// given the awaited batch up.
-    /// </summary>
-    public bool HasGivenUp(in RecordBatchHeader batch)
-    {
-        if (!IsAwaited || batch.ProducerEpoch != Epoch)
-        {
-            return false;
-        }
-
-        var isSecond = _laterSequence == batch.BaseSequence;
-        _laterSequence ??= batch.BaseSequence;
-        return isSecond;
-    }
+    /// <summary>The batch that has to come first in an epoch; null if there is none.</summary>
+    public AwaitedBatch? AwaitedIn(short epoch) => epoch == Epoch ? _awaited : null;
 
     /// <summary>This broker's own batch: it may be a marker without sequences, but not of an epoch that was fenced.</summary>
     public ProducerVerdict JudgeOwn(in RecordBatchHeader batch) => batch.ProducerEpoch < Epoch ? StaleEpoch(batch) : ProducerVerdict.Accept;
@@ -100,7 +82,7 @@ internal sealed class ProducerState(long producerId)
     /// <summary>Remembers a batch that is in the log now. Checks nothing: recovery replays batches that were checked once.</summary>
     public void Apply(in RecordBatchHeader batch, Offset baseOffset, long nowMs)
     {
-        _awaitedSequence = null;
+        _awaited = null;
         if (batch.ProducerEpoch != Epoch)
         {
             Epoch = batch.ProducerEpoch;
@@ -142,7 +124,7 @@ internal sealed class ProducerState(long producerId)
     public ActiveProducer Describe() => new(ProducerId, Epoch, LastSequence, LastAppendMs, CoordinatorEpoch, CurrentTransactionFirstOffset);
 
     // An epoch of which only markers are known begins at 0.
-    private int NextSequence => _window.IsEmpty ? _awaitedSequence ?? 0 : RecordBatchHeader.IncrementSequence(LastSequence, 1);
+    private int NextSequence => _window.IsEmpty ? _awaited?.Sequence ?? 0 : RecordBatchHeader.IncrementSequence(LastSequence, 1);
 
     private ProducerVerdict StaleEpoch(in RecordBatchHeader batch)
         => ProducerVerdict.Reject(ErrorCode.InvalidProducerEpoch, $"Producer {ProducerId} is at epoch {Epoch}; the batch is of epoch {batch.ProducerEpoch}.");

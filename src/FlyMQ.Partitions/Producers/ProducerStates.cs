@@ -102,7 +102,7 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
         }
     }
 
-    public ProducerVerdict Judge(in RecordBatchHeader batch, AppendOrigin origin, long nowMs)
+    public ProducerVerdict Judge(in RecordBatchHeader batch, AppendOrigin origin, long connection, long nowMs)
     {
         Expire(nowMs);
         // Unknown producers may begin anywhere: their records may have been deleted by retention (KIP-360).
@@ -117,7 +117,7 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
         }
 
         var verdict = state.Judge(batch);
-        if (verdict.Error == ErrorCode.OutOfOrderSequenceNumber && state.HasGivenUp(batch))
+        if (verdict.Error == ErrorCode.OutOfOrderSequenceNumber && state.AwaitedIn(batch.ProducerEpoch)?.IsGivenUpFor(batch.BaseSequence, connection) == true)
         {
             Forget(state);
             return ProducerVerdict.Accept;
@@ -163,12 +163,12 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
     /// may begin anywhere, so one of them could be appended first, and the client would take the refused batch for a duplicate.
     /// </summary>
     /// <returns>False when the note is needed and there is no room for it.</returns>
-    public bool Refuse(in RecordBatchHeader batch, bool comesAgain, IPAddress? network, long nowMs)
+    public bool Refuse(in RecordBatchHeader batch, bool comesAgain, IPAddress? network, long connection, long nowMs)
     {
         Expire(nowMs);
         if (_states.TryGetValue(batch.ProducerId, out var state))
         {
-            if (!state.IsAwaited || state.Judge(batch).Error != ErrorCode.None)
+            if (!state.IsAwaited || state.Judge(batch).Error != ErrorCode.None || state.AwaitedIn(batch.ProducerEpoch)?.IsAbandoned(connection) == true)
             {
                 return true;
             }
@@ -186,7 +186,7 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
             return false;
         }
 
-        Append(ProducerState.Awaited(batch, nowMs), network);
+        Append(ProducerState.Awaited(batch, connection, nowMs), network);
         return true;
     }
 

@@ -258,6 +258,30 @@ public sealed class ProduceTests(TestBroker broker) : IClassFixture<TestBroker>
         Assert.Equal(4, (await client.ListOffsetAsync("idempotent", -1)).Offset);
     }
 
+    /// <summary>The second batch came twice in a row, as from a client that has given the first up. The broker stored it, and the client then took the first for a duplicate.</summary>
+    [Theory]
+    [InlineData("old 0, new 0, old 1, new 1")]
+    [InlineData("old 0, new 0, new 1, old 1")]
+    [InlineData("new 0, old 0, old 1, new 1")]
+    [InlineData("new 0, new 1, old 0, old 1")]
+    public async Task A_refused_first_batch_is_awaited_while_an_old_connection_still_delivers_requests(string arrivals)
+    {
+        var topic = $"overlap-{Guid.NewGuid():N}";
+        await using var older = await broker.ConnectAsync();
+        await older.CreateAsync(topic);
+        await using var newer = await broker.ConnectAsync();
+        var (first, damaged, second) = (Batches.OfProducer(500, 0, 0), Batches.OfProducer(500, 0, 0), Batches.OfProducer(500, 0, 1));
+        damaged[^1] ^= 1;
+
+        foreach (var arrival in arrivals.Split(", "))
+        {
+            var (batch, error) = arrival[^1] == '0' ? (damaged, ErrorCode.CorruptMessage) : (second, ErrorCode.OutOfOrderSequenceNumber);
+            Assert.Equal(error, (await (arrival[..3] == "old" ? older : newer).ProduceAsync(topic, batch)).ErrorCode);
+        }
+
+        Assert.Equal((0, 1), (await newer.AppendAsync(topic, first), await newer.AppendAsync(topic, second)));
+    }
+
     [Fact]
     public async Task Requests_sent_at_once_are_answered_in_their_order()
     {
