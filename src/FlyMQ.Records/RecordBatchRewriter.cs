@@ -86,9 +86,13 @@ public static class RecordBatchRewriter
     {
         if (codec == CompressionType.None)
         {
-            foreach (var piece in records)
+            // The size of gzip's result depends on where its input is cut. So the cuts must not be those that the network has made.
+            const int pieceBytes = 64 << 10;
+            for (var rest = records; !rest.IsEmpty;)
             {
+                using var piece = new JoinedBytes(rest.Slice(0, Math.Min(pieceBytes, rest.Length)));
                 writer.Write(piece.Span);
+                rest = rest.Slice(piece.Span.Length);
             }
 
             return RecordBatchFault.None;

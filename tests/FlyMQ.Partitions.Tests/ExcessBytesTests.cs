@@ -1,5 +1,8 @@
+using System.Buffers;
+using FlyMQ.Partitions.Leader;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
+using Microsoft.Extensions.Time.Testing;
 
 namespace FlyMQ.Partitions.Tests;
 
@@ -252,6 +255,30 @@ public sealed class ExcessBytesTests
         scene.Refused(ErrorCode.MessageTooLarge, batch, Scene.All with { SparesWork = true });
         scene.Time.AutoAdvanceAmount = TimeSpan.FromSeconds(4);
         scene.Refused(ErrorCode.MessageTooLarge, batch);
+    }
+
+    /// <summary>A busy broker stores this batch. An idle one refused it for good, so two overlapping attempts got both answers.</summary>
+    [Theory]
+    [InlineData(9)]
+    [InlineData(13)]
+    public void A_batch_that_fits_only_at_a_quicker_level_is_stored_under_any_load(int level)
+    {
+        using var builder = new RecordBatchBuilder();
+        var batch = builder.Append(Scene.Start, null, new Random(1).GetItems("0123456789abcdef"u8, 400_000)).Build();
+        var quick = Stored(null, maxBytes: batch.Length);
+
+        Assert.True(Stored(level, maxBytes: batch.Length).Length > quick.Length);
+        Assert.Equal(quick, Stored(level, maxBytes: quick.Length));
+
+        byte[] Stored(int? wanted, int maxBytes)
+        {
+            Assert.True(RecordBatchHeader.TryRead(batch, out var header));
+            var rules = new PartitionRules { CompressionLevel = wanted };
+            using var verdict = new Recompression(new(batch), header, batch.Length - RecordBatchHeader.Size, CompressionType.Zstd, appendTimeMs: null, maxBytes, int.MaxValue, rules)
+                .Run(sparesWork: false, new FakeTimeProvider());
+            Assert.Equal(ErrorCode.None, verdict.Error);
+            return verdict.Batch.ToArray();
+        }
     }
 
     [Fact]

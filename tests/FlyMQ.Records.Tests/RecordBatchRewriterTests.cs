@@ -21,6 +21,27 @@ public class RecordBatchRewriterTests
             return PlainRecord.Same(records, PlainRecord.Read(opened.Records));
         }, iter: 300);
 
+    /// <summary>Otherwise one attempt of a batch could be stored, and another be too large.</summary>
+    [Theory]
+    [InlineData(CompressionType.Gzip)]
+    [InlineData(CompressionType.Snappy)]
+    [InlineData(CompressionType.Lz4)]
+    [InlineData(CompressionType.Zstd)]
+    public void The_result_does_not_depend_on_the_pieces_in_which_a_batch_has_arrived(CompressionType target)
+    {
+        var batch = PlainRecord.Batch([new PlainRecord(5, [1], new Random(1).GetItems("ACGT"u8, 400_000), [])]);
+        Assert.True(RecordBatchHeader.TryRead(batch, out var header));
+
+        Assert.Equal(Rewritten(batch.Length), Rewritten(1000));
+
+        byte[] Rewritten(int pieceSize)
+        {
+            using var rewritten = new PooledBuffer();
+            Assert.Equal(RecordBatchFault.None, RecordBatchRewriter.TryRewrite(Pieces.Of(batch, pieceSize), header, batch.Length - RecordBatchHeader.Size, target, null, null, rewritten, out _));
+            return rewritten.WrittenMemory.ToArray();
+        }
+    }
+
     [Theory]
     [InlineData(CompressionType.None)]
     [InlineData(CompressionType.Zstd)]

@@ -5,6 +5,10 @@ using FlyMQ.Records;
 namespace FlyMQ.Partitions.Leader;
 
 /// <summary>Compresses one valid batch with its topic's codec. If the topic's level takes too long for these records, a quicker level is used.</summary>
+/// <remarks>
+/// A batch is refused for good only if it is too large at every level that the broker might use. Otherwise one attempt could be stored while another is refused. The producer would then send the same records
+/// again, in smaller batches.
+/// </remarks>
 /// <param name="batch">The batch as it was sent.</param>
 /// <param name="header">Its header, with the true greatest timestamp.</param>
 /// <param name="recordBytes">The length of its records when they are not compressed.</param>
@@ -19,42 +23,46 @@ internal readonly struct Recompression(
     /// <summary>The most bytes of records for which a slow level is tried at all.</summary>
     private const int MaxSlowBytes = 8 << 20;
 
-    /// <summary>The time that a level gets for one batch. Other clients may be waiting for the codecs meanwhile.</summary>
+    /// <summary>The time for one batch, after which only the quick level is tried. Other clients may be waiting for the codecs meanwhile.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
     /// <param name="sparesWork">True to use the codec's default level instead of a slow one.</param>
     /// <param name="time">The clock.</param>
     public AppendVerdict Run(bool sparesWork, TimeProvider time)
     {
-        var isSlow = RecordCompression.IsSlow(codec, rules.CompressionLevel);
-        // The level that an idle broker uses for this batch.
-        var proper = isSlow && recordBytes > MaxSlowBytes ? null : rules.CompressionLevel;
-        var level = isSlow && sparesWork ? null : proper;
-        var quick = RecordCompression.QuickLevel(codec, level);
-        AppendVerdict verdict;
-        try
+        var spared = RecordCompression.IsSlow(codec, rules.CompressionLevel) ? null : rules.CompressionLevel;
+        var best = recordBytes > MaxSlowBytes ? spared : rules.CompressionLevel;
+        var quick = RecordCompression.QuickLevel(codec, spared);
+        var beganAt = time.GetTimestamp();
+        var hasTriedAll = true;
+        var refusal = default(AppendVerdict);
+        foreach (var level in new[] { best, spared, quick }.Distinct())
         {
-            verdict = At(level, level == quick ? null : (Patience, time));
-        }
-        catch (TimeoutException)
-        {
-            level = quick;
-            verdict = At(level, limit: null);
+            var limit = level == quick ? default((TimeSpan, TimeProvider)?) : (Patience - time.GetElapsedTime(beganAt), time);
+            if ((sparesWork && RecordCompression.IsSlow(codec, level)) || At(level, limit) is not { } verdict)
+            {
+                hasTriedAll = false;
+                continue;
+            }
+
+            if (verdict.Error is not (ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge))
+            {
+                return verdict;
+            }
+
+            refusal = verdict;
         }
 
-        if (verdict.Error is not (ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge))
+        if (!hasTriedAll)
         {
-            return verdict;
+            refusal = AppendVerdict.Refuse(ErrorCode.RequestTimedOut, "The broker had no time for the topic's compression level, and the batch is too large at a quicker one. Try again, or send smaller batches.");
         }
 
-        // Only the proper level gives a final refusal. Otherwise one attempt could be stored while another is refused, and the producer would send the records again in smaller batches.
-        var refusal = level == proper
-            ? verdict
-            : AppendVerdict.Refuse(ErrorCode.RequestTimedOut, "The broker had no time for the topic's compression level, and the batch is too large at a quicker one. Try again, or send smaller batches.");
         return refusal with { DependsOnLoad = true, Header = header };
     }
 
-    private AppendVerdict At(int? level, (TimeSpan, TimeProvider)? limit)
+    /// <returns>Null if the time limit has passed.</returns>
+    private AppendVerdict? At(int? level, (TimeSpan, TimeProvider)? limit)
     {
         var rewritten = new PooledBuffer(maxBytes, codec == CompressionType.None ? (int)Math.Min(RecordBatchHeader.Size + recordBytes, maxBytes) : header.SizeInBytes);
         var isAccepted = false;
@@ -64,6 +72,10 @@ internal readonly struct Recompression(
             var refusal = fault == RecordBatchFault.None ? AppendRules.TooLarge(stored, rules, segmentBytes) : AppendVerdict.Refuse(fault);
             isAccepted = refusal is null;
             return refusal ?? AppendVerdict.Accept(stored, rewritten);
+        }
+        catch (TimeoutException)
+        {
+            return null;
         }
         catch (BufferLimitException)
         {
