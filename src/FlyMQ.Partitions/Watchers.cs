@@ -6,12 +6,14 @@ namespace FlyMQ.Partitions;
 /// <summary>The watchers of one partition. A lock of its own, so that long polls coming and going do not contend with the writer.</summary>
 internal sealed class Watchers
 {
-    /// <summary>Consumers come and go with each fetch. The table keeps so many places for them, and is not made anew each time.</summary>
-    private const int KeptPlaces = 128;
+    /// <summary>Consumers come and go with each fetch. The table keeps so many places for them, and is not made anew each time. No limit counts them.</summary>
+    private const int KeptPlaces = 20;
 
     private readonly Lock _gate = new();
     private readonly HashSet<Watch> _watches = [];
     private volatile int _count;
+
+    public int Capacity => _watches.Capacity;
 
     public void Add(IPartitionWatcher watcher, int place)
     {

@@ -23,9 +23,6 @@ internal sealed class Tail(SmallSegments smallSegments)
 {
     private const int FirstLength = 8;
 
-    /// <summary>A ring up to this length is kept.</summary>
-    private const int KeptLength = 64;
-
     private TailBatch[] _ring = new TailBatch[FirstLength];
     private int _head;
     private int _newSegments;
@@ -76,7 +73,7 @@ internal sealed class Tail(SmallSegments smallSegments)
             Count--;
         }
 
-        if (_ring.Length > KeptLength && Count < _ring.Length / 4)
+        if (_ring.Length > FirstLength && Count < _ring.Length / 4)
         {
             try
             {

@@ -83,6 +83,19 @@ public class WatcherTests
         Assert.Equal(5, watcher.Seen.Count);
     }
 
+    /// <summary>No limit counts these tables, and every partition has one.</summary>
+    [Fact]
+    public void An_idle_partition_keeps_room_for_few_watchers()
+    {
+        var (watchers, watcher) = (new Watchers(), new Watcher());
+        var places = Enumerable.Range(0, 80).ToList();
+
+        places.ForEach(place => watchers.Add(watcher, place));
+        places.ForEach(place => watchers.Remove(watcher, place));
+
+        Assert.InRange(watchers.Capacity, 0, 20);
+    }
+
     private sealed class Watcher : IPartitionWatcher
     {
         public List<ReadView> Seen { get; } = [];

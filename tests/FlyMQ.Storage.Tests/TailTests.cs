@@ -6,10 +6,11 @@ namespace FlyMQ.Storage.Tests;
 public sealed class TailTests
 {
     /// <summary>A tail that never became empty kept the ring of its largest burst. Bursts to 400 partitions, one after the other, filled the heap.</summary>
-    [Fact]
-    public void A_tail_that_keeps_some_batches_gives_back_the_ring_of_a_burst()
+    [Theory]
+    [InlineData(20_000, 100)]
+    [InlineData(60, 2)]
+    public void A_tail_that_keeps_some_batches_gives_back_the_ring_of_a_burst(int burst, int left)
     {
-        const int burst = 20_000, left = 100;
         var tail = new Tail(new SmallSegments(max: 1));
         for (var i = 0; i < burst; i++)
         {
