@@ -210,7 +210,7 @@ public sealed class TimeLookupTests : IDisposable
         }
     }
 
-    // The search looked for the headers' −1 in every batch of the log. For a million batches that took hours.
+    // The search looked for the headers' −1 in every batch of the log. Its time grew with the square of their number.
     [Theory, InlineData(false), InlineData(true)]
     public async Task A_timestamp_below_minus_one_counts_as_none_so_a_search_ends_at_the_first_batch(bool settle)
     {

@@ -23,7 +23,7 @@ internal static class GroupKeys
 
     public static readonly OptionKey<long> MemberMemoryBytes = Section.Key(
         "member_memory_bytes", Long(1024 * 1024), Defaults.MemberMemoryBytes,
-        "What the members of all groups may keep in memory: ids, subscriptions under each protocol they offer, and assignments. Above it, members that join are told to try again later. Hosts that use little of it share a reserve of a quarter more.");
+        "What the members of all groups may keep in memory: ids, subscriptions under each protocol they offer, and assignments. Each member counts twice, because a group also keeps its last stored state. Above this limit, members that join are told to try again later. Hosts that use little of it share a reserve of a quarter more.");
 
     /// <summary>The options of the group coordinator: those of this section, and those of committed offsets.</summary>
     public static CoordinatorOptions Read(OptionValues values) => new()
