@@ -20,6 +20,15 @@ internal sealed class ShardLoads(int places, params GroupMemory[] memories)
 
     private bool IsAnyMemoryFull => Array.Exists(memories, static memory => memory.Used > memory.Limit);
 
+    /// <inheritdoc cref="GroupMemory.Expect"/>
+    public void Expect(long logBytes)
+    {
+        foreach (var memory in memories)
+        {
+            memory.Expect(logBytes);
+        }
+    }
+
     /// <summary>Waits for a place.</summary>
     /// <param name="logBytes">The size of the shard's log.</param>
     /// <param name="cancellation">Ends the wait.</param>

@@ -77,6 +77,7 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
     private readonly ShardTurns<TShard> _turns = new();
     private int _dropsAt = QueueLength;
     private TShard _shard;
+    private long _expectedLogBytes;
     private long _sliceBeganAt;
     private TimeSpan _retryAfter = FirstRetry;
     private long _armedForMs = long.MaxValue;
@@ -138,7 +139,11 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
     public bool HasFailed => _failed || _log.IsFenced;
 
     /// <param name="previous">The owner before this one has to end first: its last records are loaded, and its groups are given up before this one tells of them.</param>
-    public void Start(Task previous) => _running = Task.Run(() => RunAsync(previous));
+    public void Start(Task previous)
+    {
+        ExpectLoadOf(_partition.Log.SizeInBytes);
+        _running = Task.Run(() => RunAsync(previous));
+    }
 
     /// <summary>Asks something of the shard. It is answered exactly once, by the work's own answer or by its error. Cancellation abandons the wait for a full queue.</summary>
     public async ValueTask PostAsync(ShardWork<TShard> work, CancellationToken cancellation)
@@ -330,6 +335,7 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
         _upkeep.Clear();
         await _compaction.StopAsync(Closing).ConfigureAwait(false);
         var records = await LoadInTurnAsync().ConfigureAwait(false);
+        ExpectLoadOf(0);
         _armedForMs = long.MaxValue;
         _retryAfter = FirstRetry;
         _failed = false;
@@ -338,6 +344,12 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
         _events.Loaded(_partition.Topic, _partition.Id.Partition, _shard.Entries.Count, records, (long)_time.GetElapsedTime(began).TotalMilliseconds);
         // Topics may have been deleted while nobody led the partition, or while it was loaded.
         Ask(Duties.Deadlines | Duties.Upkeep);
+    }
+
+    private void ExpectLoadOf(long logBytes)
+    {
+        Loads.Expect(logBytes - _expectedLogBytes);
+        _expectedLogBytes = logBytes;
     }
 
     private async ValueTask<long> LoadInTurnAsync()
@@ -564,6 +576,8 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
     /// <summary>Requests that wait in the shard are told to look for the coordinator again.</summary>
     private void Unload()
     {
+        // A log that cannot be loaded must not stop the groups of all others.
+        ExpectLoadOf(0);
         _loaded = false;
         _firstLoadEnded.TrySetResult();
         _backlog.RefuseAll(ErrorCode.NotCoordinator);

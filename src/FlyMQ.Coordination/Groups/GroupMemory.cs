@@ -28,9 +28,13 @@ public sealed class GroupMemory(long limit, Action? refused = null)
     /// <summary>A payer holds little up to this part of the limit.</summary>
     private const int LittlePart = 64;
 
+    /// <summary>The most memory that a byte of a shard's log can take. The worst case is a group with one offset and the shortest names: about 3,200 bytes for a record of 43.</summary>
+    private const int BytesPerLogByte = 80;
+
     private readonly Lock _lock = new();
     private readonly Dictionary<string, long> _ofPayer = new(StringComparer.Ordinal);
     private long _used;
+    private long _expected;
     private long _ofSmallPayers;
 
     public long Limit => limit;
@@ -43,6 +47,16 @@ public sealed class GroupMemory(long limit, Action? refused = null)
     /// <summary>The payer for a client's host, which is written as in Kafka: a slash and the address. A machine with IPv6 can choose among the addresses of its /64.</summary>
     public static string PayerOf(string host) =>
         IPAddress.TryParse(host.AsSpan().TrimStart('/'), out var address) && address.AddressFamily == AddressFamily.InterNetworkV6 ? Convert.ToHexString(address.GetAddressBytes(), 0, 8) : host;
+
+    /// <summary>Keeps memory free for a log that has yet to be loaded. A load cannot be refused, so requests must not take what it may need.</summary>
+    /// <param name="logBytes">The size of the log. The same number, negated, ends the reservation.</param>
+    public void Expect(long logBytes)
+    {
+        lock (_lock)
+        {
+            _expected += BytesPerLogByte * logBytes;
+        }
+    }
 
     /// <summary>Takes memory if there is room for it.</summary>
     /// <param name="added">The bytes that are taken in addition. Zero or a negative number always succeeds, and changes nothing.</param>
@@ -58,10 +72,16 @@ public sealed class GroupMemory(long limit, Action? refused = null)
         var limits = claim switch { MemoryClaim.Known => KnownLimits, MemoryClaim.Admitted => 1.5, _ => 1 };
         lock (_lock)
         {
-            if (_used + added <= limits * limit || HasReserveFor(added, payer))
+            if (_used + _expected + added <= limits * limit || HasReserveFor(added, payer))
             {
                 Count(added, payer);
                 return true;
+            }
+
+            if (_expected > 0)
+            {
+                // The operator gets no warning, because there may be room after the loads.
+                return false;
             }
         }
 
@@ -92,7 +112,7 @@ public sealed class GroupMemory(long limit, Action? refused = null)
 
     // The last condition is the ceiling. A start charges groups to other payers, so without it each start would open a new reserve.
     private bool HasReserveFor(long added, string payer) =>
-        IsLittle(_ofPayer.GetValueOrDefault(payer) + added) && _ofSmallPayers + added <= limit / ReservePart && _used + added <= LimitsWithReserve * limit;
+        IsLittle(_ofPayer.GetValueOrDefault(payer) + added) && _ofSmallPayers + added <= limit / ReservePart && _used + _expected + added <= LimitsWithReserve * limit;
 
     private bool IsLittle(long bytes) => bytes <= limit / LittlePart;
 }

@@ -808,6 +808,59 @@ public class ShardRunnerTests
         await next.WaitForMemoryAsync(CancellationToken.None).AsTask().WaitAsync(TimeSpan.FromSeconds(30));
     }
 
+    /// <summary>A client filled another shard at each start, while the full ones still waited for their loads.</summary>
+    [Theory]
+    [InlineData(1, ErrorCode.None)]
+    [InlineData(400, ErrorCode.CoordinatorNotAvailable)]
+    public async Task A_loaded_shard_leaves_the_memory_that_others_may_need_for_their_logs(int storedOffsets, ErrorCode meanwhile)
+    {
+        await using ShardScene late = new(), early = new();
+        late.Lead();
+        Assert.Equal(ErrorCode.None, await (await late.LoadedAsync()).CommitAsync("g", 7, partitions: storedOffsets));
+        var warnings = 0;
+        var memory = new GroupMemory(100_000, () => warnings++);
+        var loads = new ShardLoads(2, memory);
+        early.Lead(loads, NewShard);
+        Assert.Equal(ErrorCode.None, await (await early.LoadedAsync()).CommitAsync("known", 1));
+        var place = await loads.TakeAsync(0, CancellationToken.None);
+        await loads.TakeAsync(0, CancellationToken.None);
+
+        late.Lead(loads, NewShard);
+
+        Assert.Equal((meanwhile, ErrorCode.None, 0), (await CommitAsync("new"), await CommitAsync("known"), warnings));
+        place.Dispose();
+        Assert.Equal(7, await (await late.LoadedAsync()).CommittedAsync("g"));
+        Assert.Equal((ErrorCode.None, 9), (await CommitAsync("new"), await early.CommittedAsync("new")));
+
+        GroupShard NewShard() => new(new GroupOptions(), Guid.NewGuid, offsetMemory: memory);
+
+        Task<ErrorCode> CommitAsync(string group) => early.AskAsync(group, (shard, effects, now) =>
+        {
+            var problems = new ErrorCode[1];
+            var error = shard.CommitOffsets(group, -1, "", null, [new("orders", 0, 9, -1, "", Guid.Empty)], problems, effects, now);
+            return error == ErrorCode.None ? problems[0] : error;
+        });
+    }
+
+    [Fact]
+    public async Task A_shard_that_ends_before_its_load_leaves_the_memory_to_others()
+    {
+        await using ShardScene ended = new(), other = new();
+        ended.Lead();
+        Assert.Equal(ErrorCode.None, await (await ended.LoadedAsync()).CommitAsync("g", 7, partitions: 400));
+        var memory = new GroupMemory(100_000);
+        var loads = new ShardLoads(2, memory);
+        await loads.TakeAsync(0, CancellationToken.None);
+        await loads.TakeAsync(0, CancellationToken.None);
+        ended.Lead(loads);
+
+        await ended.Owner.DisposeAsync();
+
+        other.Lead(newShard: () => new GroupShard(new GroupOptions(), Guid.NewGuid, offsetMemory: memory));
+        await (await other.LoadedAsync()).CommitAsync("new", 9);
+        Assert.Equal(9, await other.CommittedAsync("new"));
+    }
+
     // A load has in memory what the log had in the past, so not all shards may load at once.
     [Fact]
     public async Task A_shard_loads_when_it_has_a_place()
