@@ -159,10 +159,10 @@ public sealed class SearchWorkTests
     /// <summary>kafka-python repeats the whole request. It never got the offsets of 400 partitions.</summary>
     [Theory]
     [InlineData(7, true, false, ErrorCode.OffsetNotAvailable)]
-    [InlineData(4, true, false, ErrorCode.LeaderNotAvailable)]
+    [InlineData(4, true, false, null)]
     [InlineData(7, false, false, ErrorCode.None)]
     [InlineData(7, false, true, ErrorCode.None)]
-    public async Task A_request_searches_for_long_unless_it_keeps_its_turn_or_its_client_has_gone(short version, bool keepsTurn, bool hasGone, ErrorCode last)
+    public async Task A_request_searches_for_long_unless_it_keeps_its_turn_or_its_client_has_gone(short version, bool keepsTurn, bool hasGone, ErrorCode? last)
     {
         var (time, id) = (new FakeTimeProvider(), Guid.NewGuid());
         var all = new PartitionSet();
@@ -194,8 +194,14 @@ public sealed class SearchWorkTests
             return;
         }
 
+        if (last is null)
+        {
+            await Assert.ThrowsAsync<CloseConnectionException>(() => answering);
+            return;
+        }
+
         Assert.Equal(
-            [(0, ErrorCode.None, 0L), (1, ErrorCode.None, 0L), (2, last, last == ErrorCode.None ? 0L : -1L)],
+            [(0, ErrorCode.None, 0L), (1, ErrorCode.None, 0L), (2, last.Value, last == ErrorCode.None ? 0L : -1L)],
             (await answering).Topics[0].Partitions.Select(a => (a.PartitionIndex, a.ErrorCode, a.Offset)));
     }
 

@@ -8,7 +8,7 @@ namespace FlyMQ.Broker.Tests.Groups;
 /// <summary>Groups whose records do not reach the disk in time.</summary>
 public sealed class StalledDiskTests(StalledDiskTests.StalledBroker broker) : IClassFixture<StalledDiskTests.StalledBroker>
 {
-    // Kafka's consumers before 3.9 end at COORDINATOR_NOT_AVAILABLE, but only in this answer.
+    // Kafka's consumers before 3.9 end at COORDINATOR_NOT_AVAILABLE, but only in this answer. After NOT_COORDINATOR, librdkafka never asks again and reads nothing.
     [Theory]
     [InlineData(2)]
     [InlineData(9)]
@@ -40,7 +40,7 @@ public sealed class StalledDiskTests(StalledDiskTests.StalledBroker broker) : IC
         }
         while ((version < 8 ? fetched.ErrorCode : fetched.Groups[0].ErrorCode) == ErrorCode.None);
 
-        Assert.Equal(ErrorCode.NotCoordinator, version < 8 ? fetched.ErrorCode : fetched.Groups[0].ErrorCode);
+        Assert.Equal(ErrorCode.CoordinatorLoadInProgress, version < 8 ? fetched.ErrorCode : fetched.Groups[0].ErrorCode);
         Assert.Equal(ErrorCode.CoordinatorNotAvailable, (await answer).Topics[0].Partitions[0].ErrorCode);
     }
 

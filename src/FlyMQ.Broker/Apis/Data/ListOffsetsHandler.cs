@@ -103,8 +103,10 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
         {
             if (!await runner.TryRunAsync(bytes => FillAnswer(search, request, context.Version, bytes)).ConfigureAwait(false))
             {
-                // The broker has no time or no memory to search. Both errors tell the client to try again (KIP-207).
-                search.Answer.ErrorCode = context.Version >= OffsetNotAvailableSince ? ErrorCode.OffsetNotAvailable : ErrorCode.LeaderNotAvailable;
+                // Older versions lack this error (KIP-207). LEADER_NOT_AVAILABLE is no substitute, because it makes kcat skip to the end of the partition.
+                search.Answer.ErrorCode = context.Version >= OffsetNotAvailableSince
+                    ? ErrorCode.OffsetNotAvailable
+                    : throw new CloseConnectionException("The broker has no time or no memory for a search by time. The client has to ask again.");
             }
         }
     }

@@ -151,9 +151,18 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
         };
     }
 
-    // Kafka's consumers older than 3.9 treat COORDINATOR_NOT_AVAILABLE as fatal here. They get NOT_COORDINATOR instead, which makes them ask again.
-    private static OffsetFetchResponse.OffsetFetchResponseGroup Failed(OffsetFetchRequest.OffsetFetchRequestGroup asked, ErrorCode error)
-        => new() { GroupId = asked.GroupId, ErrorCode = error == ErrorCode.CoordinatorNotAvailable ? ErrorCode.NotCoordinator : error };
+    // Only COORDINATOR_LOAD_IN_PROGRESS makes every consumer ask this node again. COORDINATOR_NOT_AVAILABLE is fatal for Java consumers older than 3.9.
+    // After NOT_COORDINATOR, librdkafka keeps its partitions but never reads them.
+    private OffsetFetchResponse.OffsetFetchResponseGroup Failed(OffsetFetchRequest.OffsetFetchRequestGroup asked, ErrorCode error)
+    {
+        if (error is ErrorCode.CoordinatorNotAvailable or ErrorCode.NotCoordinator)
+        {
+            var isCoordinator = groups.PartitionOf(asked.GroupId) is { } partition && groups.Coordinates(partition);
+            error = isCoordinator ? ErrorCode.CoordinatorLoadInProgress : ErrorCode.NotCoordinator;
+        }
+
+        return new() { GroupId = asked.GroupId, ErrorCode = error };
+    }
 
     private List<OffsetFetchResponse.OffsetFetchResponseTopics> All(GroupShard shard, string groupId, ShardContext now) =>
     [
