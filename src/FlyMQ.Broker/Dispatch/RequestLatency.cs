@@ -10,8 +10,12 @@ namespace FlyMQ.Broker.Dispatch;
 /// </summary>
 public struct RequestLatency
 {
+    /// <summary>The most histograms that are searched one by one. A request adds one for each of its partitions, so more of them need a set.</summary>
+    private const int MaxSearched = 32;
+
     private LatencyHistogram? _only;
     private LatencyHistogram[]? _several;
+    private HashSet<LatencyHistogram>? _known;
     private int _count;
 
     /// <summary>Adds a histogram. It is recorded in once, however often it is added.</summary>
@@ -23,7 +27,7 @@ public struct RequestLatency
             return;
         }
 
-        if (ReferenceEquals(_only, histogram) || _several.AsSpan(0, _count).Contains(histogram))
+        if (ReferenceEquals(_only, histogram) || !IsNew(histogram))
         {
             return;
         }
@@ -58,7 +62,13 @@ public struct RequestLatency
 
         Return();
         _several = null;
-        (_only, _count) = (null, 0);
+        (_only, _known, _count) = (null, null, 0);
+    }
+
+    private bool IsNew(LatencyHistogram histogram)
+    {
+        var added = _several.AsSpan(0, _count);
+        return _count <= MaxSearched ? !added.Contains(histogram) : (_known ??= [.. added]).Add(histogram);
     }
 
     private readonly void Return()

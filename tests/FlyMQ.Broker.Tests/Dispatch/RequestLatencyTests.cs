@@ -26,6 +26,19 @@ public sealed class RequestLatencyTests
         });
     }
 
+    /// <summary>Each partition of a fetch was compared with all topics before it. These would be 25 billion comparisons.</summary>
+    [Fact]
+    public async Task A_request_about_many_topics_does_not_search_them_for_each_partition()
+    {
+        var histograms = Enumerable.Range(0, 50_000).Select(_ => new LatencyHistogram()).ToList();
+        var latency = new RequestLatency();
+
+        await Task.Run(() => histograms.Concat(Enumerable.Repeat(histograms[^1], 500_000)).ToList().ForEach(histogram => latency.Add(histogram))).WaitAsync(TimeSpan.FromSeconds(30));
+
+        latency.Record(TimeSpan.FromSeconds(5));
+        Assert.All(histograms, histogram => Assert.Equal(TimeSpan.FromSeconds(5), histogram.Sum));
+    }
+
     [Fact]
     public void A_request_without_histograms_records_nothing() => new RequestLatency().Record(TimeSpan.FromSeconds(1));
 
