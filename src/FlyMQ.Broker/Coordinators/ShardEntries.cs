@@ -34,5 +34,7 @@ internal sealed class ShardEntries
     {
         _entries.Clear();
         _names.Clear();
+        _entries.ShrinkIfSparse();
+        _names.ShrinkIfSparse();
     }
 }

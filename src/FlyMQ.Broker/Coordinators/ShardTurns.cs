@@ -166,6 +166,14 @@ internal sealed class ShardTurns<TShard>
         {
             _lines.Remove(line.Key);
             _lines.ShrinkIfSparse();
+            // A queue may be empty now and full in the next round. So the number of lines decides its size.
+            foreach (var queue in (ReadOnlySpan<Queue<Line>>)[_round, _putOff, _next])
+            {
+                if (SparseTables.IsSparse(_lines.Count, queue.Capacity))
+                {
+                    queue.TrimExcess();
+                }
+            }
         }
     }
 

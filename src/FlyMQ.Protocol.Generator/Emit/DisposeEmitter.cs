@@ -4,7 +4,7 @@ using FlyMQ.Protocol.Generator.Model;
 namespace FlyMQ.Protocol.Generator.Emit;
 
 /// <summary>
-/// The method that gives back every records source a response holds, and lets go of its lists: others may know the response for longer, and a million elements take more than their encoded bytes.
+/// The method that gives back every records source a response holds, and lets go of its lists, bytes and strings. Others may refer to the response for longer, and no limit counts it then.
 /// </summary>
 internal static class DisposeEmitter
 {
@@ -21,7 +21,7 @@ internal static class DisposeEmitter
             foreach (var field in type.Fields)
             {
                 Field(code, message, field);
-                if (type == message.Root && field.IsList)
+                if (type == message.Root && (field.IsList || field.Type is WireType.Bytes or WireType.String))
                 {
                     code.Line($"{field.Name} = null!;");
                 }

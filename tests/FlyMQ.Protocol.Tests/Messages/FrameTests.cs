@@ -91,6 +91,18 @@ public sealed class FrameTests
         Assert.Contains("DescribeConfigsRequest.IncludeDocumentation", e.Message, StringComparison.Ordinal);
     }
 
+    /// <summary>A connection may still refer to a sent response while it waits for a slow client. No limit counts that memory.</summary>
+    [Fact]
+    public void A_disposed_response_keeps_no_bytes_and_no_names()
+    {
+        var response = new Protocol.Messages.Groups.SyncGroupResponse { Assignment = [1, 2], ProtocolName = "range" };
+
+        response.Dispose();
+
+        Assert.Null(response.Assignment);
+        Assert.Null(response.ProtocolName);
+    }
+
     [Fact]
     public void Disposing_a_fetch_response_gives_back_every_source_once()
     {
