@@ -24,7 +24,7 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
     /// <summary>Roughly the bytes of memory that one partition's entry in the answer takes, without its metadata string.</summary>
     private const int OffsetBytes = 100;
 
-    /// <summary>The answer to a request that names several groups takes no further group at this size.</summary>
+    /// <summary>Once an answer has this size, its remaining groups get an error instead of their offsets.</summary>
     private const long MaxAnswerBytes = 32 << 20;
 
     private static readonly OffsetCommitValue NothingCommitted = new() { Offset = -1, LeaderEpoch = -1, Metadata = "" };

@@ -44,7 +44,7 @@ internal sealed class SyncGroupHandler(GroupCoordinator groups) : IApiHandler<Sy
             assignments[assignment.MemberId] = assignment.Assignment;
         }
 
-        // The dictionary is garbage once the shard has run the lambda. But the request lives until it is answered, which may take minutes, so it must not refer to the assignments.
+        // The request may wait for minutes. Clearing its list lets the assignments be freed earlier.
         request.Assignments = [];
         return groups.AskAsync(
             request.GroupId,
