@@ -74,6 +74,9 @@ public readonly record struct AppendOutcome(
     /// appended first, and the client would take this one for a duplicate.
     /// </summary>
     public bool IsUnremembered { get; init; }
+
+    /// <summary>The batch is not its producer's next one. The caller must not append it again, whatever the error is, because that would count as the client's own retry.</summary>
+    public bool IsOutOfSequence { get; init; }
 }
 
 /// <param name="Index">The record's place in its batch.</param>

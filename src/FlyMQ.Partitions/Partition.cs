@@ -501,7 +501,7 @@ public sealed class Partition : ILogListener
 
         lock (_gate)
         {
-            return _closed || _producers.ForRefusals.Refuse(header, error.IsRetriable(), network, connection, NowMs());
+            return _closed || _producers.ForRefusals.Refuse(header, error, network, connection, NowMs());
         }
     }
 
@@ -527,7 +527,7 @@ public sealed class Partition : ILogListener
                 ProducerFigures.Rejected(judged.Error);
             }
 
-            return Refused(judged.Error, judged.Message);
+            return Refused(judged.Error, judged.Message) with { IsOutOfSequence = true };
         }
 
         if (judged.Original is { } original)

@@ -69,6 +69,10 @@ public class IdempotenceModelTests
                 expected.Error = ErrorCode.KafkaStorageError;
                 _model.Refuse(producer, epoch, first, Now);
             }
+            else if (expected.Error == ErrorCode.OutOfOrderSequenceNumber && _model.IsBehindRefused(producer, epoch, first))
+            {
+                expected.Error = ErrorCode.KafkaStorageError;
+            }
 
             var because = $"seed {seed}: producer {producer}, epoch {epoch}, sequence {first}, {count} records";
             Assert.True(expected.Error == outcome.Error, $"{because}: {outcome.Error} and not {expected.Error}");
@@ -139,6 +143,7 @@ public class IdempotenceModelTests
         private readonly Dictionary<long, long> _lastSeen = [];
         private readonly Dictionary<long, List<Accepted>> _remembered = [];
         private readonly Dictionary<long, (short Epoch, int First, int? Later)> _refused = [];
+        private readonly Dictionary<long, (short Epoch, List<int> Sequences)> _behindRefused = [];
 
         public List<Accepted> Sent(long producer) => [.. _log.Where(batch => batch.Producer == producer)];
 
@@ -190,9 +195,21 @@ public class IdempotenceModelTests
             return (first == expected ? ErrorCode.None : ErrorCode.OutOfOrderSequenceNumber, null);
         }
 
+        public bool IsBehindRefused(long producer, short epoch, int first)
+        {
+            if (!_behindRefused.TryGetValue(producer, out var behind) || behind.Epoch != epoch)
+            {
+                return false;
+            }
+
+            behind.Sequences.Add(first);
+            return behind.Sequences.Count == 1 || (behind.Sequences.Count <= 5 && behind.Sequences[0] != first);
+        }
+
         /// <summary>The disk has no room for a batch that would have been accepted.</summary>
         public void Refuse(long producer, short epoch, int first, long now)
         {
+            _behindRefused[producer] = (epoch, []);
             if (!_remembered.ContainsKey(producer))
             {
                 _refused[producer] = (epoch, first, null);
@@ -203,6 +220,7 @@ public class IdempotenceModelTests
         public void Accept(Accepted batch, long now)
         {
             _refused.Remove(batch.Producer);
+            _behindRefused.Remove(batch.Producer);
             _log.Add(batch);
             if (!_remembered.TryGetValue(batch.Producer, out var known))
             {
@@ -223,6 +241,7 @@ public class IdempotenceModelTests
             _snapshots.RemoveAll(snapshot => snapshot.Offset > end);
             _remembered.Clear();
             _refused.Clear();
+            _behindRefused.Clear();
             _lastSeen.Clear();
             foreach (var (producer, (seen, batches)) in producers)
             {

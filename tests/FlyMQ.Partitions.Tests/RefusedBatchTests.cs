@@ -55,7 +55,7 @@ public sealed class RefusedBatchTests
         scene.Partition.Replicas = ReplicaCounts.Single;
         scene.Partition.Lead(new LeaderEpoch(1));
 
-        scene.Refused(ErrorCode.OutOfOrderSequenceNumber, second);
+        scene.Refused(error == ErrorCode.CorruptMessage ? ErrorCode.OutOfOrderSequenceNumber : error, second);
         Assert.Equal(0, scene.Appended(first).Value);
         Assert.Equal(3, scene.Appended(second).Value);
         Assert.Equal(0, scene.Appended(first).Value);
@@ -81,13 +81,13 @@ public sealed class RefusedBatchTests
         scene.Appended(Batch(First + 1));
     }
 
-    // A Java client whose retries are used up goes on with the next sequence, and sends that batch again when it is out of order.
+    // A Java client whose retries are used up goes on with the next sequence, and sends that batch again when it is refused.
     [Fact]
     public void Batch_that_the_client_has_given_up_is_not_waited_for()
     {
         var scene = RefusedOnce();
-        scene.Refused(ErrorCode.OutOfOrderSequenceNumber, Batch(First + 1));
-        scene.Refused(ErrorCode.OutOfOrderSequenceNumber, Batch(First + 2));
+        scene.Refused(ErrorCode.KafkaStorageError, Batch(First + 1));
+        scene.Refused(ErrorCode.KafkaStorageError, Batch(First + 2));
         Assert.Equal(0, scene.Appended(Batch(First + 1)).Value);
         Assert.Equal(1, scene.Appended(Batch(First + 2)).Value);
     }
@@ -97,13 +97,51 @@ public sealed class RefusedBatchTests
     public void Batch_that_is_refused_again_before_the_later_ones_come_again_is_still_waited_for()
     {
         var scene = RefusedOnce();
-        scene.Refused(ErrorCode.OutOfOrderSequenceNumber, Batch(First + 1));
+        scene.Refused(ErrorCode.KafkaStorageError, Batch(First + 1));
         scene.Log.Fault = LogFault.StorageFull;
         scene.Refused(ErrorCode.KafkaStorageError, Batch(First));
         scene.Log.Fault = LogFault.None;
-        scene.Refused(ErrorCode.OutOfOrderSequenceNumber, Batch(First + 1));
+        scene.Refused(ErrorCode.KafkaStorageError, Batch(First + 1));
         Assert.Equal(0, scene.Appended(Batch(First)).Value);
         Assert.Equal(1, scene.Appended(Batch(First + 1)).Value);
+    }
+
+    /// <summary>OUT_OF_ORDER_SEQUENCE_NUMBER makes librdkafka begin a new epoch. It then repeats the unanswered batches of all its partitions, and they were stored twice.</summary>
+    [Theory]
+    [InlineData(0, First + 1)]
+    [InlineData(1, 0)]
+    public void The_batches_in_flight_behind_a_refused_one_get_its_error(short epoch, int sequence)
+    {
+        var scene = new Scene();
+        scene.Appended(Batch(First));
+        var inFlight = Enumerable.Range(sequence, 5).Select(i => Batch(i, epoch: epoch)).ToList();
+        for (var attempt = 0; attempt < 3; attempt++)
+        {
+            scene.Log.Fault = LogFault.StorageFull;
+            foreach (var batch in inFlight)
+            {
+                scene.Refused(ErrorCode.KafkaStorageError, batch);
+                scene.Log.Fault = LogFault.None;
+            }
+        }
+
+        Assert.Equal([1, 2, 3, 4, 5], inFlight.Select(batch => scene.Appended(batch).Value));
+        scene.Refused(ErrorCode.OutOfOrderSequenceNumber, Batch(sequence + 6, epoch: epoch));
+    }
+
+    [Theory]
+    [InlineData(2, 2)]
+    [InlineData(2, 3, 3, 3, 3, 3)]
+    [InlineData(2, 3, 4, 5, 6, 7)]
+    public void A_known_producer_that_gives_a_refused_batch_up_hears_of_the_gap(params int[] later)
+    {
+        var scene = new Scene();
+        scene.Appended(Batch(0));
+        scene.Partition.PutOff(new(Batch(1)));
+
+        Assert.All(later[..^1], sequence => scene.Refused(ErrorCode.RequestTimedOut, Batch(sequence)));
+
+        scene.Refused(ErrorCode.OutOfOrderSequenceNumber, Batch(later[^1]));
     }
 
     [Fact]

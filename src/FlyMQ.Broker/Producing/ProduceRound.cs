@@ -66,6 +66,8 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     private string? _lackOfMemory;
     private long _excessBytes;
     private long _sparedExcessBytes;
+    // True if the last append had more excess bytes than allowed, needed much memory for its codec, or took too long. Nothing was appended, so it can be tried again.
+    private bool _wasPutOff;
     private int _refused;
     private int _recordErrors;
     private long _errorMessageBytes;
@@ -176,7 +178,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         }
 
         var answer = Append(partition, batch, ExcessWithoutPlace);
-        return answer.ErrorCode == ErrorCode.RequestTimedOut && partition.Rules.Compression is not null ? null : answer;
+        return _wasPutOff && partition.Rules.Compression is not null ? null : answer;
     }
 
     private async ValueTask<PartitionProduceResponse> AppendWithCodecAsync(Partition partition, ReadOnlySequence<byte> batch)
@@ -199,12 +201,11 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         }
 
         // A request that keeps a turn waits for no place: those behind it would wait too, with all their bytes. Its client sends the refused batches again.
-        if (answer.ErrorCode != ErrorCode.RequestTimedOut || !MayHaveMoreExcess || _lackOfMemory is not null || KeepsTurn())
+        if (!_wasPutOff || !MayHaveMoreExcess || _lackOfMemory is not null || KeepsTurn())
         {
             return answer;
         }
 
-        // Here this error means that the batch has more excess bytes than allowed, that its codec needs much memory, or that its level took too long. Nothing was appended, so it can be tried again.
         _place = new KeptPlace(await WaitForPlaceAndRoomAsync(partition, batch.Length).ConfigureAwait(false), services.Time);
         await WorkThreads.Heavy.EnterAsync();
         return AppendInPlace(partition, batch);
@@ -320,6 +321,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         };
         var outcome = partition.Append(batch, options, _tracing);
         NoteOrder(partition, outcome);
+        _wasPutOff = outcome is { Error: ErrorCode.RequestTimedOut, IsOutOfSequence: false };
         (sparesWork ? ref _sparedExcessBytes : ref _excessBytes) += outcome.ExcessBytes;
         _tracing?.Appended(partition, outcome);
         var answer = new PartitionProduceResponse

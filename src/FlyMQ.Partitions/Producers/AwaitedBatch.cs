@@ -1,14 +1,23 @@
+using FlyMQ.Protocol;
+
 namespace FlyMQ.Partitions.Producers;
 
-/// <summary>The refused first batch of a producer, which its client will probably send again. Only the partition's writer uses it.</summary>
+/// <summary>A producer's next batch, which was refused with an error that clients retry. Only the partition's writer uses it.</summary>
+/// <param name="epoch">Its producer epoch.</param>
 /// <param name="sequence">Its base sequence.</param>
-/// <param name="refusedOn">The connection that got the refusal.</param>
-internal sealed class AwaitedBatch(int sequence, long refusedOn)
+/// <param name="error">The error that it got.</param>
+/// <param name="refusedOn">The connection that got the error.</param>
+internal sealed class AwaitedBatch(short epoch, int sequence, ErrorCode error, long refusedOn)
 {
     private long _newestConnection = refusedOn;
 
     // The sequence of the first batch that came in its place.
     private int? _laterSequence;
+
+    // A client has only so many batches in flight. If more come, it has left a real gap. Damage to one batch says nothing about the others.
+    private int _sharedErrorsLeft = error == ErrorCode.CorruptMessage ? 0 : BatchWindow.Capacity;
+
+    public short Epoch => epoch;
 
     public int Sequence => sequence;
 
@@ -19,14 +28,24 @@ internal sealed class AwaitedBatch(int sequence, long refusedOn)
     /// <returns>True when that batch comes for the second time. A client repeats its batches in order, so it has given the awaited one up.</returns>
     public bool IsGivenUpFor(int laterSequence, long connection)
     {
-        if (IsAbandoned(connection))
-        {
-            return false;
-        }
-
         var isSecond = _laterSequence == laterSequence;
         _laterSequence ??= laterSequence;
         _newestConnection = connection;
         return isSecond;
+    }
+
+    /// <summary>
+    /// Refuses a later batch with the awaited one's error. OUT_OF_ORDER_SEQUENCE_NUMBER would make librdkafka begin a new epoch, in which the broker cannot recognize its retries.
+    /// </summary>
+    /// <returns>Null if the later batch is to be reported as out of order.</returns>
+    public ProducerVerdict? ShareError()
+    {
+        if (_sharedErrorsLeft == 0)
+        {
+            return null;
+        }
+
+        _sharedErrorsLeft--;
+        return ProducerVerdict.Reject(error, "An earlier batch of this producer was refused. It has to be sent again first.");
     }
 }

@@ -18,7 +18,7 @@ internal sealed class ProducerState(long producerId)
     public int LastSequence => _window.IsEmpty ? -1 : _window.Newest.LastSequence;
 
     /// <summary>The log has nothing of the producer yet. Its first batch was refused, and has to come before all others.</summary>
-    public bool IsAwaited => _awaited is not null;
+    public bool IsAwaited { get; private set; }
 
     /// <summary>The number of entries that the producer has in a snapshot. A client that is awaited begins anew after a restart, with its first batch.</summary>
     public int SnapshotEntries => IsAwaited ? 0 : Math.Max(1, _window.Count);
@@ -46,8 +46,8 @@ internal sealed class ProducerState(long producerId)
     }
 
     /// <summary>A producer that is known by a refused batch alone.</summary>
-    public static ProducerState Awaited(in RecordBatchHeader refused, long connection, long nowMs)
-        => new(refused.ProducerId) { Epoch = refused.ProducerEpoch, _awaited = new AwaitedBatch(refused.BaseSequence, connection), LastAppendMs = nowMs };
+    public static ProducerState Awaited(long producerId, AwaitedBatch refused, long nowMs)
+        => new(producerId) { Epoch = refused.Epoch, IsAwaited = true, _awaited = refused, LastAppendMs = nowMs };
 
     /// <summary>Takes the next entry of a snapshot: a newer batch of the same epoch.</summary>
     public void Restore(in ProducerSnapshotEntry entry)
@@ -73,8 +73,12 @@ internal sealed class ProducerState(long producerId)
         _ => OutOfOrder(batch, NextSequence),
     };
 
-    /// <summary>The batch that has to come first in an epoch; null if there is none.</summary>
-    public AwaitedBatch? AwaitedIn(short epoch) => epoch == Epoch ? _awaited : null;
+    /// <summary>The batch that has to come next in an epoch; null if there is none.</summary>
+    public AwaitedBatch? AwaitedIn(short epoch) => epoch == _awaited?.Epoch ? _awaited : null;
+
+    /// <summary>Notes the refusal of a known producer's next batch.</summary>
+    /// <param name="refused">Null if the refusal is final.</param>
+    public void Await(AwaitedBatch? refused) => _awaited = refused;
 
     /// <summary>This broker's own batch: it may be a marker without sequences, but not of an epoch that was fenced.</summary>
     public ProducerVerdict JudgeOwn(in RecordBatchHeader batch) => batch.ProducerEpoch < Epoch ? StaleEpoch(batch) : ProducerVerdict.Accept;
@@ -82,7 +86,7 @@ internal sealed class ProducerState(long producerId)
     /// <summary>Remembers a batch that is in the log now. Checks nothing: recovery replays batches that were checked once.</summary>
     public void Apply(in RecordBatchHeader batch, Offset baseOffset, long nowMs)
     {
-        _awaited = null;
+        (_awaited, IsAwaited) = (null, false);
         if (batch.ProducerEpoch != Epoch)
         {
             Epoch = batch.ProducerEpoch;

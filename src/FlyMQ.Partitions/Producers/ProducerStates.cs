@@ -117,13 +117,24 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
         }
 
         var verdict = state.Judge(batch);
-        if (verdict.Error == ErrorCode.OutOfOrderSequenceNumber && state.AwaitedIn(batch.ProducerEpoch)?.IsGivenUpFor(batch.BaseSequence, connection) == true)
+        if (verdict.Error != ErrorCode.OutOfOrderSequenceNumber || state.AwaitedIn(batch.ProducerEpoch) is not { } awaited || awaited.IsAbandoned(connection))
         {
-            Forget(state);
-            return ProducerVerdict.Accept;
+            return verdict;
         }
 
-        return verdict;
+        var shared = awaited.ShareError();
+        if (!awaited.IsGivenUpFor(batch.BaseSequence, connection))
+        {
+            return shared ?? verdict;
+        }
+
+        if (!state.IsAwaited)
+        {
+            return verdict;
+        }
+
+        Forget(state);
+        return ProducerVerdict.Accept;
     }
 
     /// <summary>The stored batch that a client's batch repeats; null if there is none.</summary>
@@ -159,24 +170,31 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
     }
 
     /// <summary>
-    /// Notes that a client's batch was refused. If the client sends it again, and nothing else is known of the producer, its later batches are out of order until then. An unknown producer
-    /// may begin anywhere, so one of them could be appended first, and the client would take the refused batch for a duplicate.
+    /// Notes that a client's batch was refused. If the client will send it again, the producer's later batches are refused until then. That also holds for an unknown producer, which
+    /// may otherwise begin anywhere. Its second batch could be appended first, and the client would take the refused one for a duplicate.
     /// </summary>
     /// <returns>False when the note is needed and there is no room for it.</returns>
-    public bool Refuse(in RecordBatchHeader batch, bool comesAgain, IPAddress? network, long connection, long nowMs)
+    public bool Refuse(in RecordBatchHeader batch, ErrorCode error, IPAddress? network, long connection, long nowMs)
     {
         Expire(nowMs);
+        var awaited = error.IsRetriable() ? new AwaitedBatch(batch.ProducerEpoch, batch.BaseSequence, error, connection) : null;
         if (_states.TryGetValue(batch.ProducerId, out var state))
         {
-            if (!state.IsAwaited || state.Judge(batch).Error != ErrorCode.None || state.AwaitedIn(batch.ProducerEpoch)?.IsAbandoned(connection) == true)
+            if (state.Judge(batch) != ProducerVerdict.Accept || state.AwaitedIn(batch.ProducerEpoch)?.IsAbandoned(connection) == true)
             {
+                return true;
+            }
+
+            if (!state.IsAwaited)
+            {
+                state.Await(awaited);
                 return true;
             }
 
             Forget(state);
         }
 
-        if (!comesAgain)
+        if (awaited is null)
         {
             return true;
         }
@@ -186,7 +204,7 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
             return false;
         }
 
-        Append(ProducerState.Awaited(batch, connection, nowMs), network);
+        Append(ProducerState.Awaited(batch.ProducerId, awaited, nowMs), network);
         return true;
     }
 

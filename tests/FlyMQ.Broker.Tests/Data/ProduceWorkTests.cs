@@ -249,7 +249,9 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         Assert.Equal(Enumerable.Range(0, 4).Select(i => i < appended ? ErrorCode.None : ErrorCode.RequestTimedOut), errors);
         Assert.Equal(appended, scene.Log.EndOffset.Value);
         // A new producer's second batch must not be written before the first one has come again.
-        Assert.Equal(tookTurn ? ErrorCode.OutOfOrderSequenceNumber : ErrorCode.None, scene.Append(Scene.Batch(producer: 3, epoch: 0, sequence: 1)).Error);
+        var second = Produce(scene.Log.Topic, Scene.Batch(compression: CompressionType.Zstd, producer: 3, epoch: 0, sequence: 1), scene.Log.Id.Partition, acks: 1);
+        var answer = Assert.IsType<ProduceResponse>(await AnswerOf(await handler.StartAsync(second, new RequestContext(client, 12, "client", CancellationToken.None)), all));
+        Assert.Equal(tookTurn ? (ErrorCode.RequestTimedOut, 2) : (ErrorCode.None, 5L), (answer.Responses[0].PartitionResponses[0].ErrorCode, scene.Log.EndOffset.Value));
     }
 
     /// <summary>A third of the batches of a hundred honest producers were refused.</summary>

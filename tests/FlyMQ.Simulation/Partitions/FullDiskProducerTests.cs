@@ -30,7 +30,7 @@ public class FullDiskProducerTests
         Assert.Equal(ErrorCode.KafkaStorageError, Send(0));
         SetRoom(2 * MinFreeBytes);
         // Both are in flight. The client sends them again in order.
-        Assert.Equal(ErrorCode.OutOfOrderSequenceNumber, Send(1));
+        Assert.Equal(ErrorCode.KafkaStorageError, Send(1));
         Assert.Equal([ErrorCode.None, ErrorCode.None], [Send(0), Send(1)]);
         Assert.Equal(2, log.EndOffset.Value);
         partition.Close();
