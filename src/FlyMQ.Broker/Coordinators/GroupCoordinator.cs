@@ -150,6 +150,9 @@ internal sealed class GroupCoordinator : IAsyncDisposable
     /// <summary>Whether this node has the groups of a partition of <c>__consumer_offsets</c>, loaded or not yet.</summary>
     public bool Coordinates(int partition) => _shards.ContainsKey(partition);
 
+    /// <summary>True once the broker has begun to stop its shards.</summary>
+    public bool IsStopping => Volatile.Read(ref _disposed);
+
     /// <summary>The room for an answer that grows with its groups.</summary>
     public AnswerRoom NewAnswerRoom(RequestContext request, long maxBytes = long.MaxValue) => new(_answers, _answerReserve, maxBytes, request.Client, _events);
 

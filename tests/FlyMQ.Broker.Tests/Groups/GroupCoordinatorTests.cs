@@ -346,6 +346,19 @@ public sealed class GroupCoordinatorTests
         Assert.Equal(partitions, Assert.Single(fetched.Topics).Partitions.Count(p => p is { CommittedOffset: -1, ErrorCode: ErrorCode.None }));
     }
 
+    /// <summary>After NOT_COORDINATOR, librdkafka read nothing even when the broker was back.</summary>
+    [Fact]
+    public async Task A_broker_that_stops_tells_consumers_to_fetch_their_offsets_again()
+    {
+        await using var scene = new ShardScene();
+        var coordinator = await LeadAsync(scene);
+
+        await coordinator.DisposeAsync();
+
+        var fetched = await new OffsetFetchHandler(coordinator, new InMemoryMetadataQuorum(1)).HandleAsync(new OffsetFetchRequest { GroupId = "g" }, Context(7));
+        Assert.Equal(ErrorCode.CoordinatorLoadInProgress, fetched.ErrorCode);
+    }
+
     /// <summary>2,500 clients asked for all offsets of 24 groups. Nobody counted the unfinished answers, and the broker ran out of memory.</summary>
     [Theory]
     [InlineData(7)]

@@ -158,7 +158,7 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
         if (error is ErrorCode.CoordinatorNotAvailable or ErrorCode.NotCoordinator)
         {
             var isCoordinator = groups.PartitionOf(asked.GroupId) is { } partition && groups.Coordinates(partition);
-            error = isCoordinator ? ErrorCode.CoordinatorLoadInProgress : ErrorCode.NotCoordinator;
+            error = isCoordinator || groups.IsStopping ? ErrorCode.CoordinatorLoadInProgress : ErrorCode.NotCoordinator;
         }
 
         return new() { GroupId = asked.GroupId, ErrorCode = error };
