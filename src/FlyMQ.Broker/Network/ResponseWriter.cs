@@ -32,8 +32,11 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
     /// <summary>About the memory of one partition's records in a response that waits for its client.</summary>
     private const int BytesOfRecordSource = 400;
 
-    /// <summary>Send times are recorded for at most this many responses per flush. More are rare.</summary>
-    private const int MaxUnsent = 1024;
+    /// <summary>The memory of the requests that are kept to time their sending. Beyond it, the earlier ones count as sent. No limit counts this memory, and a client may never read.</summary>
+    private const int MaxUnsentBytes = 16 * BytesOfRequest;
+
+    /// <summary>About the memory of an answered request without its names.</summary>
+    private const int BytesOfRequest = 400;
 
     // Requests whose responses are written and not flushed.
     private readonly List<RequestContext> _unsent = [];
@@ -42,8 +45,7 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
     // Null when the connection is encrypted: then everything goes through the pipe.
     private readonly SocketWriter? _socket = pipe as SocketWriter;
     private int _unflushed;
-    // The memory of the names in _unsent. A client chooses their length.
-    private int _unsentNameBytes;
+    private int _unsentBytes;
     // The time that the present response has waited for its client.
     private TimeSpan _waited;
     private long _waitingSince;
@@ -59,7 +61,7 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
 
     private int PieceNow => services.ConnectionMemory.IsShort ? ShortPieceBytes : PieceBytes;
 
-    private bool IsFlushDue => _unflushed + _unsentNameBytes >= PieceNow;
+    private bool IsFlushDue => _unflushed >= PieceNow;
 
     // The fields of a response of up to this size are written without asking for memory. A few bytes of a request can bring a quarter of a MiB, and its client may not read them.
     private int UnchargedNow => services.ConnectionMemory.IsFull ? ShortPieceBytes : PieceBytes;
@@ -379,14 +381,25 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
             metrics.Record(times, isAnswered);
         }
 
-        if (isAnswered && _unsent.Count < MaxUnsent)
+        if (isAnswered)
         {
-            _unsent.Add(context);
-            _unsentNameBytes += sizeof(char) * ((context.ClientId?.Length ?? 0) + (context.Topic?.Length ?? 0));
+            KeepUntilSent(context);
         }
     }
 
-    /// <summary>Records the send time of the responses in a flush that has completed.</summary>
+    private void KeepUntilSent(RequestContext context)
+    {
+        var bytes = BytesOfRequest + (sizeof(char) * ((context.ClientId?.Length ?? 0) + (context.Topic?.Length ?? 0) + (context.Span.TraceState?.Length ?? 0)));
+        if (_unsentBytes + bytes > MaxUnsentBytes)
+        {
+            RecordSent();
+        }
+
+        _unsent.Add(context);
+        _unsentBytes += bytes;
+    }
+
+    /// <summary>Records the send time of the requests that were kept for it.</summary>
     private void RecordSent()
     {
         if (_unsent.Count == 0)
@@ -405,6 +418,6 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
         }
 
         _unsent.Clear();
-        _unsentNameBytes = 0;
+        _unsentBytes = 0;
     }
 }

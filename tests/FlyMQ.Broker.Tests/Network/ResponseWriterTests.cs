@@ -64,26 +64,27 @@ public sealed class ResponseWriterTests : IDisposable
         await writing;
     }
 
-    /// <summary>The writer keeps each request until its response is flushed. A thousand with the longest client id took 64 MiB.</summary>
+    /// <summary>The writer keeps a request to time the sending of its response. It kept a thousand for each client that did not read, and no limit counted them.</summary>
     [Theory]
-    [InlineData(short.MaxValue, 0, 1, 5)]
-    [InlineData(0, short.MaxValue, 1, 5)]
-    [InlineData(10, 10, 1000, 100_000)]
-    public async Task The_names_in_requests_count_toward_the_next_flush(int clientIdChars, int topicChars, int minWritten, int maxWritten)
+    [InlineData(short.MaxValue, 0, 1)]
+    [InlineData(0, short.MaxValue, 1)]
+    [InlineData(0, 0, 16)]
+    public async Task Few_requests_are_kept_until_the_next_flush(int clientIdChars, int topicChars, int maxKept)
     {
+        const int written = 1002;
         var client = new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 1));
-        var metrics = new ApiMetrics(ApiTable.DescribeGroups);
-        var written = 0;
-        ReadResult sent;
-        do
+        var (metrics, clientId, topic) = (new ApiMetrics(ApiTable.DescribeGroups), new string('c', clientIdChars), new string('t', topicChars));
+        var requests = new List<RequestContext>();
+        while (requests.Count < written)
         {
-            var context = new RequestContext(client, 5, new string('c', clientIdChars), CancellationToken.None) { Topic = new string('t', topicChars), Metrics = metrics };
-            await _writer.WriteAsync(Request(ApiTable.DescribeGroups, 5, ++written) with { Context = context }, Groups("g", 1), 0);
+            requests.Add(new RequestContext(client, 5, clientId, CancellationToken.None) { Topic = topic, Metrics = metrics });
+            await _writer.WriteAsync(Request(ApiTable.DescribeGroups, 5, requests.Count) with { Context = requests[^1] }, Groups("g", 1), 0);
         }
-        while (!_pipe.Reader.TryRead(out sent));
 
-        Assert.InRange(written, minWritten, maxWritten);
-        _pipe.Reader.AdvanceTo(sent.Buffer.Start);
+        _time.Advance(TimeSpan.FromSeconds(1));
+        await _writer.FlushAsync();
+
+        Assert.InRange(requests.Count(request => request.Times[RequestStage.Send] > TimeSpan.Zero), 1, maxKept);
         for (var i = 1; i <= written; i++)
         {
             Frame.ReadResponse<DescribeGroupsResponse>(new ReadOnlySequence<byte>(await ReceiveAsync()), 5, out var answered);
