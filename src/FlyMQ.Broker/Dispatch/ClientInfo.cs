@@ -62,6 +62,8 @@ public sealed class ClientInfo(long connectionId, string listener, IPEndPoint re
     /// <summary>The group that the client fetches for.</summary>
     internal FetchingClient Fetching { get; } = new();
 
+    internal TraceShares Traces { get; } = new();
+
     /// <summary>The client's quotas; null until there are some.</summary>
     internal KnownQuotas? Quotas { get; set; }
 

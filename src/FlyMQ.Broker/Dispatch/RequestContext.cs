@@ -118,6 +118,7 @@ public sealed record RequestContext(ClientInfo Client, short Version, string? Cl
         }
 
         Trace = null;
+        Client.Traces.Release(this);
     }
 
     /// <summary>Awaits a task and counts the time as a wait, not as the handler's work.</summary>

@@ -130,6 +130,7 @@ internal sealed class ClientConnection
 
         _answers.Complete();
         await answering.ConfigureAwait(false);
+        _client.Traces.End();
         var sending = SendLastAsync();
         var isOver = await EndsInTimeAsync(sending).ConfigureAwait(false);
         await _ending.CancelAsync().ConfigureAwait(false);

@@ -32,16 +32,20 @@ internal sealed class FetchTrace(RequestTracing tracing, RequestContext request,
     public void Delivered(int index, string topic, TopicIdPartition partition, long offset, int bytes, int records, string? group) =>
         (_parts ??= []).Add(new Part(index, topic, partition.Partition, offset, bytes, records, group, ErrorCode.None)
         {
-            Links = tracing.Sampled.LinksTo(partition, new Offset(offset), new Offset(offset + records), MaxLinks),
+            TopicId = partition.TopicId, HasLinks = tracing.Sampled.HasAny(partition, new Offset(offset), new Offset(offset + records)),
         });
 
-    public void Failed(int index, string topic, int partition, long offset, ErrorCode error) =>
-        (_parts ??= []).Add(new Part(index, topic, partition, offset, 0, 0, null, error));
+    public void Failed(int index, string topic, int partition, long offset, ErrorCode error)
+    {
+        // A partition that was not read has no span of its own. Its name is shown only if it stays the only part.
+        var name = _parts is null || _reads[index].Ended != 0 ? tracing.Keep(request, topic) : "";
+        (_parts ??= []).Add(new Part(index, name, partition, offset, 0, 0, null, error));
+    }
 
     public override ActivityContext Write(in SpanClock clock)
     {
         // Those with links come first, because the budget may not last for all.
-        var shown = _parts?.Where(p => showsAll || (p.Links is not null && _reads[p.Index].Ended != 0)).OrderBy(p => p.Links is null).ToList();
+        var shown = _parts?.Where(p => showsAll || (p.HasLinks && _reads[p.Index].Ended != 0)).OrderBy(p => !p.HasLinks).ToList();
         if (shown is not [var first, ..] || !tracing.Budget.TryTake(1 + SpansOf(first)))
         {
             return default;
@@ -101,7 +105,8 @@ internal sealed class FetchTrace(RequestTracing tracing, RequestContext request,
             return;
         }
 
-        using var span = BrokerSpans.Source.StartActivity(BrokerSpans.Consume, ActivityKind.Internal, fetch, links: part.Links, startTime: clock.At(ended));
+        var links = tracing.Sampled.LinksTo(new TopicIdPartition(part.TopicId, part.Partition), new Offset(part.Offset), new Offset(part.Offset + part.Records), MaxLinks);
+        using var span = BrokerSpans.Source.StartActivity(BrokerSpans.Consume, ActivityKind.Internal, fetch, links: links, startTime: clock.At(ended));
         if (span is null)
         {
             return;
@@ -128,6 +133,9 @@ internal sealed class FetchTrace(RequestTracing tracing, RequestContext request,
 
     private readonly record struct Part(int Index, string Topic, int Partition, long Offset, int Bytes, int Records, string? Group, ErrorCode Error)
     {
-        public List<ActivityLink>? Links { get; init; }
+        public Guid TopicId { get; init; }
+
+        /// <summary>The links themselves take kilobytes, so they are looked up only for a span that is made.</summary>
+        public bool HasLinks { get; init; }
     }
 }

@@ -20,7 +20,7 @@ internal sealed class ProduceTrace(RequestTracing tracing, RequestContext reques
     public ErrorCode Error { private get; set; }
 
     /// <summary>As the client names it, which is all that is known of a partition that is not there.</summary>
-    public void At(string? topic, int partition) => (_topic, _partition) = (topic ?? "", partition);
+    public void At(string? topic, int partition) => (_topic, _partition) = (tracing.Keep(request, topic ?? ""), partition);
 
     public void Appending(Partition partition)
     {

@@ -23,6 +23,12 @@ public sealed class RequestTracing
     // Each takes some 250 bytes.
     private const int MaxSampledRecords = 20_000;
 
+    // About the memory of the notes on a request or batch, on a sampled record without its trace state, and on a partition of a fetch.
+    private const int BytesOfNote = 1000, BytesOfSampled = 250, BytesOfPartition = 150;
+
+    // BytesOfNote includes a name of this length.
+    private const int FreeNameChars = 249;
+
     private readonly SpanSampler _sampler;
 
     /// <param name="seed">The seed of the random numbers.</param>
@@ -42,6 +48,9 @@ public sealed class RequestTracing
 
     /// <summary>The sampled records of the batches that were traced last.</summary>
     internal SampledRecords Sampled { get; } = new(MaxSampledRecords);
+
+    /// <summary>The memory of the notes on unanswered produces and fetches. The budget of spans does not bound it, because a client decides when it reads its answers.</summary>
+    internal MemoryBudget Notes { get; } = new(16 << 20, takesLargerAlone: false);
 
     /// <summary>By the rate, and with what the budget has: whether so many spans that belong to no client's trace are made.</summary>
     public bool Wants(int spans) => _sampler.Next() && Budget.TryTake(spans);
@@ -76,38 +85,27 @@ public sealed class RequestTracing
             }
         }
 
+        if (!TryHold(request, sampled?.Sum(static record => BytesOfSampled + (sizeof(char) * (record.Context.TraceState?.Length ?? 0))) ?? 0, ProduceSpans))
+        {
+            return null;
+        }
+
         var trace = new ProduceTrace(this, request, sampled, batch.Length, header?.RecordCount ?? -1);
         Add(request, trace);
         return trace;
     }
 
     /// <returns>Null when it is not traced.</returns>
-    internal FetchTrace? Fetch(RequestContext request, int partitions)
-    {
-        if (!_sampler.Next())
-        {
-            return null;
-        }
-
-        var trace = new FetchTrace(this, request, partitions, showsAll: true);
-        Add(request, trace);
-        return trace;
-    }
+    internal FetchTrace? Fetch(RequestContext request, int partitions) => _sampler.Next() ? TraceFetch(request, partitions, showsAll: true) : null;
 
     /// <summary>Traces a fetch that the rate has passed over, if it has read a sampled record. Otherwise most clients' traces would end in the broker.</summary>
     /// <param name="upTo">The offset after the last record that it has read.</param>
     /// <returns>Null when it has read none.</returns>
     internal FetchTrace? FetchOfSampled(RequestContext request, int partitions, TopicIdPartition partition, Offset from, Offset upTo)
-    {
-        if (!Sampled.HasAny(partition, from, upTo))
-        {
-            return null;
-        }
+        => Sampled.HasAny(partition, from, upTo) ? TraceFetch(request, partitions, showsAll: false) : null;
 
-        var trace = new FetchTrace(this, request, partitions, showsAll: false);
-        Add(request, trace);
-        return trace;
-    }
+    /// <summary>The name of a topic, for the notes of a traced request. A client can send 32 KB for one, so it is empty if the notes have no room for it.</summary>
+    internal string Keep(RequestContext request, string topic) => topic.Length <= FreeNameChars || request.Client.Traces.TryHold(request, Notes, sizeof(char) * topic.Length) ? topic : "";
 
     /// <inheritdoc cref="Produce"/>
     internal CommitTrace? Commit(RequestContext request, string groupId)
@@ -120,6 +118,29 @@ public sealed class RequestTracing
         var trace = new CommitTrace(this, request, groupId);
         Add(request, trace);
         return trace;
+    }
+
+    private FetchTrace? TraceFetch(RequestContext request, int partitions, bool showsAll)
+    {
+        if (!TryHold(request, (long)BytesOfPartition * partitions, spans: 1))
+        {
+            return null;
+        }
+
+        var trace = new FetchTrace(this, request, partitions, showsAll);
+        Add(request, trace);
+        return trace;
+    }
+
+    private bool TryHold(RequestContext request, long moreBytes, int spans)
+    {
+        var isHeld = request.Client.Traces.TryHold(request, Notes, BytesOfNote + moreBytes);
+        if (!isHeld)
+        {
+            Budget.Refuse(spans);
+        }
+
+        return isHeld;
     }
 
     private void Add(RequestContext request, RequestTrace trace)

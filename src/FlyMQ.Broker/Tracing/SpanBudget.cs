@@ -23,6 +23,9 @@ public sealed class SpanBudget(int perSecond, TimeProvider time)
         }
     }
 
+    /// <summary>Counts spans that were wanted, and for whose notes there was no memory.</summary>
+    public void Refuse(int spans) => Interlocked.Add(ref _refused, spans);
+
     public bool TryTake(int spans)
     {
         lock (_gate)

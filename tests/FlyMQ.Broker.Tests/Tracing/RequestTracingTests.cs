@@ -75,6 +75,38 @@ public sealed class RequestTracingTests
         Assert.Null(tracing.Trace);
     }
 
+    /// <summary>One address that read no answers filled the heap with these notes in half a minute.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_notes_of_unanswered_requests_have_a_bound_of_memory(bool produces)
+    {
+        var tracing = Tracing(1, perSecond: 1_000_000);
+        var batch = new ReadOnlySequence<byte>(Of([.. Enumerable.Range(1, 33).Select(i => Parent(span: $"{i:x16}"))]));
+
+        var unanswered = Enumerable.Range(0, 2000).Select(_ => Request()).Where(IsTraced).ToList();
+
+        Assert.InRange(unanswered.Count, 10, 1000);
+        Assert.InRange(tracing.Budget.Refused, 2000 - unanswered.Count, 4000);
+        Assert.True(IsTraced(Request() with { Client = new ClientInfo(2, "clients", new IPEndPoint(IPAddress.Parse("10.0.0.1"), 1)) }));
+        unanswered.ForEach(request => request.EndTrace());
+        Assert.True(IsTraced(Request()));
+
+        bool IsTraced(RequestContext request) => produces ? tracing.Produce(batch, request) is not null : tracing.Fetch(request, partitions: 200) is not null;
+    }
+
+    [Fact]
+    public void A_fetch_has_no_links_in_memory_before_it_is_answered()
+    {
+        var (tracing, partition) = (Tracing(1), new TopicIdPartition(Guid.NewGuid(), 0));
+        RecordTraces.Read(RecordsOf(Of([.. Enumerable.Range(1, 33).Select(i => Parent(span: $"{i:x16}"))])), 33, out var sampled);
+        tracing.Sampled.Add(partition, Offset.Zero, sampled!);
+
+        var bytes = Allocations.Of(() => tracing.Fetch(Request(), partitions: 1)!.Delivered(0, "orders", partition, offset: 0, bytes: 1000, records: 33, group: null));
+
+        Assert.InRange(bytes, 0, 3000);
+    }
+
     [Fact]
     public void A_client_that_records_everything_gets_no_more_than_the_budget()
     {

@@ -127,6 +127,21 @@ public sealed class SpansTests(SpansTests.Traced broker) : IClassFixture<SpansTe
         Assert.Equal(consume.ParentSpanId, Assert.Single(_spans.Of("rare", "flymq.storage.read")).ParentSpanId);
     }
 
+    [Fact]
+    public async Task A_connection_that_ends_gives_back_the_notes_of_its_unanswered_requests()
+    {
+        await using var stalled = new Traced { IsStalled = true };
+        await stalled.InitializeAsync();
+        await using (var client = await stalled.ConnectAsync())
+        {
+            await client.CreateAsync("unanswered");
+            await client.SendAsync(Produce("unanswered", Batches.Of("a")), 12);
+            await Until.TrueAsync(() => Task.FromResult(stalled.Tracing.Notes.Held > 0), "the notes of the produce");
+        }
+
+        await Until.TrueAsync(() => Task.FromResult(stalled.Tracing.Notes.Held == 0), "the end of the notes");
+    }
+
     public void Dispose() => _spans.Dispose();
 
     private static FetchRequest.FetchPartition Part(int partition, long offset) =>
@@ -136,9 +151,15 @@ public sealed class SpansTests(SpansTests.Traced broker) : IClassFixture<SpansTe
     {
         public double Rate { get; init; } = 1;
 
+        public RequestTracing Tracing { get; private set; } = null!;
+
+        public bool IsStalled { get; init; }
+
+        protected override bool Flushes => !IsStalled;
+
         protected override BrokerParts Change(BrokerParts parts) => parts with
         {
-            Tracing = new RequestTracing(new TraceSettings { SampleRate = Rate }, new SpanBudget(1_000_000, parts.Time), parts.Time, seed: 1),
+            Tracing = Tracing = new RequestTracing(new TraceSettings { SampleRate = Rate }, new SpanBudget(1_000_000, parts.Time), parts.Time, seed: 1),
         };
     }
 
