@@ -4,6 +4,7 @@ using FlyMQ.Server.Commands;
 using FlyMQ.Server.Composition;
 using FlyMQ.Server.Health;
 using FlyMQ.Server.Logging;
+using FlyMQ.Server.Options;
 using FlyMQ.Server.Running;
 
 var memoryBytes = MemoryLimit.OfProcess();
@@ -13,7 +14,7 @@ RuntimeThreads.Limit(work);
 var environment = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
     .ToDictionary(e => (string)e.Key, e => (string?)e.Value ?? "", StringComparer.Ordinal);
 
-var output = new CommandOutput(Console.Out, Console.Error, environment) { MemoryBytes = memoryBytes, IsContainer = memoryBytes < MemoryLimit.OfMachine() };
+var output = new CommandOutput(Console.Out, Console.Error, environment) { MemoryBytes = memoryBytes, IsContainer = memoryBytes < MemoryLimit.OfMachine(), DiskBytesOf = DiskDefaults.DiskBytesOf };
 var code = await CommandLine.RunAsync(args, output, async (options, warnings) =>
 {
     CrashDeadline.Watch();

@@ -133,7 +133,7 @@ internal static class CommandLine
             problems.Add(new ConfigProblem("--config", named, "file", $"cannot be read: {error.Message}"));
         }
 
-        var loaded = OptionsLoader.Load(given, output.Environment, file, output.MemoryBytes, output.IsContainer);
+        var loaded = OptionsLoader.Load(given, output.Environment, file, output.MemoryBytes, output.IsContainer, output.DiskBytesOf);
         return problems.Count == 0 ? loaded : loaded with { Problems = [.. problems, .. loaded.Problems], Options = null };
     }
 

@@ -8,4 +8,7 @@ internal sealed record CommandOutput(TextWriter Out, TextWriter Error, IReadOnly
 
     /// <summary>True if that is less than the machine has.</summary>
     public bool IsContainer { get; init; }
+
+    /// <summary>Returns the size of a folder's disk.</summary>
+    public Func<string, long?>? DiskBytesOf { get; init; }
 }

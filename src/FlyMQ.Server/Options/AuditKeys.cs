@@ -16,12 +16,12 @@ internal static class AuditKeys
         "What happens to administrative changes while the trail cannot be written, for example because the disk is full. block: they are refused. continue: they are made, and recorded later. Messages flow on in both cases.");
 
     public static readonly OptionKey<long> RotateBytes = Section.Key(
-        "rotate_bytes", Long(1024 * 1024), Defaults.RotateBytes, "The size from which on audit.log is archived. It is also archived at the end of each day (UTC).");
+        "rotate_bytes", Long(1024 * 1024), Defaults.RotateBytes, "The size from which on audit.log is archived. It is also archived at the end of each day (UTC). The default is at most a sixty-fourth of the disk.");
 
     public static readonly OptionKey<int> RetentionDays = Section.Key("retention_days", Whole(1, 36_500), Defaults.RetentionDays, "Archives older than this are deleted.");
 
     public static readonly OptionKey<long> RetentionBytes = Section.Key(
-        "retention_bytes", Long(1024 * 1024), Defaults.RetentionBytes, "The oldest archives are deleted while the trail takes more than this.");
+        "retention_bytes", Long(1024 * 1024), Defaults.RetentionBytes, "The oldest archives are deleted while the trail takes more than this. The default is at most a sixteenth of the disk.");
 
     public static readonly OptionKey<int> CheckpointEvents = Section.Key(
         "checkpoint_events", Whole(1), Defaults.CheckpointLines, "The number of events after which the trail is signed. It is also signed when a file is archived and when the broker stops.");

@@ -17,8 +17,10 @@ internal static class OptionsLoader
     /// <param name="flags">Names without the dashes, unknown ones included; a later one wins.</param>
     /// <param name="memoryBytes">The memory that the process may have. Some defaults follow it.</param>
     /// <param name="isContainer">True if that is less than the machine has.</param>
+    /// <param name="diskBytesOf">Returns the size of a folder's disk. Some defaults follow it.</param>
     public static EffectiveConfig Load(
-        IEnumerable<KeyValuePair<string, string>> flags, IEnumerable<KeyValuePair<string, string>> environment, ConfigFile? file, long memoryBytes = long.MaxValue, bool isContainer = false)
+        IEnumerable<KeyValuePair<string, string>> flags, IEnumerable<KeyValuePair<string, string>> environment, ConfigFile? file, long memoryBytes = long.MaxValue, bool isContainer = false,
+        Func<string, long?>? diskBytesOf = null)
     {
         var problems = new List<ConfigProblem>();
         var warnings = new List<string>();
@@ -42,6 +44,11 @@ internal static class OptionsLoader
         if (MemoryDefaults.WarningOf(memoryBytes) is { } tooLittle)
         {
             warnings.Add(tooLittle);
+        }
+
+        if (diskBytesOf?.Invoke(AuditKeys.FolderIn(new OptionValues(values).Get(BrokerKeys.DataDir))) is { } diskBytes)
+        {
+            DiskDefaults.Of(diskBytes, values).ForEach(Take);
         }
 
         foreach (var setting in holds.Values.Where(s => s.Key.NotThereYet))

@@ -71,11 +71,36 @@ public sealed class DiskReserve
         await broker.UntilLoggedAsync("There is room for groups again");
     }
 
+    /// <summary>The trail grew into the reserve. All produces were then refused, and no deletion of records helped.</summary>
+    [Fact]
+    public async Task The_audit_trail_leaves_most_of_a_small_disk_to_records()
+    {
+        await using var disk = await PrivateDisk.MountAsync();
+        await using var broker = await StartAsync(disk, snapshotEvery: 100);
+        using var client = await RawConnection.OpenAsync(broker.Port, Cancel);
+        Assert.Equal(0, (await CreateAsync(client, Topic, Partitions)).Int16());
+        var diskBytes = new DriveInfo(disk.FromOutside).TotalSize;
+        var trail = new DirectoryInfo(Path.Combine(disk.FromOutside, "audit"));
+        await FillAsync(disk, leftMb: ReserveMb + (int)(diskBytes >> 20) / 8);
+        var change = Frames.LimitProducer(new string('\u0001', 30_000), 1_000_000);
+
+        // Its lines take some 400 KB.
+        for (var written = 0L; written < diskBytes / 5; written += 400_000)
+        {
+            await client.SendAsync(change, Cancel);
+            Assert.Equal(0, new FrameReader(await client.ReceiveAsync(Cancel)).Skip(4 + 4 + 4).Int16());
+        }
+
+        await Until.TrueAsync("a free reserve", () => Task.FromResult(new DriveInfo(disk.FromOutside).AvailableFreeSpace > ReserveMb << 20));
+        await Until.TrueAsync("an accepted batch", async () => await ProduceAsync(client, [1]) == 0);
+        Assert.NotEmpty(trail.GetFiles("*.gz"));
+    }
+
     [Fact]
     public async Task Changes_with_long_names_do_not_fill_the_reserve_through_the_audit_trail()
     {
         await using var disk = await PrivateDisk.MountAsync();
-        await using var broker = await StartAsync(disk);
+        await using var broker = await StartAsync(disk, more: KeyValuePair.Create("audit.rotate_bytes", $"{64 << 20}"));
         using var client = await RawConnection.OpenAsync(broker.Port, Cancel);
         Assert.Equal(0, (await CreateAsync(client, Topic, Partitions)).Int16());
         await CommitAsync(client, "g", CommitOf("g", 1));
@@ -259,13 +284,13 @@ public sealed class DiskReserve
         await Until.TrueAsync("an accepted batch", async () => await ProduceAsync(again, [2], producer: producers - 1, sequence: batches) == 0);
     }
 
-    private static Task<BrokerProcess> StartAsync(PrivateDisk disk, int snapshotEvery = 10_000)
+    private static Task<BrokerProcess> StartAsync(PrivateDisk disk, int snapshotEvery = 10_000, params KeyValuePair<string, string>[] more)
     {
         SuiteEnvironment.OnlyFlyMQ();
         return BrokerProcess.StartAsync(new BrokerSettings
         {
             Wrapper = disk.Enter,
-            FlyMQ = new Dictionary<string, string>
+            FlyMQ = new Dictionary<string, string>(more)
             {
                 ["data_dir"] = disk.Folder,
                 ["storage.min_free_bytes"] = $"{ReserveMb << 20}",
