@@ -40,7 +40,7 @@ internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first
 
     public bool IsOver { get; private set; }
 
-    /// <summary>The memory of the client's certificates that the connection counts with until it ends.</summary>
+    /// <summary>The memory of the client's hello and certificates that the connection counts with until it ends.</summary>
     public long KeptBytes { get; set; }
 
     private long Received => _taken + _lastRead.Length;

@@ -22,7 +22,7 @@ internal sealed class TlsRecordTransport(IDuplexPipe transport, Action<string> r
     internal const int BytesForNewKeys = 256 << 10;
 
     private const int HeaderSize = 5;
-    private const byte Alert = 21, Data = 23;
+    private const byte Alert = 21, Handshake = 22, Data = 23, OldHello = 0x80;
 
     private readonly byte[] _header = new byte[HeaderSize];
     private ReadOnlySequence<byte> _lastRead;
@@ -33,6 +33,10 @@ internal sealed class TlsRecordTransport(IDuplexPipe transport, Action<string> r
     private long _emptyRecords;
     private bool _isEstablished;
     private bool _gaveData;
+    private HelloMeter _hello;
+
+    /// <summary>Grants the memory that OpenSSL keeps of the client's hello. It is asked before OpenSSL reads those bytes.</summary>
+    public Func<long, bool> TryKeep { get; init; } = static _ => true;
 
     /// <summary>Called when the handshake is over.</summary>
     /// <param name="decrypted">The bytes above TLS.</param>
@@ -48,6 +52,13 @@ internal sealed class TlsRecordTransport(IDuplexPipe transport, Action<string> r
     {
         var result = await Below.ReadAsync(cancellationToken).ConfigureAwait(false);
         _lastRead = result.Buffer.Slice(0, Math.Min(result.Buffer.Length, LeftOfRecord(result.Buffer)));
+        if (_bytes == 0 && !_lastRead.IsEmpty && _header[0] >= OldHello)
+        {
+            // OpenSSL accepts it, and would then find the borders of records elsewhere than this class does.
+            Below.AdvanceTo(result.Buffer.Start);
+            throw Refuse("the client begins in the format of SSL 2, and not with a record of TLS.");
+        }
+
         if (_isEstablished && _leftOfBody == 0 && !_lastRead.IsEmpty && (_header[0] is not (Data or Alert) || _emptyRecords > MaxEmptyRecords + (_bytes / BytesForNewKeys)))
         {
             Below.AdvanceTo(result.Buffer.Start);
@@ -67,6 +78,8 @@ internal sealed class TlsRecordTransport(IDuplexPipe transport, Action<string> r
     public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
     {
         var taken = (int)_lastRead.Slice(_lastRead.Start, consumed).Length;
+        var ofHeader = _leftOfBody > 0 ? 0 : Math.Min(taken, HeaderSize - _takenOfHeader);
+        var ofHello = !_isEstablished && _header[0] == Handshake ? _hello.Add(_lastRead.Slice(ofHeader, taken - ofHeader)) : 0;
         (_lastRead, _bytes) = (default, _bytes + taken);
         Below.AdvanceTo(consumed, examined);
         if (_leftOfBody > 0)
@@ -79,6 +92,11 @@ internal sealed class TlsRecordTransport(IDuplexPipe transport, Action<string> r
             // TLS asks for a record only when it has given all data of the one before.
             _emptyRecords += _isEstablished && !_gaveData ? 1 : 0;
             _gaveData = false;
+        }
+
+        if (ofHello > 0 && !TryKeep(ofHello))
+        {
+            throw Refuse("the client's TLS hello is unusually large, and the broker has no memory to keep it.");
         }
     }
 

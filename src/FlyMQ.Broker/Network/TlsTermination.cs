@@ -32,7 +32,10 @@ internal sealed class TlsTermination(NetworkEvents events, ConnectionMemory memo
         listen.Use(next => async connection =>
         {
             var remote = ClientListeners.RemoteOf(connection);
-            var records = new TlsRecordTransport(connection.Transport, Refused);
+            var records = new TlsRecordTransport(connection.Transport, Refused)
+            {
+                TryKeep = bytes => TryKeep(connection.Features.Get<HandshakeTransport>()!, bytes, isCounted: countedBytes > 0),
+            };
             var handshake = new HandshakeTransport(records, _firstSteps, _laterSteps, _largeSteps, FailedLogins.NetworkOf(remote.Address), Refused)
             {
                 Guard = asksForCertificates ? memory.Requests.Guard : MemoryGuard.None,
@@ -58,7 +61,7 @@ internal sealed class TlsTermination(NetworkEvents events, ConnectionMemory memo
             finally
             {
                 EndOnce(handshake, countedBytes);
-                memory.Add(-handshake.KeptBytes);
+                memory.Add(countedBytes > 0 ? -handshake.KeptBytes : 0);
             }
 
             void Refused(string reason) => events.Refused(remote, reason);
@@ -75,18 +78,21 @@ internal sealed class TlsTermination(NetworkEvents events, ConnectionMemory memo
     // A client sends a second hello if the broker does not know its first key share. .NET asks again then, and throws if it gets another callback.
     private SslServerAuthenticationOptions OptionsOf(ConnectionContext connection, Func<IPEndPoint, Func<long, bool>, SslServerAuthenticationOptions> optionsFor)
     {
-        var options = connection.Features.Get<SslServerAuthenticationOptions>() ?? optionsFor(ClientListeners.RemoteOf(connection), bytes => TryKeep(connection.Features.Get<HandshakeTransport>()!, bytes));
+        var options = connection.Features.Get<SslServerAuthenticationOptions>() ?? optionsFor(ClientListeners.RemoteOf(connection), bytes => TryKeep(connection.Features.Get<HandshakeTransport>()!, bytes, isCounted: true));
+        // Kestrel would fill in the protocols of HTTP, and refuse a client that offers only others (ALPN).
+        options.ApplicationProtocols ??= [];
         connection.Features.Set(options);
         return options;
     }
 
-    // The connection was admitted with the memory of a handshake. More than that must leave room for other clients.
-    private bool TryKeep(HandshakeTransport handshake, long bytes)
+    // The connection was admitted with the memory of a handshake. More than that must leave room for other clients. A connection that is not counted gets no more.
+    private bool TryKeep(HandshakeTransport handshake, long bytes, bool isCounted)
     {
-        memory.Add(bytes);
-        if (bytes > ConnectionMemory.BytesOfHandshake && !memory.HasPlenty)
+        var counted = isCounted ? bytes : 0;
+        memory.Add(counted);
+        if (handshake.KeptBytes + bytes > ConnectionMemory.BytesOfHandshake && !(isCounted && memory.HasPlenty))
         {
-            memory.Add(-bytes);
+            memory.Add(-counted);
             return false;
         }
 

@@ -38,13 +38,16 @@ internal sealed class Client : IAsyncDisposable
     public static async Task<Client> ConnectTlsAsync(IPEndPoint broker, X509Certificate2 authority, X509Certificate2? certificate, params X509Certificate2[] issuers) =>
         await (await ConnectAsync(broker)).EncryptAsync(authority, certificate, issuers);
 
+    /// <summary>The protocols that the TLS hello names (ALPN).</summary>
+    public List<SslApplicationProtocol>? OfferedProtocols { get; set; }
+
     /// <summary>Does the TLS handshake, and returns the client that speaks through it.</summary>
     public async Task<Client> EncryptAsync(X509Certificate2 authority, X509Certificate2? certificate, params X509Certificate2[] issuers)
     {
         var tls = new SslStream(_stream);
         var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
         policy.CustomTrustStore.Add(authority);
-        var options = new SslClientAuthenticationOptions { TargetHost = "localhost", CertificateChainPolicy = policy };
+        var options = new SslClientAuthenticationOptions { TargetHost = "localhost", CertificateChainPolicy = policy, ApplicationProtocols = OfferedProtocols };
         // Offline, so that only the broker could contact an address in the certificate.
         options.ClientCertificateContext = certificate is null ? null : SslStreamCertificateContext.Create(certificate, [.. issuers], offline: true);
         await tls.AuthenticateAsClientAsync(options).WaitAsync(Patience);

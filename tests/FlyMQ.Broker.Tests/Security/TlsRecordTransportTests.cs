@@ -41,6 +41,39 @@ public sealed class TlsRecordTransportTests
         }
     }
 
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(3, 7)]
+    [InlineData(16_000, 100)]
+    public async Task The_larger_of_two_hellos_is_charged_however_they_are_cut(int recordBytes, int takenBytes)
+    {
+        const byte hello = 1, certificate = 11;
+        var kept = 0L;
+        var records = new TlsRecordTransport(new Duplex(_received.Reader, new Pipe().Writer), _refusals.Add) { TryKeep = bytes => (kept += bytes) > 0 };
+        byte[] messages = [.. Message(hello, 1500), .. Message(0, 0), .. Message(hello, 3020), .. Message(certificate, 9000)];
+        foreach (var body in messages.Chunk(recordBytes))
+        {
+            _received.Writer.Write([.. Record(Handshake, body.Length)[..5], .. body, .. Record(Data, 2)]);
+        }
+
+        await _received.Writer.CompleteAsync();
+        while ((await records.ReadAsync(Cancel)).Buffer is { IsEmpty: false } read)
+        {
+            records.AdvanceTo(read.GetPosition(Math.Min(read.Length, takenBytes)));
+        }
+
+        Assert.Equal(64 * 2000, kept);
+
+        static byte[] Message(byte type, int length) => [type, 0, (byte)(length >> 8), (byte)length, .. Enumerable.Repeat(hello, length)];
+    }
+
+    [Fact]
+    public async Task A_hello_in_the_format_of_SSL_2_is_refused()
+    {
+        await Assert.ThrowsAsync<ConnectionAbortedException>(() => ReadAsync(0x80));
+        Assert.Contains("SSL 2", Assert.Single(_refusals), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_hello_after_the_handshake_ends_the_connection_before_TLS_has_it()
     {
