@@ -1,4 +1,5 @@
 using FlyMQ.Server.Exporters.Prometheus;
+using FlyMQ.Tests;
 using Microsoft.Extensions.Primitives;
 
 namespace FlyMQ.Server.Tests.Exporters;
@@ -23,7 +24,18 @@ public sealed class ContentNegotiationTests
     internal void The_form_is_the_one_the_client_likes_best(string? accept, ExpositionFormat expected) =>
         Assert.Equal(expected, ContentNegotiation.FormatOf(new StringValues(accept)));
 
+    /// <summary>The lenient parser began again at each character. One header of 32 KB kept a thread for half a minute.</summary>
+    [Fact]
+    public void A_malformed_header_is_read_only_once()
+    {
+        var accept = $"{new string('a', 1000)}/b{string.Concat(Enumerable.Repeat(";a", 500))}@";
+
+        Assert.InRange(Allocations.Of(() => ContentNegotiation.FormatOf(accept)), 0, 100 * accept.Length);
+        Assert.Equal(ExpositionFormat.Text, ContentNegotiation.FormatOf(accept));
+    }
+
     [Theory]
+    [InlineData("a@, gzip", false)]
     [InlineData(null, false)]
     [InlineData("gzip", true)]
     [InlineData("deflate, GZIP;q=0.5, br", true)]

@@ -14,13 +14,14 @@ internal enum ExpositionFormat
 }
 
 /// <summary>Reads the format and the encoding that a request's headers ask for.</summary>
+/// <remarks>A malformed header is ignored as a whole. The lenient parsers begin again at each of its characters, which takes quadratic time.</remarks>
 internal static class ContentNegotiation
 {
     /// <summary>The form the client likes best of those there are. A client that names none of them gets plain text, which every client can read.</summary>
     public static ExpositionFormat FormatOf(StringValues accept)
     {
         double text = 0, openMetrics = 0;
-        if (MediaTypeHeaderValue.TryParseList(accept, out var types))
+        if (MediaTypeHeaderValue.TryParseStrictList(accept, out var types))
         {
             foreach (var type in types)
             {
@@ -43,7 +44,7 @@ internal static class ContentNegotiation
     /// <summary>Whether the answer may be compressed with gzip.</summary>
     public static bool TakesGzip(StringValues acceptEncoding)
     {
-        if (!StringWithQualityHeaderValue.TryParseList(acceptEncoding, out var encodings))
+        if (!StringWithQualityHeaderValue.TryParseStrictList(acceptEncoding, out var encodings))
         {
             return false;
         }
