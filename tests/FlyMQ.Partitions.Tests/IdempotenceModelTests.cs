@@ -122,7 +122,7 @@ public class IdempotenceModelTests
             if (clean)
             {
                 _scene.Log.Flush();
-                _model.Snapshot(_scene.Log.EndOffset.Value);
+                _model.SnapshotAtStop(_scene.Log.EndOffset.Value);
                 _scene.Partition.Close();
             }
 
@@ -154,8 +154,8 @@ public class IdempotenceModelTests
             {
                 if (_refused.TryGetValue(producer, out var awaited) && epoch == awaited.Epoch && first != awaited.First)
                 {
-                    // The second time in its place: the client has given up the one that was refused.
-                    if (awaited.Later == first)
+                    // The second time in its place: the client has given up the one that was refused. Or it is an earlier batch, also across the wrap.
+                    if (awaited.Later == first || (long)awaited.First - first is (> 0 and < 1000) or < -(1L << 30))
                     {
                         _refused.Remove(producer);
                     }
@@ -210,10 +210,10 @@ public class IdempotenceModelTests
         public void Refuse(long producer, short epoch, int first, long now)
         {
             _behindRefused[producer] = (epoch, []);
+            _lastSeen[producer] = now;
             if (!_remembered.ContainsKey(producer))
             {
                 _refused[producer] = (epoch, first, null);
-                _lastSeen[producer] = now;
             }
         }
 
@@ -232,6 +232,15 @@ public class IdempotenceModelTests
         }
 
         public void Snapshot(long offset) => _snapshots.Add((offset, _remembered.ToDictionary(known => known.Key, known => (_lastSeen[known.Key], known.Value.TakeLast(5).ToList()))));
+
+        /// <summary>Without an append since the last snapshot, a stop takes no new one. So it loses the times of refusals.</summary>
+        public void SnapshotAtStop(long offset)
+        {
+            if (!_snapshots.Exists(snapshot => snapshot.Offset == offset))
+            {
+                Snapshot(offset);
+            }
+        }
 
         public void Restart(long end, long now)
         {

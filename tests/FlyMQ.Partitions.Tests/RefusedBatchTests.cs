@@ -144,6 +144,38 @@ public sealed class RefusedBatchTests
         scene.Refused(ErrorCode.OutOfOrderSequenceNumber, Batch(later[^1]));
     }
 
+    /// <summary>The producer expired between two batches in flight. The later one was stored, and librdkafka reported the earlier one as delivered.</summary>
+    [Fact]
+    public void A_refused_batch_keeps_its_producer_from_expiring()
+    {
+        var scene = new Scene(producers: new ProducerOptions { Expiration = TimeSpan.FromHours(1) });
+        scene.Appended(Batch(0));
+        scene.Appended(Batch(0, producer: 8));
+        scene.Time.Advance(TimeSpan.FromMinutes(59));
+        scene.Partition.PutOff(new(Batch(1)));
+        scene.Time.Advance(TimeSpan.FromMinutes(1));
+
+        scene.Refused(ErrorCode.RequestTimedOut, Batch(2));
+
+        Assert.Equal([7], scene.Partition.Producers().Select(producer => producer.ProducerId));
+        Assert.Equal((2, 3), (scene.Appended(Batch(1)).Value, scene.Appended(Batch(2)).Value));
+    }
+
+    // The partition may never have seen the first attempt of the earlier batch.
+    [Theory]
+    [InlineData(First, First + 1)]
+    [InlineData(int.MaxValue, 0)]
+    public void An_earlier_batch_of_an_unknown_producer_takes_the_place_of_the_awaited_one(int earlier, int later)
+    {
+        var scene = new Scene();
+        scene.Partition.PutOff(new(Batch(later)));
+        scene.Partition.PutOff(new(Batch(earlier)));
+
+        scene.Refused(ErrorCode.RequestTimedOut, Batch(later));
+
+        Assert.Equal((0, 1), (scene.Appended(Batch(earlier)).Value, scene.Appended(Batch(later)).Value));
+    }
+
     [Fact]
     public void Known_producers_go_on_where_their_records_end()
     {

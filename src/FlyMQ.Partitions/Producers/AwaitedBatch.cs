@@ -21,6 +21,9 @@ internal sealed class AwaitedBatch(short epoch, int sequence, ErrorCode error, l
 
     public int Sequence => sequence;
 
+    /// <summary>True if this batch comes after another sequence. Sequences wrap, so the shorter way round counts.</summary>
+    public bool Follows(int otherSequence) => (unchecked(sequence - otherSequence) & int.MaxValue) is > 0 and < 1 << 30;
+
     /// <summary>True if the producer has moved on to a newer connection. The requests that it left on the old one say nothing about what it will send next.</summary>
     public bool IsAbandoned(long connection) => connection < _newestConnection;
 

@@ -70,6 +70,7 @@ internal sealed class ProducerState(long producerId)
         // A new epoch begins at 0 (KIP-360).
         _ when batch.ProducerEpoch > Epoch => batch.BaseSequence == 0 ? ProducerVerdict.Accept : OutOfOrder(batch, 0),
         _ when batch.BaseSequence == NextSequence => ProducerVerdict.Accept,
+        _ when IsAwaited && _awaited!.Follows(batch.BaseSequence) => ProducerVerdict.Accept,
         _ => OutOfOrder(batch, NextSequence),
     };
 
@@ -78,7 +79,8 @@ internal sealed class ProducerState(long producerId)
 
     /// <summary>Notes the refusal of a known producer's next batch.</summary>
     /// <param name="refused">Null if the refusal is final.</param>
-    public void Await(AwaitedBatch? refused) => _awaited = refused;
+    /// <param name="nowMs">A refusal counts like an append here. If the producer expired now, its next batch in flight would be taken for its first.</param>
+    public void Await(AwaitedBatch? refused, long nowMs) => (_awaited, LastAppendMs) = (refused, nowMs);
 
     /// <summary>This broker's own batch: it may be a marker without sequences, but not of an epoch that was fenced.</summary>
     public ProducerVerdict JudgeOwn(in RecordBatchHeader batch) => batch.ProducerEpoch < Epoch ? StaleEpoch(batch) : ProducerVerdict.Accept;

@@ -187,7 +187,9 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
 
             if (!state.IsAwaited)
             {
-                state.Await(awaited);
+                state.Await(awaited, nowMs);
+                Unlink(state);
+                Link(state);
                 return true;
             }
 
