@@ -11,7 +11,7 @@ internal sealed class CommitTrace(RequestTracing tracing, RequestContext request
     private (string Topic, int Partition, long Offset)? _only;
     private ErrorCode _error;
 
-    public void Committed(string topic, int partition, long offset) => _only = (topic, partition, offset);
+    public void Committed(string topic, int partition, long offset) => _only = (tracing.Keep(request, topic), partition, offset);
 
     /// <summary>The first one counts.</summary>
     public void Failed(ErrorCode error) => _error = _error == ErrorCode.None ? error : _error;

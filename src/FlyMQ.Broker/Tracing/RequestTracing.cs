@@ -104,8 +104,8 @@ public sealed class RequestTracing
     internal FetchTrace? FetchOfSampled(RequestContext request, int partitions, TopicIdPartition partition, Offset from, Offset upTo)
         => Sampled.HasAny(partition, from, upTo) ? TraceFetch(request, partitions, showsAll: false) : null;
 
-    /// <summary>The name of a topic, for the notes of a traced request. A client can send 32 KB for one, so it is empty if the notes have no room for it.</summary>
-    internal string Keep(RequestContext request, string topic) => topic.Length <= FreeNameChars || request.Client.Traces.TryHold(request, Notes, sizeof(char) * topic.Length) ? topic : "";
+    /// <summary>The name of a topic or group, for the notes of a traced request. A client can send 32 KB for one, so it is empty if the notes have no room for it.</summary>
+    internal string Keep(RequestContext request, string name) => name.Length <= FreeNameChars || request.Client.Traces.TryHold(request, Notes, sizeof(char) * name.Length) ? name : "";
 
     /// <inheritdoc cref="Produce"/>
     internal CommitTrace? Commit(RequestContext request, string groupId)
@@ -115,7 +115,7 @@ public sealed class RequestTracing
             return null;
         }
 
-        var trace = new CommitTrace(this, request, groupId);
+        var trace = new CommitTrace(this, request, Keep(request, groupId));
         Add(request, trace);
         return trace;
     }
