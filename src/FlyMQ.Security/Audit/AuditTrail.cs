@@ -31,6 +31,9 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
     /// <summary>The number of archives that the second thread was told of. The first write tells it of those that an earlier process left.</summary>
     private long _archived = -1;
 
+    /// <summary>Retention has to write a line before it may delete archives. The allowance does not apply meanwhile, or a trail that has used it up could never make room.</summary>
+    private volatile bool _retentionWaits;
+
     private AuditTrail(IFiles files, AuditOptions options, int nodeId, TimeProvider time, ILogger logger, ChainHead known, Action<ChainHead> signed)
     {
         _onSigned = signed;
@@ -194,12 +197,17 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
         _mark.Set();
         do
         {
-            _allowance.Require(_writer.Written.Bytes);
+            if (!_retentionWaits)
+            {
+                _allowance.Require(_writer.Written.Bytes);
+            }
+
+            var hadFailed = Failure is not null;
             var written = _writer.Append(_queue.BatchEntries());
             try
             {
                 Publish();
-                if (Failure is not null)
+                if (hadFailed)
                 {
                     _events.WrittenAgain();
                 }
@@ -210,7 +218,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
                 _queue.Release(written);
             }
 
-            if (_writer.Archived > _archived)
+            if (_writer.Archived > _archived || hadFailed)
             {
                 _archived = _writer.Archived;
                 _archiving.Release();
@@ -286,23 +294,28 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
         _archiving.Wait();
         while (!_queue.IsStopping)
         {
-            // Retention first: it makes room for the other.
-            Try(DeleteExpired);
-            Try(_archives.Compress);
+            Try(() => _archives.Compress(() =>
+            {
+                // Retention runs before each archive, because clients can make the trail grow faster than it is compressed.
+                _retentionWaits = Try(DeleteExpired) && _retentionWaits;
+                return !_retentionWaits && !_queue.IsStopping;
+            }));
             _archiving.Wait(RetentionInterval);
         }
     }
 
-    private void Try(Action keep)
+    private bool Try(Action keep)
     {
         try
         {
             keep();
+            return true;
         }
         catch (Exception error)
         {
             // Archives are no reason to end the broker, whatever is wrong with them.
             _events.ArchivesFailed(error.Message);
+            return false;
         }
     }
 
@@ -310,6 +323,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
     {
         _archives.DeleteTornBytes();
         var (names, lastSeq) = _archives.Expired();
+        _retentionWaits = names.Count > 0;
         if (names.Count == 0 || Failure is not null)
         {
             return;
@@ -317,9 +331,10 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
 
         // The line must be on disk, whatever audit.on_failure allows for changes. Else a verification reports the archives' lines as removed.
         AuditEvent[] retention = [TrailArchives.RetentionEvent(names, lastSeq)];
-        using var room = _queue.TakeRoom(retention, freesDisk: false, isOwn: false);
-        if (room is not null && room.WriteAsync(retention).GetAwaiter().GetResult() is null)
+        using var room = _queue.TakeRoom(retention, freesDisk: false, isOwn: true)!;
+        if (room.WriteAsync(retention).GetAwaiter().GetResult() is null)
         {
+            _retentionWaits = false;
             _archives.Delete(names);
         }
     }

@@ -204,6 +204,23 @@ public sealed class TrailQueueTests : IAsyncDisposable
         Assert.Null(_folder.Verify().Problem);
     }
 
+    /// <summary>Retention could not write its line, so the archives kept the disk full until the next start.</summary>
+    [Fact]
+    public async Task Retention_makes_room_although_the_trail_has_used_up_its_allowance()
+    {
+        _folder.Options = _folder.Options with { SparedDisk = (Path.GetTempPath(), long.MaxValue) };
+        var expired = Path.Combine(Directory.CreateDirectory(_folder.Options.Folder).FullName, TrailNames.Archive(_time.GetUtcNow().AddYears(-2), lastSeq: 0, attempt: 0));
+        await File.WriteAllTextAsync(expired, "", TestContext.Current.CancellationToken);
+
+        // Retention begins after the first write, so its line comes behind these.
+        _ = Trail.RecordOnDiskAsync(TrailFolder.Event("orders") with { Changes = [new("key", null, new string('v', 12 << 20))] }).AsTask();
+        _disk.Release();
+
+        await UntilAsync(() => !File.Exists(expired) && !File.Exists(expired + TrailNames.Compressed)).WaitAsync(TimeSpan.FromSeconds(30));
+        Assert.Contains("the broker needs them for its records", await Trail.RecordOnDiskAsync(TrailFolder.Event("later")), StringComparison.Ordinal);
+        Assert.Contains(_folder.Lines(), line => line.Contains("deleted_through", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task A_user_who_logs_in_again_and_again_cannot_fill_the_trail()
     {

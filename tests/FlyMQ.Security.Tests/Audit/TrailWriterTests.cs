@@ -1,6 +1,7 @@
 using System.Runtime.Versioning;
 using System.Text;
 using FlyMQ.Files;
+using FlyMQ.Security.Audit;
 using FlyMQ.Security.Audit.Writing;
 using FlyMQ.Storage.Tests;
 using Microsoft.Extensions.Time.Testing;
@@ -14,6 +15,24 @@ public sealed class TrailWriterTests : IDisposable
     private readonly FakeTimeProvider _time = new(new DateTimeOffset(2026, 3, 1, 12, 0, 0, TimeSpan.Zero));
 
     public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public void Retention_has_a_turn_between_two_archives_that_are_compressed()
+    {
+        var folder = Directory.CreateDirectory(_folder.Options.Folder);
+        for (var i = 1; i <= 3; i++)
+        {
+            File.WriteAllText(Path.Combine(folder.FullName, TrailNames.Archive(_time.GetUtcNow(), i, attempt: 0)), "line");
+        }
+
+        new TrailArchives(OsFiles.Instance, _folder.Options, _time).Compress(() =>
+        {
+            folder.GetFiles("*.log").FirstOrDefault()?.Delete();
+            return true;
+        });
+
+        Assert.Equal([".gz"], folder.GetFiles().Select(file => file.Extension));
+    }
 
     [Fact]
     public void Only_the_owner_can_read_the_key()

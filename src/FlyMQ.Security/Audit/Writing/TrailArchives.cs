@@ -8,11 +8,13 @@ namespace FlyMQ.Security.Audit.Writing;
 internal sealed class TrailArchives(IFiles files, AuditOptions options, TimeProvider time)
 {
     /// <summary>Compresses all archives that are not compressed yet.</summary>
+    /// <param name="goesOn">Is asked before each archive, and may delete archives.</param>
     /// <exception cref="IOException">Some could not be compressed. They stay as they are, and can be read. The others are done.</exception>
-    public void Compress()
+    public void Compress(Func<bool>? goesOn = null)
     {
         IOException? failure = null;
-        foreach (var entry in Entries().Where(e => TrailNames.IsPlainArchive(e.Name)))
+        var failed = new HashSet<string>();
+        while (goesOn?.Invoke() != false && Entries().Where(e => TrailNames.IsPlainArchive(e.Name) && !failed.Contains(e.Name)).Take(1).ToList() is [var entry])
         {
             try
             {
@@ -21,6 +23,7 @@ internal sealed class TrailArchives(IFiles files, AuditOptions options, TimeProv
             catch (IOException error)
             {
                 failure ??= error;
+                failed.Add(entry.Name);
             }
         }
 
