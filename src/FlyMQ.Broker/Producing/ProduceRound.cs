@@ -21,9 +21,9 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
 
     /// <summary>
     /// The minimum wait for the flush, even if the request's timeout is shorter. That timeout is meant for followers, which do not exist yet. A client that gets
-    /// REQUEST_TIMED_OUT sends its records again, although they are written.
+    /// REQUEST_TIMED_OUT sends its records again, although they are written. So the wait is longer than clients keep a silent connection by default.
     /// </summary>
-    private const int MinFlushWaitMs = 5000;
+    private const int MinFlushWaitMs = 120_000;
 
     /// <summary>
     /// At most so many refused batches of a request are answered with a reason. The others get only the error code, because reasons take more bytes than the smallest batches. After as many invalid

@@ -9,7 +9,7 @@ namespace FlyMQ.Broker.Tests.Data;
 /// <summary>A client produces to many partitions, and the disk takes none of it.</summary>
 public sealed class ProduceTimeoutTests(ProduceTimeoutTests.StillBroker broker) : IClassFixture<ProduceTimeoutTests.StillBroker>
 {
-    private const int Partitions = 40, TimeoutMs = 30_000;
+    private const int Partitions = 40, TimeoutMs = 120_000;
 
     [Fact]
     public async Task Partitions_of_one_request_share_its_timeout()
@@ -31,6 +31,21 @@ public sealed class ProduceTimeoutTests(ProduceTimeoutTests.StillBroker broker) 
 
         Assert.All((await asking).Responses[0].PartitionResponses, p => Assert.Equal(ErrorCode.RequestTimedOut, p.ErrorCode));
         Assert.InRange(timeouts, 1, Partitions / 2);
+    }
+
+    /// <summary>After REQUEST_TIMED_OUT for a stored batch, kafkajs gave its sequence to another record. That one was acknowledged as a duplicate, and lost.</summary>
+    [Fact]
+    public async Task A_produce_waits_for_a_slow_disk_longer_than_its_timeout()
+    {
+        await using var client = await broker.ConnectAsync();
+        var id = await client.CreateAsync("slow");
+        var asking = client.ProduceAsync("slow", Batches.Of("a"));
+        await Until.TrueAsync(() => Task.FromResult(broker.EndOffsetOf(id) == 1), "the append");
+
+        broker.Clock.Advance(TimeSpan.FromSeconds(61));
+        broker.Flush();
+
+        Assert.Equal((ErrorCode.None, 0), ((await asking).ErrorCode, (await asking).BaseOffset));
     }
 
     /// <summary>They took one turn for the whole wait, so each needed a flush of its own.</summary>
