@@ -11,6 +11,7 @@ public sealed class StalledDiskTests(StalledDiskTests.StalledBroker broker) : IC
     // Kafka's consumers before 3.9 end at COORDINATOR_NOT_AVAILABLE, but only in this answer. After NOT_COORDINATOR, librdkafka never asks again and reads nothing.
     [Theory]
     [InlineData(2)]
+    [InlineData(3)]
     [InlineData(9)]
     public async Task Consumers_that_fetch_offsets_meanwhile_are_told_to_ask_again(short version)
     {
@@ -41,6 +42,7 @@ public sealed class StalledDiskTests(StalledDiskTests.StalledBroker broker) : IC
         while ((version < 8 ? fetched.ErrorCode : fetched.Groups[0].ErrorCode) == ErrorCode.None);
 
         Assert.Equal(ErrorCode.CoordinatorLoadInProgress, version < 8 ? fetched.ErrorCode : fetched.Groups[0].ErrorCode);
+        Assert.Equal(version < 8 ? [ErrorCode.CoordinatorLoadInProgress] : [], fetched.Topics.SelectMany(topic => topic.Partitions).Select(partition => partition.ErrorCode));
         Assert.Equal(ErrorCode.CoordinatorNotAvailable, (await answer).Topics[0].Partitions[0].ErrorCode);
     }
 

@@ -245,7 +245,7 @@ internal static class KnownDifferences
         "An OffsetCommit whose partitions are all refused creates no group. Kafka creates an empty one.",
         "The member ids that are given out and not used yet [have a limit](configuration.md#memory). With 512 MiB of memory it is about 250 in each of 50 partitions of `__consumer_offsets`, or 60 in each of 200. Beyond it the oldest id is forgotten. Kafka has no such limit.",
         "A search by time is refused when the broker has no time or memory for it. It gets OFFSET_NOT_AVAILABLE, which librdkafka reports and does not retry. Below version 5 of ListOffsets, the connection is closed instead. Kafka has no such limit.",
-        "OffsetFetch waits until earlier commits are on disk. If that takes five seconds, it gets COORDINATOR_LOAD_IN_PROGRESS. Kafka does not wait.",
+        "OffsetFetch waits until earlier commits are on disk. If that takes five seconds, it gets COORDINATOR_LOAD_IN_PROGRESS. Kafka does not wait. In versions 2 and 3, each partition gets that error too.",
         "While many large answers to OffsetFetch and DescribeGroups are being built, a further one gets COORDINATOR_LOAD_IN_PROGRESS. Consumers and the Java admin client ask again. The admin clients of kafka-python and kafkajs throw when they fetch offsets. Kafka has no such limit.",
         "`min.compaction.lag.ms` may be greater than `max.compaction.lag.ms`. Kafka refuses that. Neither key has an effect yet.",
         "FlyMQ expires offsets that nobody reads in two cases where Kafka keeps them. One is a topic that a static member was not assigned and no longer subscribes to. The other is a member whose subscription is cut off after the list of topics.",

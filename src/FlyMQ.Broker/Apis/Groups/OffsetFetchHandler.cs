@@ -19,7 +19,7 @@ namespace FlyMQ.Broker.Apis.Groups;
 /// </summary>
 internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuorum metadata) : IApiHandler<OffsetFetchRequest, OffsetFetchResponse>
 {
-    private const short SeveralGroupsSince = 8, TopicIdsSince = 10, GroupErrorSince = 2;
+    private const short SeveralGroupsSince = 8, TopicIdsSince = 10, GroupErrorSince = 2, LastVersionOfAiokafka = 3;
 
     /// <summary>Roughly the bytes of memory that one partition's entry in the answer takes, without its metadata string.</summary>
     private const int OffsetBytes = 100;
@@ -90,9 +90,8 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
                 group.GroupId, (shard, now) => FetchInto(room, shard, group, context.Version, now), error => Failed(group, error), context).ConfigureAwait(false)
             : Failed(group, ErrorCode.GroupAuthorizationFailed);
         Hide(fetched, isListed: group.Topics is null, context);
-        if (fetched.ErrorCode != ErrorCode.None && context.Version < GroupErrorSince)
+        if (GivesErrorToPartitions(fetched.ErrorCode, context.Version))
         {
-            // Versions 0 and 1 have no error field for the group, so each partition gets the error.
             fetched.Topics =
             [
                 .. (request.Topics ?? []).Select(t => new OffsetFetchResponse.OffsetFetchResponseTopics
@@ -136,6 +135,15 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
         // This error makes the client ask for the group again.
         return Failed(asked, ErrorCode.CoordinatorLoadInProgress);
     }
+
+    private static bool GivesErrorToPartitions(ErrorCode error, short version) => error switch
+    {
+        ErrorCode.None => false,
+        // aiokafka reads only the errors of partitions. Without one it would reset its position and skip records.
+        ErrorCode.CoordinatorLoadInProgress => version <= LastVersionOfAiokafka,
+        // Versions 0 and 1 have no error field for the group.
+        _ => version < GroupErrorSince,
+    };
 
     private static long BytesWith(string? text) => OffsetBytes + (sizeof(char) * (text?.Length ?? 0));
 
