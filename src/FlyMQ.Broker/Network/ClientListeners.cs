@@ -242,7 +242,7 @@ internal sealed class ClientListeners : IAsyncDisposable
         try
         {
             // Before the broker is open, too: clients that give up and connect again would use up the file handles while it starts.
-            using var admission = TryAdmit(context, limits, all, ofAddress);
+            using var admission = TryAdmit(context, limits, all, ofAddress, isEncrypted);
             if (admission is null)
             {
                 context.Abort();
@@ -277,7 +277,7 @@ internal sealed class ClientListeners : IAsyncDisposable
     /// <param name="all">The open connections, including this one.</param>
     /// <param name="ofAddress">Those of its address.</param>
     /// <returns>Null if the connection is refused.</returns>
-    private ConnectionShares.Admission? TryAdmit(ConnectionContext context, NetworkLimits limits, int all, int ofAddress)
+    private ConnectionShares.Admission? TryAdmit(ConnectionContext context, NetworkLimits limits, int all, int ofAddress, bool isEncrypted)
     {
         var remote = RemoteOf(context);
         if (ofAddress > limits.MaxConnectionsPerIp)
@@ -309,8 +309,12 @@ internal sealed class ClientListeners : IAsyncDisposable
             return null;
         }
 
-        _events.Displaced(displaced.Remote, remote, reason);
-        displaced.Close();
+        foreach (var leaving in (isEncrypted ? _shares.DisplaceForTls(_memory.Used) : []).Prepend(displaced))
+        {
+            _events.Displaced(leaving.Remote, remote, reason);
+            leaving.Close();
+        }
+
         return admission;
     }
 

@@ -13,6 +13,9 @@ internal sealed class ConnectionShares(long memoryLimit)
 {
     private const int SharedDivisor = 16;
 
+    // So many plain connections take as much as TLS adds to one: its buffers, its handshake, and as much again for hello and certificates.
+    private const int PlainForTls = 1 + ((ConnectionMemory.BytesOfEncryption + (2 * ConnectionMemory.BytesOfHandshake)) / (ConnectionMemory.BytesOfConnection + BlockPool.SmallBytes));
+
     // The provisional connections that fit a sixteenth of the memory, even with TLS.
     private readonly long _sharedConnections = memoryLimit / SharedDivisor / (ConnectionMemory.BytesOfConnection + ConnectionMemory.BytesOfEncryption + BlockPool.SmallBytes);
     private readonly Lock _lock = new();
@@ -80,12 +83,36 @@ internal sealed class ConnectionShares(long memoryLimit)
                 return null;
             }
 
-            Remove(displaced);
-            displaced.IsLeaving = true;
-            _leaving++;
+            Displace(displaced);
             Add(admission, isProvisional: true);
             return (admission, displaced);
         }
+    }
+
+    /// <summary>
+    /// Displaces further connections for a newcomer with TLS, if the memory is a quarter above its limit. Such a newcomer may take far more memory than the one connection that it has displaced.
+    /// The caller closes them.
+    /// </summary>
+    public List<Admission> DisplaceForTls(long usedBytes)
+    {
+        var displaced = new List<Admission>();
+        lock (_lock)
+        {
+            while (usedBytes - memoryLimit > memoryLimit / 4 && displaced.Count < PlainForTls && FindDisplaceable(newcomerHas: 0) is { } next)
+            {
+                displaced.Add(next);
+                Displace(next);
+            }
+        }
+
+        return displaced;
+    }
+
+    private void Displace(Admission admission)
+    {
+        Remove(admission);
+        admission.IsLeaving = true;
+        _leaving++;
     }
 
     private bool HasSharedMemory(int newcomerHas) => _provisionalCount < _sharedConnections && newcomerHas < _admitted / SharedDivisor;

@@ -26,6 +26,18 @@ public sealed class ConnectionSharesTests
         Assert.True(_shares.CanAdmitNewAddress(lacksOnlyMemory: false));
     }
 
+    /// <summary>Thousands of plain connections were displaced one for one by TLS connections of ten times their size. That ended the broker.</summary>
+    [Fact]
+    public void Far_above_the_limit_a_newcomer_with_TLS_displaces_as_much_memory_as_it_may_take()
+    {
+        var shares = new ConnectionShares(memoryLimit: 1000);
+        var plain = Enumerable.Range(0, 40).Select(i => shares.Admit(From("10.0.0.1"), isProvisional: i >= 10)).Reverse().ToList();
+
+        Assert.Empty(shares.DisplaceForTls(usedBytes: 1250));
+        Assert.Equal(plain[..26], shares.DisplaceForTls(usedBytes: 1251));
+        Assert.Equal(plain[26..30], shares.DisplaceForTls(usedBytes: 1251));
+    }
+
     [Fact]
     public void The_address_with_the_most_connections_of_any_kind_loses_one()
     {
