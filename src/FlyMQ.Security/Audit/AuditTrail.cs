@@ -324,7 +324,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
         _archives.DeleteTornBytes();
         var (names, lastSeq) = _archives.Expired();
         _retentionWaits = names.Count > 0;
-        if (names.Count == 0 || Failure is not null)
+        if (names.Count == 0 || Failure is not null || _queue.IsStopping)
         {
             return;
         }
