@@ -20,10 +20,10 @@ internal struct HelloMeter
     private uint _header;
     private int _taken;
 
-    // A second hello replaces the first.
-    private int _largest;
+    // A client may send two hellos, and OpenSSL keeps lists of both.
+    private int _helloBytes;
 
-    private readonly long KeptBytes => (long)Factor * Math.Max(0, _largest - OrdinaryBytes);
+    private readonly long KeptBytes => (long)Factor * Math.Max(0, _helloBytes - OrdinaryBytes);
 
     /// <param name="messages">The next bytes of the handshake's messages, without the headers of their records. A client may cut them anywhere.</param>
     /// <returns>The memory that they add.</returns>
@@ -38,7 +38,7 @@ internal struct HelloMeter
             }
             else if (_header >> 24 == ClientHello)
             {
-                _largest = Math.Max(_largest, _taken);
+                _helloBytes++;
             }
 
             if (_taken == HeaderSize + (_header & 0xFFFFFF))

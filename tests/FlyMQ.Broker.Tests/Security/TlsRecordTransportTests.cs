@@ -45,7 +45,7 @@ public sealed class TlsRecordTransportTests
     [InlineData(1, 1)]
     [InlineData(3, 7)]
     [InlineData(16_000, 100)]
-    public async Task The_larger_of_two_hellos_is_charged_however_they_are_cut(int recordBytes, int takenBytes)
+    public async Task Both_hellos_are_charged_however_they_are_cut(int recordBytes, int takenBytes)
     {
         const byte hello = 1, certificate = 11;
         var kept = 0L;
@@ -62,7 +62,7 @@ public sealed class TlsRecordTransportTests
             records.AdvanceTo(read.GetPosition(Math.Min(read.Length, takenBytes)));
         }
 
-        Assert.Equal(64 * 2000, kept);
+        Assert.Equal(64 * (1500 + 3020 - 1024), kept);
 
         static byte[] Message(byte type, int length) => [type, 0, (byte)(length >> 8), (byte)length, .. Enumerable.Repeat(hello, length)];
     }
