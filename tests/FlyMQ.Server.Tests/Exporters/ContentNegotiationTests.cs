@@ -28,10 +28,17 @@ public sealed class ContentNegotiationTests
     [Fact]
     public void A_malformed_header_is_read_only_once()
     {
-        var accept = $"{new string('a', 1000)}/b{string.Concat(Enumerable.Repeat(";a", 500))}@";
+        var accept = $"{new string('a', 500)}/b{string.Concat(Enumerable.Repeat(";a", 250))}@";
 
         Assert.InRange(Allocations.Of(() => ContentNegotiation.FormatOf(accept)), 0, 100 * accept.Length);
         Assert.Equal(ExpositionFormat.Text, ContentNegotiation.FormatOf(accept));
+    }
+
+    [Fact]
+    public void A_very_long_header_is_ignored()
+    {
+        Assert.Equal(ExpositionFormat.Text, ContentNegotiation.FormatOf(Enumerable.Repeat("application/openmetrics-text", 40).ToArray()));
+        Assert.False(ContentNegotiation.TakesGzip(string.Join(',', Enumerable.Repeat("gzip", 300))));
     }
 
     [Theory]

@@ -17,11 +17,14 @@ internal enum ExpositionFormat
 /// <remarks>A malformed header is ignored as a whole. The lenient parsers begin again at each of its characters, which takes quadratic time.</remarks>
 internal static class ContentNegotiation
 {
+    /// <summary>A longer header is ignored, because parsing it takes the threads of Kafka's clients. Prometheus sends a few hundred characters.</summary>
+    private const int MaxHeaderChars = 1024;
+
     /// <summary>The form the client likes best of those there are. A client that names none of them gets plain text, which every client can read.</summary>
     public static ExpositionFormat FormatOf(StringValues accept)
     {
         double text = 0, openMetrics = 0;
-        if (MediaTypeHeaderValue.TryParseStrictList(accept, out var types))
+        if (IsShort(accept) && MediaTypeHeaderValue.TryParseStrictList(accept, out var types))
         {
             foreach (var type in types)
             {
@@ -44,7 +47,7 @@ internal static class ContentNegotiation
     /// <summary>Whether the answer may be compressed with gzip.</summary>
     public static bool TakesGzip(StringValues acceptEncoding)
     {
-        if (!StringWithQualityHeaderValue.TryParseStrictList(acceptEncoding, out var encodings))
+        if (!IsShort(acceptEncoding) || !StringWithQualityHeaderValue.TryParseStrictList(acceptEncoding, out var encodings))
         {
             return false;
         }
@@ -68,6 +71,8 @@ internal static class ContentNegotiation
     public static string ContentType(ExpositionFormat format) => format == ExpositionFormat.OpenMetrics
         ? "application/openmetrics-text; version=1.0.0; charset=utf-8"
         : "text/plain; version=0.0.4; charset=utf-8";
+
+    private static bool IsShort(StringValues header) => header.Sum(value => value?.Length ?? 0) <= MaxHeaderChars;
 
     private static string? Parameter(MediaTypeHeaderValue type, string name)
     {
