@@ -18,6 +18,10 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
     private readonly AuditTrailEvents _events;
     private readonly TrailWriter _writer;
     private readonly TrailArchives _archives;
+
+    /// <summary>Held by the thread that changes archives. The writer never waits for it.</summary>
+    private readonly Lock _archivesLock = new();
+    private readonly TimeProvider _time;
     private readonly RunningMark _mark;
     private readonly DiskAllowance _allowance;
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -31,14 +35,15 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
     /// <summary>The number of archives that the second thread was told of. The first write tells it of those that an earlier process left.</summary>
     private long _archived = -1;
 
-    /// <summary>Retention has to write a line before it may delete archives. The allowance does not apply meanwhile, or a trail that has used it up could never make room.</summary>
-    private volatile bool _retentionWaits;
+    /// <summary>The last line of the archives that the writer itself has tried to delete. It tries only once, because each attempt writes a line.</summary>
+    private long _deletedThrough = -1;
 
     private AuditTrail(IFiles files, AuditOptions options, int nodeId, TimeProvider time, ILogger logger, ChainHead known, Action<ChainHead> signed)
     {
         _onSigned = signed;
         _head = known;
         _options = options;
+        _time = time;
         _queue = new TrailQueue(options, time);
         _events = new AuditTrailEvents(logger);
         _writer = new TrailWriter(files, options, nodeId, time, known);
@@ -195,13 +200,14 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
     private void WriteBatch()
     {
         _mark.Set();
+        if (Failure is not null)
+        {
+            MakeRoom();
+        }
+
         do
         {
-            if (!_retentionWaits)
-            {
-                _allowance.Require(_writer.Written.Bytes);
-            }
-
+            _allowance.Require(_writer.Written.Bytes);
             var hadFailed = Failure is not null;
             var written = _writer.Append(_queue.BatchEntries());
             try
@@ -225,6 +231,30 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
             }
         }
         while (_queue.HasBatch || _writer.HasRepairs);
+    }
+
+    /// <summary>Runs retention for a trail that has failed. Its line passes the queue and the allowance, because the archives may be what fills the disk.</summary>
+    private void MakeRoom()
+    {
+        if (!_archivesLock.TryEnter())
+        {
+            return;
+        }
+
+        try
+        {
+            if (_archives.Expired() is ({ Count: > 0 } names, var lastSeq) && lastSeq > _deletedThrough)
+            {
+                _writer.Append([new TrailEntry(TrailArchives.RetentionEvent(names, lastSeq), _time.GetUtcNow())]);
+                _deletedThrough = lastSeq;
+                Publish();
+                Try(() => _archives.Delete(names));
+            }
+        }
+        finally
+        {
+            _archivesLock.Exit();
+        }
     }
 
     private void Publish()
@@ -294,28 +324,30 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
         _archiving.Wait();
         while (!_queue.IsStopping)
         {
-            Try(() => _archives.Compress(() =>
+            lock (_archivesLock)
             {
-                // Retention runs before each archive, because clients can make the trail grow faster than it is compressed.
-                _retentionWaits = Try(DeleteExpired) && _retentionWaits;
-                return !_retentionWaits && !_queue.IsStopping;
-            }));
+                Try(() => _archives.Compress(() =>
+                {
+                    // Retention runs before each archive, because clients can make the trail grow faster than it is compressed.
+                    Try(DeleteExpired);
+                    return !_queue.IsStopping;
+                }));
+            }
+
             _archiving.Wait(RetentionInterval);
         }
     }
 
-    private bool Try(Action keep)
+    private void Try(Action keep)
     {
         try
         {
             keep();
-            return true;
         }
         catch (Exception error)
         {
             // Archives are no reason to end the broker, whatever is wrong with them.
             _events.ArchivesFailed(error.Message);
-            return false;
         }
     }
 
@@ -323,18 +355,16 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
     {
         _archives.DeleteTornBytes();
         var (names, lastSeq) = _archives.Expired();
-        _retentionWaits = names.Count > 0;
-        if (names.Count == 0 || Failure is not null || _queue.IsStopping)
+        if (names.Count == 0 || Failure is not null)
         {
             return;
         }
 
         // The line must be on disk, whatever audit.on_failure allows for changes. Else a verification reports the archives' lines as removed.
         AuditEvent[] retention = [TrailArchives.RetentionEvent(names, lastSeq)];
-        using var room = _queue.TakeRoom(retention, freesDisk: false, isOwn: true)!;
-        if (room.WriteAsync(retention).GetAwaiter().GetResult() is null)
+        using var room = _queue.TakeRoom(retention, freesDisk: false, isOwn: false);
+        if (room is not null && room.WriteAsync(retention).GetAwaiter().GetResult() is null)
         {
-            _retentionWaits = false;
             _archives.Delete(names);
         }
     }

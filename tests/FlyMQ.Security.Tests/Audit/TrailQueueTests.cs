@@ -219,6 +219,8 @@ public sealed class TrailQueueTests : IAsyncDisposable
         await UntilAsync(() => !File.Exists(expired) && !File.Exists(expired + TrailNames.Compressed)).WaitAsync(TimeSpan.FromSeconds(30));
         Assert.Contains("the broker needs them for its records", await Trail.RecordOnDiskAsync(TrailFolder.Event("later")), StringComparison.Ordinal);
         Assert.Contains(_folder.Lines(), line => line.Contains("deleted_through", StringComparison.Ordinal));
+        // Only retention's own line may pass the allowance. The events that wait could fill the disk.
+        Assert.InRange(Trail.Written.Bytes, 8 << 20, 11 << 20);
     }
 
     [Fact]

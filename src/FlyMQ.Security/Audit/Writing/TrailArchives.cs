@@ -4,7 +4,7 @@ using FlyMQ.Files;
 
 namespace FlyMQ.Security.Audit.Writing;
 
-/// <summary>Compresses archives and finds those that retention may delete. Used by one thread, beside the writer's.</summary>
+/// <summary>Compresses archives and finds those that retention may delete. Used by one thread at a time.</summary>
 internal sealed class TrailArchives(IFiles files, AuditOptions options, TimeProvider time)
 {
     /// <summary>Compresses all archives that are not compressed yet.</summary>
