@@ -139,7 +139,7 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
     private static bool GivesErrorToPartitions(ErrorCode error, short version) => error switch
     {
         ErrorCode.None => false,
-        // aiokafka reads only the errors of partitions. Without one it would reset its position and skip records.
+        // aiokafka ignores the group's error. If the partitions had no error, it would reset its position and skip records.
         ErrorCode.CoordinatorLoadInProgress => version <= LastVersionOfAiokafka,
         // Versions 0 and 1 have no error field for the group.
         _ => version < GroupErrorSince,
@@ -159,7 +159,7 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
         };
     }
 
-    // Only COORDINATOR_LOAD_IN_PROGRESS makes every consumer ask this node again. COORDINATOR_NOT_AVAILABLE is fatal for Java consumers older than 3.9.
+    // COORDINATOR_LOAD_IN_PROGRESS is the error that client libraries retry reliably. COORDINATOR_NOT_AVAILABLE is fatal for Java consumers older than 3.9.
     // After NOT_COORDINATOR, librdkafka keeps its partitions but never reads them.
     private OffsetFetchResponse.OffsetFetchResponseGroup Failed(OffsetFetchRequest.OffsetFetchRequestGroup asked, ErrorCode error)
     {
