@@ -16,7 +16,7 @@ internal sealed class BlockPool(ConnectionMemory memory) : MemoryPool<byte>
 
     private const int MinKept = 256, MaxKept = 2048;
 
-    // Under load blocks come and go all the time, and each one that is not kept is pinned garbage until the next full collection. So the pool keeps as many as may be in use, up to 128 + 32 MiB.
+    // Under load blocks come and go all the time, and each one that is not kept may be garbage until the next full collection. So the pool keeps as many as may be in use, up to 128 + 32 MiB.
     private readonly long _keptLarge = Math.Clamp(2 * (memory.Requests.Limit / BlockBytes), MinKept, MaxKept);
     private readonly long _keptSmall = Math.Clamp(memory.Limit / 2 / SmallBytes, MinKept, 2 * MaxKept);
 
@@ -32,10 +32,7 @@ internal sealed class BlockPool(ConnectionMemory memory) : MemoryPool<byte>
         return free.TryDequeue(out var block) ? block : new Block(this, bytes);
     }
 
-    /// <summary>
-    /// Forgets the blocks that are kept. They are pinned and lie anywhere among those of a peak, which the collector gives back to the system only in large pieces:
-    /// sixteen MiB of them can hold a hundred.
-    /// </summary>
+    /// <summary>Forgets the blocks that are kept.</summary>
     public void Trim()
     {
         _free.Clear();
@@ -63,8 +60,8 @@ internal sealed class BlockPool(ConnectionMemory memory) : MemoryPool<byte>
 
     private sealed class Block(BlockPool pool, int bytes) : IMemoryOwner<byte>
     {
-        // Pinned, so that a receive under way need not pin it.
-        private readonly byte[] _bytes = GC.AllocateUninitializedArray<byte>(bytes, pinned: true);
+        // Not pinned, because the collector cannot compact pinned objects. One survivor of a peak would keep 32 MiB. On Linux, a socket pins a block only during a system call.
+        private readonly byte[] _bytes = GC.AllocateUninitializedArray<byte>(bytes);
 
         public Memory<byte> Memory => _bytes;
 
