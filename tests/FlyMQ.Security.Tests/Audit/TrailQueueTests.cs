@@ -224,6 +224,24 @@ public sealed class TrailQueueTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_failed_trail_goes_on_after_an_operator_has_removed_its_folder()
+    {
+        Trail.Record(TrailFolder.Event("waiting"));
+        await FailAsync();
+
+        var removed = _folder.Options.Folder + "-removed";
+        Directory.Move(_folder.Options.Folder, removed);
+        Directory.Delete(removed, recursive: true);
+        _disk.IsFull = false;
+
+        await UntilAsync(() => Trail.Failure is null).WaitAsync(TimeSpan.FromSeconds(30));
+        Assert.Null(await Trail.RecordOnDiskAsync(TrailFolder.Event("later")));
+        Assert.All([TrailNames.Running, CheckpointKey.FileName], name => Assert.True(File.Exists(Path.Combine(_folder.Options.Folder, name)), name));
+        await StopAsync();
+        Assert.Equal(["Topic:waiting", "Topic:later"], Topics());
+    }
+
+    [Fact]
     public async Task A_user_who_logs_in_again_and_again_cannot_fill_the_trail()
     {
         AuditType[] types = [AuditType.AuthSuccess, AuditType.AuthLogout];

@@ -18,9 +18,11 @@ internal sealed class RunningMark(IFiles files, string folder)
 
     public bool Exists => files.FileExists(_path);
 
+    /// <summary>Creates the mark and its folder if they are missing. An operator may have removed the folder to free the disk.</summary>
     /// <exception cref="IOException">The disk refuses the file. The next call tries again.</exception>
     public void Set()
     {
+        _isSet &= Exists;
         if (!_isSet)
         {
             files.CreateFolder(folder);

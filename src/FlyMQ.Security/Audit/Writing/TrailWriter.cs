@@ -185,6 +185,8 @@ internal sealed class TrailWriter : IDisposable
         SyncFolder();
         if (_file is null)
         {
+            // The key may have been removed together with the last file.
+            PublishKey();
             _file = _files.Open(_path, FileOpenMode.CreateNew);
             _isFolderSynced = false;
             SyncFolder();
