@@ -290,26 +290,27 @@ internal sealed class ClientListeners : IAsyncDisposable
         var areTooMany = all > limits.EffectiveMaxConnections;
         if (!areTooMany && !_memory.IsFull)
         {
-            return _shares.Admit(context, isProvisional: ConnectionShares.IsNearlyFull(all, limits.EffectiveMaxConnections) || ConnectionShares.IsNearlyFull(_memory.Used, _memory.Limit));
+            return _shares.Admit(context, isEncrypted, isProvisional: ConnectionShares.IsNearlyFull(all, limits.EffectiveMaxConnections) || ConnectionShares.IsNearlyFull(_memory.Used, _memory.Limit));
         }
 
-        if (!areTooMany && _shares.TryAdmitBeyondMemory(context) is { } beyond)
+        if (!areTooMany && _shares.TryAdmitBeyondMemory(context, isEncrypted) is { } beyond)
         {
             return beyond;
         }
 
-        // One client is turned away in either case: the new one, or the one that it displaces.
-        Interlocked.Increment(ref areTooMany ? ref _refusedByLimit : ref _refusedByMemory);
+        ref var refused = ref areTooMany ? ref _refusedByLimit : ref _refusedByMemory;
         var reason = !areTooMany ? $"the {all} connections take {_memory.Used} bytes; they may take {_memory.Limit} (network.connection_memory_bytes)."
             : all > limits.MaxConnections ? $"{limits.MaxConnections} connections are open (network.max_connections)."
             : $"{limits.HandlesForConnections} connections are open, for which the process' limit of open files has room (LimitNOFILE of systemd, ulimit -n).";
-        if (_shares.TryDisplace(context) is not var (admission, displaced))
+        if (_shares.TryDisplace(context, isEncrypted, _memory.Used) is not var (admission, displaced))
         {
+            Interlocked.Increment(ref refused);
             _events.Refused(remote, reason);
             return null;
         }
 
-        foreach (var leaving in (isEncrypted ? _shares.DisplaceForTls(_memory.Used) : []).Prepend(displaced))
+        Interlocked.Add(ref refused, displaced.Count);
+        foreach (var leaving in displaced)
         {
             _events.Displaced(leaving.Remote, remote, reason);
             leaving.Close();

@@ -13,11 +13,13 @@ internal sealed class ConnectionShares(long memoryLimit)
 {
     private const int SharedDivisor = 16;
 
-    // So many plain connections take as much as TLS adds to one: its buffers, its handshake, and as much again for hello and certificates.
-    private const int PlainForTls = 1 + ((ConnectionMemory.BytesOfEncryption + (2 * ConnectionMemory.BytesOfHandshake)) / (ConnectionMemory.BytesOfConnection + BlockPool.SmallBytes));
+    private const int BytesWithoutTls = ConnectionMemory.BytesOfConnection + BlockPool.SmallBytes, BytesWithTls = BytesWithoutTls + ConnectionMemory.BytesOfEncryption;
+
+    // The client's hello and certificates may take as much memory as the handshake itself.
+    private const int MaxBytesWithTls = BytesWithTls + (2 * ConnectionMemory.BytesOfHandshake);
 
     // The provisional connections that fit a sixteenth of the memory, even with TLS.
-    private readonly long _sharedConnections = memoryLimit / SharedDivisor / (ConnectionMemory.BytesOfConnection + ConnectionMemory.BytesOfEncryption + BlockPool.SmallBytes);
+    private readonly long _sharedConnections = memoryLimit / SharedDivisor / BytesWithTls;
     private readonly Lock _lock = new();
     private readonly Dictionary<IPAddress, int> _counts = [];
     private readonly Dictionary<IPAddress, LinkedList<Admission>> _provisional = [];
@@ -41,9 +43,9 @@ internal sealed class ConnectionShares(long memoryLimit)
     public static bool IsNearlyFull(long used, long limit) => used > limit - (limit / SharedDivisor);
 
     /// <summary>Adds a connection for which the broker has room. Dispose the result when the connection has ended.</summary>
-    public Admission Admit(ConnectionContext connection, bool isProvisional)
+    public Admission Admit(ConnectionContext connection, bool isEncrypted, bool isProvisional)
     {
-        var admission = new Admission(this, connection);
+        var admission = new Admission(this, connection, isEncrypted);
         lock (_lock)
         {
             Add(admission, isProvisional);
@@ -56,9 +58,9 @@ internal sealed class ConnectionShares(long memoryLimit)
     /// Adds a provisional connection of a small address although the memory is full. Connections can grow after their admission, and then they fill the last sixteenth without being provisional.
     /// </summary>
     /// <returns>Null if provisional connections have their sixteenth already, or the address is not small.</returns>
-    public Admission? TryAdmitBeyondMemory(ConnectionContext connection)
+    public Admission? TryAdmitBeyondMemory(ConnectionContext connection, bool isEncrypted)
     {
-        var admission = new Admission(this, connection);
+        var admission = new Admission(this, connection, isEncrypted);
         lock (_lock)
         {
             if (!HasSharedMemory(_counts.GetValueOrDefault(admission.Network)))
@@ -71,41 +73,34 @@ internal sealed class ConnectionShares(long memoryLimit)
         }
     }
 
-    /// <summary>Adds a connection to a full broker, in place of a provisional one. The caller closes the displaced connection.</summary>
+    /// <summary>
+    /// Adds a connection to a full broker, in place of a provisional one. If the memory is a quarter above its limit, a newcomer with TLS displaces as many bytes as it may take.
+    /// The caller closes the displaced connections.
+    /// </summary>
+    /// <param name="usedBytes">The memory that all connections take now.</param>
     /// <returns>Null if no provisional connection belongs to a much larger address.</returns>
-    public (Admission Admitted, Admission Displaced)? TryDisplace(ConnectionContext connection)
+    public (Admission Admitted, List<Admission> Displaced)? TryDisplace(ConnectionContext connection, bool isEncrypted, long usedBytes)
     {
-        var admission = new Admission(this, connection);
+        var admission = new Admission(this, connection, isEncrypted);
+        var neededBytes = isEncrypted && usedBytes - memoryLimit > memoryLimit / 4 ? MaxBytesWithTls : 0;
         lock (_lock)
         {
-            if (_leaving > _admitted / SharedDivisor || FindDisplaceable(_counts.GetValueOrDefault(admission.Network)) is not { } displaced)
+            if (_leaving > _admitted / SharedDivisor || FindDisplaceable(_counts.GetValueOrDefault(admission.Network)) is not { } first)
             {
                 return null;
             }
 
-            Displace(displaced);
-            Add(admission, isProvisional: true);
-            return (admission, displaced);
-        }
-    }
-
-    /// <summary>
-    /// Displaces further connections for a newcomer with TLS, if the memory is a quarter above its limit. Such a newcomer may take far more memory than the one connection that it has displaced.
-    /// The caller closes them.
-    /// </summary>
-    public List<Admission> DisplaceForTls(long usedBytes)
-    {
-        var displaced = new List<Admission>();
-        lock (_lock)
-        {
-            while (usedBytes - memoryLimit > memoryLimit / 4 && displaced.Count < PlainForTls && FindDisplaceable(newcomerHas: 0) is { } next)
+            var displaced = new List<Admission>();
+            for (var next = first; next is not null; next = neededBytes > 0 ? FindDisplaceable(newcomerHas: 0) : null)
             {
                 displaced.Add(next);
                 Displace(next);
+                neededBytes -= next.MinBytes;
             }
-        }
 
-        return displaced;
+            Add(admission, isProvisional: true);
+            return (admission, displaced);
+        }
     }
 
     private void Displace(Admission admission)
@@ -172,7 +167,7 @@ internal sealed class ConnectionShares(long memoryLimit)
     }
 
     /// <summary>One admitted connection. Dispose it once.</summary>
-    internal sealed class Admission(ConnectionShares shares, ConnectionContext connection) : IDisposable
+    internal sealed class Admission(ConnectionShares shares, ConnectionContext connection, bool isEncrypted) : IDisposable
     {
         // Never disposed, because another thread may close the connection while it ends. It has no timer.
         private readonly CancellationTokenSource _closed = new();
@@ -180,6 +175,9 @@ internal sealed class ConnectionShares(long memoryLimit)
         public IPEndPoint Remote { get; } = ClientListeners.RemoteOf(connection);
 
         public IPAddress Network => field ??= FailedLogins.NetworkOf(Remote.Address);
+
+        /// <summary>The least memory that the connection counts for.</summary>
+        public int MinBytes => isEncrypted ? BytesWithTls : BytesWithoutTls;
 
         /// <summary>Cancelled by <see cref="Close"/>.</summary>
         public CancellationToken Closed => _closed.Token;
