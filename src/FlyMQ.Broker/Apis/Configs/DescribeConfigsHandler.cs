@@ -120,13 +120,13 @@ internal sealed class DescribeConfigsHandler(IMetadataQuorum metadata, ConfigRes
             : [],
     };
 
-    /// <summary>The objects that the resources of one answer share. Otherwise each topic would take 8 KiB.</summary>
+    /// <summary>Descriptions that are built once and reused within one answer. Without them, the answer would take 8 KiB of memory per topic.</summary>
     private sealed class SharedResults
     {
-        /// <summary>The list of all topics without settings. It is null until the first such topic is described.</summary>
+        /// <summary>The description of a topic that overrides no key. It is null until the first such topic is described.</summary>
         public List<ConfigResult>? OfDefaultTopics { get; set; }
 
-        /// <summary>The keys that a resource has not set itself. They are alike for all resources of a type.</summary>
+        /// <summary>The description of each key that has its default value, by resource type.</summary>
         public Dictionary<(sbyte Type, string Key), ConfigResult?> Inherited { get; } = [];
     }
 }

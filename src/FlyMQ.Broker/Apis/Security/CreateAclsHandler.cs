@@ -43,7 +43,7 @@ internal sealed class CreateAclsHandler(IMetadataQuorum metadata, AclChanges cha
             return All(ErrorCode.PolicyViolation, $"{request.Creations.Count} rules in one request; accepted: at most {AclLimits.RulesOfRequest}.");
         }
 
-        // The request may be meant to undo a pending deletion.
+        // An earlier request may still be deleting one of these rules. Without this wait, the handler would skip that rule as already there.
         if (await metadata.WaitForPendingAsync(context.Aborted).ConfigureAwait(false) is { IsOk: false } busy)
         {
             return All(busy.Error, busy.Message);

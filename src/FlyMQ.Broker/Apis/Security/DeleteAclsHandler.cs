@@ -38,7 +38,7 @@ internal sealed class DeleteAclsHandler(IMetadataQuorum metadata, AclChanges cha
             return All(ErrorCode.PolicyViolation, $"{filters.Count} filters in one request; accepted: at most {AclLimits.FiltersOfRequest}.");
         }
 
-        // The filters have to see the rules of a pending creation.
+        // An earlier request may still be creating rules. The handler waits for it, so that the filters find those rules too.
         if (await metadata.WaitForPendingAsync(context.Aborted).ConfigureAwait(false) is { IsOk: false } busy)
         {
             return All(busy.Error, busy.Message);
