@@ -324,17 +324,18 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
         _archiving.Wait();
         while (!_queue.IsStopping)
         {
+            var isPutOff = false;
             lock (_archivesLock)
             {
                 Try(() => _archives.Compress(() =>
                 {
                     // Retention runs before each archive, because clients can make the trail grow faster than it is compressed.
-                    Try(DeleteExpired);
+                    Try(() => isPutOff = !TryDeleteExpired());
                     return !_queue.IsStopping;
                 }));
             }
 
-            _archiving.Wait(RetentionInterval);
+            _archiving.Wait(isPutOff ? RetryAfter : RetentionInterval);
         }
     }
 
@@ -351,13 +352,14 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
         }
     }
 
-    private void DeleteExpired()
+    /// <returns>False if waiting changes leave no memory for the line that records the deletion.</returns>
+    private bool TryDeleteExpired()
     {
         _archives.DeleteTornBytes();
         var (names, lastSeq) = _archives.Expired();
         if (names.Count == 0 || Failure is not null)
         {
-            return;
+            return true;
         }
 
         // The line must be on disk, whatever audit.on_failure allows for changes. Else a verification reports the archives' lines as removed.
@@ -367,5 +369,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
         {
             _archives.Delete(names);
         }
+
+        return room is not null;
     }
 }

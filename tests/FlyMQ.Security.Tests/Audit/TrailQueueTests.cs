@@ -224,6 +224,25 @@ public sealed class TrailQueueTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Retention_that_finds_no_memory_for_its_line_tries_again_soon()
+    {
+        _folder.Options = _folder.Options with { WaitingChangeBytes = 1 << 20 };
+        var expired = Path.Combine(Directory.CreateDirectory(_folder.Options.Folder).FullName, TrailNames.Archive(_time.GetUtcNow().AddYears(-2), lastSeq: 0, attempt: 0));
+        await File.WriteAllTextAsync(expired, "", TestContext.Current.CancellationToken);
+        // The broker's own changes may take more than there is.
+        var taken = Enumerable.Range(0, 10_000).Select(_ => Trail.TakeRoom([TrailFolder.Event("orders") with { Origin = AuditOrigin.Broker }])!).ToList();
+        _disk.Release();
+        await UntilAsync(() => !File.Exists(expired)).WaitAsync(TimeSpan.FromSeconds(30));
+        // Retention looks once more after it has compressed the archive.
+        await Task.Delay(200, TestContext.Current.CancellationToken);
+        Assert.True(File.Exists(expired + TrailNames.Compressed));
+
+        taken.ForEach(room => room.Dispose());
+
+        await UntilAsync(() => !File.Exists(expired + TrailNames.Compressed)).WaitAsync(TimeSpan.FromSeconds(30));
+    }
+
+    [Fact]
     public async Task A_failed_trail_goes_on_after_an_operator_has_removed_its_folder()
     {
         Trail.Record(TrailFolder.Event("waiting"));
