@@ -38,7 +38,9 @@ public sealed class KestrelHost : IAsyncDisposable
             kestrel.ConfigureEndpointDefaults(listener => listener.Use(next => connection =>
             {
                 accepts.Begin();
-                connection.Transport = new YieldingTransport(connection.Transport, TimeProvider.System);
+                var yielding = new YieldingTransport(connection.Transport, TimeProvider.System);
+                connection.Transport = yielding;
+                connection.Features.Set(yielding);
                 return next(connection);
             }));
             listen(kestrel);

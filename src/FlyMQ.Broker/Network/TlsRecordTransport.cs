@@ -21,6 +21,9 @@ internal sealed class TlsRecordTransport(IDuplexPipe transport, Action<string> r
     /// <summary>Clients change their keys after gigabytes, if ever. Receiving so many bytes takes longer than computing new keys.</summary>
     internal const int BytesForNewKeys = 256 << 10;
 
+    /// <summary>The limit of TLS (RFC 5246). .NET would reserve as much as a header announces, up to 64 KiB.</summary>
+    internal const int MaxBodySize = 18 << 10;
+
     private const int HeaderSize = 5;
     private const byte Alert = 21, Handshake = 22, Data = 23, OldHello = 0x80;
 
@@ -92,6 +95,11 @@ internal sealed class TlsRecordTransport(IDuplexPipe transport, Action<string> r
             // TLS asks for a record only when it has given all data of the one before.
             _emptyRecords += _isEstablished && !_gaveData ? 1 : 0;
             _gaveData = false;
+        }
+
+        if (_isEstablished && _leftOfBody > 0 && BodySize > MaxBodySize)
+        {
+            throw Refuse($"the client announces a TLS record of {BodySize} bytes; accepted: at most {MaxBodySize}.");
         }
 
         if (ofHello > 0 && !TryKeep(ofHello))

@@ -44,6 +44,7 @@ internal sealed class TlsTermination(NetworkEvents events, ConnectionMemory memo
             connection.Transport = handshake;
             connection.Features.Set(records);
             connection.Features.Set(handshake);
+            connection.Features.Get<YieldingTransport>()!.IsSuspended = true;
             memory.Add(countedBytes);
             try
             {
@@ -70,6 +71,7 @@ internal sealed class TlsTermination(NetworkEvents events, ConnectionMemory memo
         listen.Use(next => connection =>
         {
             EndOnce(connection.Features.Get<HandshakeTransport>()!, countedBytes);
+            connection.Features.Get<YieldingTransport>()!.IsSuspended = false;
             connection.Transport = connection.Features.Get<TlsRecordTransport>()!.Establish(connection.Transport);
             return next(connection);
         });

@@ -14,13 +14,16 @@ internal sealed class YieldingTransport(IDuplexPipe transport, TimeProvider time
 
     private long _turnBegan = time.GetTimestamp();
 
+    /// <summary>True during a TLS handshake, which takes turns of its own (<see cref="HandshakeTransport"/>). With each yield it would lose its place, and wait in line again.</summary>
+    public bool IsSuspended { get; set; }
+
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
     {
         var askedAt = time.GetTimestamp();
         var result = await Below.ReadAsync(cancellationToken).ConfigureAwait(false);
         var now = time.GetTimestamp();
-        if (time.GetElapsedTime(askedAt, now) >= MinPause)
+        if (IsSuspended || time.GetElapsedTime(askedAt, now) >= MinPause)
         {
             _turnBegan = now;
         }

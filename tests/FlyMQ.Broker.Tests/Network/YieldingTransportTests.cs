@@ -14,11 +14,12 @@ public sealed class YieldingTransportTests
     private readonly Pipe _received = new(new PipeOptions(readerScheduler: PipeScheduler.Inline, writerScheduler: PipeScheduler.Inline, useSynchronizationContext: false));
 
     [Theory]
-    [InlineData(false, 11)]
-    [InlineData(true, Bytes)]
-    public async Task A_client_keeps_the_polling_thread_only_for_a_turn_unless_it_pauses(bool pauses, int readOnThatThread)
+    [InlineData(false, false, 11)]
+    [InlineData(true, false, Bytes)]
+    [InlineData(false, true, Bytes)]
+    public async Task A_client_keeps_the_polling_thread_only_for_a_turn_unless_it_pauses_or_shakes_hands(bool pauses, bool isInHandshake, int readOnThatThread)
     {
-        var input = new YieldingTransport(new Duplex(_received.Reader, new Pipe().Writer), _time).Input;
+        var input = new YieldingTransport(new Duplex(_received.Reader, new Pipe().Writer), _time) { IsSuspended = isInHandshake }.Input;
         List<(byte Value, bool IsOnPool)> read = [];
         await await Task.Factory.StartNew(Poll, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         Assert.Equal(Enumerable.Range(0, Bytes).Select(i => (byte)i), read.Select(r => r.Value));

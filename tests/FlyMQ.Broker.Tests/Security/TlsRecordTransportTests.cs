@@ -84,6 +84,19 @@ public sealed class TlsRecordTransportTests
         Assert.Contains("no data", Assert.Single(_refusals), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_record_that_announces_more_than_TLS_allows_ends_the_connection()
+    {
+        _records.Establish(new Duplex(_decrypted.Reader, new Pipe().Writer));
+        var longest = Record(Data, TlsRecordTransport.MaxBodySize);
+        await ReadAsync(longest[..5]);
+        await ReadAsync(longest[5..]);
+
+        await Assert.ThrowsAsync<ConnectionAbortedException>(() => ReadAsync(Record(Data, TlsRecordTransport.MaxBodySize + 1)[..5]));
+
+        Assert.Equal(["the client announces a TLS record of 18433 bytes; accepted: at most 18432."], _refusals);
+    }
+
     /// <param name="withData">The records with data between two without.</param>
     [Theory]
     [InlineData(0, true)]
@@ -110,9 +123,11 @@ public sealed class TlsRecordTransportTests
 
     private static byte[] Record(byte type, int length) => [type, 3, 3, (byte)(length >> 8), (byte)length, .. Enumerable.Range(0, length).Select(i => (byte)i)];
 
-    private async Task ReadAsync(byte type)
+    private Task ReadAsync(byte type) => ReadAsync(Record(type, 22));
+
+    private async Task ReadAsync(byte[] bytes)
     {
-        await _received.Writer.WriteAsync(Record(type, 22), Cancel);
+        await _received.Writer.WriteAsync(bytes, Cancel);
         _records.AdvanceTo((await _records.ReadAsync(Cancel)).Buffer.End);
     }
 }
