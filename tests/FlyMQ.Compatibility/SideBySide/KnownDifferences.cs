@@ -258,6 +258,8 @@ internal static class KnownDifferences
         "While a group's assignments cannot be stored, an absent static member expires with its session. Kafka renews that session at each rebalance.",
         "The number of idempotent producers [has a bound](internals/partitions.md#idempotence). Kafka has none.",
         "kafkajs 2.2.4 can lose and repeat records of an idempotent producer when a connection closes, at Kafka too. FlyMQ also closes the connection of a producer beyond that bound. Await each `send`, and give each record a key or a partition.",
+        "kafkajs 2.2.4 also loses records of an idempotent producer after a request that was stored only in part, at Kafka too. A disk that fills suddenly can cause that. Create a new producer after a failed `send`.",
+        "An idempotent librdkafka can store records twice when another record reaches `message.timeout.ms`, at Kafka too. It sends its unanswered batches again in a new epoch, where no broker can recognize them.",
     ];
 
     public static string ToMarkdown()
