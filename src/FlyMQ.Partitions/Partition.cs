@@ -542,7 +542,7 @@ public sealed class Partition : ILogListener
         }
 
         var baseOffset = Log.EndOffset;
-        var append = Log.Append(verdict.Batch, header, baseOffset, _view.LeaderEpoch);
+        var append = Log.Append(verdict.Batch, header, baseOffset, _view.LeaderEpoch, options.DiskWasFull);
         if (append.Fault != LogFault.None)
         {
             return Refused(append.Fault.ToErrorCode(), append.Fault.Describe(Log));

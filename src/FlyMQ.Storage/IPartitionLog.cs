@@ -64,7 +64,10 @@ public interface IPartitionLog
     /// that the journal writes and readers read; nothing is waited for. <paramref name="baseOffset"/> is <see cref="EndOffset"/>, or later where the offsets between have no
     /// record any more (a follower of a compacted log).
     /// </summary>
-    LogAppend Append(in ReadOnlySequence<byte> batch, in RecordBatchHeader header, Offset baseOffset, LeaderEpoch leaderEpoch);
+    /// <remarks>
+    /// A writer with several batches can read <see cref="ITailMemory.IsFull"/> once and pass it as <paramref name="diskWasFull"/>, so that all are judged alike. The limit on bursts still holds for each.
+    /// </remarks>
+    LogAppend Append(in ReadOnlySequence<byte> batch, in RecordBatchHeader header, Offset baseOffset, LeaderEpoch leaderEpoch, bool? diskWasFull = null);
 
     /// <summary>
     /// Writer. Saves the state of the partition's producers below <paramref name="offset"/> as Kafka's <c>.snapshot</c> file, which the settler writes

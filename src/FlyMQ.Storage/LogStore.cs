@@ -66,7 +66,7 @@ public sealed class LogStore : ILogStore
 
     public IReadOnlyCollection<IPartitionLog> Logs => [.. _logs.Values];
 
-    public bool IsFull => _space.IsFull || (LacksRoom && (Journal.LacksRoom || _room.IsTaken));
+    public bool IsFull => _space.IsFull || IsStuck;
 
     public bool IsReserveLow => _space.IsReserveLow;
 
@@ -80,6 +80,9 @@ public sealed class LogStore : ILogStore
     /// appends, for memory is all that records would go to.
     /// </summary>
     internal bool IsOutOfMemory => Journal.LacksRoom && _room.IsTaken;
+
+    /// <summary>True while the disk refuses writes, and either the journal or the tails can take no more.</summary>
+    internal bool IsStuck => LacksRoom && (Journal.LacksRoom || _room.IsTaken);
 
     internal SpaceWatch Space => _space;
 

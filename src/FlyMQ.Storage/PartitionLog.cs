@@ -118,14 +118,14 @@ internal sealed class PartitionLog : IPartitionLog
     /// <summary>Why the log stays out of service after a restart too; null when the next start judges it anew.</summary>
     internal string? LastingFence { get; set; }
 
-    public LogAppend Append(in ReadOnlySequence<byte> batch, in RecordBatchHeader header, Offset baseOffset, LeaderEpoch leaderEpoch)
+    public LogAppend Append(in ReadOnlySequence<byte> batch, in RecordBatchHeader header, Offset baseOffset, LeaderEpoch leaderEpoch, bool? diskWasFull = null)
     {
         if (FenceReason is not null)
         {
             return new LogAppend(LogFault.Fenced, StartsSegment: false);
         }
 
-        if (_store.IsFull && (!Config.MayUseReserve || _store.IsOutOfMemory))
+        if (((diskWasFull ?? _store.Space.IsFull) || _store.IsStuck) && (!Config.MayUseReserve || _store.IsOutOfMemory))
         {
             return new LogAppend(LogFault.StorageFull, StartsSegment: false);
         }

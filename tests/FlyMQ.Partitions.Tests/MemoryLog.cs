@@ -33,6 +33,8 @@ internal sealed class MemoryLog : IPartitionLog
 
     /// <summary>The next append answers this.</summary>
     public LogFault Fault { get; set; }
+
+    public Func<bool> IsDiskFull { get; init; } = () => false;
     /// <summary>The next append says that it starts a segment.</summary>
     public bool StartsSegment { get; set; }
     public IOException? Failure { get; set; }
@@ -79,11 +81,16 @@ internal sealed class MemoryLog : IPartitionLog
         return log;
     }
 
-    public LogAppend Append(in ReadOnlySequence<byte> batch, in RecordBatchHeader header, Offset baseOffset, LeaderEpoch leaderEpoch)
+    public LogAppend Append(in ReadOnlySequence<byte> batch, in RecordBatchHeader header, Offset baseOffset, LeaderEpoch leaderEpoch, bool? diskWasFull = null)
     {
         if (Fault != LogFault.None)
         {
             return new LogAppend(Fault, false);
+        }
+
+        if (diskWasFull ?? IsDiskFull())
+        {
+            return new LogAppend(LogFault.StorageFull, false);
         }
 
         Appending?.Invoke();

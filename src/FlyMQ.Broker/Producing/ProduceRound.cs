@@ -68,6 +68,8 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     private long _sparedExcessBytes;
     // True if the last append had more excess bytes than allowed, needed much memory for its codec, or took too long. Nothing was appended, so it can be tried again.
     private bool _wasPutOff;
+    // Read once for all batches. If a request is stored only in part, kafkajs repeats all of it under wrong sequences, and loses records.
+    private bool? _diskWasFull;
     private int _refused;
     private int _recordErrors;
     private long _errorMessageBytes;
@@ -96,7 +98,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
                     // A request with a place has a thread of its own.
                     if (_place?.TryKeep() != true && services.Time.GetElapsedTime(turnBegan) > Turn)
                     {
-                        await Task.Yield();
+                        await YieldAsync(isDone: topic == request.TopicData[^1] && answer.PartitionResponses.Count == topic.PartitionData.Count).ConfigureAwait(false);
                         turnBegan = services.Time.GetTimestamp();
                     }
                 }
@@ -127,6 +129,22 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         }
 
         return null;
+    }
+
+    /// <summary>
+    /// Gives the thread to others. A small request with work left waits behind those of its own address, because one address can send thousands at once.
+    /// A large request, or one with a turn, does not. Other addresses may be waiting for its memory or its turn.
+    /// </summary>
+    private async ValueTask YieldAsync(bool isDone)
+    {
+        if (isDone || context.Bytes > BlockPool.BlockBytes || KeepsTurn())
+        {
+            await Task.Yield();
+        }
+        else
+        {
+            await services.Threads.YieldAsync(context.Client.Network);
+        }
     }
 
     /// <summary>The handler's one look at the tails is enough for an ordinary request. A larger one asks for memory whenever it has appended as much again.</summary>
@@ -316,6 +334,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         {
             Network = context.Client.Network,
             Connection = context.Client.ConnectionId,
+            DiskWasFull = _diskWasFull ??= services.Logs.IsFull,
             MaxRewrittenBytes = services.Limits.RewrittenBytes,
             MaxOpenedBytes = services.Limits.OpenedBytes,
         };

@@ -14,4 +14,7 @@ internal sealed record ProduceServices(PartitionLookup Lookup, ILogStore Logs, H
     public WorkLimits Limits { get; init; } = WorkLimits.Plenty;
 
     public MemoryGuard Guard { get; init; } = MemoryGuard.None;
+
+    /// <summary>Small requests take turns here between their batches.</summary>
+    public ThreadShares Threads { get; init; } = new(Math.Max(2, Environment.ProcessorCount));
 }

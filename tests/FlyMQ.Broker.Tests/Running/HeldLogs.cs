@@ -40,7 +40,10 @@ internal sealed class HeldLogs(LogStore logs) : ILogStore
     /// <summary>The disk has no room for what is in the tails.</summary>
     public bool DiskLacksRoom { get; set; }
 
-    public bool IsFull => logs.IsFull;
+    /// <summary>The disk has only its reserve left.</summary>
+    public bool DiskIsFull { get; set; }
+
+    public bool IsFull => DiskIsFull || logs.IsFull;
 
     public bool IsReserveLow => logs.IsReserveLow;
 

@@ -52,9 +52,9 @@ internal sealed class PlantedLog(PartitionLog log, Plant plant) : IPartitionLog
         set => log.Listener = value;
     }
 
-    public LogAppend Append(in ReadOnlySequence<byte> batch, in RecordBatchHeader header, Offset baseOffset, LeaderEpoch leaderEpoch)
+    public LogAppend Append(in ReadOnlySequence<byte> batch, in RecordBatchHeader header, Offset baseOffset, LeaderEpoch leaderEpoch, bool? diskWasFull = null)
     {
-        var appended = log.Append(batch, header, baseOffset, leaderEpoch);
+        var appended = log.Append(batch, header, baseOffset, leaderEpoch, diskWasFull);
         if (plant == Plant.AcknowledgesBeforeTheFlush)
         {
             Listener!.OnFlushed(log.EndOffset);

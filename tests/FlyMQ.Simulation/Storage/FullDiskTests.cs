@@ -39,6 +39,22 @@ public class FullDiskTests
         await store.DisposeAsync();
     }
 
+    [Fact]
+    public async Task A_request_keeps_its_first_look_at_the_disk_within_the_limit_on_bursts()
+    {
+        await using var store = Open();
+        var orders = await store.CreateAsync(new TopicIdPartition(Guid.NewGuid(), 0), "orders", LogConfig.Default);
+        Assert.Equal(LogFault.StorageFull, Append(store, orders, diskWasFull: true));
+
+        _disk.Capacity = _disk.UsedBytes + MinFreeBytes - 1;
+        store.WatchSpaceOnce();
+        Assert.Equal((true, LogFault.None), (store.IsFull, Append(store, orders, diskWasFull: false)));
+
+        _disk.Capacity = _disk.UsedBytes + (MinFreeBytes / 2);
+        store.WatchSpaceOnce();
+        Assert.Equal(LogFault.StorageFull, Append(store, orders, diskWasFull: false));
+    }
+
     /// <summary>Each shard had a limit of its own. All together took the last byte before the settler looked at the disk, and the store did not open again.</summary>
     [Theory]
     [InlineData(1000, false)]
@@ -487,13 +503,13 @@ public class FullDiskTests
         await store.DisposeAsync();
     }
 
-    private static LogFault Append(LogStore store, IPartitionLog log, bool flush = true, int valueBytes = 1000)
+    private static LogFault Append(LogStore store, IPartitionLog log, bool flush = true, int valueBytes = 1000, bool? diskWasFull = null)
     {
         using var builder = new RecordBatchBuilder();
         builder.Append(1, null, new byte[valueBytes]);
         var bytes = builder.Build();
         RecordBatchHeader.TryRead(bytes, out var header);
-        var fault = log.Append(new ReadOnlySequence<byte>(bytes), header, log.EndOffset, new LeaderEpoch(1)).Fault;
+        var fault = log.Append(new ReadOnlySequence<byte>(bytes), header, log.EndOffset, new LeaderEpoch(1), diskWasFull).Fault;
         if (flush)
         {
             store.FlushOnce();

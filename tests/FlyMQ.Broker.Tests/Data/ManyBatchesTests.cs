@@ -1,0 +1,67 @@
+using System.Net;
+using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Producing;
+using FlyMQ.Broker.Tests.Running;
+using FlyMQ.Broker.Topics;
+using FlyMQ.Partitions;
+using FlyMQ.Partitions.Tests;
+using FlyMQ.Protocol;
+using FlyMQ.Protocol.Messages.Data;
+using FlyMQ.Storage;
+using static FlyMQ.Broker.Tests.Running.Words;
+
+namespace FlyMQ.Broker.Tests.Data;
+
+/// <summary>What happens between the batches of one produce.</summary>
+public sealed class ManyBatchesTests : IClassFixture<ProduceWorkTests.StoredBroker>
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+
+    private readonly Scene _scene;
+    private readonly HeldLogs _logs;
+    private readonly ProduceServices _services;
+    private Action? _appending;
+
+    public ManyBatchesTests(ProduceWorkTests.StoredBroker broker)
+    {
+        _logs = new HeldLogs((LogStore)broker.Logs);
+        _scene = new Scene(log: new MemoryLog { Appending = () => _appending?.Invoke(), IsDiskFull = () => _logs.IsFull });
+        var all = new PartitionSet();
+        all.Add(_scene.Partition);
+        _services = new ProduceServices(new PartitionLookup(all, broker.Metadata), _logs, new HeavyWork(), _scene.Time, Tracing: null) { Threads = new ThreadShares(places: 1) };
+    }
+
+    [Fact]
+    public async Task A_disk_that_fills_during_a_request_refuses_only_the_next_request()
+    {
+        _appending = () => _logs.DiskIsFull = true;
+
+        Assert.Equal([(ErrorCode.None, 0), (ErrorCode.None, 1)], await ProduceAsync(batches: 2, IPAddress.Loopback));
+        Assert.Equal([(ErrorCode.KafkaStorageError, -1), (ErrorCode.KafkaStorageError, -1)], await ProduceAsync(batches: 2, IPAddress.Loopback));
+    }
+
+    [Fact]
+    public async Task A_slow_request_with_batches_left_waits_behind_those_of_its_own_address_only()
+    {
+        _appending = () => _scene.Time.Advance(TimeSpan.FromMilliseconds(3));
+        var busy = new TaskCompletionSource();
+        _services.Threads.YieldAsync(IPAddress.Loopback).OnCompleted(() => busy.Task.Wait(Patience));
+
+        var waiting = ProduceAsync(batches: 2, IPAddress.Loopback);
+        Assert.Equal([1, 2, 3], (await ProduceAsync(batches: 3, IPAddress.Parse("10.0.0.1"))).Select(a => a.Offset));
+        Assert.Equal([4], (await ProduceAsync(batches: 1, IPAddress.Loopback)).Select(a => a.Offset));
+        busy.SetResult();
+
+        Assert.Equal([0, 5], (await waiting).Select(a => a.Offset));
+    }
+
+    // With acks=0 the round waits for no flush, and still builds its answer.
+    private async Task<List<(ErrorCode Error, long Offset)>> ProduceAsync(int batches, IPAddress from)
+    {
+        var request = Produce(_scene.Log.Topic, Batches.At(Scene.Start), _scene.Log.Id.Partition, acks: 0);
+        request.TopicData[0].PartitionData = [.. Enumerable.Repeat(request.TopicData[0].PartitionData[0], batches)];
+        var round = new ProduceRound(_services, request, new RequestContext(new ClientInfo(1, "clients", new IPEndPoint(from, 4242)), 12, "client", CancellationToken.None));
+        await round.AppendAllAsync().AsTask().WaitAsync(Patience);
+        return [.. Assert.IsType<ProduceResponse>(await round.ToStartedRequest().Answer).Responses[0].PartitionResponses.Select(a => (a.ErrorCode, a.BaseOffset))];
+    }
+}
