@@ -159,8 +159,8 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
         };
     }
 
-    // COORDINATOR_LOAD_IN_PROGRESS is the error that client libraries retry reliably. COORDINATOR_NOT_AVAILABLE is fatal for Java consumers older than 3.9.
-    // After NOT_COORDINATOR, librdkafka keeps its partitions but never reads them.
+    // A broker that coordinates the group, or is stopping, answers COORDINATOR_LOAD_IN_PROGRESS in place of the two errors below. Clients retry that error reliably.
+    // COORDINATOR_NOT_AVAILABLE is fatal for Java consumers older than 3.9. NOT_COORDINATOR from the real coordinator makes librdkafka stop reading.
     private OffsetFetchResponse.OffsetFetchResponseGroup Failed(OffsetFetchRequest.OffsetFetchRequestGroup asked, ErrorCode error)
     {
         if (error is ErrorCode.CoordinatorNotAvailable or ErrorCode.NotCoordinator)
