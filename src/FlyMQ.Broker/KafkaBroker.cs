@@ -88,7 +88,10 @@ public sealed class KafkaBroker : IAsyncDisposable
         Telemetry = new ClientTelemetry(parts.Metadata, parts.Telemetry, parts.NodeId, parts.ClientMetrics, _heavy, parts.Time, Guid.NewGuid, parts.Loggers);
         _memory = new ConnectionMemory(parts.Network, parts.Work, parts.Guard);
         var lookup = new PartitionLookup(_partitions, parts.Metadata);
-        _producing = new ProduceServices(lookup, parts.Logs, _heavy, parts.Time, parts.Tracing) { Codecs = new CodecWork(parts.Time, parts.Work), Limits = parts.Work, Guard = parts.Guard };
+        _producing = new ProduceServices(lookup, parts.Logs, _heavy, parts.Time, parts.Tracing)
+        {
+            Codecs = new CodecWork(parts.Time, parts.Work), Limits = parts.Work, Guard = parts.Guard, Threads = _memory.Requests.Turns.ManyBatches,
+        };
         _fetching = new FetchServices(lookup, _groups.Metrics.Owners, parts.Fetch, new WaitingPartitions(_memory), parts.Time);
         _sessions = new FetchSessions(parts.Fetch.MaxSessions, parts.Time, Random.Shared) { MaxPartitions = parts.Work.SessionPartitions };
         _apis = Apis(parts);

@@ -116,6 +116,9 @@ internal readonly record struct Dispatched(ApiDescription Api, short Version, in
 {
     /// <summary>The request has records, which are slices of its frame. Or it was turned away, and will be decoded again.</summary>
     public bool NeedsFrame { get; init; }
+
+    /// <summary>The room of a produce in <see cref="Network.ProduceMemory"/>. It is disposed when the answer is encoded or dropped. Null if the request has none.</summary>
+    public IDisposable? Room { get; init; }
 }
 
 internal static class ApiVersionsList

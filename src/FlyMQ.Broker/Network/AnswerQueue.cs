@@ -58,6 +58,7 @@ internal sealed class AnswerQueue(ResponseWriter output, ConnectionMemory memory
     {
         if (Count == 0 && started.Answer.IsCompletedSuccessfully)
         {
+            using var room = started.Request.Room;
             var response = started.Answer.Result;
             if (HasGap)
             {
@@ -69,7 +70,16 @@ internal sealed class AnswerQueue(ResponseWriter output, ConnectionMemory memory
             return;
         }
 
-        await FlushIfOwnerAsync().ConfigureAwait(false);
+        try
+        {
+            await FlushIfOwnerAsync().ConfigureAwait(false);
+        }
+        catch
+        {
+            started.Request.Room?.Dispose();
+            throw;
+        }
+
         AddBytes(started.AnswerBytes);
         if (Interlocked.Increment(ref _count) > _room)
         {
@@ -124,6 +134,7 @@ internal sealed class AnswerQueue(ResponseWriter output, ConnectionMemory memory
                     (answered, bytes) = (0, 0);
                 }
 
+                using var room = pending.Request.Room;
                 answered++;
                 bytes += pending.AnswerBytes;
                 try

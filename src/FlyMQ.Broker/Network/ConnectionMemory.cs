@@ -38,6 +38,8 @@ internal sealed class ConnectionMemory(long limit, RequestMemory requests, WorkL
 
     public RequestBrake Brake { get; } = new(requests.Guard);
 
+    public ProduceMemory Produces { get; } = new(limit / 2);
+
     /// <summary>The memory of large requests and responses.</summary>
     public RequestMemory Requests => requests;
 

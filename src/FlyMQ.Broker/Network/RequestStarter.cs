@@ -20,6 +20,9 @@ internal sealed class RequestStarter(ClientConnection connection, PipeReader inp
     /// <summary>Kafka carries out about so many requests of a closed connection. Then one of its answers fails.</summary>
     private const int StartedInAnyCase = 2;
 
+    /// <summary>The estimate of a produce's objects ends here, because it runs on the thread of the sockets. A larger produce counts as the largest.</summary>
+    private const int MaxEstimatedBytes = 4 << 20;
+
     private readonly ClientInfo _client = connection.Client;
     private readonly RequestMemory _memory = services.Memory;
     private readonly TimeProvider _time = services.Time;
@@ -84,6 +87,61 @@ internal sealed class RequestStarter(ClientConnection connection, PipeReader inp
             : answerBytes > chargedBytes ? _memory.Turns.LineOfWideProduce(frame.Length)
             : null;
         LeavesMuch = line is { LeavesMuch: true };
+        return answerBytes > ProduceMemory.UncountedBytes
+            ? await HandleInRoomAsync(frame, arrivedAt, share, line, answerBytes.Value).ConfigureAwait(false)
+            : await HandleAsync(frame, arrivedAt, share, line, answerBytes ?? 0).ConfigureAwait(false);
+    }
+
+    /// <summary>Handles a produce with many partitions, once there is room for its objects.</summary>
+    private async ValueTask<AnswerQueue.Pending?> HandleInRoomAsync(ReadOnlySequence<byte> frame, long arrivedAt, RequestMemory.Share? share, RequestTurns.Line? line, long answerBytes)
+    {
+        // The first estimate has ended early if the produce needs a line.
+        var objectBytes = line is null ? answerBytes : _dispatcher.EstimateAnswerBytes(frame, MaxEstimatedBytes) is <= MaxEstimatedBytes and { } bytes ? bytes : long.MaxValue;
+        if (await TryTakeRoomAsync(objectBytes).ConfigureAwait(false) is not { } room)
+        {
+            Drop(frame, share);
+            return null;
+        }
+
+        AnswerQueue.Pending? handled = null;
+        try
+        {
+            if (line is null && frame.Length <= BlockPool.BlockBytes && connection.Socket is not null)
+            {
+                // Hundreds of these may arrive together, and this thread polls other clients' sockets too.
+                await _memory.Turns.ManyBatches.YieldAsync(_client.Network);
+                BeginTurn();
+            }
+
+            handled = await HandleAsync(frame, arrivedAt, share, line, answerBytes).ConfigureAwait(false);
+            return handled is { } pending ? pending with { Request = pending.Request with { Room = room } } : null;
+        }
+        finally
+        {
+            if (handled is null)
+            {
+                room.Dispose();
+            }
+        }
+    }
+
+    /// <returns>Null if the connection was given up meanwhile.</returns>
+    private async ValueTask<IDisposable?> TryTakeRoomAsync(long bytes)
+    {
+        var memory = services.ConnectionMemory.Produces;
+        await answers.FlushIfOwnerAsync().ConfigureAwait(false);
+        if (memory.TryTake(bytes, _client.Network) is { } room)
+        {
+            return room;
+        }
+
+        // Others will wait for this room. So the client must not be able to keep it by leaving earlier answers unread.
+        await answers.AllAnsweredAsync().ConfigureAwait(false);
+        return await memory.TryWaitAsync(bytes, _client.Network, _client.GivenUp).ConfigureAwait(false);
+    }
+
+    private async ValueTask<AnswerQueue.Pending?> HandleAsync(ReadOnlySequence<byte> frame, long arrivedAt, RequestMemory.Share? share, RequestTurns.Line? line, long answerBytes)
+    {
         if ((line is null ? Dispatch(frame, arrivedAt, share, turn: null) : await DispatchInTurnAsync(line.Value, frame, arrivedAt, share).ConfigureAwait(false)) is not { } dispatched)
         {
             return null;
@@ -134,7 +192,7 @@ internal sealed class RequestStarter(ClientConnection connection, PipeReader inp
             context.Quotas.Count(context, dispatched.Api.Key);
         }
 
-        return new AnswerQueue.Pending(dispatched, started.Answer, (answerBytes ?? 0) + started.ExtraBytes);
+        return new AnswerQueue.Pending(dispatched, started.Answer, answerBytes + started.ExtraBytes);
     }
 
     /// <summary>Moves the input past a frame, and frees the memory that it was charged for.</summary>

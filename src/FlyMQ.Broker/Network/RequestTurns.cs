@@ -51,6 +51,9 @@ internal sealed class RequestTurns(long requestMemoryBytes)
     /// <summary>Requests that start at once take turns here, when a connection has many of them.</summary>
     public ThreadShares Busy { get; } = new(Math.Max(2, Environment.ProcessorCount));
 
+    /// <summary>Small produces with many batches take turns here.</summary>
+    public ThreadShares ManyBatches { get; } = new(Math.Max(2, Environment.ProcessorCount));
+
     /// <summary>Whether a request is good for nothing but its answer.</summary>
     public static bool OnlyAsks(ApiKey api) =>
         api is ApiKey.Fetch or ApiKey.ListOffsets or ApiKey.OffsetFetch or ApiKey.DescribeGroups or ApiKey.ListGroups || Listings.Contains(api);

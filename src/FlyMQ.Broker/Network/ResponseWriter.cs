@@ -100,6 +100,7 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
             return WriteInPiecesAsync(request, response, size, answeredAt);
         }
 
+        using (request.Room)
         using (response)
         {
             Frame.WriteResponse(pipe, request.Api, request.Version, request.CorrelationId, response, size);
@@ -163,6 +164,7 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
             }
 
             FreeObjects(response);
+            request.Room?.Dispose();
             _socket?.HoldsBackParts = true;
             if (!await TryCopyAsync(parts, share).ConfigureAwait(false))
             {

@@ -31,6 +31,9 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     /// </summary>
     private const int MaxReasons = 1000;
 
+    /// <summary>The same limit while memory is low. Nothing counts the reasons of a request before it starts, and thousands of requests may wait with theirs.</summary>
+    private const int MaxReasonsInLowMemory = 2;
+
     /// <summary>A request may decompress so many bytes beyond ordinary data (<see cref="AppendOutcome.ExcessBytes"/>) before it has to wait for a place among the <see cref="HeavyWork"/>. A client's batch of zeros stays about within it.</summary>
     private const long ExcessWithoutPlace = 1 << 20;
 
@@ -265,13 +268,14 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
 
     private void LimitReasons(PartitionProduceResponse answer)
     {
-        if (++_refused > MaxReasons)
+        var maxReasons = services.Guard.IsLow ? MaxReasonsInLowMemory : MaxReasons;
+        if (++_refused > maxReasons)
         {
             (answer.ErrorMessage, answer.RecordErrors) = (null, []);
             return;
         }
 
-        if (answer.RecordErrors.Count > 1 && (_recordErrors += answer.RecordErrors.Count) > MaxReasons)
+        if (answer.RecordErrors.Count > 1 && (_recordErrors += answer.RecordErrors.Count) > maxReasons)
         {
             answer.RecordErrors = [answer.RecordErrors[0]];
         }

@@ -16,5 +16,5 @@ internal sealed record ProduceServices(PartitionLookup Lookup, ILogStore Logs, H
     public MemoryGuard Guard { get; init; } = MemoryGuard.None;
 
     /// <summary>Small requests take turns here between their batches.</summary>
-    public ThreadShares Threads { get; init; } = new(Math.Max(2, Environment.ProcessorCount));
+    public ThreadShares Threads { get; init; } = new(Environment.ProcessorCount);
 }

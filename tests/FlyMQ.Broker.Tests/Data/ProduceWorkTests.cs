@@ -2,7 +2,9 @@ using System.Buffers;
 using System.Net;
 using FlyMQ.Broker.Apis.Data;
 using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Guarding;
 using FlyMQ.Broker.Producing;
+using FlyMQ.Broker.Tests.Guarding;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Partitions;
@@ -13,6 +15,7 @@ using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Protocol.Wire;
 using FlyMQ.Records;
 using FlyMQ.Storage;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using static FlyMQ.Broker.Tests.Running.Words;
 
@@ -420,6 +423,31 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         var answers = Assert.IsType<ProduceResponse>(await AnswerOf(started, all)).Responses[0].PartitionResponses;
         Assert.Equal([.. Enumerable.Repeat(100, 10), .. Enumerable.Repeat(1, 140)], answers.Select(answer => answer.RecordErrors.Count));
         Assert.InRange(started.ExtraBytes, 1140 * 64, 1 << 20);
+    }
+
+    [Fact]
+    public async Task While_memory_is_low_an_answer_keeps_only_its_first_reasons()
+    {
+        var (scene, all, time) = (new Scene(new PartitionRules { TimestampAfterMaxMs = 1000 }), new PartitionSet(), new FakeTimeProvider());
+        all.Add(scene.Partition);
+        using var guard = new MemoryGuard(FakeMemory.Limit, new FakeMemory { NeededMb = 1100 }, time, NullLogger.Instance);
+        guard.Start();
+        await Until.TrueAsync(
+            () =>
+            {
+                time.Advance(TimeSpan.FromSeconds(1));
+                return Task.FromResult(guard.IsLow);
+            },
+            "low memory");
+        var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, new HeavyWork(), time, Tracing: null) { Guard = guard });
+        var request = Produce(scene.Log.Topic, Batches.At([.. Enumerable.Repeat(long.MaxValue / 2, 100)]), scene.Log.Id.Partition);
+        request.TopicData[0].PartitionData = [.. Enumerable.Repeat(request.TopicData[0].PartitionData[0], 4)];
+
+        var started = await handler.StartAsync(request, new RequestContext(new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), 12, "client", CancellationToken.None));
+
+        var answers = Assert.IsType<ProduceResponse>(await AnswerOf(started, all)).Responses[0].PartitionResponses;
+        Assert.All(answers, answer => Assert.Equal(ErrorCode.InvalidTimestamp, answer.ErrorCode));
+        Assert.Equal([1, 1, 0, 0], answers.Select(answer => answer.RecordErrors.Count));
     }
 
     private static RequestTurn TurnThatCannotEnd() => new(Stream.Null, new MemoryBudget(0, takesLargerAlone: false));
