@@ -33,7 +33,7 @@ public readonly record struct AppendOptions(
     /// <summary>The number of the client's connection. A newer connection has a higher one.</summary>
     public long Connection { get; init; }
 
-    /// <summary>Whether the disk was full at the first batch of the request. Null lets the log look for itself.</summary>
+    /// <summary>Whether the disk was full when the request last looked. Null lets the log look for itself.</summary>
     public bool? DiskWasFull { get; init; }
 
     /// <summary>The most bytes that the batch may grow to when it is compressed anew, whatever <c>max.message.bytes</c> is. A batch is in memory as a whole.</summary>

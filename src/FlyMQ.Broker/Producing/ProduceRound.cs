@@ -58,6 +58,9 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     /// <summary>How long a request that cannot give up its turn may work with codecs. Its client sends the other batches again.</summary>
     private static readonly TimeSpan MaxTimeInTurn = TimeSpan.FromSeconds(1);
 
+    /// <summary>How long a request trusts that the disk had room. A slow request could otherwise use up the reserve of inodes, which the limit on bursts does not count.</summary>
+    private static readonly TimeSpan TrustInRoom = TimeSpan.FromMilliseconds(500);
+
     private readonly long _began = services.Time.GetTimestamp();
     private readonly ProduceResponse _response = new() { Responses = new List<ProduceResponse.TopicProduceResponse>(request.TopicData.Count) };
     private readonly BatchTracing? _tracing = services.Tracing is { } tracing ? new BatchTracing(tracing, context) : null;
@@ -71,8 +74,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     private long _sparedExcessBytes;
     // True if the last append had more excess bytes than allowed, needed much memory for its codec, or took too long. Nothing was appended, so it can be tried again.
     private bool _wasPutOff;
-    // Read once for all batches. If a request is stored only in part, kafkajs repeats all of it under wrong sequences, and loses records.
-    private bool? _diskWasFull;
+    private (bool WasFull, long At)? _disk;
     private int _refused;
     private int _recordErrors;
     private long _errorMessageBytes;
@@ -338,7 +340,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         {
             Network = context.Client.Network,
             Connection = context.Client.ConnectionId,
-            DiskWasFull = _diskWasFull ??= services.Logs.IsFull,
+            DiskWasFull = DiskWasFull(),
             MaxRewrittenBytes = services.Limits.RewrittenBytes,
             MaxOpenedBytes = services.Limits.OpenedBytes,
         };
@@ -372,6 +374,17 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         }
 
         return answer;
+    }
+
+    /// <summary>Gives all batches of a quick request the same answer. If a request is stored only in part, kafkajs repeats all of it under wrong sequences, and loses records.</summary>
+    private bool DiskWasFull()
+    {
+        if (_disk is not var (wasFull, at) || (!wasFull && services.Time.GetElapsedTime(at) > TrustInRoom))
+        {
+            _disk = (services.Logs.IsFull, services.Time.GetTimestamp());
+        }
+
+        return _disk.Value.WasFull;
     }
 
     private void NoteOrder(Partition partition, in AppendOutcome outcome)

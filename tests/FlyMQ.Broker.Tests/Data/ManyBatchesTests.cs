@@ -40,6 +40,19 @@ public sealed class ManyBatchesTests : IClassFixture<ProduceWorkTests.StoredBrok
         Assert.Equal([(ErrorCode.KafkaStorageError, -1), (ErrorCode.KafkaStorageError, -1)], await ProduceAsync(batches: 2, IPAddress.Loopback));
     }
 
+    /// <summary>Slow requests went on for a minute after the disk was full, and took its last inode.</summary>
+    [Fact]
+    public async Task A_slow_request_looks_at_the_disk_again()
+    {
+        _appending = () =>
+        {
+            _logs.DiskIsFull = true;
+            _scene.Time.Advance(TimeSpan.FromMilliseconds(300));
+        };
+
+        Assert.Equal([(ErrorCode.None, 0), (ErrorCode.None, 1), (ErrorCode.KafkaStorageError, -1)], await ProduceAsync(batches: 3, IPAddress.Loopback));
+    }
+
     [Fact]
     public async Task A_slow_request_with_batches_left_waits_behind_those_of_its_own_address_only()
     {
