@@ -90,7 +90,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         var lookup = new PartitionLookup(_partitions, parts.Metadata);
         _producing = new ProduceServices(lookup, parts.Logs, _heavy, parts.Time, parts.Tracing)
         {
-            Codecs = new CodecWork(parts.Time, parts.Work), Limits = parts.Work, Guard = parts.Guard, Threads = _memory.Requests.Turns.ManyBatches,
+            Codecs = new CodecWork(parts.Time, parts.Work), Limits = parts.Work, Guard = parts.Guard, Threads = _memory.Requests.Turns.Wide,
         };
         _fetching = new FetchServices(lookup, _groups.Metrics.Owners, parts.Fetch, new WaitingPartitions(_memory), parts.Time);
         _sessions = new FetchSessions(parts.Fetch.MaxSessions, parts.Time, Random.Shared) { MaxPartitions = parts.Work.SessionPartitions };

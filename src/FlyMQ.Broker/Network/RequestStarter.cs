@@ -106,13 +106,6 @@ internal sealed class RequestStarter(ClientConnection connection, PipeReader inp
         AnswerQueue.Pending? handled = null;
         try
         {
-            if (line is null && frame.Length <= BlockPool.BlockBytes && connection.Socket is not null)
-            {
-                // Hundreds of these may arrive together, and this thread polls other clients' sockets too.
-                await _memory.Turns.ManyBatches.YieldAsync(_client.Network);
-                BeginTurn();
-            }
-
             handled = await HandleAsync(frame, arrivedAt, share, line, answerBytes).ConfigureAwait(false);
             return handled is { } pending ? pending with { Request = pending.Request with { Room = room } } : null;
         }
@@ -142,6 +135,13 @@ internal sealed class RequestStarter(ClientConnection connection, PipeReader inp
 
     private async ValueTask<AnswerQueue.Pending?> HandleAsync(ReadOnlySequence<byte> frame, long arrivedAt, RequestMemory.Share? share, RequestTurns.Line? line, long answerBytes)
     {
+        if (line is null && connection.Socket is not null && RequestTurns.IsWide(RequestDispatcher.KeyOf(frame), frame.Length, answerBytes))
+        {
+            // Thousands of these may arrive together, and this thread polls other clients' sockets too.
+            await _memory.Turns.Wide.YieldAsync(_client.Network);
+            BeginTurn();
+        }
+
         if ((line is null ? Dispatch(frame, arrivedAt, share, turn: null) : await DispatchInTurnAsync(line.Value, frame, arrivedAt, share).ConfigureAwait(false)) is not { } dispatched)
         {
             return null;

@@ -101,6 +101,37 @@ public sealed class ReceivingTests : IDisposable
         await serving.WaitAsync(Patience);
     }
 
+    /// <summary>2,000 connections with one such fetch each kept the thread of the sockets for seconds.</summary>
+    [Theory]
+    [InlineData(ApiKey.Fetch, 10, true)]
+    [InlineData(ApiKey.Fetch, 500, false)]
+    [InlineData(ApiKey.Produce, 10, true)]
+    [InlineData(ApiKey.Produce, 500, false)]
+    public async Task Only_a_narrow_request_starts_on_the_thread_that_received_it(ApiKey api, int topics, bool startsThere)
+    {
+        _produce.Answer.SetResult();
+        _fetches.Answer.SetResult(new FetchResponse());
+        var busyEnd = new TaskCompletionSource();
+        for (var i = 0; i < Math.Max(2, Environment.ProcessorCount); i++)
+        {
+            _memory.Turns.Wide.YieldAsync(IPAddress.Loopback).OnCompleted(() => busyEnd.Task.Wait(Patience));
+        }
+
+        await SendAsync(api == ApiKey.Fetch
+            ? Encoded(new FetchRequest { Topics = [.. Enumerable.Repeat(new FetchRequest.FetchTopic { Topic = "t" }, topics)] }, 12, correlationId: 1)
+            : Encoded(new ProduceRequest { TopicData = [.. Enumerable.Repeat(new ProduceRequest.TopicProduceData { Name = "t" }, topics)] }, 8, correlationId: 1));
+        var connection = Connection();
+        using var socket = connection.Client.Socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        var serving = connection.RunAsync();
+        var isAnswered = connection.InFlight == 0;
+        busyEnd.SetResult();
+
+        Assert.Equal(startsThere, isAnswered);
+        await ReceiveAsync();
+        await _sent.Writer.CompleteAsync();
+        await serving.WaitAsync(Patience);
+    }
+
     /// <summary>The time before its first request, and the time in a line, counted as work. So a client that had done none waited 30 s behind the busy connections of its address.</summary>
     [Theory]
     [InlineData(false)]
