@@ -159,8 +159,8 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
         };
     }
 
-    // A broker that coordinates the group, or is stopping, answers COORDINATOR_LOAD_IN_PROGRESS in place of the two errors below. Clients retry that error reliably.
-    // COORDINATOR_NOT_AVAILABLE is fatal for Java consumers older than 3.9. NOT_COORDINATOR from the real coordinator makes librdkafka stop reading.
+    // Some clients mishandle two errors. Java consumers older than 3.9 fail on COORDINATOR_NOT_AVAILABLE. librdkafka stops reading after a false NOT_COORDINATOR.
+    // So the group's coordinator replaces both with COORDINATOR_LOAD_IN_PROGRESS, which clients retry. A broker that is stopping does the same.
     private OffsetFetchResponse.OffsetFetchResponseGroup Failed(OffsetFetchRequest.OffsetFetchRequestGroup asked, ErrorCode error)
     {
         if (error is ErrorCode.CoordinatorNotAvailable or ErrorCode.NotCoordinator)
