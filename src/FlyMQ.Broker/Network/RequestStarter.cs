@@ -20,8 +20,8 @@ internal sealed class RequestStarter(ClientConnection connection, PipeReader inp
     /// <summary>Kafka carries out about so many requests of a closed connection. Then one of its answers fails.</summary>
     private const int StartedInAnyCase = 2;
 
-    /// <summary>The estimate of a produce's objects ends here, because it runs on the thread of the sockets. A larger produce counts as the largest.</summary>
-    private const int MaxEstimatedBytes = 4 << 20;
+    /// <summary>The objects of a produce take at most this many times its size. An empty topic has 3 bytes in the request, and 200 in memory.</summary>
+    private const int MaxGrowthOfProduce = 67;
 
     private readonly ClientInfo _client = connection.Client;
     private readonly RequestMemory _memory = services.Memory;
@@ -95,8 +95,8 @@ internal sealed class RequestStarter(ClientConnection connection, PipeReader inp
     /// <summary>Handles a produce with many partitions, once there is room for its objects.</summary>
     private async ValueTask<AnswerQueue.Pending?> HandleInRoomAsync(ReadOnlySequence<byte> frame, long arrivedAt, RequestMemory.Share? share, RequestTurns.Line? line, long answerBytes)
     {
-        // The first estimate has ended early if the produce needs a line.
-        var objectBytes = line is null ? answerBytes : _dispatcher.EstimateAnswerBytes(frame, MaxEstimatedBytes) is <= MaxEstimatedBytes and { } bytes ? bytes : long.MaxValue;
+        // The estimate has ended early if the produce needs a line. A full estimate would keep the thread of the sockets for too long.
+        var objectBytes = line is null ? answerBytes : MaxGrowthOfProduce * frame.Length;
         if (await TryTakeRoomAsync(objectBytes).ConfigureAwait(false) is not { } room)
         {
             Drop(frame, share);

@@ -132,6 +132,20 @@ public sealed class ReceivingTests : IDisposable
         await serving.WaitAsync(Patience);
     }
 
+    [Fact]
+    public async Task Only_the_beginning_of_a_very_wide_produce_is_looked_through_before_its_turn()
+    {
+        _produce.Answer.SetResult();
+        await SendAsync(Encoded(new ProduceRequest { TopicData = [.. Enumerable.Repeat(new ProduceRequest.TopicProduceData { Name = "" }, 20_000)] }, 9, correlationId: 1));
+        var serving = Connection().RunAsync();
+        await ReceiveAsync();
+
+        Assert.True(_produce.TookTurn);
+        Assert.InRange(_produce.BytesLookedThrough, 1, 5000);
+        await _sent.Writer.CompleteAsync();
+        await serving.WaitAsync(Patience);
+    }
+
     /// <summary>The time before its first request, and the time in a line, counted as work. So a client that had done none waited 30 s behind the busy connections of its address.</summary>
     [Theory]
     [InlineData(false)]
