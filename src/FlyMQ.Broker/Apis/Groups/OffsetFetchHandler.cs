@@ -159,7 +159,7 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
         };
     }
 
-    // Some clients mishandle two errors. Java consumers older than 3.9 fail on COORDINATOR_NOT_AVAILABLE. librdkafka stops reading after a false NOT_COORDINATOR.
+    // Some clients mishandle two errors. Java consumers older than 3.9 fail on COORDINATOR_NOT_AVAILABLE. librdkafka stops reading if its own coordinator answers NOT_COORDINATOR.
     // So the group's coordinator replaces both with COORDINATOR_LOAD_IN_PROGRESS, which clients retry. A broker that is stopping does the same.
     private OffsetFetchResponse.OffsetFetchResponseGroup Failed(OffsetFetchRequest.OffsetFetchRequestGroup asked, ErrorCode error)
     {
