@@ -10,7 +10,7 @@ namespace FlyMQ.Broker.Network;
 /// </summary>
 /// <remarks>
 /// The memory has two halves. The first is for produces that start at once. A client can keep that half for long, by not reading the answers before them. So nobody waits for it.
-/// Produces wait for the second half, once their earlier answers are sent.
+/// Produces wait for the second half, once their earlier answers are sent. A produce in that half waits for no heavy work (<see cref="ClientInfo.HoldsScarceRoom"/>).
 /// </remarks>
 /// <param name="limit">The bytes of both halves.</param>
 internal sealed class ProduceMemory(long limit)

@@ -111,6 +111,7 @@ internal sealed class RequestStarter(ClientConnection connection, PipeReader inp
         }
         finally
         {
+            _client.HoldsScarceRoom = false;
             if (handled is null)
             {
                 room.Dispose();
@@ -130,7 +131,9 @@ internal sealed class RequestStarter(ClientConnection connection, PipeReader inp
 
         // Others will wait for this room. So the client must not be able to keep it by leaving earlier answers unread.
         await answers.AllAnsweredAsync().ConfigureAwait(false);
-        return await memory.TryWaitAsync(bytes, _client.Network, _client.GivenUp).ConfigureAwait(false);
+        var scarce = await memory.TryWaitAsync(bytes, _client.Network, _client.GivenUp).ConfigureAwait(false);
+        _client.HoldsScarceRoom = scarce is not null;
+        return scarce;
     }
 
     private async ValueTask<AnswerQueue.Pending?> HandleAsync(ReadOnlySequence<byte> frame, long arrivedAt, RequestMemory.Share? share, RequestTurns.Line? line, long answerBytes)

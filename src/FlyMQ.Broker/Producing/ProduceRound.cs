@@ -37,7 +37,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     /// <summary>A request may decompress so many bytes beyond ordinary data (<see cref="AppendOutcome.ExcessBytes"/>) before it has to wait for a place among the <see cref="HeavyWork"/>. A client's batch of zeros stays about within it.</summary>
     private const long ExcessWithoutPlace = 1 << 20;
 
-    /// <summary>The same for a request that keeps its turn. It cannot wait for a place, so it gets more. Each line has only one such request at a time.</summary>
+    /// <summary>The same for a request that holds up others, by its turn or its room. It cannot wait for a place, so it gets more.</summary>
     private const long ExcessInTurn = 32 << 20;
 
     /// <summary>
@@ -87,6 +87,12 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     /// <summary>Appends all batches. Those that wait for the disk are not waited for here.</summary>
     public async ValueTask AppendAllAsync()
     {
+        if (context.Client.HoldsScarceRoom)
+        {
+            // The client may have gone while the request waited for its room, and written newer records since.
+            CancellationOf(request, context).ThrowIfCancellationRequested();
+        }
+
         var turnBegan = _began;
         try
         {
@@ -223,8 +229,8 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
             await services.Logs.WaitForRoomAsync(CancellationOf(request, context)).ConfigureAwait(false);
         }
 
-        // A request that keeps a turn waits for no place: those behind it would wait too, with all their bytes. Its client sends the refused batches again.
-        if (!_wasPutOff || !MayHaveMoreExcess || _lackOfMemory is not null || KeepsTurn())
+        // A request that holds up others waits for no place: those behind it would wait too, with all their bytes. Its client sends the refused batches again.
+        if (!_wasPutOff || !MayHaveMoreExcess || _lackOfMemory is not null || HoldsUpOthers())
         {
             return answer;
         }
@@ -255,13 +261,15 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     // A request that can wait for no place gets a slow codec's default level instead of a refusal.
     private PartitionProduceResponse AppendWithoutPlace(Partition partition, in ReadOnlySequence<byte> batch)
     {
-        var keepsTurn = KeepsTurn();
-        var left = (keepsTurn ? ExcessInTurn : ExcessWithoutPlace) - _excessBytes - _sparedExcessBytes;
-        return Append(partition, batch, Math.Max(0, left), sparesWork: keepsTurn && partition.Rules.CompressionLevel is not null);
+        var holdsUpOthers = HoldsUpOthers();
+        var left = (holdsUpOthers ? ExcessInTurn : ExcessWithoutPlace) - _excessBytes - _sparedExcessBytes;
+        return Append(partition, batch, Math.Max(0, left), sparesWork: holdsUpOthers && partition.Rules.CompressionLevel is not null);
     }
 
     /// <summary>Gives up the request's turn if it can. True if other requests still wait for it.</summary>
     private bool KeepsTurn() => !context.TryEndTurn();
+
+    private bool HoldsUpOthers() => KeepsTurn() || context.Client.HoldsScarceRoom;
 
     private bool MayAppend(int attempt) => !services.Logs.TailsAreFull || services.Logs.LacksRoom || attempt == MaxWaits;
 

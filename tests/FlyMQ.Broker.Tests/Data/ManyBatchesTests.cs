@@ -7,6 +7,7 @@ using FlyMQ.Partitions;
 using FlyMQ.Partitions.Tests;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Data;
+using FlyMQ.Records;
 using FlyMQ.Storage;
 using static FlyMQ.Broker.Tests.Running.Words;
 
@@ -28,7 +29,7 @@ public sealed class ManyBatchesTests : IClassFixture<ProduceWorkTests.StoredBrok
         _scene = new Scene(log: new MemoryLog { Appending = () => _appending?.Invoke(), IsDiskFull = () => _logs.IsFull });
         var all = new PartitionSet();
         all.Add(_scene.Partition);
-        _services = new ProduceServices(new PartitionLookup(all, broker.Metadata), _logs, new HeavyWork(), _scene.Time, Tracing: null) { Threads = new ThreadShares(places: 1) };
+        _services = new ProduceServices(new PartitionLookup(all, broker.Metadata), _logs, new HeavyWork(places: 1), _scene.Time, Tracing: null) { Threads = new ThreadShares(places: 1) };
     }
 
     [Fact]
@@ -68,12 +69,39 @@ public sealed class ManyBatchesTests : IClassFixture<ProduceWorkTests.StoredBrok
         Assert.Equal([0, 5], (await waiting).Select(a => a.Offset));
     }
 
-    // With acks=0 the round waits for no flush, and still builds its answer.
-    private async Task<List<(ErrorCode Error, long Offset)>> ProduceAsync(int batches, IPAddress from)
+    /// <summary>Clients filled the room of wide produces with costly batches, and went. No other wide produce was answered until all that work was done.</summary>
+    [Theory]
+    [InlineData(4 << 20, ErrorCode.None)]
+    [InlineData(60 << 20, ErrorCode.RequestTimedOut)]
+    public async Task A_request_in_scarce_room_waits_for_no_heavy_work(int zeros, ErrorCode error)
     {
-        var request = Produce(_scene.Log.Topic, Batches.At(Scene.Start), _scene.Log.Id.Partition, acks: 0);
+        using var builder = new RecordBatchBuilder { Compression = CompressionType.Zstd };
+        var costly = builder.Append(Scene.Start, null, new byte[zeros]).Build();
+        using var onlyPlace = await _services.Heavy.WaitToDecompressAsync(new ClientInfo(2, "clients", new IPEndPoint(IPAddress.Any, 4242)), 0, CancellationToken.None);
+
+        Assert.Equal(error, Assert.Single(await ProduceAsync(batches: 1, IPAddress.Loopback, costly, holdsScarceRoom: true)).Error);
+    }
+
+    [Theory]
+    [InlineData(-1, 0)]
+    [InlineData(0, 1)]
+    public async Task A_request_whose_client_went_while_it_waited_for_room_is_stored_only_without_acks(short acks, int stored)
+    {
+        var client = new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)) { HoldsScarceRoom = true };
+        var request = Produce(_scene.Log.Topic, Batches.At(Scene.Start), _scene.Log.Id.Partition, acks: acks);
+        var round = new ProduceRound(_services, request, new RequestContext(client, 12, "client", new CancellationToken(canceled: true)));
+
+        var failure = await Xunit.Record.ExceptionAsync(() => round.AppendAllAsync().AsTask());
+
+        Assert.Equal((stored == 0, stored), (failure is OperationCanceledException, _scene.Log.EndOffset.Value));
+    }
+
+    // With acks=0 the round waits for no flush, and still builds its answer.
+    private async Task<List<(ErrorCode Error, long Offset)>> ProduceAsync(int batches, IPAddress from, byte[]? batch = null, bool holdsScarceRoom = false)
+    {
+        var request = Produce(_scene.Log.Topic, batch ?? Batches.At(Scene.Start), _scene.Log.Id.Partition, acks: 0);
         request.TopicData[0].PartitionData = [.. Enumerable.Repeat(request.TopicData[0].PartitionData[0], batches)];
-        var round = new ProduceRound(_services, request, new RequestContext(new ClientInfo(1, "clients", new IPEndPoint(from, 4242)), 12, "client", CancellationToken.None));
+        var round = new ProduceRound(_services, request, new RequestContext(new ClientInfo(1, "clients", new IPEndPoint(from, 4242)) { HoldsScarceRoom = holdsScarceRoom }, 12, "client", CancellationToken.None));
         await round.AppendAllAsync().AsTask().WaitAsync(Patience);
         return [.. Assert.IsType<ProduceResponse>(await round.ToStartedRequest().Answer).Responses[0].PartitionResponses.Select(a => (a.ErrorCode, a.BaseOffset))];
     }

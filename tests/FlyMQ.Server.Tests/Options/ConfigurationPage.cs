@@ -68,6 +68,7 @@ internal static class ConfigurationPage
             {{Row("idempotent producers before new ones are rationed, counted once in each partition that they write to", memory => new StateLimits(memory).ProducersOfNode)}}
             {{Row("idempotent producers that each partition accepts in any case", memory => new StateLimits(memory).Limit(new Partitions.ProducerOptions()).SureProducers)}}
             {{Row("idle connections without TLS, by the default of `network.connection_memory_bytes`; a fifth as many with TLS", memory => new WorkLimits(memory, Cores: 2).ConnectionBytes / (24 << 10))}}
+            {{Row("MiB for the objects of produces with more than about 40 partitions; half of `network.connection_memory_bytes`, on top of it", memory => (new WorkLimits(memory, Cores: 2).ConnectionBytes / 2) >> 20)}}
             {{Row("partitions in all fetch sessions", memory => new WorkLimits(memory, Cores: 2).SessionPartitions)}}
             {{Row("MiB of one answer, without its records", memory => new WorkLimits(memory, Cores: 2).AnswerBytes >> 20)}}
             {{Row("Mi characters of text in an answer to DescribeConfigs, CreateTopics or DeleteAcls", memory => new WorkLimits(memory, Cores: 2).AnswerTextLength >> 20)}}
