@@ -159,8 +159,8 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
         };
     }
 
-    // Some clients mishandle two errors. Java consumers older than 3.9 fail on COORDINATOR_NOT_AVAILABLE. librdkafka stops reading if its own coordinator answers NOT_COORDINATOR.
-    // So the group's coordinator replaces both with COORDINATOR_LOAD_IN_PROGRESS, which clients retry. A broker that is stopping does the same.
+    // A shard cannot answer while its disk stalls or the broker stops. The client then gets COORDINATOR_LOAD_IN_PROGRESS, and retries.
+    // Other errors would do harm in that case. Java consumers older than 3.9 fail on COORDINATOR_NOT_AVAILABLE, and librdkafka stops reading after NOT_COORDINATOR.
     private OffsetFetchResponse.OffsetFetchResponseGroup Failed(OffsetFetchRequest.OffsetFetchRequestGroup asked, ErrorCode error)
     {
         if (error is ErrorCode.CoordinatorNotAvailable or ErrorCode.NotCoordinator)
