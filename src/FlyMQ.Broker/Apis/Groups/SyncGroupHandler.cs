@@ -44,7 +44,7 @@ internal sealed class SyncGroupHandler(GroupCoordinator groups) : IApiHandler<Sy
             assignments[assignment.MemberId] = assignment.Assignment;
         }
 
-        // The request may wait for minutes. Clearing its list lets the assignments be freed earlier.
+        // The dictionary is short-lived, but the request may wait for minutes. So the request must not keep the assignments in memory.
         request.Assignments = [];
         return groups.AskAsync(
             request.GroupId,
