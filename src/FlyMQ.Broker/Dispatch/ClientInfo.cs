@@ -75,9 +75,6 @@ public sealed class ClientInfo(long connectionId, string listener, IPEndPoint re
     /// </summary>
     internal bool MayWait { get; set; } = true;
 
-    /// <summary>True while the connection starts a produce whose room other produces may be waiting for. Set by the receive loop.</summary>
-    internal bool HoldsScarceRoom { get; set; }
-
     /// <summary>The client as the audit trail names it.</summary>
     public AuditOrigin Origin(string? clientId) => new(Principal.Name, Host[1..], clientId, Listener);
 

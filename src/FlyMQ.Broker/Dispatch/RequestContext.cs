@@ -60,6 +60,9 @@ public sealed record RequestContext(ClientInfo Client, short Version, string? Cl
     /// <summary>The turn that the request has taken, if any. Other clients' requests may have to wait until it is started.</summary>
     internal RequestTurn? Turn { get; init; }
 
+    /// <summary>The memory for the objects of a produce with many partitions. Null for other requests.</summary>
+    internal ProduceRoom? Room { get; init; }
+
     /// <summary>The elements of all its arrays, each array counted as one more.</summary>
     internal long Elements { get; set; }
 

@@ -65,10 +65,11 @@ internal sealed class RequestDispatcher(ApiRegistry apis, AccessControl accessCo
     /// <param name="client">The client that sent the request.</param>
     /// <param name="arrivedAt">When the frame's last byte was seen, in the broker's timestamps.</param>
     /// <param name="turn">Null if the request has taken none.</param>
+    /// <param name="room">Null if the request needs none.</param>
     /// <param name="aborted">Cancelled when the connection is gone.</param>
     /// <exception cref="MalformedMessageException">The frame is not a request.</exception>
     /// <exception cref="CloseConnectionException">The API or its version is not supported.</exception>
-    public Dispatched Start(in ReadOnlySequence<byte> frame, ClientInfo client, long arrivedAt, RequestTurn? turn, CancellationToken aborted)
+    public Dispatched Start(in ReadOnlySequence<byte> frame, ClientInfo client, long arrivedAt, RequestTurn? turn, ProduceRoom? room, CancellationToken aborted)
     {
         var startedAt = time.GetTimestamp();
         var reader = new WireReader(frame, _names, MaxElements);
@@ -95,7 +96,7 @@ internal sealed class RequestDispatcher(ApiRegistry apis, AccessControl accessCo
 
         var context = new RequestContext(client, header.ApiVersion, header.ClientId, aborted)
         {
-            AccessControl = accessControl, Quotas = _quotas, RequiredAccess = route.RequiredAccess, Metrics = route.Metrics, Bytes = (int)frame.Length, Turn = turn, Clock = time,
+            AccessControl = accessControl, Quotas = _quotas, RequiredAccess = route.RequiredAccess, Metrics = route.Metrics, Bytes = (int)frame.Length, Turn = turn, Room = room, Clock = time,
         };
         (context.Times.ArrivedAt, context.Times.StartedAt) = (arrivedAt, startedAt);
         var started = route.StartAsync(ref reader, context);
@@ -118,7 +119,7 @@ internal readonly record struct Dispatched(ApiDescription Api, short Version, in
     public bool NeedsFrame { get; init; }
 
     /// <summary>The room of a produce in <see cref="Network.ProduceMemory"/>. It is disposed when the answer is encoded or dropped. Null if the request has none.</summary>
-    public IDisposable? Room { get; init; }
+    public ProduceRoom? Room => Context?.Room;
 }
 
 internal static class ApiVersionsList

@@ -216,7 +216,7 @@ internal sealed class AuthenticationGate(Authenticator authenticator, RequestDis
 
     private async ValueTask AnswerAsync(ReadOnlySequence<byte> frame, ClientInfo client, ResponseWriter output, ITimer? eviction, TimeProvider time, CancellationToken ending)
     {
-        var dispatched = dispatcher.Start(frame, client, time.GetTimestamp(), turn: null, ending);
+        var dispatched = dispatcher.Start(frame, client, time.GetTimestamp(), turn: null, room: null, ending);
         var started = await dispatched.Started.ConfigureAwait(false);
         var response = await started.Answer.ConfigureAwait(false);
         var answeredAt = time.GetTimestamp();

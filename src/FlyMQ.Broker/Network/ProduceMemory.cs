@@ -10,7 +10,7 @@ namespace FlyMQ.Broker.Network;
 /// </summary>
 /// <remarks>
 /// The memory has two halves. The first is for produces that start at once. A client can keep that half for long, by not reading the answers before them. So nobody waits for it.
-/// Produces wait for the second half, once their earlier answers are sent. A produce in that half waits for no heavy work (<see cref="ClientInfo.HoldsScarceRoom"/>).
+/// Produces wait for the second half, once their earlier answers are sent. A produce waits for heavy work only if it can move to the first half (<see cref="ProduceRoom.TryStepAside"/>).
 /// </remarks>
 /// <param name="limit">The bytes of both halves.</param>
 internal sealed class ProduceMemory(long limit)
@@ -28,18 +28,18 @@ internal sealed class ProduceMemory(long limit)
 
     /// <summary>Takes room in the first half, until the result is disposed.</summary>
     /// <returns>Null if there is none.</returns>
-    public IDisposable? TryTake(long bytes, IPAddress client) => _atOnce.TryHold(Math.Min(bytes, MaxOfAddress), client);
+    public ProduceRoom? TryTake(long bytes, IPAddress client) => _atOnce.TryHold(Math.Min(bytes, MaxOfAddress), client) is { } share ? new ProduceRoom(share) : null;
 
     /// <summary>Waits for room in the second half, and holds it until the result is disposed. Addresses take turns.</summary>
     /// <returns>Null when the wait was cancelled.</returns>
-    public async ValueTask<IDisposable?> TryWaitAsync(long bytes, IPAddress client, CancellationToken cancellation)
+    public async ValueTask<ProduceRoom?> TryWaitAsync(long bytes, IPAddress client, CancellationToken cancellation)
     {
         bytes = Math.Min(bytes, MaxOfAddress);
         var line = Enter(client);
         var ofAddress = await line.TryHoldAsync(bytes, client, cancellation).ConfigureAwait(false);
         if (ofAddress is not null && await _ofAll.TryHoldAsync(bytes, client, cancellation).ConfigureAwait(false) is { } ofAll)
         {
-            return new Room(this, client, ofAddress, ofAll);
+            return new ProduceRoom(new SecondHalfShare(this, client, ofAddress, ofAll), () => _atOnce.TryHold(bytes, client));
         }
 
         ofAddress?.Dispose();
@@ -96,7 +96,7 @@ internal sealed class ProduceMemory(long limit)
     }
 
     /// <summary>Disposing it twice is harmless.</summary>
-    private sealed class Room(ProduceMemory memory, IPAddress client, IDisposable ofAddress, IDisposable ofAll) : IDisposable
+    private sealed class SecondHalfShare(ProduceMemory memory, IPAddress client, IDisposable ofAddress, IDisposable ofAll) : IDisposable
     {
         private ProduceMemory? _memory = memory;
 

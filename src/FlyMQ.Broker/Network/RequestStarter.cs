@@ -89,7 +89,7 @@ internal sealed class RequestStarter(ClientConnection connection, PipeReader inp
         LeavesMuch = line is { LeavesMuch: true };
         return answerBytes > ProduceMemory.UncountedBytes
             ? await HandleInRoomAsync(frame, arrivedAt, share, line, answerBytes.Value).ConfigureAwait(false)
-            : await HandleAsync(frame, arrivedAt, share, line, answerBytes ?? 0).ConfigureAwait(false);
+            : await HandleAsync(frame, arrivedAt, share, line, answerBytes ?? 0, room: null).ConfigureAwait(false);
     }
 
     /// <summary>Handles a produce with many partitions, once there is room for its objects.</summary>
@@ -106,12 +106,10 @@ internal sealed class RequestStarter(ClientConnection connection, PipeReader inp
         AnswerQueue.Pending? handled = null;
         try
         {
-            handled = await HandleAsync(frame, arrivedAt, share, line, answerBytes).ConfigureAwait(false);
-            return handled is { } pending ? pending with { Request = pending.Request with { Room = room } } : null;
+            return handled = await HandleAsync(frame, arrivedAt, share, line, answerBytes, room).ConfigureAwait(false);
         }
         finally
         {
-            _client.HoldsScarceRoom = false;
             if (handled is null)
             {
                 room.Dispose();
@@ -120,7 +118,7 @@ internal sealed class RequestStarter(ClientConnection connection, PipeReader inp
     }
 
     /// <returns>Null if the connection was given up meanwhile.</returns>
-    private async ValueTask<IDisposable?> TryTakeRoomAsync(long bytes)
+    private async ValueTask<ProduceRoom?> TryTakeRoomAsync(long bytes)
     {
         var memory = services.ConnectionMemory.Produces;
         await answers.FlushIfOwnerAsync().ConfigureAwait(false);
@@ -131,12 +129,10 @@ internal sealed class RequestStarter(ClientConnection connection, PipeReader inp
 
         // Others will wait for this room. So the client must not be able to keep it by leaving earlier answers unread.
         await answers.AllAnsweredAsync().ConfigureAwait(false);
-        var scarce = await memory.TryWaitAsync(bytes, _client.Network, _client.GivenUp).ConfigureAwait(false);
-        _client.HoldsScarceRoom = scarce is not null;
-        return scarce;
+        return await memory.TryWaitAsync(bytes, _client.Network, _client.GivenUp).ConfigureAwait(false);
     }
 
-    private async ValueTask<AnswerQueue.Pending?> HandleAsync(ReadOnlySequence<byte> frame, long arrivedAt, RequestMemory.Share? share, RequestTurns.Line? line, long answerBytes)
+    private async ValueTask<AnswerQueue.Pending?> HandleAsync(ReadOnlySequence<byte> frame, long arrivedAt, RequestMemory.Share? share, RequestTurns.Line? line, long answerBytes, ProduceRoom? room)
     {
         if (line is null && connection.Socket is not null && RequestTurns.IsWide(RequestDispatcher.KeyOf(frame), frame.Length, answerBytes))
         {
@@ -145,7 +141,7 @@ internal sealed class RequestStarter(ClientConnection connection, PipeReader inp
             BeginTurn();
         }
 
-        if ((line is null ? Dispatch(frame, arrivedAt, share, turn: null) : await DispatchInTurnAsync(line.Value, frame, arrivedAt, share).ConfigureAwait(false)) is not { } dispatched)
+        if ((line is null ? Dispatch(frame, arrivedAt, share, turn: null, room) : await DispatchInTurnAsync(line.Value, frame, arrivedAt, share, room).ConfigureAwait(false)) is not { } dispatched)
         {
             return null;
         }
@@ -224,7 +220,7 @@ internal sealed class RequestStarter(ClientConnection connection, PipeReader inp
     }
 
     /// <returns>Null when the request was dropped. What its client sent after it is carried out all the same, such as a last commit.</returns>
-    private async ValueTask<Dispatched?> DispatchInTurnAsync(RequestTurns.Line line, ReadOnlySequence<byte> frame, long arrivedAt, RequestMemory.Share? share)
+    private async ValueTask<Dispatched?> DispatchInTurnAsync(RequestTurns.Line line, ReadOnlySequence<byte> frame, long arrivedAt, RequestMemory.Share? share, ProduceRoom? room)
     {
         // Earlier answers do not wait with it.
         await answers.FlushIfOwnerAsync().ConfigureAwait(false);
@@ -255,7 +251,7 @@ internal sealed class RequestStarter(ClientConnection connection, PipeReader inp
             {
                 using var claim = await services.ConnectionMemory.Claims.ClaimAsync(RequestDispatcher.KeyOf(frame), frame.Length, _time.GetElapsedTime(arrivedAt), abandoned).ConfigureAwait(false);
                 BeginTurn();
-                dispatched = Dispatch(frame, arrivedAt, share, turn);
+                dispatched = Dispatch(frame, arrivedAt, share, turn, room);
             }
             catch (OperationCanceledException e) when (e.CancellationToken == abandoned)
             {
@@ -281,9 +277,9 @@ internal sealed class RequestStarter(ClientConnection connection, PipeReader inp
         return null;
     }
 
-    private Dispatched Dispatch(in ReadOnlySequence<byte> frame, long arrivedAt, RequestMemory.Share? share, RequestTurn? turn)
+    private Dispatched Dispatch(in ReadOnlySequence<byte> frame, long arrivedAt, RequestMemory.Share? share, RequestTurn? turn, ProduceRoom? room)
     {
-        var dispatched = _dispatcher.Start(frame, _client, arrivedAt, turn, ending);
+        var dispatched = _dispatcher.Start(frame, _client, arrivedAt, turn, room, ending);
         if (!dispatched.NeedsFrame && (share is not null || !dispatched.Started.IsCompleted))
         {
             // The request is decoded, and may wait for days: a fetch for records, a member for its group.

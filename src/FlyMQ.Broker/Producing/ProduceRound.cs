@@ -61,6 +61,9 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     /// <summary>How long a request trusts that the disk had room. A slow request could otherwise use up the reserve of inodes, which the limit on bursts does not count.</summary>
     private static readonly TimeSpan TrustInRoom = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>A client that closes right after sending expects its records to be stored. One that closes during so long a wait has given up on them.</summary>
+    private static readonly TimeSpan LongWait = TimeSpan.FromSeconds(5);
+
     private readonly long _began = services.Time.GetTimestamp();
     private readonly ProduceResponse _response = new() { Responses = new List<ProduceResponse.TopicProduceResponse>(request.TopicData.Count) };
     private readonly BatchTracing? _tracing = services.Tracing is { } tracing ? new BatchTracing(tracing, context) : null;
@@ -87,9 +90,9 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     /// <summary>Appends all batches. Those that wait for the disk are not waited for here.</summary>
     public async ValueTask AppendAllAsync()
     {
-        if (context.Client.HoldsScarceRoom)
+        if (context.Room is { WasWaitedFor: true } || services.Time.GetElapsedTime(context.Times.ArrivedAt, context.Times.StartedAt) > LongWait)
         {
-            // The client may have gone while the request waited for its room, and written newer records since.
+            // The client may have gone while the request waited, and written newer records since.
             CancellationOf(request, context).ThrowIfCancellationRequested();
         }
 
@@ -269,7 +272,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     /// <summary>Gives up the request's turn if it can. True if other requests still wait for it.</summary>
     private bool KeepsTurn() => !context.TryEndTurn();
 
-    private bool HoldsUpOthers() => KeepsTurn() || context.Client.HoldsScarceRoom;
+    private bool HoldsUpOthers() => KeepsTurn() || context.Room?.TryStepAside() == false;
 
     private bool MayAppend(int attempt) => !services.Logs.TailsAreFull || services.Logs.LacksRoom || attempt == MaxWaits;
 

@@ -1,5 +1,6 @@
 using System.Net;
 using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Producing;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Topics;
@@ -79,29 +80,54 @@ public sealed class ManyBatchesTests : IClassFixture<ProduceWorkTests.StoredBrok
         var costly = builder.Append(Scene.Start, null, new byte[zeros]).Build();
         using var onlyPlace = await _services.Heavy.WaitToDecompressAsync(new ClientInfo(2, "clients", new IPEndPoint(IPAddress.Any, 4242)), 0, CancellationToken.None);
 
-        Assert.Equal(error, Assert.Single(await ProduceAsync(batches: 1, IPAddress.Loopback, costly, holdsScarceRoom: true)).Error);
+        Assert.Equal(error, Assert.Single(await ProduceAsync(batches: 1, IPAddress.Loopback, costly, ScarceRoom())).Error);
+    }
+
+    [Fact]
+    public async Task A_request_leaves_scarce_room_to_others_when_it_can_and_then_stores_its_costliest_batch()
+    {
+        using var builder = new RecordBatchBuilder { Compression = CompressionType.Zstd };
+        var costly = builder.Append(Scene.Start, null, new byte[60 << 20]).Build();
+        var memory = new ProduceMemory(limit: 800);
+        var room = await memory.TryWaitAsync(memory.MaxOfAddress, IPAddress.Loopback, CancellationToken.None);
+        var next = memory.TryWaitAsync(memory.MaxOfAddress, IPAddress.Loopback, CancellationToken.None).AsTask();
+
+        Assert.Equal([(ErrorCode.None, 0)], await ProduceAsync(batches: 1, IPAddress.Loopback, costly, room));
+
+        Assert.NotNull(await next.WaitAsync(Patience));
+        Assert.NotNull(memory.TryTake(memory.MaxOfAddress, IPAddress.Loopback));
+        Assert.Null(memory.TryTake(memory.MaxOfAddress, IPAddress.Loopback));
+        room!.Dispose();
+        Assert.NotNull(memory.TryTake(memory.MaxOfAddress, IPAddress.Loopback));
     }
 
     [Theory]
-    [InlineData(-1, 0)]
-    [InlineData(0, 1)]
-    public async Task A_request_whose_client_went_while_it_waited_for_room_is_stored_only_without_acks(short acks, int stored)
+    [InlineData(-1, true, 0, 0)]
+    [InlineData(0, true, 0, 1)]
+    [InlineData(-1, false, 6, 0)]
+    [InlineData(0, false, 6, 1)]
+    [InlineData(-1, false, 1, 1)]
+    public async Task A_request_whose_client_went_during_a_long_wait_is_stored_only_without_acks(short acks, bool waitedForRoom, int seconds, int stored)
     {
-        var client = new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)) { HoldsScarceRoom = true };
+        var client = new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242));
         var request = Produce(_scene.Log.Topic, Batches.At(Scene.Start), _scene.Log.Id.Partition, acks: acks);
-        var round = new ProduceRound(_services, request, new RequestContext(client, 12, "client", new CancellationToken(canceled: true)));
+        var context = new RequestContext(client, 12, "client", new CancellationToken(canceled: true)) { Room = waitedForRoom ? ScarceRoom() : null };
+        context.Times.StartedAt = seconds * _scene.Time.TimestampFrequency;
+        var round = new ProduceRound(_services, request, context);
 
         var failure = await Xunit.Record.ExceptionAsync(() => round.AppendAllAsync().AsTask());
 
         Assert.Equal((stored == 0, stored), (failure is OperationCanceledException, _scene.Log.EndOffset.Value));
     }
 
+    private static ProduceRoom ScarceRoom() => new(Stream.Null, tryTakeOther: () => null);
+
     // With acks=0 the round waits for no flush, and still builds its answer.
-    private async Task<List<(ErrorCode Error, long Offset)>> ProduceAsync(int batches, IPAddress from, byte[]? batch = null, bool holdsScarceRoom = false)
+    private async Task<List<(ErrorCode Error, long Offset)>> ProduceAsync(int batches, IPAddress from, byte[]? batch = null, ProduceRoom? room = null)
     {
         var request = Produce(_scene.Log.Topic, batch ?? Batches.At(Scene.Start), _scene.Log.Id.Partition, acks: 0);
         request.TopicData[0].PartitionData = [.. Enumerable.Repeat(request.TopicData[0].PartitionData[0], batches)];
-        var round = new ProduceRound(_services, request, new RequestContext(new ClientInfo(1, "clients", new IPEndPoint(from, 4242)) { HoldsScarceRoom = holdsScarceRoom }, 12, "client", CancellationToken.None));
+        var round = new ProduceRound(_services, request, new RequestContext(new ClientInfo(1, "clients", new IPEndPoint(from, 4242)), 12, "client", CancellationToken.None) { Room = room });
         await round.AppendAllAsync().AsTask().WaitAsync(Patience);
         return [.. Assert.IsType<ProduceResponse>(await round.ToStartedRequest().Answer).Responses[0].PartitionResponses.Select(a => (a.ErrorCode, a.BaseOffset))];
     }

@@ -57,7 +57,7 @@ public sealed class RequestSizeTests : IApiHandler<OffsetCommitRequest, OffsetCo
         Frame.WriteRequest(written, 8, 1, clientId, request);
         var frame = new ReadOnlySequence<byte>(written.WrittenMemory[Frame.SizePrefix..]);
         var dispatcher = new RequestDispatcher(new ApiRegistry(TimeProvider.System, LatencyBuckets.Default).Add(this), AccessControl.AllowAll, TimeProvider.System);
-        Assert.True(dispatcher.Start(frame, new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), 0, turn: null, CancellationToken.None).Started.IsCompletedSuccessfully);
+        Assert.True(dispatcher.Start(frame, new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), 0, turn: null, room: null, CancellationToken.None).Started.IsCompletedSuccessfully);
         return frame.Length;
     }
 }
