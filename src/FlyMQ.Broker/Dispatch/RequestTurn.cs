@@ -18,6 +18,9 @@ internal sealed class RequestTurn(IDisposable turn, MemoryBudget? waitingHandler
     /// <summary>The request's line must not stand still. So its handler starts only if its objects can be counted.</summary>
     public bool NeedsRoom { get; init; }
 
+    /// <summary>Objects that take up to this many bytes need no room in the budget.</summary>
+    public int FreeBytes { get; init; }
+
     /// <summary>The request was turned away in another line, and is decoded for the second time.</summary>
     public bool IsSecond { get; init; }
 
@@ -52,16 +55,16 @@ internal sealed class RequestTurn(IDisposable turn, MemoryBudget? waitingHandler
     }
 
     /// <summary>Gives up the turn as soon as it can, and waits for the handler while the request is counted.</summary>
-    /// <returns>The request. Its handler may still wait, if it counts its objects itself.</returns>
+    /// <returns>The request. Its handler may still wait, if its objects are not counted here.</returns>
     public async ValueTask<Dispatched> EndAsync(Dispatched dispatched)
     {
-        if (waitingHandlers is null || dispatched.Started.IsCompleted)
+        if (waitingHandlers is null || dispatched.Started.IsCompleted || dispatched.Context!.MemoryBytes <= FreeBytes)
         {
             return dispatched;
         }
 
         var starting = dispatched.Started.AsTask();
-        for (var released = waitingHandlers.NextRelease; !starting.IsCompleted && !TryEnd(dispatched.Context!.MemoryBytes); released = waitingHandlers.NextRelease)
+        for (var released = waitingHandlers.NextRelease; !starting.IsCompleted && !TryEnd(dispatched.Context.MemoryBytes); released = waitingHandlers.NextRelease)
         {
             await Task.WhenAny(starting, released).ConfigureAwait(false);
         }
@@ -80,5 +83,5 @@ internal sealed class RequestTurn(IDisposable turn, MemoryBudget? waitingHandler
         }
     }
 
-    private bool TryCount(long memoryBytes) => waitingHandlers is null || (_counted ??= waitingHandlers.TryHold(memoryBytes, client)) is not null;
+    private bool TryCount(long memoryBytes) => waitingHandlers is null || memoryBytes <= FreeBytes || (_counted ??= waitingHandlers.TryHold(memoryBytes, client)) is not null;
 }

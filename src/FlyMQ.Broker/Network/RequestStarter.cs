@@ -233,7 +233,7 @@ internal sealed class RequestStarter(ClientConnection connection, PipeReader inp
                 return Drop(frame, share);
             }
 
-            using var turn = new RequestTurn(taken, line.WaitingHandlers, _client.Network) { NeedsRoom = !isSecond && line.Uncounted is not null, IsSecond = isSecond };
+            using var turn = new RequestTurn(taken, line.WaitingHandlers, _client.Network) { NeedsRoom = !isSecond && line.Uncounted is not null, IsSecond = isSecond, FreeBytes = line.FreeBytes };
             if (connection.Socket is not null)
             {
                 // A turn that is free comes at once, on the thread that polls other clients' sockets too.

@@ -16,8 +16,11 @@ namespace FlyMQ.Broker.Network;
 /// <param name="requestMemoryBytes">The memory of all large requests. The budgets are parts of it.</param>
 internal sealed class RequestTurns(long requestMemoryBytes)
 {
-    /// <summary>The objects of a request up to this size are not counted. It waits for no larger one.</summary>
+    /// <summary>A request up to this size waits for no larger one.</summary>
     private const int TinyBytes = 1 << 10;
+
+    /// <summary>The objects of a tiny request are counted only if they take more than this. It has about 75 elements then, and could have a thousand.</summary>
+    private const int FreeBytesOfTiny = ConnectionMemory.BytesOfConnection;
 
     /// <summary>A fetch of this size names about 500 partitions. Thousands of wider ones would keep the thread of the sockets for seconds.</summary>
     private const int NarrowFetchBytes = 16 << 10;
@@ -43,7 +46,7 @@ internal sealed class RequestTurns(long requestMemoryBytes)
 
     // Each API has its own, so that clients who need metadata do not wait behind those who describe everything.
     private readonly Dictionary<ApiKey, (Turns Tiny, Turns Small, Turns Quick)> _ofApi = Enum.GetValues<ApiKey>().ToDictionary(api => api, _ => (new Turns(), new Turns(), new Turns()));
-    private readonly Dictionary<ApiKey, (Turns Small, Turns Quick)> _uncounted = Enum.GetValues<ApiKey>().ToDictionary(api => api, _ => (new Turns(), new Turns()));
+    private readonly Dictionary<ApiKey, (Turns Tiny, Turns Small, Turns Quick)> _uncounted = Enum.GetValues<ApiKey>().ToDictionary(api => api, _ => (new Turns(), new Turns(), new Turns()));
     private readonly Turns _slow = new(), _slowWaitingForClients = new(), _slowProduces = new();
     private readonly MemoryBudget _ofWaitingHandlers = new(requestMemoryBytes / 4, takesLargerAlone: false);
     private readonly MemoryBudget _ofQuickLines = new(requestMemoryBytes / 4), _ofSlowLine = new(requestMemoryBytes / 4);
@@ -80,12 +83,13 @@ internal sealed class RequestTurns(long requestMemoryBytes)
         }
 
         var handlers = WaitingForClients.Contains(api) ? null : _ofWaitingHandlers;
-        var (small, quick) = handlers is null ? default : _uncounted[api];
+        var (tiny, small, quick) = handlers is null ? default : _uncounted[api];
         // A consumer of thousands of partitions may commit and go.
         return requestBytes switch
         {
             _ when requestBytes <= BytesWithoutTurn(api) => null,
-            <= TinyBytes => api == ApiKey.OffsetCommit ? null : new Line(turns.Tiny, EndsWithClient: Listings.Contains(api)),
+            <= TinyBytes when api == ApiKey.OffsetCommit => null,
+            <= TinyBytes => new Line(turns.Tiny, EndsWithClient: Listings.Contains(api)) { WaitingHandlers = handlers, Uncounted = tiny, FreeBytes = FreeBytesOfTiny },
             <= BlockPool.BlockBytes => new Line(turns.Small, EndsWithClient: api == ApiKey.Fetch || Listings.Contains(api)) { WaitingHandlers = handlers, Uncounted = small },
             <= QuickBytes => new Line(turns.Quick, EndsWithClient: api != ApiKey.OffsetCommit) { WaitingHandlers = handlers, Uncounted = quick, Frames = handlers is null ? null : _ofQuickLines },
             _ when handlers is null => new Line(_slowWaitingForClients, EndsWithClient: true) { LeavesMuch = true },
@@ -116,6 +120,9 @@ internal sealed class RequestTurns(long requestMemoryBytes)
     {
         /// <summary>Counts the request's objects while its handler waits. Null if it gives up its turn then without being counted.</summary>
         public MemoryBudget? WaitingHandlers { get; init; }
+
+        /// <inheritdoc cref="RequestTurn.FreeBytes"/>
+        public int FreeBytes { get; init; }
 
         /// <summary>Gives the turn to a request whose objects find no room. Null if that request keeps the first turn, because decoding it twice would cost too much.</summary>
         public Turns? Uncounted { get; init; }

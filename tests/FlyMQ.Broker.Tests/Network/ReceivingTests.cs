@@ -210,6 +210,25 @@ public sealed class ReceivingTests : IDisposable
         await serving.WaitAsync(Patience);
     }
 
+    /// <summary>2,600 requests of 1 KiB waited with 180 MB of objects.</summary>
+    [Theory]
+    [InlineData(50, false)]
+    [InlineData(500, true)]
+    public async Task A_tiny_request_is_counted_while_it_waits_if_it_has_many_elements(int names, bool isCounted)
+    {
+        var budget = _memory.Turns.LineOf(ApiKey.ListGroups, 2000)!.Value.WaitingHandlers!;
+        var serving = Connection().RunAsync();
+        await SendAsync(Encoded(new ListGroupsRequest { StatesFilter = [.. Enumerable.Repeat("", names)] }, 4, correlationId: 1));
+        var held = budget.Held;
+
+        _groups.Answer.SetResult(new ListGroupsResponse());
+        await ReceiveAsync();
+
+        Assert.Equal((isCounted, 0), (held > 0, budget.Held));
+        await _sent.Writer.CompleteAsync();
+        await serving.WaitAsync(Patience);
+    }
+
     /// <summary>One client filled its share with requests that waited for its own group. Then the commits of all other addresses waited for 40 seconds.</summary>
     [Theory]
     [InlineData(500)]
