@@ -40,13 +40,9 @@ internal sealed class RequestDispatcher(ApiRegistry apis, AccessControl accessCo
             reader.Skip(sizeof(int));
             var clientId = Math.Max((short)0, reader.ReadInt16());
             reader.Skip(clientId);
-            if (route.Api.RequestHeaderVersion(version) >= 2)
-            {
-                reader.SkipTags();
-            }
-
+            var tags = route.Api.RequestHeaderVersion(version) >= 2 ? TagEstimate.Skip(ref reader, max) : 0;
             // The client's id is kept until the request is answered, or the beginning of a very long one.
-            return (sizeof(char) * clientId) + route.EstimateAnswerBytes(ref reader, version, max);
+            return (sizeof(char) * clientId) + tags + (tags > max ? 0 : route.EstimateAnswerBytes(ref reader, version, max - tags));
         }
         catch (MalformedMessageException)
         {

@@ -54,7 +54,7 @@ internal sealed class RequestTurns(long requestMemoryBytes)
     /// <summary>Requests that start at once take turns here, when a connection has many of them.</summary>
     public ThreadShares Busy { get; } = new(Math.Max(2, Environment.ProcessorCount));
 
-    /// <summary>Produces and fetches take turns here if they name many partitions, but are too small for a line.</summary>
+    /// <summary>Requests take turns here if they may have many partitions or tagged fields, but are too small for a line.</summary>
     public ThreadShares Wide { get; } = new(Math.Max(2, Environment.ProcessorCount));
 
     /// <summary>Whether a request without a line has to start through <see cref="Wide"/>. A large one never does, because others may be waiting for its memory.</summary>
@@ -62,7 +62,7 @@ internal sealed class RequestTurns(long requestMemoryBytes)
     /// <param name="requestBytes">Its size.</param>
     /// <param name="answerBytes">The estimated answer of a produce.</param>
     public static bool IsWide(ApiKey api, long requestBytes, long answerBytes) =>
-        requestBytes <= BlockPool.BlockBytes && (api == ApiKey.Fetch ? requestBytes > TinyBytes : answerBytes > ProduceMemory.UncountedBytes);
+        requestBytes <= BlockPool.BlockBytes && (api == ApiKey.Produce ? answerBytes > ProduceMemory.UncountedBytes : requestBytes > TinyBytes);
 
     /// <summary>Whether a request is good for nothing but its answer.</summary>
     public static bool OnlyAsks(ApiKey api) =>

@@ -1,3 +1,4 @@
+using FlyMQ.Broker.Dispatch;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Protocol.Wire;
 
@@ -5,7 +6,7 @@ namespace FlyMQ.Broker.Producing;
 
 /// <summary>
 /// Estimates the memory of a produce's answer from the bytes of the request, before any object is made of them. An answer repeats each name, and a partition takes six bytes in a request and
-/// two hundred in its answer. Tagged fields count as well. The answer does not repeat them, but a request may have ten thousand at each partition, and the estimate has to end early there, too.
+/// two hundred in its answer. Tagged fields count as well (<see cref="TagEstimate"/>).
 /// </summary>
 internal static class ProduceAnswerSize
 {
@@ -50,11 +51,13 @@ internal static class ProduceAnswerSize
                     }
 
                     body.Skip(records);
-                    bytes += SkipTags(ref body, isCompact);
+                    bytes += isCompact ? TagEstimate.Skip(ref body, max - bytes) : 0;
                 }
 
-                bytes += SkipTags(ref body, isCompact);
+                bytes += isCompact ? TagEstimate.Skip(ref body, max - bytes) : 0;
             }
+
+            bytes += isCompact ? TagEstimate.Skip(ref body, max - bytes) : 0;
         }
         catch (MalformedMessageException)
         {
@@ -69,18 +72,5 @@ internal static class ProduceAnswerSize
         var length = Math.Max(0, isCompact ? (int)Math.Min(body.ReadUnsignedVarint(), int.MaxValue) - 1 : body.ReadInt16());
         body.Skip(length);
         return length;
-    }
-
-    /// <returns>The bytes of the tagged fields, without their count.</returns>
-    private static long SkipTags(ref WireReader body, bool isCompact)
-    {
-        if (!isCompact)
-        {
-            return 0;
-        }
-
-        var before = body.Remaining;
-        body.SkipTags();
-        return before - body.Remaining - 1;
     }
 }

@@ -109,8 +109,8 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
                 foreach (var data in topic.PartitionData)
                 {
                     answer.PartitionResponses.Add(await AppendAsync(topic, data).ConfigureAwait(false));
-                    // A request with a place has a thread of its own.
-                    if (_place?.TryKeep() != true && services.Time.GetElapsedTime(turnBegan) > Turn)
+                    // A request with a place has a thread of its own. Invalid records cost far more than valid ones, because each gets a reason.
+                    if (_place?.TryKeep() != true && (answer.PartitionResponses[^1].RecordErrors.Count > 0 || services.Time.GetElapsedTime(turnBegan) > Turn))
                     {
                         await YieldAsync(isDone: topic == request.TopicData[^1] && answer.PartitionResponses.Count == topic.PartitionData.Count).ConfigureAwait(false);
                         turnBegan = services.Time.GetTimestamp();

@@ -70,6 +70,20 @@ public sealed class ManyBatchesTests : IClassFixture<ProduceWorkTests.StoredBrok
         Assert.Equal([0, 5], (await waiting).Select(a => a.Offset));
     }
 
+    [Fact]
+    public async Task A_request_gives_up_its_thread_after_a_batch_with_invalid_records()
+    {
+        var busy = new TaskCompletionSource();
+        _services.Threads.YieldAsync(IPAddress.Loopback).OnCompleted(() => busy.Task.Wait(Patience));
+
+        var producing = ProduceAsync(batches: 2, IPAddress.Loopback, Batches.At(1L << 60));
+        var hasWaited = !producing.IsCompleted;
+        busy.SetResult();
+
+        Assert.Equal([ErrorCode.InvalidTimestamp, ErrorCode.InvalidTimestamp], (await producing).Select(a => a.Error));
+        Assert.True(hasWaited);
+    }
+
     /// <summary>Clients filled the room of wide produces with costly batches, and went. No other wide produce was answered until all that work was done.</summary>
     [Theory]
     [InlineData(4 << 20, ErrorCode.None)]

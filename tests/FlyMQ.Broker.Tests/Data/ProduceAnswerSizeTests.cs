@@ -25,8 +25,7 @@ public sealed class ProduceAnswerSizeTests
             var body = Encoded(request, version);
             var reader = new WireReader(body);
             Assert.Equal((5 * 200) + names, ProduceAnswerSize.Estimate(ref reader, version, long.MaxValue));
-            // A flexible version ends with the tagged fields of the request itself.
-            Assert.Equal(version < 9 ? 0 : 1, reader.Remaining);
+            Assert.Equal(0, reader.Remaining);
 
             // What has arrived counts, wherever it breaks off.
             var before = 0L;
@@ -77,7 +76,7 @@ public sealed class ProduceAnswerSizeTests
         writer.Flush();
         var reader = new WireReader(body.WrittenMemory);
         Assert.InRange(ProduceAnswerSize.Estimate(ref reader, 9, max), max, 2 * max);
-        Assert.InRange(body.WrittenCount - reader.Remaining, 1, 2 * max);
+        Assert.InRange(body.WrittenCount - reader.Remaining, 1, 5000);
     }
 
     internal static byte[] Encoded(ProduceRequest request, short version)

@@ -146,6 +146,33 @@ public sealed class ReceivingTests : IDisposable
         await serving.WaitAsync(Patience);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_produce_with_thousands_of_tagged_fields_takes_a_turn(bool areInHeader)
+    {
+        _produce.Answer.SetResult();
+        var plain = Encoded(Produce("orders", []), 9, correlationId: 1);
+        var countAt = areInHeader ? plain.AsSpan().IndexOf("client"u8) + "client".Length : plain.Length - 1;
+        // The count and the tags are varints of two bytes. Each field is empty.
+        byte[] tags = [0x80, 16, .. Enumerable.Range(128, 16 << 7).SelectMany(tag => new[] { (byte)(tag | 0x80), (byte)(tag >> 7), (byte)0 })];
+        byte[] tagged = [.. plain[..countAt], .. tags, .. plain[(countAt + 1)..]];
+        BinaryPrimitives.WriteInt32BigEndian(tagged, tagged.Length - Frame.SizePrefix);
+        await SendAsync(tagged);
+        var serving = Connection().RunAsync();
+        await ReceiveAsync();
+
+        Assert.True(_produce.TookTurn);
+        await _sent.Writer.CompleteAsync();
+        await serving.WaitAsync(Patience);
+    }
+
+    [Theory]
+    [InlineData(ApiKey.ApiVersions)]
+    [InlineData(ApiKey.Heartbeat)]
+    public void A_request_without_a_line_is_wide_if_it_has_room_for_many_tagged_fields(ApiKey api) =>
+        Assert.Equal((false, true), (RequestTurns.IsWide(api, 100, 0), RequestTurns.IsWide(api, 60_000, 0)));
+
     /// <summary>The time before its first request, and the time in a line, counted as work. So a client that had done none waited 30 s behind the busy connections of its address.</summary>
     [Theory]
     [InlineData(false)]
