@@ -44,7 +44,8 @@ internal sealed class SyncGroupHandler(GroupCoordinator groups) : IApiHandler<Sy
             assignments[assignment.MemberId] = assignment.Assignment;
         }
 
-        // The dictionary is short-lived, but the request may wait for minutes. So the request must not keep the assignments in memory.
+        // The `request` object stays in memory until the answer is sent, which can take minutes. Clearing its list keeps it small.
+        // The dictionary is freed much sooner, because AskAsync drops the lambda below after running it.
         request.Assignments = [];
         return groups.AskAsync(
             request.GroupId,
