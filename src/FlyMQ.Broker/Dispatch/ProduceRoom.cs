@@ -11,6 +11,9 @@ internal sealed class ProduceRoom(IDisposable held, Func<IDisposable?>? tryTakeO
     /// <summary>The produce found no memory at once.</summary>
     public bool WasWaitedFor { get; } = tryTakeOther is not null;
 
+    /// <summary>Tells whether produces of several addresses have filled the memory that is waited for, and more of them wait.</summary>
+    public Func<bool> IsWanted { get; init; } = static () => false;
+
     /// <summary>Moves the produce to memory that nobody waits for. Call it before a wait that may be long.</summary>
     /// <returns>False if there is none, so that other produces would have to wait too.</returns>
     public bool TryStepAside()

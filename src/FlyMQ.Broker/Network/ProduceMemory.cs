@@ -10,13 +10,17 @@ namespace FlyMQ.Broker.Network;
 /// </summary>
 /// <remarks>
 /// The memory has two halves. The first is for produces that start at once. A client can keep that half for long, by not reading the answers before them. So nobody waits for it.
-/// Produces wait for the second half, once their earlier answers are sent. A produce waits for heavy work only if it can move to the first half (<see cref="ProduceRoom.TryStepAside"/>).
+/// Produces wait for the second half, once their earlier answers are sent. There a produce waits for nothing that its own client can drag out: no line of its address, no heavy work and no
+/// memory of responses. For such a wait it has to move to the first half (<see cref="ProduceRoom.TryStepAside"/>).
 /// </remarks>
 /// <param name="limit">The bytes of both halves.</param>
 internal sealed class ProduceMemory(long limit)
 {
     /// <summary>A produce whose objects take up to this many bytes needs no room here. It has about forty partitions.</summary>
     public const int UncountedBytes = BlockPool.SmallBytes;
+
+    /// <summary>An address has at most so many produces in the second half, because they pass its lines.</summary>
+    private const int MaxPassingOfAddress = 4;
 
     private readonly Lock _lock = new();
     private readonly MemoryBudget _atOnce = new(limit / 2, takesLargerAlone: false);
@@ -35,11 +39,12 @@ internal sealed class ProduceMemory(long limit)
     public async ValueTask<ProduceRoom?> TryWaitAsync(long bytes, IPAddress client, CancellationToken cancellation)
     {
         bytes = Math.Min(bytes, MaxOfAddress);
+        var charged = Math.Max(bytes, MaxOfAddress / MaxPassingOfAddress);
         var line = Enter(client);
-        var ofAddress = await line.TryHoldAsync(bytes, client, cancellation).ConfigureAwait(false);
-        if (ofAddress is not null && await _ofAll.TryHoldAsync(bytes, client, cancellation).ConfigureAwait(false) is { } ofAll)
+        var ofAddress = await line.TryHoldAsync(charged, client, cancellation).ConfigureAwait(false);
+        if (ofAddress is not null && await _ofAll.TryHoldAsync(charged, client, cancellation).ConfigureAwait(false) is { } ofAll)
         {
-            return new ProduceRoom(new SecondHalfShare(this, client, ofAddress, ofAll), () => _atOnce.TryHold(bytes, client));
+            return new ProduceRoom(new SecondHalfShare(this, client, ofAddress, ofAll), () => _atOnce.TryHold(bytes, client)) { IsWanted = () => _ofAll.IsBlocked };
         }
 
         ofAddress?.Dispose();
@@ -73,6 +78,10 @@ internal sealed class ProduceMemory(long limit)
     {
         private readonly Turns _turns = new();
         private readonly MemoryBudget _budget = new(limit);
+        private volatile bool _isBlocked;
+
+        /// <summary>The first request has found no room.</summary>
+        public bool IsBlocked => _isBlocked;
 
         /// <summary>The requests of an address that wait or hold room. Touched under the lock.</summary>
         public int Requests { get; set; }
@@ -88,7 +97,9 @@ internal sealed class ProduceMemory(long limit)
                     return share;
                 }
 
+                _isBlocked = true;
                 await released.WaitAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                _isBlocked = false;
             }
 
             return null;

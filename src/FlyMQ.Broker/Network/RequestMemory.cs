@@ -108,8 +108,9 @@ internal sealed class RequestMemory(long limit)
 
     /// <summary>Waits until there is room for a large response. Dispose the share when the client has read the response.</summary>
     /// <param name="client">The client's network. Without it the response does not use the reserve.</param>
-    /// <exception cref="CloseConnectionException">The response is too large, or too many others are waiting already.</exception>
-    public async ValueTask<Share> HoldAsync(int bytes, IPAddress? client, CancellationToken cancellation)
+    /// <param name="mayWait">False if other clients' requests would wait with this response.</param>
+    /// <exception cref="CloseConnectionException">The response is too large, or it finds no room and cannot wait.</exception>
+    public async ValueTask<Share> HoldAsync(int bytes, IPAddress? client, CancellationToken cancellation, bool mayWait = true)
     {
         if (bytes > MaxResponseBytes)
         {
@@ -119,7 +120,7 @@ internal sealed class RequestMemory(long limit)
         var share = new Share(this, account: null);
         try
         {
-            await HoldAsync(share, bytes, client).WaitAsync(cancellation).ConfigureAwait(false);
+            await HoldAsync(share, bytes, client, mayWait).WaitAsync(cancellation).ConfigureAwait(false);
             return share;
         }
         catch
@@ -129,7 +130,7 @@ internal sealed class RequestMemory(long limit)
         }
     }
 
-    private Task HoldAsync(Share response, int bytes, IPAddress? client)
+    private Task HoldAsync(Share response, int bytes, IPAddress? client, bool mayWait)
     {
         lock (_lock)
         {
@@ -144,7 +145,7 @@ internal sealed class RequestMemory(long limit)
                 return Task.CompletedTask;
             }
 
-            return _waitingToAnswer == 0 || _waitingToAnswer + bytes <= limit / WaitingPart
+            return mayWait && (_waitingToAnswer == 0 || _waitingToAnswer + bytes <= limit / WaitingPart)
                 ? BeginWaiting(response, bytes)
                 : throw new CloseConnectionException($"No memory for a response of {bytes} bytes: too many large responses wait for their clients (network.request_memory_bytes).");
         }

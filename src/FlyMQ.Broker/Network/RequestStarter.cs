@@ -137,7 +137,15 @@ internal sealed class RequestStarter(ClientConnection connection, PipeReader inp
         if (line is null && connection.Socket is not null && RequestTurns.IsWide(RequestDispatcher.KeyOf(frame), frame.Length, answerBytes))
         {
             // Thousands of these may arrive together, and this thread polls other clients' sockets too.
-            await _memory.Turns.Wide.YieldAsync(_client.Network);
+            if (room?.TryStepAside() == false)
+            {
+                await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            }
+            else
+            {
+                await _memory.Turns.Wide.YieldAsync(_client.Network);
+            }
+
             BeginTurn();
         }
 

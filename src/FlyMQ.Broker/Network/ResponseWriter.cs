@@ -150,7 +150,7 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
     {
         _waited = TimeSpan.Zero;
         using (response)
-        using (var share = await HoldAsync(response, size).ConfigureAwait(false))
+        using (var share = await HoldAsync(response, size, mayWait: request.Room?.TryStepAside() ?? true).ConfigureAwait(false))
         using (var parts = new ResponseParts(services.Blocks))
         {
             if (share is not null)
@@ -260,11 +260,11 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
     }
 
     /// <summary>Waits until there is memory for the encoded fields of a response, and for the objects that stand for its records. The records need none, because they are copied from the log piece by piece.</summary>
-    private async ValueTask<RequestMemory.Share?> HoldAsync(IResponseMessage response, int size)
+    private async ValueTask<RequestMemory.Share?> HoldAsync(IResponseMessage response, int size, bool mayWait)
     {
         var records = RecordsOf(response);
         var encoded = size - (records?.Sum(r => r.Length > 0 ? r.Length - BytesOfRecordSource : 0) ?? 0);
-        return records is not null && encoded <= UnchargedNow ? null : await AwaitMemoryAsync(services.Memory.HoldAsync(encoded, client.Network, ending), response).ConfigureAwait(false);
+        return records is not null && encoded <= UnchargedNow ? null : await AwaitMemoryAsync(services.Memory.HoldAsync(encoded, client.Network, ending, mayWait), response).ConfigureAwait(false);
     }
 
     private ValueTask<MemoryGuard.Claim> ClaimAsync(IResponseMessage response, int encodedBytes) => AwaitMemoryAsync(services.Memory.Guard.ClaimAsync(encodedBytes, ending), response);

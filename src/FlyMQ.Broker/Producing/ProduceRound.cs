@@ -55,7 +55,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     /// <summary>How long a request may keep a thread. Then it is the turn of others.</summary>
     private static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(2);
 
-    /// <summary>How long a request that cannot give up its turn may work with codecs. Its client sends the other batches again.</summary>
+    /// <summary>How long a request that cannot give up its turn or its room may work with codecs. Its client sends the other batches again.</summary>
     private static readonly TimeSpan MaxTimeInTurn = TimeSpan.FromSeconds(1);
 
     /// <summary>How long a request trusts that the disk had room. A slow request could otherwise use up the reserve of inodes, which the limit on bursts does not count.</summary>
@@ -73,6 +73,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     private long _unclaimedBytes;
     // The reason why a batch has found no memory. The request's later batches are appended only if they need not wait for memory.
     private string? _lackOfMemory;
+    private TimeSpan _waitedForTails;
     private long _excessBytes;
     private long _sparedExcessBytes;
     // True if the last append had more excess bytes than allowed, needed much memory for its codec, or took too long. Nothing was appended, so it can be tried again.
@@ -147,11 +148,11 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
 
     /// <summary>
     /// Gives the thread to others. A small request with work left waits behind those of its own address, because one address can send thousands at once.
-    /// A large request, or one with a turn, does not. Other addresses may be waiting for its memory or its turn.
+    /// A request does not wait there if other addresses may be waiting for its memory or its turn.
     /// </summary>
     private async ValueTask YieldAsync(bool isDone)
     {
-        if (isDone || context.Bytes > BlockPool.BlockBytes || KeepsTurn())
+        if (isDone || context.Bytes > BlockPool.BlockBytes || HoldsUpOthers())
         {
             await Task.Yield();
         }
@@ -215,7 +216,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
 
     private async ValueTask<PartitionProduceResponse> AppendWithCodecAsync(Partition partition, ReadOnlySequence<byte> batch)
     {
-        if (KeepsTurn() && services.Time.GetElapsedTime(_began) > MaxTimeInTurn)
+        if (HasHeldUpOthersTooLong())
         {
             return PutOff(partition, batch);
         }
@@ -229,7 +230,9 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         PartitionProduceResponse? answer;
         for (var attempt = 1; (answer = await TryAppendWithCodecAsync(partition, batch, attempt).ConfigureAwait(false)) is null; attempt++)
         {
+            var began = services.Time.GetTimestamp();
             await services.Logs.WaitForRoomAsync(CancellationOf(request, context)).ConfigureAwait(false);
+            _waitedForTails += services.Time.GetElapsedTime(began);
         }
 
         // A request that holds up others waits for no place: those behind it would wait too, with all their bytes. Its client sends the refused batches again.
@@ -274,10 +277,14 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
 
     private bool HoldsUpOthers() => KeepsTurn() || context.Room?.TryStepAside() == false;
 
+    // A slow disk does not count, because the other produces would wait for it too.
+    private bool HasHeldUpOthersTooLong() =>
+        services.Time.GetElapsedTime(_began) - _waitedForTails > MaxTimeInTurn && (KeepsTurn() || (context.Room is { } room && !room.TryStepAside() && room.IsWanted()));
+
     private bool MayAppend(int attempt) => !services.Logs.TailsAreFull || services.Logs.LacksRoom || attempt == MaxWaits;
 
-    // A request that keeps a turn waits in no line, because those behind it would wait too.
-    private IPAddress? NetworkToWaitIn() => KeepsTurn() ? null : context.Client.Network;
+    // A request that holds up others waits in no line, because those behind it would wait too.
+    private IPAddress? NetworkToWaitIn() => HoldsUpOthers() ? null : context.Client.Network;
 
     private void LimitReasons(PartitionProduceResponse answer)
     {

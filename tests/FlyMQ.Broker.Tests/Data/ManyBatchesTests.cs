@@ -90,18 +90,52 @@ public sealed class ManyBatchesTests : IClassFixture<ProduceWorkTests.StoredBrok
     [InlineData(60 << 20, ErrorCode.RequestTimedOut)]
     public async Task A_request_in_scarce_room_waits_for_no_heavy_work(int zeros, ErrorCode error)
     {
-        using var builder = new RecordBatchBuilder { Compression = CompressionType.Zstd };
-        var costly = builder.Append(Scene.Start, null, new byte[zeros]).Build();
+        var costly = Compressed(zeros);
         using var onlyPlace = await _services.Heavy.WaitToDecompressAsync(new ClientInfo(2, "clients", new IPEndPoint(IPAddress.Any, 4242)), 0, CancellationToken.None);
 
         Assert.Equal(error, Assert.Single(await ProduceAsync(batches: 1, IPAddress.Loopback, costly, ScarceRoom())).Error);
     }
 
+    /// <summary>Each batch waited behind the client's own backlog, and the wide produces of all other addresses waited with it.</summary>
+    [Fact]
+    public async Task A_request_in_scarce_room_passes_the_lines_of_its_address()
+    {
+        _appending = () => _scene.Time.Advance(TimeSpan.FromMilliseconds(3));
+        var busy = new TaskCompletionSource();
+        _services.Threads.YieldAsync(IPAddress.Loopback).OnCompleted(() => busy.Task.Wait());
+        var backlog = Enumerable.Range(0, WorkLimits.Plenty.CodecThreads)
+            .Select(_ => _services.Codecs.RunAsync(1 << 20, busy, _ => IPAddress.Loopback, end => end.Task.Wait(Timeout.Infinite), CancellationToken.None).AsTask()).ToList();
+        try
+        {
+            Assert.Equal([0, 1, 2], (await ProduceAsync(batches: 3, IPAddress.Loopback, Compressed(zeros: 10), ScarceRoom())).Select(a => a.Offset));
+        }
+        finally
+        {
+            busy.SetResult();
+            await Task.WhenAll(backlog);
+        }
+    }
+
+    [Theory]
+    [InlineData(false, ErrorCode.None)]
+    [InlineData(true, ErrorCode.RequestTimedOut)]
+    public async Task A_request_in_scarce_room_has_a_second_for_its_codecs_while_another_address_waits(bool otherWaits, ErrorCode ofLast)
+    {
+        _appending = () => _scene.Time.Advance(TimeSpan.FromMilliseconds(600));
+        var memory = new ProduceMemory(limit: 800);
+        var addresses = Enumerable.Range(1, otherWaits ? 5 : 4).Select(i => new IPAddress(i)).ToList();
+        addresses.ForEach(address => memory.TryTake(memory.MaxOfAddress, address));
+        var rooms = addresses.ConvertAll(address => memory.TryWaitAsync(memory.MaxOfAddress, address, CancellationToken.None).AsTask());
+
+        var answers = await ProduceAsync(batches: 3, addresses[0], Compressed(zeros: 10), await rooms[0]);
+
+        Assert.Equal([ErrorCode.None, ErrorCode.None, ofLast], answers.Select(a => a.Error));
+    }
+
     [Fact]
     public async Task A_request_leaves_scarce_room_to_others_when_it_can_and_then_stores_its_costliest_batch()
     {
-        using var builder = new RecordBatchBuilder { Compression = CompressionType.Zstd };
-        var costly = builder.Append(Scene.Start, null, new byte[60 << 20]).Build();
+        var costly = Compressed(zeros: 60 << 20);
         var memory = new ProduceMemory(limit: 800);
         var room = await memory.TryWaitAsync(memory.MaxOfAddress, IPAddress.Loopback, CancellationToken.None);
         var next = memory.TryWaitAsync(memory.MaxOfAddress, IPAddress.Loopback, CancellationToken.None).AsTask();
@@ -132,6 +166,12 @@ public sealed class ManyBatchesTests : IClassFixture<ProduceWorkTests.StoredBrok
         var failure = await Xunit.Record.ExceptionAsync(() => round.AppendAllAsync().AsTask());
 
         Assert.Equal((stored == 0, stored), (failure is OperationCanceledException, _scene.Log.EndOffset.Value));
+    }
+
+    private static byte[] Compressed(int zeros)
+    {
+        using var builder = new RecordBatchBuilder { Compression = CompressionType.Zstd };
+        return builder.Append(Scene.Start, null, new byte[zeros]).Build();
     }
 
     private static ProduceRoom ScarceRoom() => new(Stream.Null, tryTakeOther: () => null);

@@ -80,6 +80,14 @@ public sealed class ProduceMemoryTests(ProduceMemoryTests.SmallBroker broker) : 
         Assert.False(memory.TryWaitAsync(1, IPAddress.Any, CancellationToken.None).AsTask().IsCompleted);
     }
 
+    [Fact]
+    public void An_address_has_four_produces_in_the_second_half_however_small_they_are()
+    {
+        var memory = new ProduceMemory(limit: 800);
+
+        Assert.Equal([true, true, true, true, false], Enumerable.Range(0, 5).Select(_ => memory.TryWaitAsync(1, IPAddress.Loopback, CancellationToken.None).AsTask().IsCompleted));
+    }
+
     // Only the first partition exists.
     private static ProduceRequest Wide(string topic, short acks = 1)
     {

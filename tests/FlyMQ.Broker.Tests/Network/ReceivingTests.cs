@@ -502,6 +502,23 @@ public sealed class ReceivingTests : IDisposable
         await serving.WaitAsync(Patience);
     }
 
+    /// <summary>One slow reader held the memory of responses. Four produces waited for it, and all other wide produces waited for their room.</summary>
+    [Fact]
+    public async Task A_produce_does_not_keep_scarce_room_while_its_answer_lacks_memory()
+    {
+        var produces = _connectionMemory.Produces;
+        Assert.All([1, 2], _ => Assert.NotNull(produces.TryTake(produces.MaxOfAddress, IPAddress.Loopback)));
+        using var unread = await _memory.HoldAsync((int)_memory.Limit, client: null, CancellationToken.None);
+        _produce.Names = 12;
+        _produce.Answer.SetResult();
+        var serving = Connection().RunAsync();
+
+        await SendAsync(Encoded(ProduceToPartitions(100), 8, correlationId: 1));
+
+        await serving.WaitAsync(Patience);
+        Assert.NotNull(await produces.TryWaitAsync(produces.MaxOfAddress, IPAddress.Loopback, CancellationToken.None).AsTask().WaitAsync(Patience));
+    }
+
     // The names come after the records, when the request has its memory already.
     [Theory]
     [InlineData(false)]
