@@ -23,11 +23,18 @@ internal sealed class RequestStarter(ClientConnection connection, PipeReader inp
     /// <summary>The objects of a produce take at most this many times its size. An empty topic has 3 bytes in the request, and 200 in memory.</summary>
     private const int MaxGrowthOfProduce = 67;
 
+    /// <summary>A turn outside the thread pool ends after so many produces. The thread of the sockets serves connections as they come, so thousands of them could each take a whole turn.</summary>
+    private const int MaxWeightOutsidePool = 16;
+
+    /// <summary>Any other request counts as so many produces. Ordinary clients send only produces in long bursts.</summary>
+    private const int WeightOfOther = 4;
+
     private readonly ClientInfo _client = connection.Client;
     private readonly RequestMemory _memory = services.Memory;
     private readonly TimeProvider _time = services.Time;
     private RequestDispatcher _dispatcher = services.Dispatcher;
     private long _turnBegan;
+    private long _weightInTurn;
     private long _startedInBurst;
 
     /// <summary>Knows every API. While a session is over, it knows only those by which the client can renew it. Any thread may set it.</summary>
@@ -39,11 +46,12 @@ internal sealed class RequestStarter(ClientConnection connection, PipeReader inp
     /// <summary>The last request leaves many objects behind.</summary>
     public bool LeavesMuch { get; set; }
 
-    /// <summary>The connection has kept its thread for more than a <see cref="ClientConnection.Turn"/>.</summary>
-    public bool IsTurnOver => _time.GetElapsedTime(_turnBegan) > ClientConnection.Turn;
+    /// <summary>The connection has kept its thread for more than a <see cref="ClientConnection.Turn"/>, or for too many requests.</summary>
+    public bool IsTurnOver =>
+        _time.GetElapsedTime(_turnBegan) > ClientConnection.Turn || (_weightInTurn >= MaxWeightOutsidePool && connection.Socket is not null && !Thread.CurrentThread.IsThreadPoolThread);
 
     /// <summary>Called after each wait, because the connection keeps no thread while it waits.</summary>
-    public void BeginTurn() => _turnBegan = _time.GetTimestamp();
+    public void BeginTurn() => (_turnBegan, _weightInTurn) = (_time.GetTimestamp(), 0);
 
     /// <summary>Called when bytes arrive while no request waits. A burst lasts until the connection has nothing left to read.</summary>
     public void BeginBurst() => (_client.BusySince, _startedInBurst) = (_time.GetTimestamp(), 0);
@@ -60,6 +68,7 @@ internal sealed class RequestStarter(ClientConnection connection, PipeReader inp
 
         var chargedBytes = Math.Max(AnswerQueue.MaxBytes, frame.Length);
         var answerBytes = _dispatcher.EstimateAnswerBytes(frame, chargedBytes);
+        _weightInTurn += answerBytes is null ? WeightOfOther : 1;
         if (!answers.HasRoomFor(answerBytes))
         {
             await answers.AllAnsweredAsync().ConfigureAwait(false);

@@ -111,12 +111,7 @@ public sealed class ReceivingTests : IDisposable
     {
         _produce.Answer.SetResult();
         _fetches.Answer.SetResult(new FetchResponse());
-        var busyEnd = new TaskCompletionSource();
-        for (var i = 0; i < Math.Max(2, Environment.ProcessorCount); i++)
-        {
-            _memory.Turns.Wide.YieldAsync(IPAddress.Loopback).OnCompleted(() => busyEnd.Task.Wait(Patience));
-        }
-
+        var busyEnd = Occupy(_memory.Turns.Wide);
         await SendAsync(api == ApiKey.Fetch
             ? Encoded(new FetchRequest { Topics = [.. Enumerable.Repeat(new FetchRequest.FetchTopic { Topic = "t" }, topics)] }, 12, correlationId: 1)
             : Encoded(new ProduceRequest { TopicData = [.. Enumerable.Repeat(new ProduceRequest.TopicProduceData { Name = "t" }, topics)] }, 8, correlationId: 1));
@@ -128,6 +123,36 @@ public sealed class ReceivingTests : IDisposable
 
         Assert.Equal(startsThere, isAnswered);
         await ReceiveAsync();
+        await _sent.Writer.CompleteAsync();
+        await serving.WaitAsync(Patience);
+    }
+
+    /// <summary>2,000 connections each took a whole turn there, and other clients waited for all of them.</summary>
+    [Theory]
+    [InlineData(ApiKey.Produce, 16)]
+    [InlineData(ApiKey.Fetch, 4)]
+    public async Task Only_the_first_requests_of_a_burst_start_on_the_thread_of_the_sockets(ApiKey api, int startThere)
+    {
+        _produce.Answer.SetResult();
+        _fetches.AnswerAtOnce = () => new FetchResponse();
+        var busyEnd = Occupy(_memory.Turns.Busy);
+        for (var id = 1; id <= 50; id++)
+        {
+            await SendAsync(api == ApiKey.Fetch ? Encoded(new FetchRequest(), 12, id) : Encoded(Produce("orders", []), 8, id));
+        }
+
+        var connection = Connection();
+        using var socket = connection.Client.Socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        var serving = await Task.Factory.StartNew(connection.RunAsync, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        var started = _produce.Started + _fetches.Handled;
+        busyEnd.SetResult();
+
+        Assert.Equal(startThere, started);
+        for (var id = 1; id <= 50; id++)
+        {
+            Assert.Equal(id, BinaryPrimitives.ReadInt32BigEndian((await ReceiveAsync()).FirstSpan));
+        }
+
         await _sent.Writer.CompleteAsync();
         await serving.WaitAsync(Patience);
     }
@@ -180,12 +205,7 @@ public sealed class ReceivingTests : IDisposable
     public async Task Connection_that_has_only_waited_does_not_queue_behind_busy_ones(bool waitsInLine)
     {
         var metadata = Encoded(new MetadataRequest { Topics = [] }, 12, correlationId: 1);
-        var busyEnd = new TaskCompletionSource();
-        for (var i = 0; i < Math.Max(2, Environment.ProcessorCount); i++)
-        {
-            _memory.Turns.Busy.YieldAsync(IPAddress.Loopback).OnCompleted(() => busyEnd.Task.Wait());
-        }
-
+        var busyEnd = Occupy(_memory.Turns.Busy);
         try
         {
             using var turn = await _memory.Turns.LineOf(ApiKey.Metadata, metadata.Length)!.Value.Turns.TakeAsync(metadata.Length, IPAddress.Loopback, CancellationToken.None);
@@ -796,6 +816,18 @@ public sealed class ReceivingTests : IDisposable
         return new ClientConnection(_context, new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), new NetworkLimits(), services);
     }
 
+    /// <summary>Takes all places of the client's address, until the result is set.</summary>
+    private static TaskCompletionSource Occupy(ThreadShares threads)
+    {
+        var end = new TaskCompletionSource();
+        for (var i = 0; i < Math.Max(2, Environment.ProcessorCount); i++)
+        {
+            threads.YieldAsync(IPAddress.Loopback).OnCompleted(() => end.Task.Wait(6 * Patience));
+        }
+
+        return end;
+    }
+
     /// <summary>A produce to topics whose names have so many characters.</summary>
     private static ProduceRequest ProduceTo(params int[] names) => new()
     {
@@ -899,10 +931,13 @@ public sealed class ReceivingTests : IDisposable
 
         public int Handled { get; private set; }
 
+        /// <summary>Replaces <see cref="Answer"/>, which can be sent only once.</summary>
+        public Func<TResponse>? AnswerAtOnce { get; set; }
+
         public ValueTask<TResponse> HandleAsync(TRequest request, RequestContext context)
         {
             Handled++;
-            return new(Answer.Task);
+            return AnswerAtOnce is null ? new(Answer.Task) : new(AnswerAtOnce());
         }
     }
 
