@@ -44,8 +44,7 @@ internal sealed class SyncGroupHandler(GroupCoordinator groups) : IApiHandler<Sy
             assignments[assignment.MemberId] = assignment.Assignment;
         }
 
-        // The `request` object stays in memory until the answer is sent, which can take minutes. Clearing its list keeps it small.
-        // The dictionary is freed much sooner, because AskAsync drops the lambda below after running it.
+        // The list is no longer needed. Without this line it would stay in memory until the answer is sent, which can take minutes.
         request.Assignments = [];
         return groups.AskAsync(
             request.GroupId,
