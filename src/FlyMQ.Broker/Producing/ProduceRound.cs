@@ -64,7 +64,6 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     /// <summary>A client that closes right after sending expects its records to be stored. One that closes during so long a wait has given up on them.</summary>
     private static readonly TimeSpan LongWait = TimeSpan.FromSeconds(5);
 
-    private readonly long _began = services.Time.GetTimestamp();
     private readonly ProduceResponse _response = new() { Responses = new List<ProduceResponse.TopicProduceResponse>(request.TopicData.Count) };
     private readonly BatchTracing? _tracing = services.Tracing is { } tracing ? new BatchTracing(tracing, context) : null;
     private List<Wait>? _waits;
@@ -73,7 +72,8 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     private long _unclaimedBytes;
     // The reason why a batch has found no memory. The request's later batches are appended only if they need not wait for memory.
     private string? _lackOfMemory;
-    private TimeSpan _waitedForTails;
+    private TimeSpan _timeInCodecs;
+    private bool _hadInvalidRecords;
     private long _excessBytes;
     private long _sparedExcessBytes;
     // True if the last append had more excess bytes than allowed, needed much memory for its codec, or took too long. Nothing was appended, so it can be tried again.
@@ -97,7 +97,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
             CancellationOf(request, context).ThrowIfCancellationRequested();
         }
 
-        var turnBegan = _began;
+        var turnBegan = services.Time.GetTimestamp();
         try
         {
             foreach (var topic in request.TopicData)
@@ -110,8 +110,8 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
                 foreach (var data in topic.PartitionData)
                 {
                     answer.PartitionResponses.Add(await AppendAsync(topic, data).ConfigureAwait(false));
-                    // A request with a place has a thread of its own. Invalid records cost far more than valid ones, because each gets a reason.
-                    if (_place?.TryKeep() != true && (answer.PartitionResponses[^1].RecordErrors.Count > 0 || services.Time.GetElapsedTime(turnBegan) > Turn))
+                    // A request with a place has a thread of its own.
+                    if (_place?.TryKeep() != true && (HasFirstInvalidRecords(answer.PartitionResponses[^1]) || services.Time.GetElapsedTime(turnBegan) > Turn))
                     {
                         await YieldAsync(isDone: topic == request.TopicData[^1] && answer.PartitionResponses.Count == topic.PartitionData.Count).ConfigureAwait(false);
                         turnBegan = services.Time.GetTimestamp();
@@ -144,6 +144,14 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         }
 
         return null;
+    }
+
+    // Invalid records cost far more than valid ones, because each gets a reason. So a request leaves the thread of the sockets after the first.
+    private bool HasFirstInvalidRecords(PartitionProduceResponse answer)
+    {
+        var isFirst = !_hadInvalidRecords && answer.RecordErrors.Count > 0;
+        _hadInvalidRecords |= isFirst;
+        return isFirst;
     }
 
     /// <summary>
@@ -230,9 +238,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         PartitionProduceResponse? answer;
         for (var attempt = 1; (answer = await TryAppendWithCodecAsync(partition, batch, attempt).ConfigureAwait(false)) is null; attempt++)
         {
-            var began = services.Time.GetTimestamp();
             await services.Logs.WaitForRoomAsync(CancellationOf(request, context)).ConfigureAwait(false);
-            _waitedForTails += services.Time.GetElapsedTime(began);
         }
 
         // A request that holds up others waits for no place: those behind it would wait too, with all their bytes. Its client sends the refused batches again.
@@ -269,7 +275,10 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     {
         var holdsUpOthers = HoldsUpOthers();
         var left = (holdsUpOthers ? ExcessInTurn : ExcessWithoutPlace) - _excessBytes - _sparedExcessBytes;
-        return Append(partition, batch, Math.Max(0, left), sparesWork: holdsUpOthers && partition.Rules.CompressionLevel is not null);
+        var began = services.Time.GetTimestamp();
+        var answer = Append(partition, batch, Math.Max(0, left), sparesWork: holdsUpOthers && partition.Rules.CompressionLevel is not null);
+        _timeInCodecs += services.Time.GetElapsedTime(began);
+        return answer;
     }
 
     /// <summary>Gives up the request's turn if it can. True if other requests still wait for it.</summary>
@@ -277,9 +286,8 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
 
     private bool HoldsUpOthers() => KeepsTurn() || context.Room?.TryStepAside() == false;
 
-    // A slow disk does not count, because the other produces would wait for it too.
-    private bool HasHeldUpOthersTooLong() =>
-        services.Time.GetElapsedTime(_began) - _waitedForTails > MaxTimeInTurn && (KeepsTurn() || (context.Room is { } room && !room.TryStepAside() && room.IsWanted()));
+    // Only the request's own work counts. Other clients can make it wait, and must not get it refused that way.
+    private bool HasHeldUpOthersTooLong() => _timeInCodecs > MaxTimeInTurn && (KeepsTurn() || (context.Room is { } room && !room.TryStepAside() && room.IsWanted()));
 
     private bool MayAppend(int attempt) => !services.Logs.TailsAreFull || services.Logs.LacksRoom || attempt == MaxWaits;
 

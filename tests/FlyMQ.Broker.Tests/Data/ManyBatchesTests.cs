@@ -70,17 +70,20 @@ public sealed class ManyBatchesTests : IClassFixture<ProduceWorkTests.StoredBrok
         Assert.Equal([0, 5], (await waiting).Select(a => a.Offset));
     }
 
+    /// <summary>With a wait after each such batch, a request kept its memory for a thousand waits.</summary>
     [Fact]
-    public async Task A_request_gives_up_its_thread_after_a_batch_with_invalid_records()
+    public async Task A_request_gives_up_its_thread_once_for_batches_with_invalid_records()
     {
         var busy = new TaskCompletionSource();
         _services.Threads.YieldAsync(IPAddress.Loopback).OnCompleted(() => busy.Task.Wait(Patience));
 
-        var producing = ProduceAsync(batches: 2, IPAddress.Loopback, Batches.At(1L << 60));
+        var producing = ProduceAsync(batches: 3, IPAddress.Loopback, Batches.At(1L << 60));
         var hasWaited = !producing.IsCompleted;
+        // A second wait would stand behind this, and never end.
+        _services.Threads.YieldAsync(IPAddress.Loopback).OnCompleted(() => Task.WaitAny(producing));
         busy.SetResult();
 
-        Assert.Equal([ErrorCode.InvalidTimestamp, ErrorCode.InvalidTimestamp], (await producing).Select(a => a.Error));
+        Assert.Equal(Enumerable.Repeat(ErrorCode.InvalidTimestamp, 3), (await producing).Select(a => a.Error));
         Assert.True(hasWaited);
     }
 
@@ -116,18 +119,20 @@ public sealed class ManyBatchesTests : IClassFixture<ProduceWorkTests.StoredBrok
         }
     }
 
+    /// <summary>Waits for threads once counted too. Other clients could then get an ordinary request stored in part, and kafkajs lost records.</summary>
     [Theory]
-    [InlineData(false, ErrorCode.None)]
-    [InlineData(true, ErrorCode.RequestTimedOut)]
-    public async Task A_request_in_scarce_room_has_a_second_for_its_codecs_while_another_address_waits(bool otherWaits, ErrorCode ofLast)
+    [InlineData(false, 600, ErrorCode.None)]
+    [InlineData(true, 600, ErrorCode.RequestTimedOut)]
+    [InlineData(true, 1, ErrorCode.None)]
+    public async Task A_request_in_scarce_room_has_a_second_of_own_work_while_another_address_waits(bool otherWaits, int msOfBatch, ErrorCode ofLast)
     {
-        _appending = () => _scene.Time.Advance(TimeSpan.FromMilliseconds(600));
+        _appending = () => _scene.Time.Advance(TimeSpan.FromMilliseconds(msOfBatch));
         var memory = new ProduceMemory(limit: 800);
         var addresses = Enumerable.Range(1, otherWaits ? 5 : 4).Select(i => new IPAddress(i)).ToList();
         addresses.ForEach(address => memory.TryTake(memory.MaxOfAddress, address));
         var rooms = addresses.ConvertAll(address => memory.TryWaitAsync(memory.MaxOfAddress, address, CancellationToken.None).AsTask());
 
-        var answers = await ProduceAsync(batches: 3, addresses[0], Compressed(zeros: 10), await rooms[0]);
+        var answers = await ProduceAsync(batches: 3, addresses[0], Compressed(zeros: 10), await rooms[0], waited: TimeSpan.FromSeconds(10));
 
         Assert.Equal([ErrorCode.None, ErrorCode.None, ofLast], answers.Select(a => a.Error));
     }
@@ -177,11 +182,12 @@ public sealed class ManyBatchesTests : IClassFixture<ProduceWorkTests.StoredBrok
     private static ProduceRoom ScarceRoom() => new(Stream.Null, tryTakeOther: () => null);
 
     // With acks=0 the round waits for no flush, and still builds its answer.
-    private async Task<List<(ErrorCode Error, long Offset)>> ProduceAsync(int batches, IPAddress from, byte[]? batch = null, ProduceRoom? room = null)
+    private async Task<List<(ErrorCode Error, long Offset)>> ProduceAsync(int batches, IPAddress from, byte[]? batch = null, ProduceRoom? room = null, TimeSpan waited = default)
     {
         var request = Produce(_scene.Log.Topic, batch ?? Batches.At(Scene.Start), _scene.Log.Id.Partition, acks: 0);
         request.TopicData[0].PartitionData = [.. Enumerable.Repeat(request.TopicData[0].PartitionData[0], batches)];
         var round = new ProduceRound(_services, request, new RequestContext(new ClientInfo(1, "clients", new IPEndPoint(from, 4242)), 12, "client", CancellationToken.None) { Room = room });
+        _scene.Time.Advance(waited);
         await round.AppendAllAsync().AsTask().WaitAsync(Patience);
         return [.. Assert.IsType<ProduceResponse>(await round.ToStartedRequest().Answer).Responses[0].PartitionResponses.Select(a => (a.ErrorCode, a.BaseOffset))];
     }
