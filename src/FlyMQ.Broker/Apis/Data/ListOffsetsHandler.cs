@@ -103,7 +103,8 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
         {
             if (!await runner.TryRunAsync(bytes => FillAnswer(search, request, context.Version, bytes)).ConfigureAwait(false))
             {
-                // Old clients do not know OFFSET_NOT_AVAILABLE (KIP-207), so their connection is closed. Sending them a different error is unsafe: kcat would skip to the end of the partition.
+                // The broker had no time or no memory for this search. OFFSET_NOT_AVAILABLE tells the client to ask again (KIP-207).
+                // Old clients do not know that error, so the broker closes their connection. Sending them a different error is unsafe: kcat would skip to the end of the partition.
                 search.Answer.ErrorCode = context.Version >= OffsetNotAvailableSince
                     ? ErrorCode.OffsetNotAvailable
                     : throw new CloseConnectionException("The broker has no time or no memory for a search by time. The client has to ask again.");
