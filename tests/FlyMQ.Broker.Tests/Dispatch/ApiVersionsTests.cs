@@ -2,6 +2,7 @@ using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Cluster;
+using FlyMQ.Protocol.Messages.Configs;
 
 namespace FlyMQ.Broker.Tests.Dispatch;
 
@@ -47,6 +48,27 @@ public sealed class ApiVersionsTests(TestBroker broker) : IClassFixture<TestBrok
             ],
             advertised.Select(a => a.ApiKey));
         Assert.All(advertised, a => Assert.Equal(ApiTable.Find(a.ApiKey)!.StableVersions, new VersionRange(a.MinVersion, a.MaxVersion)));
+    }
+
+    /// <summary>librdkafka asked for its subscription between produces with acks=0, and closed before the answer. A third of its records never arrived.</summary>
+    [Theory]
+    [InlineData("librdkafka", "", false)]
+    [InlineData("confluent-kafka-python", "", false)]
+    [InlineData("librdkafka", "*", true)]
+    [InlineData("apache-kafka-java", "", true)]
+    public async Task Only_Java_clients_are_offered_telemetry_while_no_subscription_asks_for_metrics(string software, string metrics, bool isOffered)
+    {
+        const sbyte clientMetrics = 16;
+        await using var client = await broker.ConnectAsync();
+        var altered = await client.AskAsync(new IncrementalAlterConfigsRequest
+        {
+            Resources = [new() { ResourceType = clientMetrics, ResourceName = "all", Configs = [new() { Name = "metrics", Value = metrics }] }],
+        });
+        Assert.Equal(ErrorCode.None, altered.Responses[0].ErrorCode);
+
+        var offered = (await client.AskAsync(new ApiVersionsRequest { ClientSoftwareName = software, ClientSoftwareVersion = "1" }, 3)).ApiKeys.ConvertAll(a => a.ApiKey);
+
+        Assert.Equal((isOffered, isOffered), (offered.Contains(ApiKey.GetTelemetrySubscriptions), offered.Contains(ApiKey.PushTelemetry)));
     }
 
     [Fact]

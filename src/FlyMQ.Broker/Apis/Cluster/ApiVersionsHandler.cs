@@ -36,14 +36,23 @@ internal sealed class ApiVersionsHandler(ApiRegistry apis, IMetadataQuorum metad
             return ValueTask.FromResult(new ApiVersionsResponse { ErrorCode = error });
         }
 
+        var offered = ApiVersionsList.Of(apis);
+        if (context.Version >= SaysWhoSince && !OffersTelemetry(request.ClientSoftwareName, image))
+        {
+            offered.RemoveAll(api => api.ApiKey is ApiKey.GetTelemetrySubscriptions or ApiKey.PushTelemetry);
+        }
+
         return ValueTask.FromResult(new ApiVersionsResponse
         {
-            ApiKeys = ApiVersionsList.Of(apis),
+            ApiKeys = offered,
             FinalizedFeaturesEpoch = image.Version,
             FinalizedFeatures = [.. image.Features.Select(f => new ApiVersionsResponse.FinalizedFeatureKey { Name = f.Key, MinVersionLevel = f.Value, MaxVersionLevel = f.Value })],
             SupportedFeatures = [.. ClusterFeatures.Levels.Select(f => new ApiVersionsResponse.SupportedFeatureKey { Name = f.Key, MinVersion = f.Value, MaxVersion = f.Value })],
         });
     }
+
+    // Telemetry can cost a librdkafka producer with acks=0 its last records (docs/decisions/0040). So only Java clients are offered it before anybody wants their metrics.
+    private static bool OffersTelemetry(string software, ClusterImage image) => image.Subscriptions.Prefixes > 0 || software == "apache-kafka-java";
 
     // Since version 5 a client may say which cluster and node it expects. It has to name both or neither.
     private ErrorCode Misrouted(ApiVersionsRequest request, ClusterImage image) => (request.ClusterId, request.NodeId) switch

@@ -176,7 +176,7 @@ public final class AccessTable {
     /** The APIs that the broker advertises and no row asks. */
     private void printUnasked() throws Exception {
         Collection<String> unasked = new TreeSet<>();
-        client.ask(new ApiVersionsRequestData().setClientSoftwareName("table").setClientSoftwareVersion("1"), 3).get("apiKeys")
+        client.ask(new ApiVersionsRequestData().setClientSoftwareName("apache-kafka-java").setClientSoftwareVersion("1"), 3).get("apiKeys")
             .forEach(api -> unasked.add(ApiKeys.forId(api.get("apiKey").asInt()).name));
         unasked.removeAll(asked);
         out.println("APIs without a row = " + unasked);
