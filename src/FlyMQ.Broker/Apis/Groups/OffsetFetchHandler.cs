@@ -136,10 +136,11 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
         return Failed(asked, ErrorCode.CoordinatorLoadInProgress);
     }
 
+    /// <summary>Decides whether the group's error is also copied to each partition in the answer.</summary>
     private static bool GivesErrorToPartitions(ErrorCode error, short version) => error switch
     {
         ErrorCode.None => false,
-        // aiokafka ignores the group's error. If the partitions had no error, it would reset its position and skip records.
+        // aiokafka reads only the partitions' errors. Without the copy it would believe that nothing is committed, and skip records.
         ErrorCode.CoordinatorLoadInProgress => version <= LastVersionOfAiokafka,
         // Versions 0 and 1 have no error field for the group.
         _ => version < GroupErrorSince,
