@@ -160,7 +160,7 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
         };
     }
 
-    // A shard cannot answer while its disk stalls or the broker stops. The client then gets COORDINATOR_LOAD_IN_PROGRESS, and retries.
+    // A shard cannot answer while its disk stalls or the broker is shutting down. The client then gets COORDINATOR_LOAD_IN_PROGRESS, and retries.
     // Other errors would do harm in that case. Java consumers older than 3.9 fail on COORDINATOR_NOT_AVAILABLE, and librdkafka stops reading after NOT_COORDINATOR.
     private OffsetFetchResponse.OffsetFetchResponseGroup Failed(OffsetFetchRequest.OffsetFetchRequestGroup asked, ErrorCode error)
     {
