@@ -41,8 +41,8 @@ internal sealed class ProduceMemory(long limit)
         bytes = Math.Min(bytes, MaxOfAddress);
         var charged = Math.Max(bytes, MaxOfAddress / MaxPassingOfAddress);
         var line = Enter(client);
-        var ofAddress = await line.TryHoldAsync(charged, client, cancellation).ConfigureAwait(false);
-        if (ofAddress is not null && await _ofAll.TryHoldAsync(charged, client, cancellation).ConfigureAwait(false) is { } ofAll)
+        var ofAddress = await line.TryHoldAsync(bytes, charged, client, cancellation).ConfigureAwait(false);
+        if (ofAddress is not null && await _ofAll.TryHoldAsync(bytes, charged, client, cancellation).ConfigureAwait(false) is { } ofAll)
         {
             return new ProduceRoom(new SecondHalfShare(this, client, ofAddress, ofAll), () => _atOnce.TryHold(bytes, client)) { IsWanted = () => _ofAll.IsBlocked };
         }
@@ -86,13 +86,13 @@ internal sealed class ProduceMemory(long limit)
         /// <summary>The requests of an address that wait or hold room. Touched under the lock.</summary>
         public int Requests { get; set; }
 
-        public async ValueTask<MemoryBudget.Share?> TryHoldAsync(long bytes, IPAddress client, CancellationToken cancellation)
+        public async ValueTask<MemoryBudget.Share?> TryHoldAsync(long bytes, long charged, IPAddress client, CancellationToken cancellation)
         {
             using var turn = await _turns.TryTakeAsync(bytes, client, cancellation).ConfigureAwait(false);
             while (!cancellation.IsCancellationRequested)
             {
                 var released = _budget.NextRelease;
-                if (_budget.TryHold(bytes) is { } share)
+                if (_budget.TryHold(charged) is { } share)
                 {
                     return share;
                 }

@@ -25,6 +25,9 @@ internal sealed class CodecWork(TimeProvider time, WorkLimits limits)
     private readonly NetworkLines _lines = new(atOnce: Math.Min(limits.Cores, limits.CodecThreads / 2));
     private long _restsUntil = long.MinValue;
 
+    /// <summary>True on one of the threads that do this work.</summary>
+    public bool IsOnOwnThread => _threads.IsCurrent;
+
     /// <summary>Appends a batch that needs a codec.</summary>
     /// <param name="batchBytes">The size of the batch as it was sent.</param>
     /// <param name="networkOf">Asked when the batch has to wait in a line. Null from it means that the request must not wait.</param>

@@ -55,6 +55,9 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     /// <summary>How long a request may keep a thread. Then it is the turn of others.</summary>
     private static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(2);
 
+    /// <summary>How long a request that holds up others may keep a codec's thread. They would have to wait with it for each further turn.</summary>
+    private static readonly TimeSpan UrgentTurn = TimeSpan.FromMilliseconds(20);
+
     /// <summary>How long a request that cannot give up its turn or its room may work with codecs. Its client sends the other batches again.</summary>
     private static readonly TimeSpan MaxTimeInTurn = TimeSpan.FromSeconds(1);
 
@@ -73,6 +76,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     // The reason why a batch has found no memory. The request's later batches are appended only if they need not wait for memory.
     private string? _lackOfMemory;
     private TimeSpan _timeInCodecs;
+    private long? _urgentTurnBegan;
     private bool _hadInvalidRecords;
     private long _excessBytes;
     private long _sparedExcessBytes;
@@ -111,10 +115,10 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
                 {
                     answer.PartitionResponses.Add(await AppendAsync(topic, data).ConfigureAwait(false));
                     // A request with a place has a thread of its own.
-                    if (_place?.TryKeep() != true && (HasFirstInvalidRecords(answer.PartitionResponses[^1]) || services.Time.GetElapsedTime(turnBegan) > Turn))
+                    if (_place?.TryKeep() != true && (HasFirstInvalidRecords(answer.PartitionResponses[^1]) || IsTurnOver(turnBegan)))
                     {
                         await YieldAsync(isDone: topic == request.TopicData[^1] && answer.PartitionResponses.Count == topic.PartitionData.Count).ConfigureAwait(false);
-                        turnBegan = services.Time.GetTimestamp();
+                        (turnBegan, _urgentTurnBegan) = (services.Time.GetTimestamp(), null);
                     }
                 }
             }
@@ -145,6 +149,9 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
 
         return null;
     }
+
+    private bool IsTurnOver(long began) =>
+        _urgentTurnBegan is { } urgent && services.Codecs.IsOnOwnThread ? services.Time.GetElapsedTime(urgent) > UrgentTurn : services.Time.GetElapsedTime(began) > Turn;
 
     // Invalid records cost far more than valid ones, because each gets a reason. So a request leaves the thread of the sockets after the first.
     private bool HasFirstInvalidRecords(PartitionProduceResponse answer)
@@ -276,6 +283,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         var holdsUpOthers = HoldsUpOthers();
         var left = (holdsUpOthers ? ExcessInTurn : ExcessWithoutPlace) - _excessBytes - _sparedExcessBytes;
         var began = services.Time.GetTimestamp();
+        _urgentTurnBegan ??= holdsUpOthers && services.Codecs.IsOnOwnThread ? began : null;
         var answer = Append(partition, batch, Math.Max(0, left), sparesWork: holdsUpOthers && partition.Rules.CompressionLevel is not null);
         _timeInCodecs += services.Time.GetElapsedTime(began);
         return answer;

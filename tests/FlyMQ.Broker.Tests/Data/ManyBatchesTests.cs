@@ -119,6 +119,30 @@ public sealed class ManyBatchesTests : IClassFixture<ProduceWorkTests.StoredBrok
         }
     }
 
+    /// <summary>The wait for a codec's thread used up the turn. So a request waited again for each tiny batch, and kept its room meanwhile.</summary>
+    [Fact]
+    public async Task A_request_in_scarce_room_appends_several_batches_after_one_wait_for_a_thread()
+    {
+        var (others, last) = (new TaskCompletionSource(), new TaskCompletionSource());
+        // After this slow batch, no other stays on the thread that has received it.
+        _appending = () => _scene.Time.Advance(TimeSpan.FromSeconds(1));
+        await ProduceAsync(batches: 1, IPAddress.Loopback, Compressed(zeros: 10));
+        _appending = () => _scene.Time.Advance(TimeSpan.FromMilliseconds(3));
+        var busy = Enumerable.Range(0, WorkLimits.Plenty.CodecThreads).Select(i => OnCodecThreadAsync(() => (i == 0 ? last : others).Task.Wait(Patience))).ToList();
+
+        var producing = ProduceAsync(batches: 3, IPAddress.Loopback, Compressed(zeros: 10), ScarceRoom());
+        var next = OnCodecThreadAsync(() => _scene.Log.EndOffset.Value);
+        _scene.Time.Advance(TimeSpan.FromSeconds(1));
+        last.SetResult();
+        var endAtNext = await next;
+        others.SetResult();
+
+        await Task.WhenAll([producing, .. busy]);
+        Assert.Equal(4, endAtNext);
+
+        Task<T> OnCodecThreadAsync<T>(Func<T> work) => _services.Codecs.RunAsync(1 << 20, work, _ => null, run => run(), CancellationToken.None).AsTask();
+    }
+
     /// <summary>Waits for threads once counted too. Other clients could then get an ordinary request stored in part, and kafkajs lost records.</summary>
     [Theory]
     [InlineData(false, 600, ErrorCode.None)]

@@ -88,6 +88,20 @@ public sealed class ProduceMemoryTests(ProduceMemoryTests.SmallBroker broker) : 
         Assert.Equal([true, true, true, true, false], Enumerable.Range(0, 5).Select(_ => memory.TryWaitAsync(1, IPAddress.Loopback, CancellationToken.None).AsTask().IsCompleted));
     }
 
+    [Fact]
+    public async Task A_small_produce_gets_the_second_half_before_larger_ones_that_have_waited_longer()
+    {
+        var memory = new ProduceMemory(limit: 800);
+        // Sixteen fill the half, and the next one has the turn.
+        var rooms = Enumerable.Range(1, 20).Select(i => memory.TryWaitAsync(20, new IPAddress(i), CancellationToken.None).AsTask()).ToList();
+        var small = memory.TryWaitAsync(1, IPAddress.Loopback, CancellationToken.None).AsTask();
+
+        (await rooms[0])!.Dispose();
+        (await rooms[1])!.Dispose();
+
+        Assert.Same(small, await Task.WhenAny([small, .. rooms[17..]]).WaitAsync(TimeSpan.FromSeconds(30)));
+    }
+
     // Only the first partition exists.
     private static ProduceRequest Wide(string topic, short acks = 1)
     {
