@@ -74,7 +74,7 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
 
     private static bool IsSearch(PartitionQuestion asked) => asked.Timestamp is >= 0 or ListOffsetsTimestamp.MaxTimestamp;
 
-    // Waits until the records appended so far are committed, because lookups see only committed records.
+    // Waits until the journal has written the records appended so far. A lookup does not see a record before that.
     // Without this wait, a producer that uses acks=0 might not find a record that it has just sent.
     private async ValueTask WhenCommittedAsync(ListOffsetsRequest request, RequestContext context, HashSet<(string, int)> duplicates)
     {
@@ -104,7 +104,7 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
             if (!await runner.TryRunAsync(bytes => FillAnswer(search, request, context.Version, bytes)).ConfigureAwait(false))
             {
                 // The broker had no time or no memory for this search. OFFSET_NOT_AVAILABLE tells the client to ask again (KIP-207).
-                // Old clients do not know that error, so the broker closes their connection. Sending them a different error is unsafe: kcat would skip to the end of the partition.
+                // That error exists since version 5. For older requests the broker closes the connection, because a different error code would make kcat skip to the end of the partition.
                 search.Answer.ErrorCode = context.Version >= OffsetNotAvailableSince
                     ? ErrorCode.OffsetNotAvailable
                     : throw new CloseConnectionException("The broker has no time or no memory for a search by time. The client has to ask again.");

@@ -160,14 +160,16 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
         };
     }
 
-    // A shard cannot answer while its disk stalls or the broker is shutting down. The client then gets COORDINATOR_LOAD_IN_PROGRESS, and retries.
-    // Other errors would do harm in that case. Java consumers older than 3.9 fail on COORDINATOR_NOT_AVAILABLE, and librdkafka stops reading after NOT_COORDINATOR.
     private OffsetFetchResponse.OffsetFetchResponseGroup Failed(OffsetFetchRequest.OffsetFetchRequestGroup asked, ErrorCode error)
     {
         if (error is ErrorCode.CoordinatorNotAvailable or ErrorCode.NotCoordinator)
         {
             var isCoordinator = groups.PartitionOf(asked.GroupId) is { } partition && groups.Coordinates(partition);
-            error = isCoordinator || groups.IsStopping ? ErrorCode.CoordinatorLoadInProgress : ErrorCode.NotCoordinator;
+            error = isCoordinator || groups.IsStopping
+                // The failure is temporary, and COORDINATOR_LOAD_IN_PROGRESS makes clients retry. The original error could stop librdkafka, or a Java consumer before 3.9.
+                ? ErrorCode.CoordinatorLoadInProgress
+                // The client has asked the wrong broker.
+                : ErrorCode.NotCoordinator;
         }
 
         return new() { GroupId = asked.GroupId, ErrorCode = error };
@@ -185,7 +187,7 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
            },
     ];
 
-    // Each partition is answered once, even if the request repeats it. A partition takes four bytes in the request, but may take kilobytes in the answer.
+    // Each partition is answered once, even if the request repeats it. Otherwise a small request could get thousands of copies of a long metadata string.
     private OffsetFetchResponse.OffsetFetchResponseTopics Topic(
         GroupOffsets? committed, (string? Name, Guid TopicId) asked, IEnumerable<int> partitions, short version, ShardContext now)
     {
