@@ -26,7 +26,8 @@ public sealed class SmallDisk
     [Fact]
     public async Task A_disk_that_is_full_refuses_produces_stays_ready_and_goes_on_where_there_is_room_again()
     {
-        await using var broker = await StartAsync(MinFreeMb);
+        // Small tails wake the settler early. Otherwise the journal grows to 24 MiB first, and the next checkpoint frees so much that the disk is no longer full.
+        await using var broker = await StartAsync(MinFreeMb, tailMb: 8);
         Assert.False(Directory.Exists(Path.Combine(broker.DataFolder, "topics")), "the mount is seen from outside");
         // The folder as the broker sees it, in its mount namespace.
         var folder = $"/proc/{broker.Pid}/root{broker.DataFolder}";
@@ -173,7 +174,7 @@ public sealed class SmallDisk
         }
     }
 
-    private static async Task<BrokerProcess> StartAsync(int minFreeMb, string onAuditFailure = "continue")
+    private static async Task<BrokerProcess> StartAsync(int minFreeMb, string onAuditFailure = "continue", int tailMb = 256)
     {
         SuiteEnvironment.OnlyFlyMQ();
         var unshare = Programs.Require("unshare");
@@ -187,6 +188,7 @@ public sealed class SmallDisk
                 ["storage.min_free_bytes"] = $"{minFreeMb << 20}",
                 ["storage.journal_file_bytes"] = "4194304",
                 ["storage.journal_bytes"] = "8388608",
+                ["storage.tail_memory_bytes"] = $"{tailMb << 20}",
                 ["health.probe_interval_ms"] = "100",
                 ["health.canary_interval_ms"] = "100",
                 // By default all administrative changes are refused while the audit trail cannot be written. Most of these tests are about the metadata.
