@@ -7,6 +7,6 @@
 # Needs two cores, and for Kafka Java and ../shared/peers/kafka (or KAFKA_PEER).
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-if [[ " $* " != *" --binary"* ]] && { [ ! -x dist/flymq ] || [ -n "$(find src -name '*.cs' -newer dist/flymq -not -path '*/obj/*' -print -quit)" ]; }; then ./publish.sh >&2; fi
+if [[ ! " $* " =~ \ (--binary|--help|-h|--list)[\ =] ]] && { [ ! -x dist/flymq ] || [ -n "$(find src -name '*.cs' -newer dist/flymq -not -path '*/obj/*' -print -quit)" ]; }; then ./publish.sh >&2; fi
 dotnet build bench/FlyMQ.Load -c Release -v quiet -tl:off -nologo >&2
 exec taskset -c 1 bench/FlyMQ.Load/bin/Release/net10.0/flymq-load compare "$@"
