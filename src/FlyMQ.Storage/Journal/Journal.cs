@@ -17,23 +17,15 @@ internal sealed class Journal : IDisposable
 {
     private readonly JournalFiles _files;
     private readonly LogStoreOptions _options;
-    private readonly ChunkPool _chunks;
+    private readonly RoundBuilder _builder;
     private readonly StorageEvents _events;
     private readonly TimeProvider _time;
     private readonly Lock _lock = new();
     private readonly long _firstGeneration;
     private readonly FlushWaits _waits = new();
     private readonly SemaphoreSlim _work = new(0);
-    private FlushRound _filling = new();
     private FlushRound _writing = new();
-    private Chunk? _chunk;
-    private int _position;
-    private int _rangeStart;
-    private long _rangeSequence;
-    private long _generation;
-    private long _filePosition;
     private long _sequence;
-    private long _round = 1;
     private bool _signalled;
     private long _flushedSequence;
     private string? _failure;
@@ -59,11 +51,11 @@ internal sealed class Journal : IDisposable
     public Journal(IFiles files, string folder, LogStoreOptions options, ChunkPool chunks, StorageEvents events, TimeProvider time, long generation, long sequence)
     {
         _options = options;
-        _chunks = chunks;
+        _builder = new RoundBuilder(chunks, options, generation);
         _events = events;
         _time = time;
         SyncLatency = new LatencyHistogram(options.LatencyBuckets);
-        _generation = _firstGeneration = generation;
+        _firstGeneration = generation;
         _sequence = sequence;
         _flushedSequence = _firstSequence = sequence;
         _files = new JournalFiles(files, folder, options, chunks, _lock);
@@ -95,7 +87,7 @@ internal sealed class Journal : IDisposable
         {
             lock (_lock)
             {
-                var since = _syncingSince != 0 ? _syncingSince : _unsyncedSince != 0 ? _unsyncedSince : _writing.BeganAt != 0 ? _writing.BeganAt : _filling.BeganAt;
+                var since = _syncingSince != 0 ? _syncingSince : _unsyncedSince != 0 ? _unsyncedSince : _writing.BeganAt != 0 ? _writing.BeganAt : _builder.Filling.BeganAt;
                 return new JournalLoad
                 {
                     QueuedRecords = _sequence - _flushedSequence,
@@ -112,7 +104,7 @@ internal sealed class Journal : IDisposable
     }
 
     /// <summary><see cref="DiskBytesOf"/> all records so far. Takes no lock.</summary>
-    public long AppendedDiskBytes => DiskBytesOf(Volatile.Read(ref _appendedBytes), Volatile.Read(ref _round) - 1, settledBytes: Volatile.Read(ref _appendedBytes));
+    public long AppendedDiskBytes => DiskBytesOf(Volatile.Read(ref _appendedBytes), _builder.Round - 1, settledBytes: Volatile.Read(ref _appendedBytes));
 
     /// <summary>Like <see cref="AppendedDiskBytes"/>, but counts only what is already written to the journal and to segments.</summary>
     /// <param name="settledBytes">The part of <see cref="WrittenBytes"/> that is in segments.</param>
@@ -131,7 +123,7 @@ internal sealed class Journal : IDisposable
     {
         lock (_lock)
         {
-            return JournalGeneration.Next(_generation, secret);
+            return JournalGeneration.Next(_builder.Generation, secret);
         }
     }
 
@@ -177,40 +169,38 @@ internal sealed class Journal : IDisposable
                 return JournalSlot.Failed;
             }
 
-            if (DiskBytesOf(_appendedBytes + size, _round, settledBytes: _appendedBytes + size) > maxDiskBytes)
+            if (DiskBytesOf(_appendedBytes + size, _builder.Round, settledBytes: _appendedBytes + size) > maxDiskBytes)
             {
                 return JournalSlot.OverLimit;
             }
 
             // Everything that allocates comes first. An append that throws must leave no record behind.
-            _filling.Logs.EnsureCapacity(_filling.Logs.Count + 1);
-            MakeRoomFor(size);
-            var position = _position;
-            var record = _chunk!.Span(position, size);
+            var (chunk, position) = _builder.Reserve(size);
+            var record = chunk.Span(position, size);
             payload.CopyTo(record[JournalRecord.HeaderSize..]);
             record[(JournalRecord.HeaderSize + length)..].Clear();
             if (kind == JournalRecordKind.Batch)
             {
                 RecordBatchHeader.Stamp(record[JournalRecord.HeaderSize..], offset, epoch);
-                _chunk.Retain();
+                chunk.Retain();
             }
 
             _sequence++;
             _appendedBytes += size;
-            if (_filling.BeganAt == 0)
+            if (_builder.Filling.BeganAt == 0)
             {
-                _filling.BeganAt = _time.GetTimestamp();
+                _builder.Filling.BeganAt = _time.GetTimestamp();
             }
 
-            JournalRecord.Write(record, kind, _options.Sync == SyncMode.Commit, followsGap, length, _generation, _sequence, _round, id, epoch, kind == JournalRecordKind.Batch ? appendedMs : offset.Value);
-            _position += size;
-            _rangeSequence = _sequence;
+            JournalRecord.Write(
+                record, kind, _options.Sync == SyncMode.Commit, followsGap, length, _builder.Generation, _sequence, _builder.Round, id, epoch, kind == JournalRecordKind.Batch ? appendedMs : offset.Value);
+            _builder.Advance(size, _sequence);
             if (log is not null)
             {
-                Touch(log, end);
+                _builder.Touch(log, end);
             }
 
-            slot = new JournalSlot(_chunk, position + JournalRecord.HeaderSize, _sequence);
+            slot = new JournalSlot(chunk, position + JournalRecord.HeaderSize, _sequence);
             signal = !_signalled;
             _signalled = true;
         }
@@ -322,18 +312,14 @@ internal sealed class Journal : IDisposable
         lock (_lock)
         {
             _signalled = false;
-            CloseRange(releaseChunk: false);
-            if (_filling.Ranges.Count == 0 || _failure is not null)
+            if (_failure is not null || _builder.Finish(next: _writing) is not { } round)
             {
                 return null;
             }
 
-            var round = _filling;
             round.LastSequence = _sequence;
             round.AppendedBytes = _appendedBytes;
-            _filling = _writing;
             _writing = round;
-            _round++;
             return round;
         }
     }
@@ -426,83 +412,11 @@ internal sealed class Journal : IDisposable
         }
 
         _files.Dispose();
-        _chunk?.Release();
-        _chunk = null;
+        _builder.Dispose();
         _work.Dispose();
     }
 
     private void SayHasRoom() => _events.JournalHasRoom((long)_time.GetElapsedTime(_lacksRoomSince).TotalMilliseconds);
-
-    private void MakeRoomFor(int size)
-    {
-        if (_chunk is not null && _chunk.Size - _position < size)
-        {
-            CloseRange(releaseChunk: true);
-        }
-
-        if (_chunk is null)
-        {
-            _chunk = _chunks.Rent(size);
-            _position = 0;
-            _rangeStart = 0;
-        }
-
-        var inRange = _position - _rangeStart;
-        if (_filePosition + inRange > 0 && _filePosition + ChunkPool.AlignUp(inRange + size) > _options.JournalFileBytes)
-        {
-            CloseRange(releaseChunk: false);
-            _generation = JournalGeneration.Next(_generation);
-            _filePosition = 0;
-            if (_chunk is null || _chunk.Size - _position < size)
-            {
-                CloseRange(releaseChunk: true);
-                _chunk = _chunks.Rent(size);
-                _position = 0;
-                _rangeStart = 0;
-            }
-        }
-    }
-
-    private void CloseRange(bool releaseChunk)
-    {
-        if (_chunk is null)
-        {
-            return;
-        }
-
-        var used = _position - _rangeStart;
-        if (used == 0 && !releaseChunk)
-        {
-            return;
-        }
-
-        // An empty range only carries the release: earlier ranges of the chunk may still be on their way to the disk.
-        var length = ChunkPool.AlignUp(used);
-        _chunk.Span(_position, length - used).Clear();
-        // A large chunk must not stay open. It can fill the tails by itself, and then no producer would come to complete it.
-        releaseChunk |= _rangeStart + length == _chunk.Size || _chunk.Size > _options.ChunkBytes;
-        _filling.Ranges.Add(new WriteRange(_chunk, _rangeStart, length, _generation, _filePosition, _rangeSequence, releaseChunk));
-        _filePosition += length;
-        _position = _rangeStart + length;
-        _rangeStart = _position;
-        if (releaseChunk)
-        {
-            _chunk = null;
-        }
-    }
-
-    private void Touch(JournaledLog log, Offset end)
-    {
-        if (log.Round == _round)
-        {
-            _filling.Logs[log.Index] = new TouchedLog(log, end);
-            return;
-        }
-
-        log.Round = _round;
-        log.Index = _filling.Logs.Count;
-        _filling.Logs.Add(new TouchedLog(log, end));
-    }
 
     private void CompleteWaiting(FlushRound round)
     {

@@ -1,0 +1,133 @@
+using FlyMQ.Records;
+
+namespace FlyMQ.Storage.Journal;
+
+/// <summary>Gives each record of the journal its place in a chunk and in a file, and gathers the records into rounds of whole pages. Used under the journal's lock.</summary>
+/// <param name="chunks">The pool that memory is taken from.</param>
+/// <param name="options">The sizes of chunks and files.</param>
+/// <param name="generation">The generation of the first file.</param>
+internal sealed class RoundBuilder(ChunkPool chunks, LogStoreOptions options, long generation) : IDisposable
+{
+    private Chunk? _chunk;
+    private int _position;
+    private int _rangeStart;
+    private long _rangeSequence;
+    private long _filePosition;
+    private long _round = 1;
+
+    /// <summary>The round that gets new records.</summary>
+    public FlushRound Filling { get; private set; } = new();
+
+    /// <summary>The number of that round. Needs no lock.</summary>
+    public long Round => Volatile.Read(ref _round);
+
+    /// <summary>The generation of the file that gets new records.</summary>
+    public long Generation { get; private set; } = generation;
+
+    /// <summary>Finds the place for the next record. It allocates all that is needed, so <see cref="Advance"/> and <see cref="Touch"/> cannot fail.</summary>
+    /// <exception cref="OutOfMemoryException"/>
+    public (Chunk Chunk, int Position) Reserve(int size)
+    {
+        Filling.Logs.EnsureCapacity(Filling.Logs.Count + 1);
+        MakeRoomFor(size);
+        return (_chunk!, _position);
+    }
+
+    /// <summary>Adds the record that the caller has written to the reserved place.</summary>
+    public void Advance(int size, long sequence) => (_position, _rangeSequence) = (_position + size, sequence);
+
+    /// <summary>Notes where a log ends in this round.</summary>
+    public void Touch(JournaledLog log, Offset end)
+    {
+        if (log.Round == _round)
+        {
+            Filling.Logs[log.Index] = new TouchedLog(log, end);
+            return;
+        }
+
+        log.Round = _round;
+        log.Index = Filling.Logs.Count;
+        Filling.Logs.Add(new TouchedLog(log, end));
+    }
+
+    /// <summary>Ends the round at a page boundary.</summary>
+    /// <param name="next">An empty round, which is filled next.</param>
+    /// <returns>Null if the round has nothing to write. It then stays open.</returns>
+    public FlushRound? Finish(FlushRound next)
+    {
+        CloseRange(releaseChunk: false);
+        if (Filling.Ranges.Count == 0)
+        {
+            return null;
+        }
+
+        var finished = Filling;
+        Filling = next;
+        _round++;
+        return finished;
+    }
+
+    public void Dispose()
+    {
+        _chunk?.Release();
+        _chunk = null;
+    }
+
+    private void MakeRoomFor(int size)
+    {
+        if (_chunk is not null && _chunk.Size - _position < size)
+        {
+            CloseRange(releaseChunk: true);
+        }
+
+        if (_chunk is null)
+        {
+            _chunk = chunks.Rent(size);
+            _position = 0;
+            _rangeStart = 0;
+        }
+
+        var inRange = _position - _rangeStart;
+        if (_filePosition + inRange > 0 && _filePosition + ChunkPool.AlignUp(inRange + size) > options.JournalFileBytes)
+        {
+            CloseRange(releaseChunk: false);
+            Generation = JournalGeneration.Next(Generation);
+            _filePosition = 0;
+            if (_chunk is null || _chunk.Size - _position < size)
+            {
+                CloseRange(releaseChunk: true);
+                _chunk = chunks.Rent(size);
+                _position = 0;
+                _rangeStart = 0;
+            }
+        }
+    }
+
+    private void CloseRange(bool releaseChunk)
+    {
+        if (_chunk is null)
+        {
+            return;
+        }
+
+        var used = _position - _rangeStart;
+        if (used == 0 && !releaseChunk)
+        {
+            return;
+        }
+
+        // An empty range only carries the release: earlier ranges of the chunk may still be on their way to the disk.
+        var length = ChunkPool.AlignUp(used);
+        _chunk.Span(_position, length - used).Clear();
+        // A large chunk must not stay open. It can fill the tails by itself, and then no producer would come to complete it.
+        releaseChunk |= _rangeStart + length == _chunk.Size || _chunk.Size > options.ChunkBytes;
+        Filling.Ranges.Add(new WriteRange(_chunk, _rangeStart, length, Generation, _filePosition, _rangeSequence, releaseChunk));
+        _filePosition += length;
+        _position = _rangeStart + length;
+        _rangeStart = _position;
+        if (releaseChunk)
+        {
+            _chunk = null;
+        }
+    }
+}
