@@ -41,6 +41,21 @@ public sealed class DiskWorkTests : IDisposable
     }
 
     [Fact]
+    public async Task Logs_that_are_created_together_take_two_flushes()
+    {
+        var files = new CountedFiles();
+        await using var store = LogStore.Open(
+            files, new LogStoreOptions { DataDir = _folder, Threads = false, MinFreeBytes = 0 }, _ => LogConfig.Default, TimeProvider.System, NullLogger.Instance);
+        TopicIdPartition[] ids = [.. Enumerable.Range(0, 2000).Select(p => new TopicIdPartition(new Guid("00000000-0000-4000-8000-00000000abcd"), p))];
+        files.Reset();
+
+        var logs = await store.CreateAsync("orders", ids, LogConfig.Default);
+
+        Assert.Equal(2, files.Flushes);
+        Assert.Equal(ids, logs.Select(log => log.Id));
+    }
+
+    [Fact]
     public async Task A_start_after_a_crash_does_not_flush_each_log_that_it_has_written()
     {
         const int partitions = 100;

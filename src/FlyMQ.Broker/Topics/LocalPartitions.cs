@@ -20,6 +20,9 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     /// <summary>Logs that are created or deleted in one piece, between which other topics have their turn.</summary>
     private const int PieceLogs = 100;
 
+    /// <summary>The piece of a topic whose creation begins while no other is under way. Each piece costs two flushes. Other topics do not wait for it, because several pieces run at once.</summary>
+    private const int LargePieceLogs = 2000;
+
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ExpiryInterval = TimeSpan.FromMinutes(1);
 
@@ -223,7 +226,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
         }
 
         Leaders.Follow(topic);
-        foreach (var piece in missing.Chunk(PieceLogs))
+        foreach (var piece in missing.Chunk(_underWay.Count == 0 ? LargePieceLogs : PieceLogs))
         {
             Create(topic, piece, version);
         }

@@ -62,7 +62,7 @@ public sealed class LocalPartitionsTests : IAsyncLifetime
     [Fact]
     public async Task A_topic_is_not_tried_again_before_its_last_piece_has_failed()
     {
-        var stuck = await CreateAsync("stuck", 101);
+        var stuck = await CreateAsync("stuck", 2001);
         while (_logs.Attempts.Count < 2)
         {
             await Task.Delay(1, TestContext.Current.CancellationToken);
@@ -72,7 +72,24 @@ public sealed class LocalPartitionsTests : IAsyncLifetime
         Assert.Null(await FailureOfAsync(await CreateAsync("orders")));
         _logs.Release("stuck");
         Assert.Equal("No room in this test.", await FailureOfAsync(stuck));
-        Assert.Equal([0, 100], _logs.Attempts);
+        Assert.Equal([0, 2000], _logs.Attempts);
+    }
+
+    /// <summary>Each piece costs two flushes of the disk.</summary>
+    [Theory, InlineData(false, 2000), InlineData(true, 100)]
+    public async Task A_topic_is_created_in_large_pieces_unless_another_is_under_way(bool isOtherUnderWay, int piece)
+    {
+        if (isOtherUnderWay)
+        {
+            await CreateAsync("held");
+        }
+
+        var topic = await CreateAsync("stuck", 9000);
+        _logs.Release("stuck");
+        await FailureOfAsync(topic);
+        _logs.Release("held");
+
+        Assert.Equal(Enumerable.Range(0, 9000).Where(first => first % piece == 0), _logs.Attempts);
     }
 
     [Fact]
