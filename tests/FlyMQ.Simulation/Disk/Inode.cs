@@ -55,6 +55,9 @@ internal sealed class FileInode : Inode
 {
     public const int Page = 4096, Sector = 512;
 
+    /// <summary>A planted fault: the store's flushes leave this file out.</summary>
+    public bool SkipsFlushes { get; init; }
+
     private readonly SortedSet<int> _dirty = [];
     private byte[] _cache = [];
     private byte[] _disk = [];

@@ -21,6 +21,9 @@ internal sealed class SimulatedDisk(Random random) : IFiles
     /// <summary>False: a flush that says yes and does nothing. The run must notice.</summary>
     public bool FlushesReachTheDisk { get; init; } = true;
 
+    /// <summary>False: the log files of segments are never flushed, but the journal and the checkpoint are. The run must notice.</summary>
+    public bool FlushesSegments { get; init; } = true;
+
     /// <summary>The most files that may be open; a folder that is synced is one for that long.</summary>
     public int MaxHandles { get; set; } = int.MaxValue;
 
@@ -121,7 +124,7 @@ internal sealed class SimulatedDisk(Random random) : IFiles
         {
             Step(path);
             CheckRoom(FileInode.Page, path);
-            inode = new FileInode();
+            inode = new FileInode { SkipsFlushes = !FlushesSegments && name.EndsWith(".log", StringComparison.Ordinal) };
             folder.Change(entries => entries[name] = inode);
         }
 
@@ -259,7 +262,7 @@ internal sealed class SimulatedDisk(Random random) : IFiles
         }
 
         SyncFoldersBelow(_root);
-        var files = FilesBelow(_root).Where(file => file.IsDirty).ToList();
+        var files = FilesBelow(_root).Where(file => file.IsDirty && !file.SkipsFlushes).ToList();
         foreach (var file in files.Where(file => file.HandlesIn(_life) > 0 && FlushFails()).ToList())
         {
             // Only those who have the file open learn it.
@@ -514,6 +517,11 @@ internal sealed class SimulatedDisk(Random random) : IFiles
         {
             CheckWritable();
             RequireWhole("fdatasync");
+            if (_inode.SkipsFlushes)
+            {
+                return;
+            }
+
             if (_disk is { WhileFlushing: { } others, FlushesReachTheDisk: true })
             {
                 _inode.Flush(() =>

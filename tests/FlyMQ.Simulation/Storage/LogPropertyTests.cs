@@ -42,4 +42,12 @@ public class LogPropertyTests(ITestOutputHelper output)
 
         Assert.InRange(noticed, 15, 20);
     }
+
+    [Fact]
+    public void A_store_that_flushes_its_journal_but_no_segment_is_noticed()
+    {
+        var findings = Enumerable.Range(0, 20).Select(seed => Record.Exception(() => new LogRun(seed, [], flushesSegments: false).Go(Steps))).OfType<Exception>().ToList();
+
+        Assert.InRange(findings.Count(finding => finding.Message.Contains(".log is damaged", StringComparison.Ordinal)), 10, 20);
+    }
 }

@@ -28,11 +28,11 @@ internal sealed class LogRun
     private int _lastTopicId;
     private byte _fill;
 
-    public LogRun(int seed, List<string> story, SyncMode sync = SyncMode.Commit, bool flushesReachTheDisk = true)
+    public LogRun(int seed, List<string> story, SyncMode sync = SyncMode.Commit, bool flushesReachTheDisk = true, bool flushesSegments = true)
     {
         _story = story;
         _random = new Random(seed);
-        _disk = new SimulatedDisk(_random) { FlushesReachTheDisk = flushesReachTheDisk };
+        _disk = new SimulatedDisk(_random) { FlushesReachTheDisk = flushesReachTheDisk, FlushesSegments = flushesSegments };
         _options = new LogStoreOptions
         {
             DataDir = "/data",
