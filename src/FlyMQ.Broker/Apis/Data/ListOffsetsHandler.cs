@@ -104,7 +104,7 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
             if (!await runner.TryRunAsync(bytes => FillAnswer(search, request, context.Version, bytes)).ConfigureAwait(false))
             {
                 // The broker had no time or no memory for this search. OFFSET_NOT_AVAILABLE tells the client to ask again (KIP-207).
-                // That error exists since version 5. For older requests the broker closes the connection, because a different error code would make kcat skip to the end of the partition.
+                // Versions 0 to 4 do not have that error, so the broker closes the connection instead. If the broker sent some other error code, kcat would skip to the end of the partition.
                 search.Answer.ErrorCode = context.Version >= OffsetNotAvailableSince
                     ? ErrorCode.OffsetNotAvailable
                     : throw new CloseConnectionException("The broker has no time or no memory for a search by time. The client has to ask again.");
@@ -151,7 +151,7 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
         }
     }
 
-    // Negative timestamps have special meanings. This returns the version of the API that introduced each. An unknown negative timestamp is refused in every version.
+    // Returns the first API version that accepts this timestamp. For an invalid timestamp it returns short.MaxValue.
     private static short FirstVersionOf(long timestamp) => timestamp switch
     {
         ListOffsetsTimestamp.MaxTimestamp => 7,

@@ -24,8 +24,11 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
     /// <summary>Roughly the bytes of memory that one partition's entry in the answer takes, without its metadata string.</summary>
     private const int OffsetBytes = 100;
 
-    /// <summary>Once an answer has this size, its remaining groups get an error instead of their offsets.</summary>
+    /// <summary>The size limit of an answer. Once it is reached, each further group in the request gets an error instead of its offsets.</summary>
     private const long MaxAnswerBytes = 32 << 20;
+
+    /// <summary>The handler reports every temporary failure with this error code. Even librdkafka and old Java clients retry when they get it.</summary>
+    private const ErrorCode TryAgain = ErrorCode.CoordinatorLoadInProgress;
 
     private static readonly OffsetCommitValue NothingCommitted = new() { Offset = -1, LeaderEpoch = -1, Metadata = "" };
 
@@ -132,16 +135,15 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
             }
         }
 
-        // This error makes the client ask for the group again.
-        return Failed(asked, ErrorCode.CoordinatorLoadInProgress);
+        return Failed(asked, TryAgain);
     }
 
     /// <summary>Decides whether the group's error is also copied to each partition in the answer.</summary>
     private static bool GivesErrorToPartitions(ErrorCode error, short version) => error switch
     {
         ErrorCode.None => false,
-        // aiokafka reads only the partitions' errors. Without the copy it would believe that nothing is committed, and skip records.
-        ErrorCode.CoordinatorLoadInProgress => version <= LastVersionOfAiokafka,
+        // aiokafka reads only the partitions' errors. Without the copy it would believe that nothing is committed, and reset its position.
+        TryAgain => version <= LastVersionOfAiokafka,
         // Versions 0 and 1 have no error field for the group.
         _ => version < GroupErrorSince,
     };
@@ -165,11 +167,8 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
         if (error is ErrorCode.CoordinatorNotAvailable or ErrorCode.NotCoordinator)
         {
             var isCoordinator = groups.PartitionOf(asked.GroupId) is { } partition && groups.Coordinates(partition);
-            error = isCoordinator || groups.IsStopping
-                // The failure is temporary, and COORDINATOR_LOAD_IN_PROGRESS makes clients retry. The original error could stop librdkafka, or a Java consumer before 3.9.
-                ? ErrorCode.CoordinatorLoadInProgress
-                // The client has asked the wrong broker.
-                : ErrorCode.NotCoordinator;
+            var isTemporary = isCoordinator || groups.IsStopping;
+            error = isTemporary ? TryAgain : ErrorCode.NotCoordinator;
         }
 
         return new() { GroupId = asked.GroupId, ErrorCode = error };
