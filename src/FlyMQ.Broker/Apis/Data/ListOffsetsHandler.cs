@@ -74,7 +74,7 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
 
     private static bool IsSearch(PartitionQuestion asked) => asked.Timestamp is >= 0 or ListOffsetsTimestamp.MaxTimestamp;
 
-    // Waits until the journal has written the records appended so far. A lookup does not see a record before that.
+    // Waits until the journal has written the records appended so far. A lookup sees only written records.
     // Without this wait, a producer that uses acks=0 might not find a record that it has just sent.
     private async ValueTask WhenCommittedAsync(ListOffsetsRequest request, RequestContext context, HashSet<(string, int)> duplicates)
     {
@@ -104,7 +104,7 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
             if (!await runner.TryRunAsync(bytes => FillAnswer(search, request, context.Version, bytes)).ConfigureAwait(false))
             {
                 // The broker had no time or no memory for this search. OFFSET_NOT_AVAILABLE tells the client to ask again (KIP-207).
-                // Versions 0 to 4 do not have that error, so the broker closes the connection instead. If the broker sent some other error code, kcat would skip to the end of the partition.
+                // Versions 0 to 4 do not have that error, so the broker closes the connection instead. Sending another error code is not safe: kcat, for example, would skip to the end of the partition.
                 search.Answer.ErrorCode = context.Version >= OffsetNotAvailableSince
                     ? ErrorCode.OffsetNotAvailable
                     : throw new CloseConnectionException("The broker has no time or no memory for a search by time. The client has to ask again.");
@@ -151,7 +151,7 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
         }
     }
 
-    // Returns the first API version that accepts this timestamp. For an invalid timestamp it returns short.MaxValue.
+    // A negative timestamp is a code for a kind of lookup. This method returns the first API version that has the code, or short.MaxValue if the code is unknown.
     private static short FirstVersionOf(long timestamp) => timestamp switch
     {
         ListOffsetsTimestamp.MaxTimestamp => 7,

@@ -27,7 +27,7 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
     /// <summary>The size limit of an answer. Once it is reached, each further group in the request gets an error instead of its offsets.</summary>
     private const long MaxAnswerBytes = 32 << 20;
 
-    /// <summary>The handler reports every temporary failure with this error code. Even librdkafka and old Java clients retry when they get it.</summary>
+    /// <summary>The handler reports every temporary failure with this error code. It makes clients retry, including librdkafka and old Java clients.</summary>
     private const ErrorCode TryAgain = ErrorCode.CoordinatorLoadInProgress;
 
     private static readonly OffsetCommitValue NothingCommitted = new() { Offset = -1, LeaderEpoch = -1, Metadata = "" };
