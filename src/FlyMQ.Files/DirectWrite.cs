@@ -1,6 +1,5 @@
 #pragma warning disable RS0030 // This is the one place of the storage that touches the file system; everything else goes through IFiles.
 using System.Globalization;
-using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
 namespace FlyMQ.Files;
@@ -11,37 +10,31 @@ namespace FlyMQ.Files;
 /// </summary>
 internal struct DirectWrite(IReadOnlyList<ReadOnlyMemory<byte>> sources)
 {
-    /// <summary>The buffer fits into a processor's second-level cache, and other writes wait for no more than it.</summary>
+    /// <summary>The used part of the buffer. It fits into a processor's second-level cache, and other writes wait for no more than it.</summary>
     private const int BufferBytes = 1 << 20;
 
     private static readonly int PageBytes = Environment.SystemPageSize;
 
     [ThreadStatic]
-    private static ArraySegment<byte> _buffer;
+    private static HugePage? _buffer;
 
     // The source that is copied next, and the number of its bytes that are copied.
     private int _source;
     private int _copied;
 
-    // It begins at a page boundary and never moves.
-    private static Span<byte> Buffer
-    {
-        get
-        {
-            if (_buffer.Array is null)
-            {
-                var memory = GC.AllocateUninitializedArray<byte>(BufferBytes + PageBytes, pinned: true);
-                _buffer = new ArraySegment<byte>(memory, (int)(-Marshal.UnsafeAddrOfPinnedArrayElement(memory, 0) & (PageBytes - 1)), BufferBytes);
-            }
-
-            return _buffer;
-        }
-    }
-
-    /// <returns>False if the file system has no O_DIRECT, or the process has no handle left. Then some of the bytes may be written.</returns>
+    /// <returns>False if the file system has no O_DIRECT, or the process has no handle or no memory left. Then some of the bytes may be written.</returns>
     /// <exception cref="IOException"/>
     public bool TryWrite(SafeFileHandle file, long position)
     {
+        try
+        {
+            _buffer ??= new HugePage();
+        }
+        catch (OutOfMemoryException)
+        {
+            return false;
+        }
+
         // A second handle, because readers use the first one meanwhile. The file's path may name another file by now.
         var descriptor = LibC.Open(string.Create(CultureInfo.InvariantCulture, $"/proc/self/fd/{file.DangerousGetHandle()}"), LibC.ReadWrite | LibC.Direct | LibC.CloseOnExec, 0);
         if (descriptor < 0)
@@ -71,7 +64,7 @@ internal struct DirectWrite(IReadOnlyList<ReadOnlyMemory<byte>> sources)
     {
         for (; position < end; position += BufferBytes)
         {
-            var piece = Buffer[..(int)Math.Min(BufferBytes, end - position)];
+            var piece = _buffer!.Span[..(int)Math.Min(BufferBytes, end - position)];
             Fill(piece);
             RandomAccess.Write(handle, piece, position);
         }

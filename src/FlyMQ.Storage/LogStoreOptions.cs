@@ -27,6 +27,9 @@ public sealed record LogStoreOptions
     /// <summary>Lets a busy settler write large pieces past the page cache.</summary>
     public bool DirectWrites { get; init; } = true;
 
+    /// <summary><c>storage.huge_pages</c>: a busy store asks for huge pages for its tails.</summary>
+    public bool HugePages { get; init; } = true;
+
     public int JournalFileBytes { get; init; } = 64 << 20;
 
     /// <summary>The most that the journal takes. On a disk with little room it takes an eighth of the most that was free since the start, and two files at least.</summary>

@@ -1,10 +1,12 @@
+using System.Globalization;
+using FlyMQ.Files;
 using FlyMQ.Storage.Journal;
 
 namespace FlyMQ.Storage.Tests;
 
 public sealed class ChunkPoolTests
 {
-    private const int ChunkBytes = 64 << 10;
+    private const int ChunkBytes = 64 << 10, Mebi = 1 << 20;
 
     // The C library would keep such chunks in the arena of the thread that took them. Other threads would take new memory, and a broker under load grew to three times its tails.
     [Fact]
@@ -109,6 +111,79 @@ public sealed class ChunkPoolTests
         RefusedSystemCalls.MapFails(bytes, () => Assert.Throws<InsufficientMemoryException>(() => pool.Rent(bytes)));
 
         Assert.Equal(0, pool.BytesOut);
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public void Only_a_busy_pool_asks_for_huge_pages_and_each_holds_two_chunks(bool usesHugePages)
+    {
+        var pool = new ChunkPool(new LogStoreOptions { DataDir = "" }.ChunkBytes, maxKeptBytes: 16 * Mebi) { UsesHugePages = usesHugePages };
+        var (calm, first, second) = (MakeBusy(pool), pool.Rent(1), pool.Rent(1));
+
+        Assert.All(calm, chunk => Assert.False(WantsHugePages(AddressOf(chunk))));
+        Assert.All([first, second], chunk => Assert.Equal(usesHugePages, WantsHugePages(AddressOf(chunk))));
+        if (usesHugePages)
+        {
+            Assert.Equal((0, Mebi), (AddressOf(first) % HugePage.Bytes, AddressOf(second) - AddressOf(first)));
+        }
+
+        Assert.Equal(ChunkPool.BusyBytes + (2 * Mebi), pool.BytesOut);
+        ReleaseAll(pool, [.. calm, first, second]);
+    }
+
+    [Theory, InlineData(0), InlineData(1)]
+    public void Half_a_huge_page_leaves_the_process_and_the_other_half_keeps_its_bytes(int freed)
+    {
+        var pool = new ChunkPool(Mebi, maxKeptBytes: 16 * Mebi) { UsesHugePages = true };
+        var calm = MakeBusy(pool);
+        Chunk[] halves = [pool.Rent(1), pool.Rent(1)];
+        var bytes = new byte[Mebi];
+        Random.Shared.NextBytes(bytes);
+        Array.ForEach(halves, half => bytes.CopyTo(half.GetSpan()));
+
+        ReleaseAll(pool, [halves[freed]]);
+
+        Assert.Equal([freed != 0, freed != 1], halves.Select(half => ProcessHas(bytes, AddressOf(half))));
+        ReleaseAll(pool, [.. calm, halves[1 - freed]]);
+    }
+
+    [Fact]
+    public async Task Threads_that_rent_and_free_halves_of_huge_pages_never_share_one()
+    {
+        var pool = new ChunkPool(Mebi, maxKeptBytes: 3 * Mebi) { UsesHugePages = true };
+        var calm = MakeBusy(pool);
+
+        await Task.WhenAll(Enumerable.Range(1, 4).Select(thread => Task.Run(() =>
+        {
+            for (var round = 0; round < 20; round++)
+            {
+                List<Chunk> chunks = [pool.Rent(1), pool.Rent(1), pool.Rent(1)];
+                var marks = chunks.Select((chunk, i) => (Chunk: chunk, Mark: (byte)((thread * chunks.Count) + i))).ToList();
+                marks.ForEach(m => m.Chunk.GetSpan().Fill(m.Mark));
+                pool.TrimUnused();
+                Assert.All(marks, m => Assert.False(m.Chunk.GetSpan().ContainsAnyExcept(m.Mark)));
+                chunks.ForEach(chunk => chunk.Release());
+            }
+        })));
+
+        ReleaseAll(pool, calm);
+        Assert.Equal(0, pool.BytesOut);
+    }
+
+    private static List<Chunk> MakeBusy(ChunkPool pool) => [.. Enumerable.Range(0, ChunkPool.BusyBytes / Mebi).Select(_ => pool.Rent(1))];
+
+    private static void ReleaseAll(ChunkPool pool, List<Chunk> chunks)
+    {
+        chunks.ForEach(chunk => chunk.Release());
+        pool.Trim();
+    }
+
+    // The flag of the mapping. Whether Linux has a huge page to spare is not the pool's matter.
+    private static bool WantsHugePages(long address)
+    {
+        Assert.SkipUnless(Directory.Exists("/sys/kernel/mm/transparent_hugepage"), "This system has no transparent huge pages.");
+        return File.ReadLines("/proc/self/smaps")
+            .SkipWhile(line => line.Split(' ')[0].Split('-') is not [_, var end] || long.Parse(end, NumberStyles.HexNumber, CultureInfo.InvariantCulture) <= address)
+            .First(line => line.StartsWith("VmFlags:", StringComparison.Ordinal)).Split(' ').Contains("hg");
     }
 
     private static unsafe long AddressOf(Chunk chunk) => (long)chunk.Pin().Pointer;

@@ -68,6 +68,15 @@ public sealed class DirectWriteTests : IDisposable
         }
     }
 
+    // The exception ended the settler's thread, and with it the broker.
+    [Fact]
+    public void A_direct_write_that_gets_no_buffer_leaves_the_bytes_to_the_page_cache()
+    {
+        using var file = OsFiles.Instance.Open(Path.Combine(_folder, "file"), FileOpenMode.CreateNew);
+
+        RefusedSystemCalls.MapFails(2 * HugePage.Bytes, () => Assert.False(file.TryWriteDirect([new byte[8192]], 0)));
+    }
+
     [Fact]
     public async Task A_busy_store_writes_past_the_cache_until_somebody_reads_from_a_segment()
     {

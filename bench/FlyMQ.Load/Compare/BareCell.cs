@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Runtime.InteropServices;
 using FlyMQ.Files;
 
 namespace FlyMQ.Load.Compare;
@@ -14,7 +13,7 @@ namespace FlyMQ.Load.Compare;
 /// <param name="segments">One file gets pieces of a MiB past the page cache. More files get 128 KiB at a time through it, as much as the tails can gather for each of 1,000.</param>
 internal sealed class BareCell(string name, string title, int segments) : Cell(name, title, quick: false)
 {
-    private const int RoundBytes = 1 << 20, SmallPieceBytes = 128 << 10, PageBytes = 4096, JournalRounds = 64, PiecesUnderWay = 32;
+    private const int RoundBytes = 1 << 20, SmallPieceBytes = 128 << 10, JournalRounds = 64, PiecesUnderWay = 32;
 
     public override bool IsOfBroker => false;
 
@@ -26,13 +25,15 @@ internal sealed class BareCell(string name, string title, int segments) : Cell(n
 
     private static Figures Measure(Contestant contestant, IFile journal, List<IFile> files)
     {
-        var memory = GC.AllocateArray<byte>(RoundBytes + PageBytes, pinned: true);
-        var round = memory.AsMemory((int)(-Marshal.UnsafeAddrOfPinnedArrayElement(memory, 0) & (PageBytes - 1)), RoundBytes);
-        Random.Shared.NextBytes(round.Span);
+        using var memory = new HugePage();
+        var round = memory.Span[..RoundBytes];
+        Random.Shared.NextBytes(round);
+        // A span cannot go to another thread, so the settler gets a copy.
+        var tail = round.ToArray();
         // The broker's journal writes over old files, too.
         for (var i = 0; i < JournalRounds; i++)
         {
-            journal.Write(round.Span, (long)i * RoundBytes);
+            journal.Write(round, (long)i * RoundBytes);
         }
 
         WarmMemory.Prepare(contestant.Plan);
@@ -58,8 +59,8 @@ internal sealed class BareCell(string name, string title, int segments) : Cell(n
             {
                 contestant.Interrupted.ThrowIfCancellationRequested();
                 var before = Stopwatch.GetTimestamp();
-                unsettled.Add(round, settlerEnded.Token);
-                journal.Write(round.Span, (long)(latencies.Count % JournalRounds) * RoundBytes);
+                unsettled.Add(tail, settlerEnded.Token);
+                journal.Write(round, (long)(latencies.Count % JournalRounds) * RoundBytes);
                 latencies.Add(Stopwatch.GetTimestamp() - before);
             }
         }

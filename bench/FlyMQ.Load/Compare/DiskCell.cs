@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using FlyMQ.Files;
 
 namespace FlyMQ.Load.Compare;
@@ -6,23 +5,22 @@ namespace FlyMQ.Load.Compare;
 /// <summary>The disk without a broker: one thread appends pieces of 1 MiB to a file, each flushed, as the journal writes them. Its pauses are the disk's own.</summary>
 internal sealed class DiskCell(string name, string title, bool quick) : Cell(name, title, quick)
 {
-    private const int PieceBytes = 1 << 20, PageBytes = 4096;
+    private const int PieceBytes = 1 << 20;
 
     public override bool IsOfBroker => false;
 
-    public override unsafe Figures Measure(Contestant contestant)
+    public override Figures Measure(Contestant contestant)
     {
         var path = Path.Combine(contestant.Work, "disk");
-        var piece = NativeMemory.AlignedAlloc(PieceBytes, PageBytes);
+        using var memory = new HugePage();
         try
         {
-            Random.Shared.NextBytes(new Span<byte>(piece, PieceBytes));
+            Random.Shared.NextBytes(memory.Span);
             using var file = OsFiles.Instance.Open(path, FileOpenMode.CreateNew, FileAccessHint.DirectDataSync);
-            return FlushedRounds.Measure(contestant, PieceBytes, round => file.Write(new Span<byte>(piece, PieceBytes), round * PieceBytes));
+            return FlushedRounds.Measure(contestant, PieceBytes, round => file.Write(memory.Span[..PieceBytes], round * PieceBytes));
         }
         finally
         {
-            NativeMemory.AlignedFree(piece);
             File.Delete(path);
         }
     }

@@ -31,6 +31,10 @@ internal static class StorageKeys
         "direct_writes", OptionTypes.Boolean, Defaults.DirectWrites,
         "Whether a busy broker keeps segments out of the page cache (large pieces by O_DIRECT) for partitions that have no reader behind their newest records. That saves CPU time. A consumer that comes later reads from the disk.");
 
+    public static readonly OptionKey<bool> HugePages = Section.Key(
+        "huge_pages", OptionTypes.Boolean, Defaults.HugePages,
+        "Whether the broker asks Linux for transparent huge pages for tail memory beyond the first 4 MiB. With storage.sync=commit the journal is written faster from them. Linux may pause produces while it defragments memory for a new one.");
+
     public static readonly OptionKey<int> JournalFileBytes = Section.Key(
         "journal_file_bytes", Whole(Mebi, 1024 * Mebi), Defaults.JournalFileBytes, "The size of one file of the journal.");
 
@@ -50,6 +54,7 @@ internal static class StorageKeys
         MinFreeBytes = values.Get(MinFreeBytes),
         TailMemoryBytes = values.Get(TailMemoryBytes),
         DirectWrites = values.Get(DirectWrites),
+        HugePages = values.Get(HugePages),
         JournalFileBytes = values.Get(JournalFileBytes),
         JournalBytes = values.Get(JournalBytes),
         RetentionCheckIntervalMs = values.Get(RetentionCheckIntervalMs),

@@ -8,11 +8,11 @@ namespace FlyMQ.Storage.Journal;
 /// for the journal while it still fills or writes the chunk, one for each batch that is not settled, one for each read under way.
 /// </summary>
 /// <param name="pool">Gets the chunk when its last reference is released.</param>
+/// <param name="address">Mapped memory, which the chunk owns. It is not from the C library, which would keep a freed chunk once more, in each thread's arena.</param>
 /// <param name="size">Whole pages.</param>
-internal sealed unsafe class Chunk(ChunkPool pool, int size) : MemoryManager<byte>
+internal sealed unsafe class Chunk(ChunkPool pool, nint address, int size) : MemoryManager<byte>
 {
-    // Not from the C library, which would keep a freed chunk once more, in each thread's arena.
-    private readonly byte* _memory = (byte*)MappedMemory.Allocate(size);
+    private readonly byte* _memory = (byte*)address;
     private int _references = 1;
 
     public int Size => size;

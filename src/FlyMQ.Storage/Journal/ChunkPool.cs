@@ -1,3 +1,5 @@
+using FlyMQ.Files;
+
 namespace FlyMQ.Storage.Journal;
 
 /// <summary>
@@ -10,6 +12,9 @@ internal sealed class ChunkPool(int chunkBytes, long maxKeptBytes)
 {
     public const int PageSize = 4096;
 
+    /// <summary>The pool asks for huge pages only while this much is in use. A huge page is resident as a whole, and an idle broker should stay small.</summary>
+    public const int BusyBytes = 4 << 20;
+
     // Large chunks come in few sizes, so that a kept one fits a later batch.
     private readonly int _sizeStep = AlignUp(chunkBytes / 8);
     private readonly Lock _lock = new();
@@ -19,6 +24,9 @@ internal sealed class ChunkPool(int chunkBytes, long maxKeptBytes)
     // The kept bytes that nobody has needed since the last look.
     private long _unusedBytes;
     private long _bytesOut;
+
+    /// <summary>True if new chunks of a busy pool lie in huge pages, two in each. See <see cref="HugePage"/> for the reason.</summary>
+    public bool UsesHugePages { get; init; }
 
     /// <summary>Bytes of the chunks that somebody holds.</summary>
     public long BytesOut => Volatile.Read(ref _bytesOut);
@@ -36,9 +44,10 @@ internal sealed class ChunkPool(int chunkBytes, long maxKeptBytes)
         }
         else
         {
-            // The new chunk replaces kept ones of other sizes. Otherwise those would come on top of the memory that tails may take.
-            FreeOldest(size);
-            chunk = new Chunk(this, size);
+            var isInHugePage = UsesHugePages && 2L * size == HugePage.Bytes && BytesOut >= BusyBytes;
+            // The new memory replaces kept chunks of other sizes. Otherwise those would come on top of the memory that tails may take.
+            FreeOldest(isInHugePage ? HugePage.Bytes : size);
+            chunk = isInHugePage ? SplitHugePage() : new Chunk(this, MappedMemory.Allocate(size), size);
         }
 
         // Count only memory that exists. Nobody returns a failed allocation, so its bytes would fill the tails for ever.
@@ -49,11 +58,7 @@ internal sealed class ChunkPool(int chunkBytes, long maxKeptBytes)
     public void Return(Chunk chunk)
     {
         Interlocked.Add(ref _bytesOut, -chunk.Size);
-        if (!TryKeep(chunk))
-        {
-            chunk.Free();
-        }
-
+        KeepOrFree(chunk);
         Returned?.Invoke();
     }
 
@@ -73,6 +78,23 @@ internal sealed class ChunkPool(int chunkBytes, long maxKeptBytes)
     }
 
     public static int AlignUp(int bytes) => checked(bytes + (PageSize - 1)) & ~(PageSize - 1);
+
+    // Returns the first half, and keeps the second one for the next caller.
+    private Chunk SplitHugePage()
+    {
+        const int Half = HugePage.Bytes / 2;
+        var page = MappedMemory.AllocateHugePage();
+        KeepOrFree(new Chunk(this, page + Half, Half));
+        return new Chunk(this, page, Half);
+    }
+
+    private void KeepOrFree(Chunk chunk)
+    {
+        if (!TryKeep(chunk))
+        {
+            chunk.Free();
+        }
+    }
 
     private bool TryKeep(Chunk chunk)
     {

@@ -56,6 +56,7 @@ public sealed class OptionReachTests
         To(StorageKeys.MinFreeBytes, o => o.Storage.MinFreeBytes),
         To(StorageKeys.TailMemoryBytes, o => o.Storage.TailMemoryBytes),
         To(StorageKeys.DirectWrites, o => o.Storage.DirectWrites),
+        To(StorageKeys.HugePages, o => o.Storage.HugePages),
         To(StorageKeys.JournalFileBytes, o => o.Storage.JournalFileBytes),
         To(StorageKeys.JournalBytes, o => o.Storage.JournalBytes),
         To(StorageKeys.RetentionCheckIntervalMs, o => o.Storage.RetentionCheckIntervalMs),

@@ -1,0 +1,25 @@
+using Microsoft.Win32.SafeHandles;
+
+namespace FlyMQ.Files;
+
+/// <summary>
+/// A buffer for writes past the page cache. It asks Linux for a transparent huge page. The disk then gets a MiB as one stretch of memory, and not as 256 scattered pages
+/// (docs/decisions/0041).
+/// </summary>
+public sealed class HugePage : SafeHandleZeroOrMinusOneIsInvalid
+{
+    public const int Bytes = 2 << 20;
+
+    /// <exception cref="InsufficientMemoryException"/>
+    public HugePage()
+        : base(ownsHandle: true) => SetHandle(MappedMemory.AllocateHugePage());
+
+    /// <summary>Valid while this object is referenced and not disposed.</summary>
+    public unsafe Span<byte> Span => IsClosed ? throw new ObjectDisposedException(nameof(HugePage)) : new((void*)handle, Bytes);
+
+    protected override bool ReleaseHandle()
+    {
+        MappedMemory.Free(handle, Bytes);
+        return true;
+    }
+}
