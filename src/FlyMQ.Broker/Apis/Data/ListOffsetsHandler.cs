@@ -103,7 +103,7 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
         {
             if (!await runner.TryRunAsync(bytes => FillAnswer(search, request, context.Version, bytes)).ConfigureAwait(false))
             {
-                // The broker had no time or no memory for this search. OFFSET_NOT_AVAILABLE tells the client to ask again (KIP-207).
+                // The broker was too busy for this search, or had too little memory. OFFSET_NOT_AVAILABLE tells the client to ask again (KIP-207).
                 // Versions 0 to 4 do not have that error, so the broker closes the connection instead. Sending another error code is not safe: kcat, for example, would skip to the end of the partition.
                 search.Answer.ErrorCode = context.Version >= OffsetNotAvailableSince
                     ? ErrorCode.OffsetNotAvailable
