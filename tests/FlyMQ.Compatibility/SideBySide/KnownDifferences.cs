@@ -259,6 +259,7 @@ internal static class KnownDifferences
         "The number of idempotent producers [has a bound](internals/partitions.md#idempotence). Kafka has none.",
         "kafkajs 2.2.4 can lose and repeat records of an idempotent producer when a connection closes, at Kafka too. FlyMQ also closes the connection of a producer beyond that bound. Await each `send`, and give each record a key or a partition.",
         "kafkajs 2.2.4 also loses records of an idempotent producer after a request that was stored only in part, at Kafka too. A disk that fills suddenly can cause that. Create a new producer after a failed `send`.",
+        "Partitions whose logs are still being created have LEADER_NOT_AVAILABLE in the metadata. A kafkajs client that uses such a topic may then pause its sends to other topics too, and fails them after about 12 s.",
         "A librdkafka producer with `acks=0` can lose its last records if it closes while another request, such as Metadata, is unanswered. That happens at Kafka too.",
         "An idempotent librdkafka can store records twice when another record reaches `message.timeout.ms`, at Kafka too. It sends its unanswered batches again in a new epoch, where no broker can recognize them.",
     ];
