@@ -20,7 +20,7 @@ public interface ILogStore : ITailMemory, IAsyncDisposable
     /// <exception cref="IOException">It could not be created; nothing is left behind.</exception>
     ValueTask<IPartitionLog> CreateAsync(TopicIdPartition id, string topic, LogConfig config);
 
-    /// <summary>The same for several partitions of one topic, on a thread of its own.</summary>
+    /// <summary>The same for several partitions of one topic, on a thread of its own. It creates none if they would take the disk's reserve, unless their configuration allows that.</summary>
     /// <exception cref="IOException">Not all could be created; those that were stay, and are found when it is tried again.</exception>
     ValueTask<IReadOnlyList<IPartitionLog>> CreateAsync(string topic, IReadOnlyList<TopicIdPartition> ids, LogConfig config);
 

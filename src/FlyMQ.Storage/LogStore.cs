@@ -227,12 +227,13 @@ public sealed class LogStore : ILogStore
         var logs = new List<IPartitionLog>(ids.Count);
         await OnOwnThreadAsync(() =>
         {
-            // The flushes of a single log are quicker than one of the whole file system, which others write to.
-            var made = ids.Count >= CreatedTogether ? _folders.MakeTogether(topic, ids.Where(id => !_logs.ContainsKey(id) && !_strays.Has(topic, id))) : [];
-            foreach (var id in ids)
+            var missing = ids.Where(id => !_logs.ContainsKey(id) && !_strays.Has(topic, id)).ToList();
+            _space.WithRoomFor(config.MayUseReserve ? 0 : missing.Count, () =>
             {
-                logs.Add(Create(id, topic, config, hasNewFolder: made.Contains(id)));
-            }
+                // The flushes of a single log are quicker than one of the whole file system, which others write to.
+                var made = ids.Count >= CreatedTogether ? _folders.MakeTogether(topic, missing) : [];
+                logs.AddRange(ids.Select(id => Create(id, topic, config, hasNewFolder: made.Contains(id))));
+            });
         }).ConfigureAwait(false);
         return logs;
     }

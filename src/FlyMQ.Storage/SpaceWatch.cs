@@ -43,6 +43,7 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
     private long _lentBytes;
     private long _maxOfClients = long.MaxValue;
     private long _maxOfGroups = long.MaxValue;
+    private int _logsUnderWay;
     private volatile bool _isFull;
     private volatile bool _isReserveLow;
 
@@ -158,6 +159,29 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
         return inodes < neededInodes
             ? string.Create(CultureInfo.InvariantCulture, $"The disk is full: {inodes} inodes are free in {options.DataDir}, and {newLogs} new partition(s) need {neededInodes}. Try again when there is room.")
             : null;
+    }
+
+    /// <summary>
+    /// Runs the creation of logs if they leave the reserve free, together with those that other threads are creating. Each request has asked <see cref="RefusalOf"/> before, but requests that come at once
+    /// all find the same room.
+    /// </summary>
+    /// <exception cref="StorageFullException">There is too little room, and nothing was created.</exception>
+    public void WithRoomFor(int newLogs, Action create)
+    {
+        var underWay = Interlocked.Add(ref _logsUnderWay, newLogs);
+        try
+        {
+            if (newLogs > 0 && options.MinFreeBytes > 0 && RefusalOf(underWay) is { } refusal)
+            {
+                throw new StorageFullException(refusal);
+            }
+
+            create();
+        }
+        finally
+        {
+            Interlocked.Add(ref _logsUnderWay, -newLogs);
+        }
     }
 
     // Segments that have their indexes count too. That wastes 8 KiB for each, and nobody has to keep track of them.

@@ -13,7 +13,7 @@ internal sealed class CanaryTopic(ILogStore logs, int segmentBytes, TimeProvider
     /// <summary>No topic of a client can have this name.</summary>
     public const string Name = "@canary";
 
-    // It has no part in the disk's reserve, and is refused when clients are.
+    // Its records have no part in the disk's reserve, and are refused when those of clients are.
     private readonly LogConfig _config = new() { SegmentBytes = segmentBytes, RetentionBytes = 0 };
 
     // The id of the next log that is created. An attempt that has failed may have left its folder, which only the same id can take over.
@@ -39,7 +39,8 @@ internal sealed class CanaryTopic(ILogStore logs, int segmentBytes, TimeProvider
 
         if (Partition is null)
         {
-            log ??= (await logs.CreateAsync(Name, [new TopicIdPartition(_nextId, 0)], _config).ConfigureAwait(false))[0];
+            // Only its folder may take the reserve. Otherwise a disk with room for produces, but for no new log, would make the broker unready.
+            log ??= (await logs.CreateAsync(Name, [new TopicIdPartition(_nextId, 0)], _config with { MayUseReserve = true }).ConfigureAwait(false))[0];
             // The journal may still have records of this log when its successor is created.
             _nextId = Guid.NewGuid();
             log.Config = _config;
