@@ -30,7 +30,7 @@ internal abstract class ForwardedFile(IFile file) : IFile
 
     public virtual void ConfirmSync(string synced) => file.ConfirmSync(synced);
 
-    public void Truncate(long length) => file.Truncate(length);
+    public virtual void Truncate(long length) => file.Truncate(length);
 
     public FilePlace PlaceOf(string path) => file.PlaceOf(path);
 
