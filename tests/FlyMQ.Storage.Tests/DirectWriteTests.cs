@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Globalization;
 using FlyMQ.Files;
 using FlyMQ.Records;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -11,7 +10,6 @@ namespace FlyMQ.Storage.Tests;
 public sealed class DirectWriteTests : IDisposable
 {
     private const int Mebi = 1 << 20, BatchBytes = 300_000;
-    private const string ThreadCounters = "/proc/thread-self/io";
 
     private static readonly TopicIdPartition Orders = new(Guid.NewGuid(), 0);
 
@@ -149,7 +147,7 @@ public sealed class DirectWriteTests : IDisposable
     [InlineData(300_000, false, false, false)]
     public async Task The_page_cache_keeps_only_what_it_should(int batchBytes, bool bypassesCache, bool leavesCache, bool isDirect)
     {
-        Assert.SkipUnless(new DriveInfo(_folder).DriveType == DriveType.Fixed && File.Exists(ThreadCounters), "The temporary folder is on no disk, or Linux does not count reads.");
+        ThreadCounters.SkipUnlessCountedIn(_folder);
         await using var store = LogStore.Open(
             OsFiles.Instance, new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0, Threads = false }, _ => LogConfig.Default, _time, NullLogger.Instance);
         store.LogFiles.WriteBack.LimitBytes = () => 0;
@@ -167,9 +165,9 @@ public sealed class DirectWriteTests : IDisposable
             store.SettleOnce();
         }
 
-        var before = BytesReadFromDisk();
+        var before = ThreadCounters.BytesReadFromDisk;
         Assert.Equal(Enumerable.Range(0, Batches).Select(i => (byte)i), log.ReadAll(Offset.Zero).Select(batch => batch.Bytes[batchBytes / 2]));
-        Assert.Equal(leavesCache, BytesReadFromDisk() - before > log.SizeInBytes / 2);
+        Assert.Equal(leavesCache, ThreadCounters.BytesReadFromDisk - before > log.SizeInBytes / 2);
         Assert.Equal(isDirect ? log.SizeInBytes : 0, store.Metrics.DirectBytes);
     }
 
@@ -187,9 +185,6 @@ public sealed class DirectWriteTests : IDisposable
         Assert.Equal((log.SizeInBytes, 0), (store.Metrics.SettledBytes, store.Metrics.DirectBytes));
         Assert.Equal(7, Assert.Single(log.ReadAll(Offset.Zero)).Bytes[BatchBytes / 2]);
     }
-
-    private static long BytesReadFromDisk() =>
-        long.Parse(File.ReadLines(ThreadCounters).Single(line => line.StartsWith("read_bytes:", StringComparison.Ordinal)).Split(' ')[1], CultureInfo.InvariantCulture);
 
     /// <returns>For each write to a segment, whether it went past the cache.</returns>
     private async Task<bool[]> LoadAsync(LogStore store, IPartitionLog log, int batches = 60)

@@ -1,6 +1,7 @@
 using FlyMQ.Records;
 using FlyMQ.Files;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace FlyMQ.Storage.Tests;
 
@@ -38,6 +39,28 @@ public sealed class DiskWorkTests : IDisposable
         // Once into the journal and once into a segment.
         Assert.InRange(files.Bytes, 2L * Batches * BatchBytes, 2.05 * Batches * BatchBytes);
         await store.DisposeAsync();
+    }
+
+    /// <summary>A direct piece takes a write for each MiB, and one for the part of a page at each end. The pieces of 1,000 partitions are too small for that, and take one write through the cache.</summary>
+    [Theory]
+    [InlineData(1, 44, true)]
+    [InlineData(100, 300, true)]
+    [InlineData(1000, 1000, false)]
+    public async Task A_busy_store_makes_few_writes_and_hands_each_byte_to_the_kernel_twice(int partitions, int segmentWrites, bool isDirect)
+    {
+        ThreadCounters.SkipUnlessCountedIn(_folder);
+        await using var store = LogStore.Open(
+            OsFiles.Instance, new LogStoreOptions { DataDir = _folder, Threads = false, MinFreeBytes = 0 }, _ => LogConfig.Default, new FakeTimeProvider(), NullLogger.Instance);
+        var logs = await store.CreateAsync("orders", [.. Enumerable.Range(0, partitions).Select(p => new TopicIdPartition(Guid.AllBitsSet, p))], LogConfig.Default);
+        store.CacheBypass.NoteBusy();
+        Load(store, logs);
+        var (writes, bytes) = (ThreadCounters.Writes, ThreadCounters.BytesWritten);
+
+        Load(store, logs);
+
+        Assert.InRange(ThreadCounters.Writes - writes, Rounds + segmentWrites - 4, Rounds + segmentWrites + 8);
+        Assert.InRange(ThreadCounters.BytesWritten - bytes, 2L * Batches * BatchBytes, 2.05 * Batches * BatchBytes);
+        Assert.Equal(isDirect ? store.Metrics.SettledBytes : 0, store.Metrics.DirectBytes);
     }
 
     [Fact]

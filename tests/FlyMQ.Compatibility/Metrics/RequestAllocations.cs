@@ -36,7 +36,7 @@ public sealed class RequestAllocations(ITestOutputHelper output)
         var ofProduce = await BytesOfAsync(broker, ProduceAsync);
 
         output.WriteLine($"{records} records: {ofProduce:F0} bytes for a produce, {ofFetch:F0} for a fetch.");
-        Assert.All([ofProduce, ofFetch], bytes => Assert.InRange(bytes, 0, MaxBytesOfRequest));
+        Assert.All([ofProduce, ofFetch], bytes => Assert.InRange(bytes, 1, MaxBytesOfRequest));
     }
 
     // The least of some rounds, because pools fill in the first one.
