@@ -47,6 +47,7 @@ public sealed class LogStore : ILogStore
         LogFiles = new OpenLogFiles(options.OpenLogFiles, Events.LogFilesShared);
         Indexes = new IndexMemory(options.IndexMemoryBytes);
         SmallSegments = new SmallSegments(options.SmallSegments);
+        RecentReads = new RecentReads(time);
         CacheBypass = new CacheBypass(options.DirectWrites, time);
         Files = new HandleSparingFiles(files, SpareHandle);
         _chunks = new ChunkPool(options.ChunkBytes, maxKeptBytes: Math.Max(2L * options.ChunkBytes, options.TailMemoryBytes)) { UsesHugePages = options.HugePages };
@@ -157,6 +158,8 @@ public sealed class LogStore : ILogStore
     internal OpenLogFiles LogFiles { get; }
 
     internal IndexMemory Indexes { get; }
+
+    internal RecentReads RecentReads { get; }
 
     internal SmallSegments SmallSegments { get; }
 

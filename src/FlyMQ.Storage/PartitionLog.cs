@@ -517,34 +517,14 @@ internal sealed class PartitionLog : IPartitionLog
         var handedOver = false;
         try
         {
-            if (segment.Locate(from) is not { } first)
+            if (_store.RecentReads.Locate(Id, segment, segmentEnd, from, upTo, maxBytes, atLeastOneBatch) is not { } range)
             {
                 return null;
             }
 
-            if (first.Header.BaseOffset > from || first.Header.NextOffset > segmentEnd)
-            {
-                segment.RequirePlace(first.Position, first.Header, segmentEnd);
-            }
-
-            if (first.Header.NextOffset > upTo)
-            {
-                return new LogRead(LogFault.None, null, ReadsFiles: true, from);
-            }
-
-            var (end, next) = segment.EndOfRead(first.Position, from, maxBytes, upTo);
-            if (end == first.Position)
-            {
-                if (!atLeastOneBatch)
-                {
-                    return new LogRead(LogFault.None, null, ReadsFiles: true, from);
-                }
-
-                (end, next) = (first.Position + first.Header.SizeInBytes, first.Header.NextOffset);
-            }
-
-            handedOver = true;
-            return new LogRead(LogFault.None, new FileRecords(segment, first.Position, (int)(end - first.Position), Metrics), ReadsFiles: true, next);
+            var records = range.Length > 0 ? new FileRecords(segment, range.Start, range.Length, Metrics) : null;
+            handedOver = records is not null;
+            return new LogRead(LogFault.None, records, ReadsFiles: true, range.NextOffset);
         }
         catch (IOException) when (State.IsDeleted)
         {

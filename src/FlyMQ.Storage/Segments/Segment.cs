@@ -77,6 +77,9 @@ internal sealed class Segment
     /// <summary>The damaged batch that prevents indexes for what lies behind it; null while none was met.</summary>
     public DamagedLogException? Damage => _indexes.Damage;
 
+    /// <inheritdoc cref="SegmentIndexes.Cuts"/>
+    public int Cuts => _indexes.Cuts;
+
     public string LogPath => _files.PathOf(BaseOffset, LogFileNames.Log);
 
     /// <summary>The files have lost their names, or are about to.</summary>
@@ -394,10 +397,9 @@ internal sealed class Segment
         ? Headers(first.Position).TakeWhile(header => header.NextOffset <= upTo).Select(header => header.MaxTimestamp).DefaultIfEmpty(-1).Max()
         : -1;
 
-    /// <summary>The end of a read that begins at a batch: after the last whole batch within the bytes and below the offset.</summary>
-    /// <returns>A position, and the offset after the last batch; the start itself when not even the first fits.</returns>
+    /// <summary>The whole batches from a position on that fit into the bytes and lie below the offset.</summary>
     /// <exception cref="DamagedLogException"/>
-    public (long Position, Offset Next) EndOfRead(long start, Offset startOffset, long maxBytes, Offset upTo)
+    public SegmentRange RangeFrom(long start, Offset startOffset, long maxBytes, Offset upTo)
     {
         var size = Size;
         var limit = Math.Min(size, start + Math.Max(0, maxBytes));
@@ -426,9 +428,14 @@ internal sealed class Segment
             while (position < limit)
             {
                 var header = headers.HeaderAt(position);
-                if (position + header.SizeInBytes > limit || header.NextOffset > upTo)
+                if (position + header.SizeInBytes > limit)
                 {
                     break;
+                }
+
+                if (header.NextOffset > upTo)
+                {
+                    return new SegmentRange(start, end, next, IsFull: false);
                 }
 
                 position += header.SizeInBytes;
@@ -441,7 +448,7 @@ internal sealed class Segment
             headers.Dispose();
         }
 
-        return (end, next);
+        return new SegmentRange(start, end, next, IsFull: end < size);
     }
 
     /// <summary>Every batch header from a position on, as the file has them now.</summary>
