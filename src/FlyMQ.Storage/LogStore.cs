@@ -457,6 +457,7 @@ public sealed class LogStore : ILogStore
         var recovery = new StoreRecovery(this, _options, _logs, _strays, _folders, Removals, _chunks, _queue, _checkpoints, _checkpointer, _startsFile, topicOf);
         Journal = recovery.OpenLogs(configOf, progress, cancellation);
         Journal.Failed = reason => Fail(new IOException(reason), reason);
+        Journal.HalfFull = _settler.WakeOnce;
         recovery.End();
         _checkpoints.MayDropSegments = true;
         _roomMaker.Restore(recovery.UncoveredStarts);

@@ -86,6 +86,24 @@ public sealed class CheckpointThreadsTests : IDisposable
         Assert.Equal(begins, SpinWait.SpinUntil(() => _flushing.Task.IsCompleted, TimeSpan.FromSeconds(begins ? 60 : 1)));
     }
 
+    /// <summary>Nothing else wakes the settler here. By its own clock, these checkpoints would take it over three minutes.</summary>
+    [Fact]
+    public async Task A_journal_that_is_smaller_than_the_tails_wakes_the_settler()
+    {
+        await using var store = LogStore.Open(
+            OsFiles.Instance, new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0, JournalFileBytes = Mebi, JournalBytes = 2 * Mebi }, _ => LogConfig.Default, TimeProvider.System, NullLogger.Instance);
+        var log = await store.CreateAsync(Orders, "orders", LogConfig.Default);
+        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        for (var i = 0; i <= 40; i++)
+        {
+            log.Append(TestBatches.Batch(1, valueBytes: 3 * BatchBytes, fill: (byte)i), Epoch);
+            SpinWait.SpinUntil(() => patience.IsCancellationRequested || (log.FlushedOffset == log.EndOffset && store.JournalLoad.FileBytes <= Mebi));
+        }
+
+        Assert.False(patience.IsCancellationRequested);
+        Assert.Equal(Enumerable.Range(0, 41).Select(i => (byte)i), log.ReadAll(Offset.Zero).Select(b => b.Bytes[^10]));
+    }
+
     [Fact]
     public async Task A_deletion_leaves_the_files_alone_that_a_checkpoint_flushes()
     {

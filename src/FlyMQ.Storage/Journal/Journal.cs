@@ -142,6 +142,9 @@ internal sealed class Journal : IDisposable
     /// <summary>Told once, on the writer's thread, when a flush failed: nothing after the last completed round is on disk for sure.</summary>
     public Action<string>? Failed { get; set; }
 
+    /// <summary>Called by the writer when it has begun another file and the journal <see cref="NeedsCheckpoint"/>. A small journal is full long before the tails wake the settler.</summary>
+    public Action? HalfFull { get; set; }
+
     /// <summary>Copies one record to the journal's memory; the chunk is retained for the caller when there is a payload.</summary>
     /// <param name="kind">The record's kind.</param>
     /// <param name="id">The partition that the record belongs to.</param>
@@ -300,7 +303,13 @@ internal sealed class Journal : IDisposable
         // Raised last: a checkpoint covers every record up to this sequence, and has to find them in the logs' tails as flushed.
         Volatile.Write(ref _flushedSequence, round.LastSequence);
         CompleteWaiting(round);
+        var beganFile = round.Ranges.Exists(static range => range.FilePosition == 0);
         Release(round);
+        if (beganFile && NeedsCheckpoint)
+        {
+            HalfFull?.Invoke();
+        }
+
         return true;
     }
 
