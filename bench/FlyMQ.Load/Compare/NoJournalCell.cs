@@ -3,8 +3,8 @@ using FlyMQ.Files;
 namespace FlyMQ.Load.Compare;
 
 /// <summary>
-/// The writes of a broker that has no journal, and flushes its segments before it answers. A round appends all requests that the load has in flight, to the files in turn. One <c>syncfs</c> flushes
-/// them. The next round's requests cost nothing here, because there is no network and no broker.
+/// The writes of a broker that has no journal, and flushes its segments before it answers. A round appends all requests that the load has in flight, to the files in turn. One call flushes
+/// them all. The next round's requests cost nothing here, because there is no network and no broker.
 /// </summary>
 internal sealed class NoJournalCell(string name, string title, int segments, Settings load) : Cell(name, title, quick: false)
 {
@@ -15,8 +15,16 @@ internal sealed class NoJournalCell(string name, string title, int segments, Set
         var (requests, batch) = (load.Connections * load.InFlight, new byte[load.BatchRecords * load.RecordBytes]);
         Random.Shared.NextBytes(batch);
         OsFiles.Instance.SyncAll(folder);
+        ReadOnlyMemory<byte>[] ofOneFile = [.. Enumerable.Repeat(batch, requests)];
         return FlushedRounds.Measure(contestant, requests * batch.Length, round =>
         {
+            // A single file gets large pieces, so they go past the page cache as in the cell with a journal.
+            if (files is [var only] && only.TryWriteDirect(ofOneFile, round * requests * batch.Length))
+            {
+                only.Flush();
+                return;
+            }
+
             for (var request = round * requests; request < (round + 1) * requests; request++)
             {
                 var (file, position) = (files[(int)(request % segments)], request / segments * batch.Length);
