@@ -50,7 +50,7 @@ public sealed class LogStore : ILogStore
         RecentReads = new RecentReads(time);
         CacheBypass = new CacheBypass(options.DirectWrites, time);
         Files = new HandleSparingFiles(files, SpareHandle);
-        _chunks = new ChunkPool(options.ChunkBytes, maxKeptBytes: Math.Max(2L * options.ChunkBytes, options.TailMemoryBytes)) { UsesHugePages = options.HugePages };
+        _chunks = new ChunkPool(options.ChunkBytes, maxKeptBytes: Math.Max(2L * options.ChunkBytes, options.TailMemoryBytes)) { UsesHugePages = options is { HugePages: true, Sync: SyncMode.Commit } };
         _room = new TailRoom(_chunks, options.TailMemoryBytes) { LimitNow = options.LimitNow, MinLimitBytes = 8L * options.ChunkBytes };
         _space = new SpaceWatch(Files, options, Events, () => (_logs.Count, SmallSegments.Count), () => Journal!.WrittenDiskBytes(_queue!.SettledJournalBytes), () => Failure is not null);
         _strays = new StrayLogs(Files, TopicsPath);
@@ -210,7 +210,7 @@ public sealed class LogStore : ILogStore
         {
             store._journalThreads = new JournalThreads(store.Journal, options, time);
             store.LogFiles.WriteBack.LimitBytes = () => store._room.IsFilling || store.CacheBypass.IsBusy ? store._room.WriteBackBytes : WriteBackWindow.CalmBytes;
-            store._settler.Start();
+            store._settler.Start(runsLast: options.SchedulerHints);
         }
 
         return store;

@@ -27,8 +27,11 @@ public sealed record LogStoreOptions
     /// <summary>Lets a busy settler write large pieces past the page cache.</summary>
     public bool DirectWrites { get; init; } = true;
 
-    /// <summary><c>storage.huge_pages</c>: a busy store asks for huge pages for its tails.</summary>
+    /// <summary><c>storage.huge_pages</c>: with <see cref="SyncMode.Commit"/>, a busy store asks for huge pages for its tails.</summary>
     public bool HugePages { get; init; } = true;
+
+    /// <summary><c>storage.scheduler_hints</c>: the journal's writer gets a busy core before the settler does.</summary>
+    public bool SchedulerHints { get; init; } = true;
 
     public int JournalFileBytes { get; init; } = 64 << 20;
 

@@ -33,7 +33,11 @@ internal static class StorageKeys
 
     public static readonly OptionKey<bool> HugePages = Section.Key(
         "huge_pages", OptionTypes.Boolean, Defaults.HugePages,
-        "Whether the broker asks Linux for transparent huge pages for tail memory beyond the first 4 MiB. With storage.sync=commit the journal is written faster from them. Linux may pause produces while it defragments memory for a new one.");
+        "Whether the broker asks Linux for transparent huge pages for tail memory beyond the first 4 MiB. The journal is written faster from them. Only used with storage.sync=commit. Linux may pause produces while it defragments memory for a new one.");
+
+    public static readonly OptionKey<bool> SchedulerHints = Section.Key(
+        "scheduler_hints", OptionTypes.Boolean, Defaults.SchedulerHints,
+        "Whether the broker asks Linux to run the journal's writer first on a busy core, and the thread that writes segments last. Switch it off if a system call filter kills the process for sched_setattr.");
 
     public static readonly OptionKey<int> JournalFileBytes = Section.Key(
         "journal_file_bytes", Whole(Mebi, 1024 * Mebi), Defaults.JournalFileBytes, "The size of one file of the journal.");
@@ -55,6 +59,7 @@ internal static class StorageKeys
         TailMemoryBytes = values.Get(TailMemoryBytes),
         DirectWrites = values.Get(DirectWrites),
         HugePages = values.Get(HugePages),
+        SchedulerHints = values.Get(SchedulerHints),
         JournalFileBytes = values.Get(JournalFileBytes),
         JournalBytes = values.Get(JournalBytes),
         RetentionCheckIntervalMs = values.Get(RetentionCheckIntervalMs),

@@ -9,12 +9,18 @@ internal static class RuntimeThreads
     /// <summary>The pool may always grow to so many threads, because some of its work blocks.</summary>
     private const int SmallestPool = 16;
 
-    /// <summary>Called before the first socket is opened.</summary>
+    /// <summary>Called before the first socket is opened, and before the pool has a thread.</summary>
     public static void Limit(WorkLimits work)
     {
         // Completions run on the polling thread instead of hopping to the pool, which is most of a small request's cost.
         SetUnlessSet("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS", 1);
         SetUnlessSet("DOTNET_SYSTEM_NET_SOCKETS_THREAD_COUNT", work.BusyThreads);
+        if (work.Cores == 1)
+        {
+            // An idle worker spins before it sleeps. On the only core, that delays the threads that could give it work.
+            SetUnlessSet("DOTNET_ThreadPool_UnfairSemaphoreSpinLimit", 0);
+        }
+
         if (work.BusyThreads == work.Cores)
         {
             return;

@@ -1,3 +1,5 @@
+using FlyMQ.Files;
+
 namespace FlyMQ.Storage.Journal;
 
 /// <summary>The journal's writer, and with <see cref="SyncMode.Interval"/> its flusher. They run from the start until <see cref="Stop"/>.</summary>
@@ -16,7 +18,7 @@ internal sealed class JournalThreads
     public JournalThreads(Journal journal, LogStoreOptions options, TimeProvider time)
     {
         (_journal, _time, _syncIntervalMs) = (journal, time, options.SyncIntervalMs);
-        _writer = new Thread(RunWriter) { Name = "flymq-journal", IsBackground = true };
+        _writer = new Thread(() => RunWriter(runsFirst: options is { SchedulerHints: true, Sync: SyncMode.Commit })) { Name = "flymq-journal", IsBackground = true };
         _writer.Start();
         if (options.Sync == SyncMode.Interval)
         {
@@ -47,8 +49,14 @@ internal sealed class JournalThreads
         }
     }
 
-    private void RunWriter()
+    private void RunWriter(bool runsFirst)
     {
+        // In the other sync modes no flush lets records gather. A writer that ran first would write each one alone.
+        if (runsFirst)
+        {
+            SchedulerHints.RunFirst();
+        }
+
         while (!_stopping)
         {
             if (!_journal.FlushOnce())

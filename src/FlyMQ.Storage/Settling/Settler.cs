@@ -62,7 +62,8 @@ internal sealed class Settler : IDisposable
 
     private bool WantsCheckpoint => _store.Failure is null && _checkpoints.MayStart && (_checkpointWanted || _store.Journal.NeedsCheckpoint || _checkpoints.IsDue);
 
-    public void Start()
+    /// <param name="runsLast">True if the thread should not interrupt others when it wakes.</param>
+    public void Start(bool runsLast)
     {
         _jobs =
         [
@@ -72,7 +73,7 @@ internal sealed class Settler : IDisposable
             new Job(_store.Time, IdleFileInterval, CloseIdleFilesOnce),
             new Job(_store.Time, LeftFolderInterval, _store.DeleteLeftFoldersOnce),
         ];
-        _thread = new Thread(Run) { Name = "flymq-settler", IsBackground = true };
+        _thread = new Thread(() => Run(runsLast)) { Name = "flymq-settler", IsBackground = true };
         _thread.Start();
     }
 
@@ -193,8 +194,13 @@ internal sealed class Settler : IDisposable
         _sleepEnds.Dispose();
     }
 
-    private void Run()
+    private void Run(bool runsLast)
     {
+        if (runsLast)
+        {
+            SchedulerHints.RunLast();
+        }
+
         var idleWait = TimeSpan.FromTicks(Math.Clamp(_retentionInterval.Ticks, SettleInterval.Ticks, IdleInterval.Ticks));
         while (!_stopping)
         {

@@ -57,6 +57,7 @@ public sealed class OptionReachTests
         To(StorageKeys.TailMemoryBytes, o => o.Storage.TailMemoryBytes),
         To(StorageKeys.DirectWrites, o => o.Storage.DirectWrites),
         To(StorageKeys.HugePages, o => o.Storage.HugePages),
+        To(StorageKeys.SchedulerHints, o => o.Storage.SchedulerHints),
         To(StorageKeys.JournalFileBytes, o => o.Storage.JournalFileBytes),
         To(StorageKeys.JournalBytes, o => o.Storage.JournalBytes),
         To(StorageKeys.RetentionCheckIntervalMs, o => o.Storage.RetentionCheckIntervalMs),

@@ -1,0 +1,52 @@
+using FlyMQ.Files;
+using FlyMQ.Records;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace FlyMQ.Storage.Tests;
+
+/// <summary>On a busy core the journal's writer waited for its turn a third of the time, and no round began meanwhile.</summary>
+public sealed class SchedulerHintsTests : IDisposable
+{
+    private const uint IdlePolicy = 5;
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("flymq-storage-").FullName;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Theory]
+    [InlineData(true, SyncMode.Commit, true)]
+    [InlineData(true, SyncMode.None, false)]
+    [InlineData(false, SyncMode.Commit, false)]
+    public async Task A_writer_that_flushes_runs_first_and_the_settler_last(bool isOn, SyncMode sync, bool writerRunsFirst)
+    {
+        Assert.SkipUnless(SchedulerHints.Current is { Policy: SchedulerHints.NormalPolicy, SliceNanoseconds: > SchedulerHints.ShortestSliceNanoseconds }, "This needs Linux 6.12 and the normal policy.");
+        var files = new WatchedFiles();
+        await using var store = LogStore.Open(
+            files, new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0, SchedulerHints = isOn, Sync = sync }, _ => LogConfig.Default, TimeProvider.System, NullLogger.Instance);
+        var log = await store.CreateAsync(new TopicIdPartition(Guid.NewGuid(), 0), "orders", LogConfig.Default);
+        var writer = new TaskCompletionSource<SchedulerHints.Attributes?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        files.Before = (_, _) => writer.TrySetResult(SchedulerHints.Current);
+
+        log.Append(TestBatches.Batch(1), new LeaderEpoch(1));
+
+        Assert.Equal(writerRunsFirst, (await writer.Task)?.SliceNanoseconds == SchedulerHints.ShortestSliceNanoseconds);
+        await store.OnSettlerAsync(() => Assert.Equal(isOn, SchedulerHints.Current?.Policy == SchedulerHints.BatchPolicy));
+    }
+
+    [Theory]
+    [InlineData(SchedulerHints.NormalPolicy, SchedulerHints.BatchPolicy)]
+    [InlineData(IdlePolicy, IdlePolicy)]
+    public Task The_nice_value_and_the_policy_of_the_operator_stay(uint policy, uint expected) => OwnThread.Start(
+        () =>
+        {
+            Assert.SkipUnless(SchedulerHints.Current is { Policy: SchedulerHints.NormalPolicy, Nice: <= 1 }, "This needs sched_getattr and the normal policy.");
+            SchedulerHints.Set(SchedulerHints.Current!.Value with { Nice = 1 });
+            SchedulerHints.Set(SchedulerHints.Current!.Value with { Policy = policy });
+
+            SchedulerHints.RunFirst();
+            SchedulerHints.RunLast();
+
+            Assert.Equal((expected, 1), (SchedulerHints.Current!.Value.Policy, SchedulerHints.Current!.Value.Nice));
+        },
+        TaskScheduler.Default);
+}
