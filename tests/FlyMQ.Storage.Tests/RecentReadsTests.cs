@@ -62,6 +62,30 @@ public sealed class RecentReadsTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_repeated_read_during_a_truncation_gets_nothing_that_was_cut_off()
+    {
+        var log = (PartitionLog)await _store.CreateAsync(Orders, "orders", LogConfig.Default);
+        List<byte[]> batches = [.. Enumerable.Range(0, 10).Select(_ => Settle(log, 5000))];
+        _store.TryCheckpoint(withIndexes: true);
+        Assert.Equal(batches[..3].SelectMany(batch => batch), Read());
+        byte[] during = [];
+        _files.Before = (_, _) =>
+        {
+            if (log.State.Segments[0] is { Cuts: 0 } segment && segment.Size == batches[0].Length)
+            {
+                _files.Before = (_, _) => { };
+                during = Read();
+            }
+        };
+
+        await log.TruncateAsync(new Offset(1));
+
+        Assert.Equal(batches[0], during);
+
+        byte[] Read() => BytesOf(log.Read(Offset.Zero, log.EndOffset, 16_000, atLeastOneBatch: true));
+    }
+
+    [Fact]
     public async Task A_consumer_that_retries_finds_a_header_that_was_damaged_after_its_first_read()
     {
         var log = await _store.CreateAsync(Orders, "orders", LogConfig.Default);

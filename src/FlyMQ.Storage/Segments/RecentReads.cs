@@ -8,7 +8,7 @@ namespace FlyMQ.Storage.Segments;
 /// </summary>
 internal sealed class RecentReads(TimeProvider time)
 {
-    /// <summary>Only a search notices a damaged header. A consumer that retries because of the damage must soon cause one.</summary>
+    /// <summary>Results expire, because only a new search notices a header that was damaged since.</summary>
     public static readonly TimeSpan KeptFor = TimeSpan.FromSeconds(1);
 
     private const int SlotBits = 10;
@@ -84,8 +84,12 @@ internal sealed class RecentReads(TimeProvider time)
         return range.Length == 0 && atLeastOneBatch ? new SegmentRange(start, start + first.SizeInBytes, first.NextOffset, IsFull: true) : range;
     }
 
-    private bool StillHolds(in Entry entry, Offset upTo) =>
-        entry.Range.NextOffset <= upTo && (entry.Range.IsFull || entry.Range.End == entry.Question.Segment.Size) && time.GetElapsedTime(entry.FoundAt) < KeptFor;
+    private bool StillHolds(in Entry entry, Offset upTo)
+    {
+        // A truncation lowers the size before it counts its cut.
+        var (range, size) = (entry.Range, entry.Question.Segment.Size);
+        return range.NextOffset <= upTo && (range.IsFull ? range.End <= size : range.End == size) && time.GetElapsedTime(entry.FoundAt) < KeptFor;
+    }
 
     private readonly record struct Question(Segment Segment, int Cuts, Offset From, int MaxBytes, bool AtLeastOneBatch);
 
