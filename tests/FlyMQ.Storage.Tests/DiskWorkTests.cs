@@ -41,7 +41,7 @@ public sealed class DiskWorkTests : IDisposable
         await store.DisposeAsync();
     }
 
-    /// <summary>A direct piece takes a write for each MiB, and one for the part of a page at each end. The pieces of 1,000 partitions are too small for that, and take one write through the cache.</summary>
+    /// <summary>A direct piece has up to 8 MiB. It takes a write for each MiB that it begins, and one for the part of a page at each end. Pieces of 1,000 partitions take one write through the cache.</summary>
     [Theory]
     [InlineData(1, 44, true)]
     [InlineData(100, 300, true)]

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using FlyMQ.Files;
 using FlyMQ.Records;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -6,7 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace FlyMQ.Storage.Tests;
 
 /// <summary>
-/// Whatever removes records does no file I/O under a lock that an acknowledgement needs. Each call to a file waits here until another thread has read from the log, and has had a record acknowledged.
+/// Whatever removes records does no file I/O under a lock that an acknowledgement needs. Each call to a file waits here until another thread has taken the log's gate, and has had a record acknowledged.
 /// </summary>
 public sealed class RemovalLockTests : IAsyncLifetime
 {
@@ -15,12 +14,12 @@ public sealed class RemovalLockTests : IAsyncLifetime
 
     private readonly string _folder = Directory.CreateTempSubdirectory("flymq-storage-").FullName;
     private readonly WatchedFiles _files = new();
-    private readonly ConcurrentQueue<string> _calls = new();
     private readonly Lock _producing = new();
     private LogStore _store = null!;
     private IPartitionLog _log = null!;
     private IPartitionLog _other = null!;
     private volatile string? _blocked;
+    private volatile bool _hasRemovedRecords;
 
     public async ValueTask InitializeAsync()
     {
@@ -72,11 +71,14 @@ public sealed class RemovalLockTests : IAsyncLifetime
                 _blocked = $"{call} of {path}";
             }
 
-            _calls.Enqueue(call);
+            if (call == lastCall && (path.EndsWith(".log", StringComparison.Ordinal) || call == nameof(IFiles.DeleteFolder)))
+            {
+                _hasRemovedRecords = true;
+            }
         };
 
         await remove();
-        var isDone = SpinWait.SpinUntil(() => _calls.Contains(lastCall), 2 * Patience);
+        var isDone = SpinWait.SpinUntil(() => _hasRemovedRecords, 2 * Patience);
         _files.Before = (_, _) => { };
 
         Assert.Null(_blocked);
@@ -100,7 +102,7 @@ public sealed class RemovalLockTests : IAsyncLifetime
         lock (_producing)
         {
             log.Append(TestBatches.Batch(1, fill: (byte)log.EndOffset.Value), new LeaderEpoch(1));
-            SpinWait.SpinUntil(() => log.FlushedOffset == log.EndOffset, 2 * Patience);
+            Assert.True(SpinWait.SpinUntil(() => log.FlushedOffset == log.EndOffset, 2 * Patience));
         }
     }
 }

@@ -25,11 +25,11 @@ public sealed class SchedulerHintsTests : IDisposable
             files, new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0, SchedulerHints = isOn, Sync = sync }, _ => LogConfig.Default, TimeProvider.System, NullLogger.Instance);
         var log = await store.CreateAsync(new TopicIdPartition(Guid.NewGuid(), 0), "orders", LogConfig.Default);
         var writer = new TaskCompletionSource<SchedulerHints.Attributes?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        files.Before = (_, _) => writer.TrySetResult(SchedulerHints.Current);
+        files.Before = (_, _) => _ = Thread.CurrentThread.Name == "flymq-journal" && writer.TrySetResult(SchedulerHints.Current);
 
         log.Append(TestBatches.Batch(1), new LeaderEpoch(1));
 
-        Assert.Equal(writerRunsFirst, (await writer.Task)?.SliceNanoseconds == SchedulerHints.ShortestSliceNanoseconds);
+        Assert.Equal(writerRunsFirst, (await writer.Task.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken))?.SliceNanoseconds == SchedulerHints.ShortestSliceNanoseconds);
         await store.OnSettlerAsync(() => Assert.Equal(isOn, SchedulerHints.Current?.Policy == SchedulerHints.BatchPolicy));
     }
 

@@ -2,7 +2,7 @@ using FlyMQ.Files;
 
 namespace FlyMQ.Storage.Tests;
 
-/// <summary>The operating system's files. The test is told of each call that may wait for the disk, before it is made.</summary>
+/// <summary>The operating system's files. The test is told before a file or folder is opened, read, changed, flushed or closed.</summary>
 internal sealed class WatchedFiles : ForwardedFiles
 {
     /// <summary>Gets the name of the method and the path.</summary>

@@ -19,8 +19,13 @@ internal sealed class NoJournalCell(string name, string title, int segments, Set
         return FlushedRounds.Measure(contestant, requests * batch.Length, round =>
         {
             // A single file gets large pieces, so they go past the page cache as in the cell with a journal.
-            if (files is [var only] && only.TryWriteDirect(ofOneFile, round * requests * batch.Length))
+            if (files is [var only])
             {
+                if (!only.TryWriteDirect(ofOneFile, round * requests * batch.Length))
+                {
+                    throw new IOException("The file system has no direct writes.");
+                }
+
                 only.Flush();
                 return;
             }
