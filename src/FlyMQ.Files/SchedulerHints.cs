@@ -4,7 +4,7 @@ namespace FlyMQ.Files;
 
 /// <summary>
 /// Tells Linux how urgently the calling thread needs a core when it wakes (docs/decisions/0042). The thread's share of CPU time stays the same, so no privilege is needed. A hint that Linux refuses has no
-/// effect. A thread with a scheduling policy from the operator gets none.
+/// effect. A scheduling policy that the operator has chosen is left alone.
 /// </summary>
 public static partial class SchedulerHints
 {
@@ -36,7 +36,7 @@ public static partial class SchedulerHints
     {
         if (Current is { Policy: NormalPolicy } current)
         {
-            // The flag keeps the slice from threads that this one starts. But it would also take a negative nice value from them.
+            // With the flag, new threads do not inherit the slice. It is left out at a negative nice value, which they would lose too.
             Set(current with { SliceNanoseconds = ShortestSliceNanoseconds, Flags = current.Flags | (current.Nice < 0 ? 0 : ResetOnFork) });
         }
     }

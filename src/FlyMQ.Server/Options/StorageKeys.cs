@@ -37,7 +37,7 @@ internal static class StorageKeys
 
     public static readonly OptionKey<bool> SchedulerHints = Section.Key(
         "scheduler_hints", OptionTypes.Boolean, Defaults.SchedulerHints,
-        "Whether the broker asks Linux to run the journal's writer first on a busy core, and the thread that writes segments last. Switch it off if a system call filter kills the process for sched_setattr.");
+        "Whether the broker asks Linux to run the journal's writer first on a busy core, and the thread that writes segments last. The writer's hint needs Linux 6.12 and storage.sync=commit. Switch this off if a system call filter kills the process for sched_setattr.");
 
     public static readonly OptionKey<int> JournalFileBytes = Section.Key(
         "journal_file_bytes", Whole(Mebi, 1024 * Mebi), Defaults.JournalFileBytes, "The size of one file of the journal.");

@@ -51,7 +51,7 @@ internal sealed class JournalThreads
 
     private void RunWriter(bool runsFirst)
     {
-        // In the other sync modes no flush lets records gather. A writer that ran first would write each one alone.
+        // Records gather while the writer flushes. A writer that does not flush would write each record alone if it ran first.
         if (runsFirst)
         {
             SchedulerHints.RunFirst();
