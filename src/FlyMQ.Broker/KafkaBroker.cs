@@ -352,7 +352,7 @@ public sealed class KafkaBroker : IAsyncDisposable
             .Add(Traced(new CreateAclsHandler(parts.Metadata, aclChanges, parts.Authorizer, Guid.NewGuid) { MaxBytes = parts.Work.AclBytes }))
             .Add(Traced(new DeleteAclsHandler(parts.Metadata, aclChanges, parts.Authorizer, parts.Work, Guid.NewGuid)))
             .Add(new SaslHandshakeHandler())
-            .Add(new SaslAuthenticateHandler())
+            .Add(new SaslAuthenticateHandler(_memory.Requests.Leftovers))
             .Add(new CreateDelegationTokenHandler())
             .Add(new RenewDelegationTokenHandler())
             .Add(new ExpireDelegationTokenHandler())

@@ -76,7 +76,7 @@ public sealed class TokenFloods : IAsyncLifetime
         }
 
         Assert.Contains("invalid_token", Encoding.ASCII.GetString(await _crowd[300].ReceiveAsync(Cancel)), StringComparison.Ordinal);
-        Assert.InRange(ProcessFacts.PeakResidentBytes(_broker.Pid) >> 20, 0, 350);
+        Assert.InRange(ProcessFacts.PeakResidentBytes(_broker.Pid) >> 20, 0, 310);
         Assert.DoesNotContain("OutOfMemory", await File.ReadAllTextAsync(_broker.LogFile, Cancel), StringComparison.Ordinal);
 
         static string Encode(string text) => Base64Url.EncodeToString(Encoding.UTF8.GetBytes(text));

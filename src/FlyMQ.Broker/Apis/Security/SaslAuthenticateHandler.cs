@@ -1,13 +1,17 @@
 using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Network;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Security;
 
 namespace FlyMQ.Broker.Apis.Security;
 
 /// <summary>Handles SaslAuthenticate (KIP-152): runs one step of a login. The answer to the last step says how long the session lasts (KIP-368).</summary>
-internal sealed class SaslAuthenticateHandler : IApiHandler<SaslAuthenticateRequest, SaslAuthenticateResponse>
+internal sealed class SaslAuthenticateHandler(Leftovers leftovers) : IApiHandler<SaslAuthenticateRequest, SaslAuthenticateResponse>
 {
+    /// <summary>Reading a token of this size can leave large objects behind, which only a full collection frees.</summary>
+    private const int LargeTokenBytes = 16 << 10;
+
     public RequiredAccess RequiredAccess { get; } = RequiredAccess.Nothing(because: "A client authenticates.");
 
     public async ValueTask<SaslAuthenticateResponse> HandleAsync(SaslAuthenticateRequest request, RequestContext context)
@@ -21,6 +25,12 @@ internal sealed class SaslAuthenticateHandler : IApiHandler<SaslAuthenticateRequ
         }
 
         var (step, lifetimeMs) = await sasl.NextAsync(request.AuthBytes, context.ClientId, context.Aborted).ConfigureAwait(false);
+        // Thousands of renewals may wait with their tokens, and the runtime would let half as much garbage gather. A stranger must not cause a collection, because that stops all threads.
+        if (request.AuthBytes.Length >= LargeTokenBytes && sasl.Principal is not null)
+        {
+            leftovers.Look();
+        }
+
         if (step is { IsSilent: true, Failure: { } reason })
         {
             throw new CloseConnectionException(reason);
