@@ -84,7 +84,7 @@ internal sealed partial class FixedRate(Settings settings)
     private long DueAt(long batch) => _began + (batch * (Stopwatch.Frequency / BatchesPerSecond));
 
     // Thread.Sleep knows whole milliseconds only. Stopwatch is Linux's monotonic clock, in nanoseconds.
-    private static void SleepUntil(long timestamp)
+    public static void SleepUntil(long timestamp)
     {
         var time = new TimeSpec(timestamp / Stopwatch.Frequency, timestamp % Stopwatch.Frequency);
         while (Stopwatch.GetTimestamp() < timestamp)

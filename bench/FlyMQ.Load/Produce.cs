@@ -22,6 +22,7 @@ internal sealed class Produce(Settings settings)
     {
         using var connection = new Connection(settings.Bootstrap);
         var frame = new ProduceFrame(settings);
+        var producer = settings.IsIdempotent ? new IdempotentProducer(connection, settings) : null;
         // Connections begin at different partitions, and each goes round all of them.
         var turns = Math.Max(1, settings.Partitions / settings.PartitionsPerRequest);
         var firstTurn = index * turns / settings.Connections;
@@ -32,7 +33,7 @@ internal sealed class Produce(Settings settings)
         var (requests, answers) = (0L, 0);
         for (var sent = 0; Stopwatch.GetTimestamp() is var now && now < end; sent++)
         {
-            frame.PointTo((firstTurn + sent) % turns * settings.PartitionsPerRequest);
+            frame.PointTo((firstTurn + sent) % turns * settings.PartitionsPerRequest, producer);
             connection.Send(frame.Bytes, sent);
             if (settings.Acks == 0)
             {

@@ -16,6 +16,7 @@ internal sealed class ProduceFrame
 
     private readonly int[] _positions;
     private readonly int _partitions;
+    private readonly int _bytesToBatch;
 
     public ProduceFrame(Settings settings)
     {
@@ -37,6 +38,7 @@ internal sealed class ProduceFrame
             _positions[p] = from + Bytes.AsSpan(from).IndexOf(placeholder);
         }
 
+        _bytesToBatch = Bytes.AsSpan(_positions[0]).IndexOf(batch);
         PointTo(0);
     }
 
@@ -45,11 +47,13 @@ internal sealed class ProduceFrame
     public int BatchBytes { get; }
 
     /// <summary>Sends the next request to the partitions from <paramref name="first"/> on.</summary>
-    public void PointTo(int first)
+    public void PointTo(int first, IdempotentProducer? producer = null)
     {
         for (var p = 0; p < _positions.Length; p++)
         {
-            BinaryPrimitives.WriteInt32BigEndian(Bytes.AsSpan(_positions[p]), (first + p) % _partitions);
+            var partition = (first + p) % _partitions;
+            BinaryPrimitives.WriteInt32BigEndian(Bytes.AsSpan(_positions[p]), partition);
+            producer?.Stamp(Bytes.AsSpan(_positions[p] + _bytesToBatch, BatchBytes), partition);
         }
     }
 

@@ -18,10 +18,12 @@ Settings Read(ParseResult parsed) => new(
     parsed.GetValue(bootstrap)!, parsed.GetValue(topic)!, parsed.GetValue(partitions), parsed.GetValue(perRequest), parsed.GetValue(connections), parsed.GetValue(inFlight),
     parsed.GetValue(acks), parsed.GetValue(batchRecords), parsed.GetValue(recordBytes), parsed.GetValue(seconds), parsed.GetValue(warmup));
 
-var produce = new Command("produce", "Sends batches that were made once, as fast as the broker answers") { bootstrap, topic, partitions, perRequest, connections, inFlight, acks, batchRecords, recordBytes, seconds, warmup };
+var idempotent = new Option<bool>("--idempotent") { Description = "Each connection has a producer id, and numbers its batches" };
+var produce = new Command("produce", "Sends batches that were made once, as fast as the broker answers")
+    { bootstrap, topic, partitions, perRequest, connections, inFlight, acks, batchRecords, recordBytes, seconds, warmup, idempotent };
 produce.SetAction(parsed =>
 {
-    var settings = Read(parsed);
+    var settings = Read(parsed) with { IsIdempotent = parsed.GetValue(idempotent) };
     new Topic(settings).Create();
     new Produce(settings).Run().Print(settings);
 });

@@ -8,6 +8,9 @@ internal sealed record Settings(
 {
     public CompressionType Compression { get; init; }
 
+    /// <summary>Each connection is an <see cref="IdempotentProducer"/>.</summary>
+    public bool IsIdempotent { get; init; }
+
     /// <summary>What the topic keeps over all of its partitions. Null for everything.</summary>
     public long? RetentionBytes { get; init; }
 }
