@@ -21,11 +21,17 @@ public sealed class ProducerRoom
     private readonly Lock _gate = new();
     private readonly Dictionary<IPAddress, int> _charged = [];
     private int _used;
+    private int _partitions;
+
+    /// <summary>The partitions that this node leads.</summary>
+    internal int Partitions => Volatile.Read(ref _partitions);
 
     /// <summary>The producers that the partitions remember together, besides those that each has for sure.</summary>
     internal int Used => Volatile.Read(ref _used);
 
     internal void Use(int more) => Interlocked.Add(ref _used, more);
+
+    internal void AddPartitions(int more) => Interlocked.Add(ref _partitions, more);
 
     /// <summary>Partitions that ask at the same moment may pass the share by one producer each.</summary>
     /// <param name="producers">The producers that the partition remembers.</param>

@@ -45,7 +45,7 @@ public sealed class LogStore : ILogStore
         Time = time;
         Events = new StorageEvents(logger);
         LogFiles = new OpenLogFiles(options.OpenLogFiles, Events.LogFilesShared);
-        Indexes = new IndexMemory(options.IndexMemoryBytes);
+        Indexes = new IndexMemory(options.IndexMemoryBytes, options.IndexSampleIntervalBytes);
         SmallSegments = new SmallSegments(options.SmallSegments);
         RecentReads = new RecentReads(time);
         CacheBypass = new CacheBypass(options.DirectWrites, time);

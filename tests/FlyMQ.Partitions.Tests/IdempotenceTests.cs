@@ -239,6 +239,32 @@ public class IdempotenceTests
         Assert.Equal(producer < 0 ? null : (2 * batches) - 1, scene.Log.Snapshots[^1].Producers.Max(entry => (int?)entry.LastSequence));
     }
 
+    [Theory]
+    [InlineData(128, 0, 64, 1, 256)]
+    [InlineData(2000, 0, 64, 1, 32)]
+    [InlineData(2000, 1872, 64, 1, 256)]
+    [InlineData(2000, 0, 16, 1, 64)]
+    [InlineData(2000, 0, 2, 500, null)]
+    public void The_more_partitions_a_node_leads_the_sooner_each_takes_a_small_snapshot(int partitions, int resigned, int batchKib, int producers, int? firstSnapshotAt)
+    {
+        var room = new ProducerRoom();
+        Scene[] scenes = [.. Enumerable.Range(0, partitions).Select(_ => new Scene(room: room))];
+        foreach (var other in scenes[^resigned..])
+        {
+            other.Partition.Resign(new LeaderEpoch(100));
+            other.Partition.Close();
+        }
+
+        for (var i = 0; i < 600; i++)
+        {
+            using var builder = new RecordBatchBuilder { ProducerId = i % producers, ProducerEpoch = 0, BaseSequence = i / producers };
+            builder.Append(Scene.Start, null, new byte[batchKib << 10]);
+            scenes[0].Appended(builder.Build());
+        }
+
+        Assert.Equal(firstSnapshotAt, scenes[0].Log.Snapshots.Select(snapshot => (int?)snapshot.Offset.Value).FirstOrDefault());
+    }
+
     [Fact]
     public void A_new_segment_begins_with_a_snapshot_of_what_came_before()
     {

@@ -125,6 +125,27 @@ public sealed class DiskWorkTests : IDisposable
         static ProducerSnapshotEntry ProducerOf(TopicIdPartition id) => new(id.Partition, 1, 2, new Offset(2), 0, 5, 0, new Offset(-1));
     }
 
+    [Fact]
+    public async Task A_checkpoint_does_not_flush_each_snapshot_of_one_busy_log()
+    {
+        var files = new CountedFiles();
+        await using var store = LogStore.Open(files, new LogStoreOptions { DataDir = _folder, Threads = false, MinFreeBytes = 0 }, _ => LogConfig.Default, TimeProvider.System, NullLogger.Instance);
+        var log = await store.CreateAsync(new TopicIdPartition(Guid.NewGuid(), 0), "orders", LogConfig.Default);
+        for (var i = 0; i < 50; i++)
+        {
+            log.Append(TestBatches.Batch(1), new LeaderEpoch(1));
+            log.TakeProducerSnapshot(log.EndOffset, [new(7, 1, i, new Offset(i), 0, 5, 0, new Offset(-1))]);
+            store.FlushOnce();
+            store.SettleOnce();
+        }
+
+        files.Reset();
+        store.CheckpointOnce();
+
+        Assert.InRange(files.Flushes, 1, 8);
+        Assert.Equal(49, log.RecoverProducers().Snapshot.Single().LastSequence);
+    }
+
     private static void Load(LogStore store, IReadOnlyList<IPartitionLog> logs, bool withCheckpoint = true)
     {
         for (var i = 0; i < Batches; i++)

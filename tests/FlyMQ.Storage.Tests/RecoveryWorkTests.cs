@@ -8,6 +8,7 @@ namespace FlyMQ.Storage.Tests;
 public sealed class RecoveryWorkTests : IDisposable
 {
     private static readonly Guid Topic = new("00000000-0000-4000-8000-00000000abcd");
+    private static readonly TopicIdPartition First = new(Topic, 0);
     private readonly string _folder = Directory.CreateTempSubdirectory("flymq-recovery-").FullName;
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
@@ -32,23 +33,57 @@ public sealed class RecoveryWorkTests : IDisposable
         }
     }
 
-    [Fact]
-    public async Task The_headers_of_large_batches_are_not_read_again_long_after_their_checkpoint()
+    /// <summary>With 60 batches the index has no file yet, and the checkpoint has samples of it.</summary>
+    [Theory]
+    [InlineData(60)]
+    [InlineData(200)]
+    public async Task The_headers_of_large_batches_are_not_read_again_long_after_their_checkpoint(int checkpointed)
     {
-        await CrashAsync(partitions: 1, checkpointed: 200, later: 1, valueBytes: 64 << 10);
+        await CrashAsync(partitions: 1, checkpointed, later: 1, valueBytes: 64 << 10);
 
         var files = new CountingFiles();
         await using var store = Open(files, new LogStoreOptions { DataDir = _folder, Threads = false });
         Assert.InRange(files.LogReads, 0, 10);
-        Assert.Equal(TimeOf(0, 200), store.Find(new TopicIdPartition(Topic, 0))!.ReadAll(new Offset(200)).Single().Header.MaxTimestamp);
+        AssertEachIsFound(store.Find(First)!, batches: checkpointed + 1);
     }
+
+    [Fact]
+    public async Task Samples_of_an_index_outlast_a_process_that_never_loads_it()
+    {
+        await CrashAsync(partitions: 1, checkpointed: 60, later: 0, valueBytes: 64 << 10);
+        var (files, options) = (new CountingFiles(), new LogStoreOptions { DataDir = _folder, Threads = false });
+        await Open(OsFiles.Instance, options).DisposeAsync();
+
+        await using var store = Open(files, options);
+        Assert.Equal(TimeOf(0, 59), store.Find(First)!.ReadAll(new Offset(59)).Single().Header.MaxTimestamp);
+        Assert.InRange(files.LogReads, 1, 20);
+        AssertEachIsFound(store.Find(First)!, batches: 60);
+    }
+
+    [Fact]
+    public async Task A_start_reads_the_headers_that_partitions_will_restore_their_producers_from()
+    {
+        await CrashAsync(partitions: 1, checkpointed: 200, later: 0, valueBytes: 64 << 10, snapshotAt: 150);
+
+        var files = new CountingFiles();
+        await using var store = Open(files, new LogStoreOptions { DataDir = _folder });
+
+        Assert.InRange(files.LogReads, 50, 60);
+        Assert.Equal(Enumerable.Range(150, 50), store.Find(First)!.RecoverProducers().Batches.Select(batch => (int)batch.BaseOffset.Value));
+    }
+
+    private static void AssertEachIsFound(IPartitionLog log, int batches) => Assert.All(Enumerable.Range(0, batches), i =>
+    {
+        Assert.Equal(new Offset(i), log.FindByTimestamp(TimeOf(0, i), log.EndOffset)?.Offset);
+        Assert.Equal(TimeOf(0, i), log.ReadAll(new Offset(i))[0].Header.MaxTimestamp);
+    });
 
     private static long TimeOf(int partition, int batch) => (1000L * partition) + batch;
 
     private static LogStore Open(IFiles files, LogStoreOptions options) => LogStore.Open(files, options with { MinFreeBytes = 0 }, _ => LogConfig.Default, TimeProvider.System, NullLogger.Instance);
 
     // The later batches are in the segments too, where the start has to cut them off.
-    private async Task CrashAsync(int partitions, int checkpointed, int later, int valueBytes)
+    private async Task CrashAsync(int partitions, int checkpointed, int later, int valueBytes, int snapshotAt = -1)
     {
         await using var store = Open(OsFiles.Instance, new LogStoreOptions { DataDir = _folder, Threads = false });
         var logs = await store.CreateAsync("orders", [.. Enumerable.Range(0, partitions).Select(p => new TopicIdPartition(Topic, p))], LogConfig.Default);
@@ -56,6 +91,11 @@ public sealed class RecoveryWorkTests : IDisposable
         {
             foreach (var log in logs)
             {
+                if (i == snapshotAt)
+                {
+                    log.TakeProducerSnapshot(log.EndOffset, [new(7, 1, 2, new Offset(2), 0, 5, 0, new Offset(-1))]);
+                }
+
                 log.Append(TestBatches.Batch(1, TimeOf(log.Id.Partition, i), valueBytes), new LeaderEpoch(1));
             }
 

@@ -13,6 +13,12 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
 {
     private const int BatchesWithoutProducers = 16, BatchesOfSnapshot = 1024, BytesOfSnapshot = 16 << 20;
 
+    /// <summary>The batches that all partitions together should have behind their snapshots. A start after a crash reads the disk once for each (docs/decisions/0044).</summary>
+    private const int BatchesOfNode = 32 << 10;
+
+    /// <summary>A snapshot costs a file. So an early one waits for so many batches and bytes, and for so many times its own size.</summary>
+    private const int MinBatchesOfSnapshot = 32, MinBytesOfSnapshot = 1 << 20, MinBytesFactor = 64;
+
     /// <summary>
     /// A start after a crash brings back every producer since the last checkpoint, which is usually less than a minute old. Producers are kept for longer than that. So these were all in memory
     /// together before, and they fit again.
@@ -248,9 +254,18 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
     /// </summary>
     /// <param name="startsSegment">The next batch begins a segment.</param>
     public bool IsSnapshotDue(bool startsSegment) => HasForgottenMany || (_bytesSinceSnapshot >= SnapshotBytes
-        && (startsSegment || (Count == 0 ? _batchesSinceSnapshot >= BatchesWithoutProducers : _batchesSinceSnapshot >= BatchesOfSnapshot && _bytesSinceSnapshot >= BytesOfSnapshot)));
+        && (startsSegment || (Count == 0 ? _batchesSinceSnapshot >= BatchesWithoutProducers : IsLongToRecover())));
 
     public void SnapshotTaken() => (_batchesSinceSnapshot, _bytesSinceSnapshot, _forgottenSinceSnapshot) = (0, 0, 0);
+
+    private bool IsLongToRecover()
+    {
+        var batches = Math.Clamp(BatchesOfNode / Math.Max(1, room.Partitions), MinBatchesOfSnapshot, BatchesOfSnapshot);
+        var bytes = Math.Max(MinBytesOfSnapshot, batches * (BytesOfSnapshot / BatchesOfSnapshot));
+        return HasGrownBy(BatchesOfSnapshot, BytesOfSnapshot) || HasGrownBy(batches, Math.Max(bytes, MinBytesFactor * SnapshotBytes));
+    }
+
+    private bool HasGrownBy(int batches, long bytes) => _batchesSinceSnapshot >= batches && _bytesSinceSnapshot >= bytes;
 
     public IReadOnlyList<ActiveProducer> Describe() => [.. _states.Values.Select(state => state.Describe())];
 

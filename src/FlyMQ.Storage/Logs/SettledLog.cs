@@ -159,7 +159,8 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
             Entries: last?.SavedEntries ?? default,
             SegmentFirstTimestampMs: firstTimestampMs,
             NoProducersBelow: Offset.Min(snapshots.NoneBelow, recoveryPoint),
-            Notes: [.. segments.Select(s => new SegmentNote(s.BaseOffset, s.Records.IsExact ? s.Records.Value : -1, s.UntimedAppendMs, s.NotedMaxTimestampMs))]);
+            Notes: [.. segments.Select(s => new SegmentNote(s.BaseOffset, s.Records.IsExact ? s.Records.Value : -1, s.UntimedAppendMs, s.NotedMaxTimestampMs))],
+            Samples: last?.TakeIndexSamples() ?? []);
     }
 
     /// <summary>The entries of a segment's indexes that are on disk for sure.</summary>

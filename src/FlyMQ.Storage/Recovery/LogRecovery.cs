@@ -52,6 +52,7 @@ internal static class LogRecovery
         segments.Sort(InOrder);
         if (damage is null)
         {
+            segments.Find(s => s.BaseOffset == checkpoint.SegmentBase)?.RestoreIndexSamples(checkpoint.Samples);
             AddUnwritten(segments, checkpoint, paths);
             if (!clean)
             {

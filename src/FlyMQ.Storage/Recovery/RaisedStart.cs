@@ -21,6 +21,6 @@ internal readonly record struct RaisedStart(Offset StartOffset, Offset FirstSegm
         // If all segments of the line are deleted, the log is empty. The journal has the batches that follow.
         return FirstSegment <= line.SegmentBase
             ? line
-            : line with { RecoveryPoint = FirstSegment, SegmentBase = FirstSegment, SegmentBytes = 0, Entries = default, SegmentFirstTimestampMs = -1, Notes = [] };
+            : line with { RecoveryPoint = FirstSegment, SegmentBase = FirstSegment, SegmentBytes = 0, Entries = default, SegmentFirstTimestampMs = -1, Notes = [], Samples = [] };
     }
 }

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using System.Text;
 using FlyMQ.Records;
@@ -19,6 +20,7 @@ internal sealed record StoreCheckpoint(
 {
     public const string FileName = "log-checkpoint", CleanShutdown = "clean-shutdown";
     private const string Version = "flymq-log-checkpoint 1", Fenced = "fenced ";
+    private const int CrcLine = 9;
 
     public static readonly StoreCheckpoint None = new(0, 1, new Dictionary<TopicIdPartition, LogCheckpoint>(), new Dictionary<TopicIdPartition, string>());
 
@@ -36,7 +38,7 @@ internal sealed record StoreCheckpoint(
         return files.FileExists(path) ? Decode(AtomicFile.Read(files, path), path) : None;
     }
 
-    private static byte[] Encode(StoreCheckpoint checkpoint)
+    private static ReadOnlySpan<byte> Encode(StoreCheckpoint checkpoint)
     {
         var text = new StringBuilder();
         text.Append(CultureInfo.InvariantCulture, $"{Version}\n{checkpoint.CoveredSequence} {checkpoint.Generation} {checkpoint.Logs.Count}\n");
@@ -44,7 +46,9 @@ internal sealed record StoreCheckpoint(
         {
             text.Append(
                 CultureInfo.InvariantCulture,
-                $"{id.TopicId:N} {id.Partition} {log.StartOffset} {log.HighWatermark} {log.RecoveryPoint} {log.SegmentBase} {log.SegmentBytes} {log.Entries.Offsets} {log.Entries.Times} {log.SegmentFirstTimestampMs} {log.NoProducersBelow}{NotesOf(log)}\n");
+                $"{id.TopicId:N} {id.Partition} {log.StartOffset} {log.HighWatermark} {log.RecoveryPoint} {log.SegmentBase} {log.SegmentBytes} {log.Entries.Offsets} {log.Entries.Times} {log.SegmentFirstTimestampMs} {log.NoProducersBelow}{NotesOf(log)}");
+            AppendSamples(text, log.Samples);
+            text.Append('\n');
         }
 
         // Behind the logs, where versions that know no fences do not look.
@@ -53,9 +57,20 @@ internal sealed record StoreCheckpoint(
             text.Append(CultureInfo.InvariantCulture, $"{Fenced}{id.TopicId:N} {id.Partition} {reason.ReplaceLineEndings(" ")}\n");
         }
 
-        var crc = Crc32C.Compute(Encoding.UTF8.GetBytes(text.ToString()));
-        text.Append(CultureInfo.InvariantCulture, $"{crc:x8}\n");
-        return Encoding.UTF8.GetBytes(text.ToString());
+        return WithChecksum(text);
+    }
+
+    // The text never becomes one string. It may have megabytes, and such garbage causes full collections.
+    private static ReadOnlySpan<byte> WithChecksum(StringBuilder text)
+    {
+        var (bytes, encoder) = (new ArrayBufferWriter<byte>(text.Length + CrcLine), Encoding.UTF8.GetEncoder());
+        foreach (var chunk in text.GetChunks())
+        {
+            encoder.Convert(chunk.Span, bytes, flush: false, out _, out _);
+        }
+
+        Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{Crc32C.Compute(bytes.WrittenSpan):x8}\n"), bytes);
+        return bytes.WrittenSpan;
     }
 
     // At the end of the line, so that versions without it can read the line. Records are counted again in checkpoints that they write.
@@ -63,15 +78,26 @@ internal sealed record StoreCheckpoint(
         ? ""
         : " " + string.Join(',', log.Notes.Select(n => string.Create(CultureInfo.InvariantCulture, $"{n.Base}:{n.Records}:{n.UntimedAppendMs}:{n.MaxTimestampMs}")));
 
+    // Behind the notes, for the same reason. A log with samples has a segment, and so it has notes.
+    private static void AppendSamples(StringBuilder text, IReadOnlyList<IndexSample> samples)
+    {
+        for (var i = 0; i < samples.Count; i++)
+        {
+            var (batch, greatest) = samples[i];
+            text.Append(CultureInfo.InvariantCulture, $"{(i == 0 ? ' ' : ',')}{batch.LastOffset}:{batch.Position}:{greatest.TimestampMs}:{greatest.LastOffset}");
+        }
+    }
+
     private static SegmentNote[] NotesIn(string text) =>
-    [
-        .. text.Split(',').Select(note => Array.ConvertAll(note.Split(':'), n => long.Parse(n, CultureInfo.InvariantCulture)))
-            .Select(note => new SegmentNote(new Offset(note[0]), note[1], note.Length > 2 ? note[2] : -1, note.Length > 3 ? note[3] : -1)),
-    ];
+        [.. ItemsIn(text).Select(note => new SegmentNote(new Offset(note[0]), note[1], note.Length > 2 ? note[2] : -1, note.Length > 3 ? note[3] : -1))];
+
+    private static IndexSample[] SamplesIn(string text) =>
+        [.. ItemsIn(text).Select(sample => new IndexSample(new OffsetEntry((int)sample[0], (int)sample[1]), new TimeEntry(sample[2], (int)sample[3])))];
+
+    private static IEnumerable<long[]> ItemsIn(string text) => text.Split(',').Select(item => Array.ConvertAll(item.Split(':'), n => long.Parse(n, CultureInfo.InvariantCulture)));
 
     private static StoreCheckpoint Decode(byte[] bytes, string path)
     {
-        const int CrcLine = 9;
         if (bytes.Length < CrcLine || !uint.TryParse(bytes.AsSpan(bytes.Length - CrcLine, 8), NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var crc)
             || Crc32C.Compute(bytes.AsSpan(0, bytes.Length - CrcLine)) != crc)
         {
@@ -93,7 +119,7 @@ internal sealed record StoreCheckpoint(
             long At(int i) => long.Parse(parts[i], CultureInfo.InvariantCulture);
             logs[new TopicIdPartition(Guid.ParseExact(parts[0], "N"), (int)At(1))] = new LogCheckpoint(
                 new Offset(At(2)), new Offset(At(3)), new Offset(At(4)), new Offset(At(5)), At(6), new IndexEntries((int)At(7), (int)At(8)), At(9), new Offset(At(10)),
-                parts.Length > 11 ? NotesIn(parts[11]) : []);
+                parts.Length > 11 ? NotesIn(parts[11]) : [], parts.Length > 12 ? SamplesIn(parts[12]) : []);
         }
 
         var fences = new Dictionary<TopicIdPartition, string>();
@@ -116,11 +142,12 @@ internal sealed record StoreCheckpoint(
 /// <param name="Notes">
 /// All segments, with facts that no file of theirs tells for sure; of the last segment, those about its <paramref name="SegmentBytes"/>. Older versions left out segments without such facts.
 /// </param>
+/// <param name="Samples">Some of the last segment's index entries behind <paramref name="Entries"/>.</param>
 internal readonly record struct LogCheckpoint(
     Offset StartOffset, Offset HighWatermark, Offset RecoveryPoint, Offset SegmentBase, long SegmentBytes, IndexEntries Entries,
-    long SegmentFirstTimestampMs, Offset NoProducersBelow, IReadOnlyList<SegmentNote> Notes)
+    long SegmentFirstTimestampMs, Offset NoProducersBelow, IReadOnlyList<SegmentNote> Notes, IReadOnlyList<IndexSample> Samples)
 {
-    public static readonly LogCheckpoint Empty = new(Offset.Zero, Offset.Zero, Offset.Zero, Offset.Zero, 0, default, -1, Offset.Zero, []);
+    public static readonly LogCheckpoint Empty = new(Offset.Zero, Offset.Zero, Offset.Zero, Offset.Zero, 0, default, -1, Offset.Zero, [], []);
 
     /// <summary>
     /// Nobody needs what lies below: it is deleted, and producers are known without it. Whoever deletes segments goes by this, and so does the next start. A power loss may bring

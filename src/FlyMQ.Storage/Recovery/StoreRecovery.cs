@@ -14,6 +14,9 @@ internal sealed class StoreRecovery
 {
     private const double MaxUnsettledOfTails = 1.5;
 
+    /// <summary>A log with more headers behind its producers' snapshot has small batches. The system reads those ahead by itself.</summary>
+    private const int MaxHeadersAhead = 1024;
+
     /// <summary>The bytes that an internal log may add to full tails: its limit, and a last batch of a MiB.</summary>
     private const long MaxUnsettledOfInternalLog = LogConfig.UnsettledBytesWhenFull + (1 << 20);
 
@@ -111,7 +114,7 @@ internal sealed class StoreRecovery
 
         if (!_clean && _options.Threads)
         {
-            many.ForEach([.. _logs.Values.Where(log => log.FenceReason is null)], LoadIndexes);
+            many.ForEach([.. _logs.Values.Where(log => log.FenceReason is null)], ReadHeaders);
         }
 
         try
@@ -233,15 +236,17 @@ internal sealed class StoreRecovery
     }
 
     // The replay and the partitions would read these headers for one log after the other. Called for many logs at once, as readers may.
-    private static void LoadIndexes(PartitionLog log)
+    private static void ReadHeaders(PartitionLog log)
     {
         try
         {
             _ = log.State.Segments is [.., { Size: > 0 } last] ? last.FindMaxTimestampMs() : 0;
+            // The partition restores its producers from these, and then finds them in the page cache.
+            _ = new LogContents(log.State).HeadersFrom(Offset.Max(log.StartOffset, Offset.Max(log.Snapshots.Newest, log.Snapshots.NoneBelow))).Take(MaxHeadersAhead).Count();
         }
         catch (IOException)
         {
-            // Whoever needs the indexes meets the same error, and knows what it means for the log.
+            // Whoever needs the headers meets the same error, and knows what it means for the log.
         }
     }
 

@@ -8,6 +8,9 @@ namespace FlyMQ.Storage.Segments;
 /// <param name="IsUnread">The disk could not read that batch.</param>
 internal sealed record IndexEnds(IndexEnd<OffsetEntry> Offsets, IndexEnd<TimeEntry> Times, bool ReplacesFiles = false, long DamagedAt = -1, bool IsUnread = false)
 {
+    /// <summary>Every checkpoint repeats the samples of every log, so they have to be few.</summary>
+    private const int MaxSamples = 16;
+
     public IndexEntries Count => new(Offsets.Count, Times.Count);
 
     public int Bytes => Offsets.Bytes + Times.Bytes;
@@ -22,6 +25,38 @@ internal sealed record IndexEnds(IndexEnd<OffsetEntry> Offsets, IndexEnd<TimeEnt
         if (greatest.TimestampMs > (Times.Last?.TimestampMs ?? -1))
         {
             Times.Add(greatest);
+        }
+    }
+
+    /// <summary>Picks some of the entries that the files lack.</summary>
+    /// <param name="intervalBytes">The least bytes of the log between two samples, and between the files' last entry and the first sample.</param>
+    public IndexSample[] Sample(int intervalBytes)
+    {
+        var samples = new List<IndexSample>();
+        var before = Offsets.Written > 0 ? Offsets.At(Offsets.Written - 1) : default;
+        for (var i = Offsets.Written; i < Offsets.Count && samples.Count < MaxSamples; i++)
+        {
+            var entry = Offsets.At(i);
+            if (entry.Position - before.Position >= intervalBytes && Times.TryFind(entry.LastOffset, static (time, last) => time.LastOffset <= last, out var greatest))
+            {
+                samples.Add(new IndexSample(entry, greatest ?? new TimeEntry(-1, 0)));
+                before = entry;
+            }
+        }
+
+        return [.. samples];
+    }
+
+    /// <summary>Adds the samples that lie behind the last entry.</summary>
+    public void Add(IReadOnlyList<IndexSample> samples)
+    {
+        foreach (var (batch, greatest) in samples)
+        {
+            if (Offsets.Last is not { } last || batch.Follows(last))
+            {
+                Offsets.Add(batch);
+                AddTime(greatest);
+            }
         }
     }
 

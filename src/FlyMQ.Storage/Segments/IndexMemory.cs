@@ -4,7 +4,8 @@ namespace FlyMQ.Storage.Segments;
 /// The memory that the indexes of all segments of a store may take. It holds the entries that index files lack, and the pieces of offset indexes that readers have looked at last. Any thread.
 /// </summary>
 /// <param name="limitBytes">The limit of the entries that files lack. Past it the settler writes some to their files, and readers keep none that they had to build.</param>
-internal sealed class IndexMemory(long limitBytes)
+/// <param name="sampleIntervalBytes">See <see cref="LogStoreOptions.IndexSampleIntervalBytes"/>.</param>
+internal sealed class IndexMemory(long limitBytes, int sampleIntervalBytes)
 {
     // Readers of one segment may be at different places of it.
     private const int PiecesOfSegment = 4;
@@ -21,6 +22,8 @@ internal sealed class IndexMemory(long limitBytes)
     public long Bytes => Volatile.Read(ref _bytes);
 
     public bool IsOver => Bytes > limitBytes;
+
+    public int SampleIntervalBytes => sampleIntervalBytes;
 
     /// <summary>Entries have come, or are gone.</summary>
     public void Add(int bytes) => Interlocked.Add(ref _bytes, bytes);

@@ -208,6 +208,12 @@ internal sealed class Segment
         return new SegmentFlush(this, _size, entries);
     }
 
+    /// <inheritdoc cref="SegmentIndexes.TakeSamples"/>
+    public IReadOnlyList<IndexSample> TakeIndexSamples() => _indexes.TakeSamples();
+
+    /// <inheritdoc cref="SegmentIndexes.RestoreSamples"/>
+    public void RestoreIndexSamples(IReadOnlyList<IndexSample> samples) => _indexes.RestoreSamples(samples);
+
     /// <summary>Settler. The checkpoint is on disk that began when the segment had this size.</summary>
     public void Checkpointed(long size) => _crashCut.EndCheckpoint(size);
 

@@ -9,9 +9,7 @@ namespace FlyMQ.Storage.Segments;
 /// </summary>
 internal sealed class SegmentIndexes
 {
-    /// <summary>
-    /// The segment that is written to saves its indexes when it has so many new entries, and so many bytes behind the last saved one. After a crash the headers of the batches in these bytes are read.
-    /// </summary>
+    /// <summary>The segment that is written to saves its indexes when it has so many new entries, and so many bytes behind the last saved one. Until then checkpoints keep samples of them.</summary>
     private const int UnsavedEntries = 64, UnsavedBytes = 4 << 20;
 
     private const long Unknown = long.MinValue;
@@ -25,6 +23,9 @@ internal sealed class SegmentIndexes
     /// <summary>The files hold all entries, and no others. They are looked up there while memory has none.</summary>
     private volatile bool _areWhole;
     private IndexEntries _saved;
+
+    /// <summary>The samples from the start's checkpoint, until the indexes are loaded or cut.</summary>
+    private volatile IReadOnlyList<IndexSample> _restoredSamples = [];
     private bool _isSaving;
     private bool _wasClosedAtSave;
 
@@ -179,6 +180,18 @@ internal sealed class SegmentIndexes
 
         _bytesSinceEntry = _bytesSinceEntry == long.MaxValue ? batch.Length : _bytesSinceEntry + batch.Length;
     }
+
+    /// <summary>Recovery. Takes over what <see cref="TakeSamples"/> gave to the checkpoint.</summary>
+    public void RestoreSamples(IReadOnlyList<IndexSample> samples) => _restoredSamples = samples;
+
+    /// <summary>Settler. Samples of the entries that a checkpoint does not save. Called after <see cref="BeginSave"/>.</summary>
+    public IReadOnlyList<IndexSample> TakeSamples() => _ends switch
+    {
+        null => _restoredSamples,
+        // Entries that went to the files without a checkpoint cannot be sampled, and would leave a wide gap.
+        { CanBeWritten: true } ends when !_isSaving && ends.Offsets.Written == _saved.Offsets => ends.Sample(_files.Indexes.SampleIntervalBytes),
+        _ => [],
+    };
 
     /// <summary>Settler. True when a checkpoint may have to save entries, which have to be loaded for that.</summary>
     /// <param name="isLast">New batches go to this segment. What its files lack is built when somebody needs it.</param>
@@ -400,11 +413,17 @@ internal sealed class SegmentIndexes
                 return _ends;
             }
 
-            var ends = OffsetFile.ReadEnd(_areWhole ? null : _saved.Offsets) is { } offsets && TimeFile.ReadEnd(_areWhole ? null : _saved.Times) is { } times
-                ? Complete(log, new IndexEnds(offsets, times))
-                : null;
+            IndexEnds? ends = null;
+            if (OffsetFile.ReadEnd(_areWhole ? null : _saved.Offsets) is { } offsets && TimeFile.ReadEnd(_areWhole ? null : _saved.Times) is { } times)
+            {
+                ends = new IndexEnds(offsets, times);
+                ends.Add(_restoredSamples);
+                ends = Complete(log, ends);
+            }
+
             if (ends is null || (ends.DamagedAt < 0 && LacksGreatest(ends.Times)))
             {
+                _restoredSamples = [];
                 ends = Complete(log, new IndexEnds(new(), new()))!;
                 NoteRebuilt(ends);
             }
@@ -481,6 +500,7 @@ internal sealed class SegmentIndexes
     private void Keep(IndexEnds? ends)
     {
         _ends = ends;
+        _restoredSamples = [];
         CountBytes(ends);
     }
 

@@ -192,7 +192,9 @@ internal sealed class Checkpointer(IFiles files, LogStoreOptions options, Concur
     // Flushes indexes, producer snapshots, epochs, and the names of new files.
     private void FlushOtherFiles(IReadOnlyList<LogFlush> flushes)
     {
-        if (flushes.Count(l => l.HasIndexesOrSnapshots || l.Log.SideFiles.HaveChanged) >= options.FlushedTogether && TryFlushOtherFilesTogether(flushes))
+        // A busy log may have written many snapshots since the last checkpoint.
+        var singleFlushes = flushes.Where(l => l.HasIndexesOrSnapshots || l.Log.SideFiles.HaveChanged).Sum(l => Math.Max(1, l.UnflushedSnapshots.Length));
+        if (singleFlushes >= options.FlushedTogether && TryFlushOtherFilesTogether(flushes))
         {
             return;
         }

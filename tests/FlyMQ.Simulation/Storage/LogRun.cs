@@ -45,6 +45,7 @@ internal sealed class LogRun
             TailMemoryBytes = 1 << 20,
             OpenLogFiles = 1 + _random.Next(6),
             IndexMemoryBytes = _random.Next(2) * (1 << 20),
+            IndexSampleIntervalBytes = 64 << (seed & 7),
             FlushedTogether = 1 + _random.Next(4),
             NewSecret = _disk.NewSecret,
         };
