@@ -44,7 +44,7 @@ internal static class StorageKeys
 
     public static readonly OptionKey<long> JournalBytes = Section.Key(
         "journal_bytes", Long(2L * Mebi), Defaults.JournalBytes, 
-        "The most bytes that the journal takes. Segments are flushed each time a quarter of it is full, or up to a half on a very fast disk. A start after a crash replays that part. On a disk with little room the journal takes an eighth of what is free at the start, and grows when more is free.");
+        "The size of the journal. Producers can pass it by what the tails hold, and then wait for a checkpoint. Segments are flushed each time a quarter of it is full, or up to a half on a very fast disk. A start after a crash replays that part. On a disk with little room the journal takes an eighth of what is free at the start, and grows when more is free.");
 
     public static readonly OptionKey<long> RetentionCheckIntervalMs = Section.Key(
         "retention_check_interval_ms", Long(1), Defaults.RetentionCheckIntervalMs, "How often the broker looks for segments that retention may delete. An idle broker looks twice a second at most.",
