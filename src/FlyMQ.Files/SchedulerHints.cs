@@ -8,8 +8,8 @@ namespace FlyMQ.Files;
 /// </summary>
 public static partial class SchedulerHints
 {
-    internal const uint NormalPolicy = 0, BatchPolicy = 3;
-    internal const ulong ShortestSliceNanoseconds = 100_000;
+    internal const uint NormalPolicy = 0;
+    internal const ulong ShortestSliceNanoseconds = 100_000, LongSliceNanoseconds = 4_000_000;
     private const ulong ResetOnFork = 1;
     private const int AttributesBytes = 48;
 
@@ -32,25 +32,21 @@ public static partial class SchedulerHints
     }
 
     /// <summary>Asks for a short time slice. Since Linux 6.12, such a thread interrupts others when it wakes.</summary>
-    public static void RunFirst()
+    public static void RunFirst() => AskForSlice(ShortestSliceNanoseconds);
+
+    /// <summary>Asks for a time slice longer than the usual 3 ms or less. Since Linux 6.12, others interrupt such a thread when they wake.</summary>
+    public static void RunLast() => AskForSlice(LongSliceNanoseconds);
+
+    internal static void Set(Attributes attributes) => _ = SystemCall(Calls!.Value.Set, thread: 0, ref attributes, 0, 0);
+
+    private static void AskForSlice(ulong nanoseconds)
     {
         if (Current is { Policy: NormalPolicy } current)
         {
             // With the flag, new threads do not inherit the slice. It is left out at a negative nice value, which they would lose too.
-            Set(current with { SliceNanoseconds = ShortestSliceNanoseconds, Flags = current.Flags | (current.Nice < 0 ? 0 : ResetOnFork) });
+            Set(current with { SliceNanoseconds = nanoseconds, Flags = current.Flags | (current.Nice < 0 ? 0 : ResetOnFork) });
         }
     }
-
-    /// <summary>Asks for SCHED_BATCH. Such a thread waits for its turn when it wakes. Threads that it starts may inherit this.</summary>
-    public static void RunLast()
-    {
-        if (Current is { Policy: NormalPolicy } current)
-        {
-            Set(current with { Policy = BatchPolicy, SliceNanoseconds = 0 });
-        }
-    }
-
-    internal static void Set(Attributes attributes) => _ = SystemCall(Calls!.Value.Set, thread: 0, ref attributes, 0, 0);
 
     [LibraryImport("libc", EntryPoint = "syscall")]
     private static partial nint SystemCall(nint number, nint thread, ref Attributes attributes, nint third, nint fourth);

@@ -30,13 +30,33 @@ public sealed class SchedulerHintsTests : IDisposable
         log.Append(TestBatches.Batch(1), new LeaderEpoch(1));
 
         Assert.Equal(writerRunsFirst, (await writer.Task.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken))?.SliceNanoseconds == SchedulerHints.ShortestSliceNanoseconds);
-        await store.OnSettlerAsync(() => Assert.Equal(isOn, SchedulerHints.Current?.Policy == SchedulerHints.BatchPolicy));
+        await store.OnSettlerAsync(() => Assert.Equal(isOn, SchedulerHints.Current?.SliceNanoseconds == SchedulerHints.LongSliceNanoseconds));
     }
 
+    /// <summary>Any thread may happen to start a worker of the thread pool.</summary>
     [Theory]
-    [InlineData(SchedulerHints.NormalPolicy, SchedulerHints.BatchPolicy)]
-    [InlineData(IdlePolicy, IdlePolicy)]
-    public Task The_nice_value_and_the_policy_of_the_operator_stay(uint policy, uint expected) => OwnThread.Start(
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task New_threads_do_not_inherit_a_hint(bool runsFirst) => OwnThread.Start(
+        () =>
+        {
+            var before = SchedulerHints.Current;
+            Assert.SkipUnless(before is { Policy: SchedulerHints.NormalPolicy, Nice: >= 0 }, "This needs sched_getattr and the normal policy.");
+            (runsFirst ? SchedulerHints.RunFirst : (Action)SchedulerHints.RunLast)();
+
+            SchedulerHints.Attributes? inherited = null;
+            var child = new Thread(() => inherited = SchedulerHints.Current);
+            child.Start();
+            child.Join();
+
+            Assert.Equal(before, inherited);
+        },
+        TaskScheduler.Default);
+
+    [Theory]
+    [InlineData(SchedulerHints.NormalPolicy)]
+    [InlineData(IdlePolicy)]
+    public Task The_nice_value_and_the_policy_of_the_operator_stay(uint policy) => OwnThread.Start(
         () =>
         {
             Assert.SkipUnless(SchedulerHints.Current is { Policy: SchedulerHints.NormalPolicy, Nice: <= 1 }, "This needs sched_getattr and the normal policy.");
@@ -46,7 +66,7 @@ public sealed class SchedulerHintsTests : IDisposable
             SchedulerHints.RunFirst();
             SchedulerHints.RunLast();
 
-            Assert.Equal((expected, 1), (SchedulerHints.Current!.Value.Policy, SchedulerHints.Current!.Value.Nice));
+            Assert.Equal((policy, 1), (SchedulerHints.Current!.Value.Policy, SchedulerHints.Current!.Value.Nice));
         },
         TaskScheduler.Default);
 }

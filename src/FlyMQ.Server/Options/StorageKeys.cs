@@ -37,14 +37,14 @@ internal static class StorageKeys
 
     public static readonly OptionKey<bool> SchedulerHints = Section.Key(
         "scheduler_hints", OptionTypes.Boolean, Defaults.SchedulerHints,
-        "Whether the broker asks Linux to run the journal's writer first on a busy core, and the thread that writes segments last. The writer's hint needs Linux 6.12 and storage.sync=commit. Switch this off if a system call filter kills the process for sched_setattr.");
+        "Whether the broker asks Linux to run the journal's writer first on a busy core, and the thread that writes segments last. Both hints need Linux 6.12, and the writer's needs storage.sync=commit. Switch this off if a system call filter kills the process for sched_setattr.");
 
     public static readonly OptionKey<int> JournalFileBytes = Section.Key(
         "journal_file_bytes", Whole(Mebi, 1024 * Mebi), Defaults.JournalFileBytes, "The size of one file of the journal.");
 
     public static readonly OptionKey<long> JournalBytes = Section.Key(
         "journal_bytes", Long(2L * Mebi), Defaults.JournalBytes, 
-        "The size of the journal. Producers can pass it by what the tails hold, and then wait for a checkpoint. Segments are flushed each time a quarter of it is full, or up to a half on a very fast disk. A start after a crash replays that part. On a disk with little room the journal takes an eighth of what is free at the start, and grows when more is free.");
+        "The size of the journal. Beyond it, producers fill the tails and then wait for a checkpoint. Segments are flushed each time a quarter of it is full, or up to a half on a very fast disk. A start after a crash replays that part. On a disk with little room the journal takes an eighth of what is free at the start, and grows when more is free.");
 
     public static readonly OptionKey<long> RetentionCheckIntervalMs = Section.Key(
         "retention_check_interval_ms", Long(1), Defaults.RetentionCheckIntervalMs, "How often the broker looks for segments that retention may delete. An idle broker looks twice a second at most.",
