@@ -25,8 +25,8 @@ internal sealed class SaslAuthenticateHandler(Leftovers leftovers) : IApiHandler
         }
 
         var (step, lifetimeMs) = await sasl.NextAsync(request.AuthBytes, context.ClientId, context.Aborted).ConfigureAwait(false);
-        // Thousands of renewals may wait with their tokens, and the runtime would let half as much garbage gather. A stranger must not cause a collection, because that stops all threads.
-        if (request.AuthBytes.Length >= LargeTokenBytes && sasl.Principal is not null)
+        // Thousands of renewals may wait with bad tokens, and the runtime collects such a large heap late. A collection stops all threads, so strangers and good tokens cause none.
+        if (request.AuthBytes.Length >= LargeTokenBytes && !step.IsComplete && sasl.Principal is not null)
         {
             leftovers.Look();
         }
