@@ -23,7 +23,7 @@ public sealed class ProducerRoom
     private int _used;
     private int _partitions;
 
-    /// <summary>The partitions that this node leads.</summary>
+    /// <summary>The partitions that have had more than a few batches, and producers.</summary>
     internal int Partitions => Volatile.Read(ref _partitions);
 
     /// <summary>The producers that the partitions remember together, besides those that each has for sure.</summary>

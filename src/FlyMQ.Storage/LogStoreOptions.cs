@@ -52,8 +52,11 @@ public sealed record LogStoreOptions
     /// <summary>Memory for the index entries of all segments that their files do not have yet. Past it the settler writes some to the files before a checkpoint does.</summary>
     public long IndexMemoryBytes { get; init; } = 64L << 20;
 
-    /// <summary>Of the index entries that the files lack, a checkpoint keeps one for so many bytes of the log. After a crash, a search in that part reads the headers of up to so many bytes.</summary>
+    /// <summary>The bytes of a log between two index samples of a checkpoint (docs/decisions/0044).</summary>
     public int IndexSampleIntervalBytes { get; init; } = 256 << 10;
+
+    /// <summary>The most index samples in a checkpoint, for all logs together. Each takes about 40 bytes.</summary>
+    public int IndexSamples { get; init; } = 16 << 10;
 
     /// <summary>
     /// With so many segments in the store, logs begin new ones by size only, but for the three that each log may have. Otherwise a client could fill the disk with the files of small segments.

@@ -245,10 +245,20 @@ public class IdempotenceTests
     [InlineData(2000, 1872, 64, 1, 256)]
     [InlineData(2000, 0, 16, 1, 64)]
     [InlineData(2000, 0, 2, 500, null)]
-    public void The_more_partitions_a_node_leads_the_sooner_each_takes_a_small_snapshot(int partitions, int resigned, int batchKib, int producers, int? firstSnapshotAt)
+    public void The_more_partitions_are_busy_the_sooner_each_takes_a_small_snapshot(int partitions, int resigned, int batchKib, int producers, int? firstSnapshotAt)
     {
         var room = new ProducerRoom();
         Scene[] scenes = [.. Enumerable.Range(0, partitions).Select(_ => new Scene(room: room))];
+        foreach (var other in scenes[1..])
+        {
+            // Beside each busy partition there is a nearly idle one.
+            new Scene(room: room).Appended(Scene.Batch(producer: 7, epoch: 0, sequence: 0));
+            for (var i = 0; i < 20; i++)
+            {
+                other.Appended(Scene.Batch(producer: 7, epoch: 0, sequence: i));
+            }
+        }
+
         foreach (var other in scenes[^resigned..])
         {
             other.Partition.Resign(new LeaderEpoch(100));

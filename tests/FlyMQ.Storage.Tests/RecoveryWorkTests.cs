@@ -1,5 +1,7 @@
+using System.Buffers.Binary;
 using FlyMQ.Records;
 using FlyMQ.Files;
+using FlyMQ.Storage.Recovery;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Storage.Tests;
@@ -60,6 +62,44 @@ public sealed class RecoveryWorkTests : IDisposable
         AssertEachIsFound(store.Find(First)!, batches: 60);
     }
 
+    /// <summary>The entry's offset, or its position, is too low.</summary>
+    [Theory]
+    [InlineData(8)]
+    [InlineData(4)]
+    public async Task Samples_do_not_hide_that_the_last_entry_of_an_index_file_is_wrong(int fromEnd)
+    {
+        var options = new LogStoreOptions { DataDir = _folder, Threads = false };
+        await using (var crashed = Open(OsFiles.Instance, options))
+        {
+            // An entry for every third batch, so that the wrong one still follows the one before it.
+            var log = await crashed.CreateAsync(First, "orders", LogConfig.Default with { IndexIntervalBytes = 150 << 10 });
+            Checkpoint(crashed, log, batches: 210);
+            Checkpoint(crashed, log, batches: 20);
+        }
+
+        var path = Directory.GetFiles(_folder, "*.index", SearchOption.AllDirectories).Single();
+        var index = await File.ReadAllBytesAsync(path, TestContext.Current.CancellationToken);
+        BinaryPrimitives.WriteInt32BigEndian(index.AsSpan(^fromEnd), BinaryPrimitives.ReadInt32BigEndian(index.AsSpan(^fromEnd)) - (fromEnd / 4));
+        await File.WriteAllBytesAsync(path, index, TestContext.Current.CancellationToken);
+
+        await using var store = Open(OsFiles.Instance, options);
+        AssertEachIsFound(store.Find(First)!, batches: 230);
+    }
+
+    [Fact]
+    public async Task A_checkpoint_has_a_limit_on_samples_and_keeps_those_of_busy_logs()
+    {
+        await using var store = Open(OsFiles.Instance, new LogStoreOptions { DataDir = _folder, Threads = false, IndexSampleIntervalBytes = 1, IndexSamples = 20 });
+        var logs = await store.CreateAsync("orders", [First, new TopicIdPartition(Topic, 1)], LogConfig.Default);
+        foreach (var busy in new[] { 0, 1, 0 })
+        {
+            Checkpoint(store, logs[busy], batches: 20);
+
+            var lines = StoreCheckpoint.Read(OsFiles.Instance, _folder).Logs;
+            Assert.Equal(Enumerable.Range(1, 16).Select(i => (i, TimeOf(busy, i))), lines.Values.SelectMany(line => line.Samples).Select(s => (s.Batch.LastOffset, s.Greatest.TimestampMs)));
+        }
+    }
+
     [Fact]
     public async Task A_start_reads_the_headers_that_partitions_will_restore_their_producers_from()
     {
@@ -70,6 +110,17 @@ public sealed class RecoveryWorkTests : IDisposable
 
         Assert.InRange(files.LogReads, 50, 60);
         Assert.Equal(Enumerable.Range(150, 50), store.Find(First)!.RecoverProducers().Batches.Select(batch => (int)batch.BaseOffset.Value));
+    }
+
+    private static void Checkpoint(LogStore store, IPartitionLog log, int batches)
+    {
+        for (var i = 0; i < batches; i++)
+        {
+            log.Append(TestBatches.Batch(1, TimeOf(log.Id.Partition, (int)log.EndOffset.Value), 64 << 10), new LeaderEpoch(1));
+        }
+
+        store.FlushOnce();
+        store.CheckpointOnce();
     }
 
     private static void AssertEachIsFound(IPartitionLog log, int batches) => Assert.All(Enumerable.Range(0, batches), i =>

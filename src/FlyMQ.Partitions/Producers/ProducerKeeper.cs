@@ -44,7 +44,6 @@ internal sealed class ProducerKeeper(IPartitionLog log, ProducerOptions options)
             recovered.States.Await(_awaited);
         }
 
-        Room.AddPartitions(_states is null ? 1 : 0);
         (_states, _awaited, _keptUpTo) = (recovered.States, null, recovered.UpTo);
     }
 
@@ -78,7 +77,6 @@ internal sealed class ProducerKeeper(IPartitionLog log, ProducerOptions options)
     /// <summary>The node no longer leads. Others get the room of the producers.</summary>
     public void End()
     {
-        Room.AddPartitions(_states is null ? 0 : -1);
         _states?.ForgetAll();
         _awaited?.ForgetAll();
         (_states, _awaited) = (null, null);

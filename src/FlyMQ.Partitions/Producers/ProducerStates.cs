@@ -13,10 +13,10 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
 {
     private const int BatchesWithoutProducers = 16, BatchesOfSnapshot = 1024, BytesOfSnapshot = 16 << 20;
 
-    /// <summary>The batches that all partitions together should have behind their snapshots. A start after a crash reads the disk once for each (docs/decisions/0044).</summary>
+    /// <summary>The batches that all partitions together should have after their snapshots. A start after a crash reads the disk once for each (docs/decisions/0044).</summary>
     private const int BatchesOfNode = 32 << 10;
 
-    /// <summary>A snapshot costs a file. So an early one waits for so many batches and bytes, and for so many times its own size.</summary>
+    /// <summary>A snapshot costs a file. So an early one needs these batches and bytes since the last one, and this multiple of its own size.</summary>
     private const int MinBatchesOfSnapshot = 32, MinBytesOfSnapshot = 1 << 20, MinBytesFactor = 64;
 
     /// <summary>
@@ -35,6 +35,9 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
     private ProducerState? _oldest;
     private ProducerState? _newest;
     private long _snapshotEntries;
+
+    // Whether the room counts this partition. Idle ones are left out, or a busy one beside them would take needless snapshots.
+    private bool _isCounted;
 
     // They include what a start has read from the log, so that crashes do not put the next snapshot off.
     private long _batchesSinceSnapshot;
@@ -154,6 +157,11 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
     public void Apply(in RecordBatchHeader batch, Offset baseOffset, IPAddress? network, long nowMs)
     {
         (_batchesSinceSnapshot, _bytesSinceSnapshot) = (_batchesSinceSnapshot + 1, _bytesSinceSnapshot + batch.SizeInBytes);
+        if (batch.HasProducerId && _batchesSinceSnapshot >= MinBatchesOfSnapshot / 2)
+        {
+            SetCounted(true);
+        }
+
         if (!batch.HasProducerId)
         {
             return;
@@ -240,6 +248,7 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
     /// <summary>Nobody asks for these producers any more.</summary>
     public void ForgetAll()
     {
+        SetCounted(false);
         while (_oldest is { } state)
         {
             Forget(state);
@@ -257,6 +266,15 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
         && (startsSegment || (Count == 0 ? _batchesSinceSnapshot >= BatchesWithoutProducers : IsLongToRecover())));
 
     public void SnapshotTaken() => (_batchesSinceSnapshot, _bytesSinceSnapshot, _forgottenSinceSnapshot) = (0, 0, 0);
+
+    private void SetCounted(bool isCounted)
+    {
+        if (_isCounted != isCounted)
+        {
+            _isCounted = isCounted;
+            room.AddPartitions(isCounted ? 1 : -1);
+        }
+    }
 
     private bool IsLongToRecover()
     {

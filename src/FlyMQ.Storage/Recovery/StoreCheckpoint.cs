@@ -78,7 +78,7 @@ internal sealed record StoreCheckpoint(
         ? ""
         : " " + string.Join(',', log.Notes.Select(n => string.Create(CultureInfo.InvariantCulture, $"{n.Base}:{n.Records}:{n.UntimedAppendMs}:{n.MaxTimestampMs}")));
 
-    // Behind the notes, for the same reason. A log with samples has a segment, and so it has notes.
+    // After the notes, for the same reason. A log with samples has a segment, and so it has notes.
     private static void AppendSamples(StringBuilder text, IReadOnlyList<IndexSample> samples)
     {
         for (var i = 0; i < samples.Count; i++)
@@ -142,7 +142,7 @@ internal sealed record StoreCheckpoint(
 /// <param name="Notes">
 /// All segments, with facts that no file of theirs tells for sure; of the last segment, those about its <paramref name="SegmentBytes"/>. Older versions left out segments without such facts.
 /// </param>
-/// <param name="Samples">Some of the last segment's index entries behind <paramref name="Entries"/>.</param>
+/// <param name="Samples">Some of the last segment's index entries after <paramref name="Entries"/>.</param>
 internal readonly record struct LogCheckpoint(
     Offset StartOffset, Offset HighWatermark, Offset RecoveryPoint, Offset SegmentBase, long SegmentBytes, IndexEntries Entries,
     long SegmentFirstTimestampMs, Offset NoProducersBelow, IReadOnlyList<SegmentNote> Notes, IReadOnlyList<IndexSample> Samples)

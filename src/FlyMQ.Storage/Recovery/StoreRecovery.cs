@@ -14,7 +14,7 @@ internal sealed class StoreRecovery
 {
     private const double MaxUnsettledOfTails = 1.5;
 
-    /// <summary>A log with more headers behind its producers' snapshot has small batches. The system reads those ahead by itself.</summary>
+    /// <summary>A log with more headers after its producers' snapshot has small batches. The system reads those ahead by itself.</summary>
     private const int MaxHeadersAhead = 1024;
 
     /// <summary>The bytes that an internal log may add to full tails: its limit, and a last batch of a MiB.</summary>

@@ -10,12 +10,37 @@ internal static class IndexBuilder
     /// <summary>A large segment gets entries with more bytes between them, so that they need little memory until they are in the files.</summary>
     private const int MaxEntries = 8192;
 
-    /// <summary>Adds entries for all batches behind the last entry. A damaged batch ends them: readers still find the batches before it.</summary>
+    /// <summary>Adds the samples, and entries for all batches after the last entry. A damaged batch ends them: readers still find the batches before it.</summary>
     /// <param name="segment">The segment.</param>
     /// <param name="log">The segment's log file.</param>
     /// <param name="ends">The entries that the files have.</param>
-    /// <returns>Null when the last entry is not that of a batch.</returns>
-    public static IndexEnds? Complete(Segment segment, IFile log, IndexEnds ends)
+    /// <param name="samples">Some of the entries that follow, from a checkpoint.</param>
+    /// <returns>Null when the last entry or the last sample is not that of a batch.</returns>
+    public static IndexEnds? Complete(Segment segment, IFile log, IndexEnds ends, IReadOnlyList<IndexSample> samples)
+    {
+        // The file has no checksum, and readers believe an entry that is in memory.
+        if (samples.Count > 0 && ends.Offsets.Last is { } last && !HasBatch(segment, log, last))
+        {
+            return null;
+        }
+
+        ends.Add(samples);
+        return AddFromHeaders(segment, log, ends);
+    }
+
+    private static bool HasBatch(Segment segment, IFile log, OffsetEntry entry)
+    {
+        try
+        {
+            return entry.Position > 0 && HeaderReader.Find(segment, log, entry.Position, static _ => true)?.Header.NextOffset == segment.BaseOffset + entry.LastOffset + 1;
+        }
+        catch (DamagedLogException)
+        {
+            return false;
+        }
+    }
+
+    private static IndexEnds? AddFromHeaders(Segment segment, IFile log, IndexEnds ends)
     {
         var size = segment.Size;
         var known = ends.Offsets.Last ?? default;

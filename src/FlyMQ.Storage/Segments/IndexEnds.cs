@@ -47,7 +47,7 @@ internal sealed record IndexEnds(IndexEnd<OffsetEntry> Offsets, IndexEnd<TimeEnt
         return [.. samples];
     }
 
-    /// <summary>Adds the samples that lie behind the last entry.</summary>
+    /// <summary>Adds the samples that lie after the last entry.</summary>
     public void Add(IReadOnlyList<IndexSample> samples)
     {
         foreach (var (batch, greatest) in samples)

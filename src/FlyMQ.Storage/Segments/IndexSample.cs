@@ -1,7 +1,7 @@
 namespace FlyMQ.Storage.Segments;
 
 /// <summary>
-/// One of the index entries that the files lack, as a checkpoint keeps it. A start after a crash takes a few samples for all these entries, and reads only the batch headers behind the last one
+/// One of the index entries that the files lack, as a checkpoint keeps it. A start after a crash takes a few samples for all these entries, and reads only the batch headers after the last one
 /// (docs/decisions/0044).
 /// </summary>
 /// <param name="Batch">The entry of the offset index.</param>

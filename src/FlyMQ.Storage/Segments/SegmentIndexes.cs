@@ -413,14 +413,9 @@ internal sealed class SegmentIndexes
                 return _ends;
             }
 
-            IndexEnds? ends = null;
-            if (OffsetFile.ReadEnd(_areWhole ? null : _saved.Offsets) is { } offsets && TimeFile.ReadEnd(_areWhole ? null : _saved.Times) is { } times)
-            {
-                ends = new IndexEnds(offsets, times);
-                ends.Add(_restoredSamples);
-                ends = Complete(log, ends);
-            }
-
+            var ends = OffsetFile.ReadEnd(_areWhole ? null : _saved.Offsets) is { } offsets && TimeFile.ReadEnd(_areWhole ? null : _saved.Times) is { } times
+                ? Complete(log, new IndexEnds(offsets, times))
+                : null;
             if (ends is null || (ends.DamagedAt < 0 && LacksGreatest(ends.Times)))
             {
                 _restoredSamples = [];
@@ -473,11 +468,11 @@ internal sealed class SegmentIndexes
 
         if (log is not null)
         {
-            return IndexBuilder.Complete(_segment, log, ends);
+            return IndexBuilder.Complete(_segment, log, ends, _restoredSamples);
         }
 
         using var use = _segment.UseLog();
-        return IndexBuilder.Complete(_segment, use.File, ends);
+        return IndexBuilder.Complete(_segment, use.File, ends, _restoredSamples);
     }
 
     private bool LacksGreatest(IndexEnd<TimeEntry> times) => (times.Last?.TimestampMs ?? -1) < Volatile.Read(ref _notedMaxTimestampMs);

@@ -17,6 +17,9 @@ namespace FlyMQ.Storage.Settling;
 /// <param name="stepped">Called for each log, so that the health check sees progress.</param>
 internal sealed class Checkpointer(IFiles files, LogStoreOptions options, ConcurrentDictionary<TopicIdPartition, PartitionLog> logs, Action stepped)
 {
+    /// <summary>Samples only make a start quicker. With this much free space for each, they take about a hundredth of it.</summary>
+    private const int FreeBytesOfSample = 4096;
+
     private readonly HashSet<PartitionLog> _changed = [];
     private Dictionary<TopicIdPartition, LogCheckpoint> _written = [];
 
@@ -73,6 +76,7 @@ internal sealed class Checkpointer(IFiles files, LogStoreOptions options, Concur
                 lines.Remove(id);
             }
 
+            LimitSamples(lines);
             StoreCheckpoint.Write(files, options.DataDir, new StoreCheckpoint(round.CoveredSequence, round.Generation, lines, round.Fences));
             _written = lines;
         }
@@ -133,6 +137,23 @@ internal sealed class Checkpointer(IFiles files, LogStoreOptions options, Concur
         _changed.Clear();
         var fences = logs.Values.Where(log => log.LastingFence is not null).ToDictionary(log => log.Id, log => log.LastingFence!);
         return new CheckpointRound(covered, generation, isWhole, flushes, fences);
+    }
+
+    // Idle logs lose their samples first. Otherwise they would keep them from busy logs for ever.
+    private void LimitSamples(Dictionary<TopicIdPartition, LogCheckpoint> lines)
+    {
+        var count = lines.Values.Sum(line => (long)line.Samples.Count);
+        var excess = count == 0 ? 0 : count - Math.Min(options.IndexSamples, files.FreeBytes(options.DataDir) / FreeBytesOfSample);
+        if (excess <= 0)
+        {
+            return;
+        }
+
+        foreach (var id in lines.Keys.Where(id => lines[id].Samples.Count > 0).OrderBy(id => lines[id].RecoveryPoint > Of(id).RecoveryPoint).TakeWhile(_ => excess > 0))
+        {
+            excess -= lines[id].Samples.Count;
+            lines[id] = lines[id] with { Samples = [] };
+        }
     }
 
     private static void GiveUp(IReadOnlyList<LogFlush> flushes)

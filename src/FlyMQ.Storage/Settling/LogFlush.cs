@@ -57,6 +57,8 @@ internal sealed record LogFlush(PartitionLog Log, LogCheckpoint Checkpoint, IRea
             }
         }
 
-        return Checkpoint with { Entries = Log.Settled.SavedEntriesAt(Checkpoint.SegmentBase) };
+        // Samples continue the entries that were saved when they were taken. A reader may have found those lost since.
+        var saved = Log.Settled.SavedEntriesAt(Checkpoint.SegmentBase);
+        return saved == Checkpoint.Entries ? Checkpoint : Checkpoint with { Entries = saved, Samples = [] };
     }
 }
