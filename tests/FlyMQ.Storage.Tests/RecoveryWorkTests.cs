@@ -62,6 +62,28 @@ public sealed class RecoveryWorkTests : IDisposable
         AssertEachIsFound(store.Find(First)!, batches: 60);
     }
 
+    [Fact]
+    public async Task The_greatest_timestamp_is_found_between_samples_also_after_a_truncation()
+    {
+        var (files, options) = (new CountingFiles(), new LogStoreOptions { DataDir = _folder, Threads = false });
+        await using (var crashed = Open(OsFiles.Instance, options))
+        {
+            Checkpoint(crashed, await crashed.CreateAsync(First, "orders", LogConfig.Default), batches: 60, timeOf: i => i is 5 or 30 ? 1000 + i : i);
+        }
+
+        var recovered = Open(files, options);
+        Assert.Equal(59, recovered.Find(First)!.ReadAll(new Offset(59)).Single().Header.MaxTimestamp);
+        Assert.InRange(files.LogReads, 1, 20);
+        Assert.Equal(new Offset(30), recovered.Find(First)!.FindMaxTimestamp(new Offset(60))?.Offset);
+        // The stop writes the samples to the index files.
+        await recovered.CloseCleanlyAsync(TestContext.Current.CancellationToken);
+
+        await using var store = Open(OsFiles.Instance, options);
+        await store.Find(First)!.TruncateAsync(new Offset(20));
+        Assert.Equal(new Offset(5), store.Find(First)!.FindMaxTimestamp(new Offset(20))?.Offset);
+        Assert.Equal(new Offset(5), store.Find(First)!.FindByTimestamp(1000, new Offset(20))?.Offset);
+    }
+
     /// <summary>The entry's offset, or its position, is too low.</summary>
     [Theory]
     [InlineData(8)]
@@ -112,11 +134,11 @@ public sealed class RecoveryWorkTests : IDisposable
         Assert.Equal(Enumerable.Range(150, 50), store.Find(First)!.RecoverProducers().Batches.Select(batch => (int)batch.BaseOffset.Value));
     }
 
-    private static void Checkpoint(LogStore store, IPartitionLog log, int batches)
+    private static void Checkpoint(LogStore store, IPartitionLog log, int batches, Func<int, long>? timeOf = null)
     {
         for (var i = 0; i < batches; i++)
         {
-            log.Append(TestBatches.Batch(1, TimeOf(log.Id.Partition, (int)log.EndOffset.Value), 64 << 10), new LeaderEpoch(1));
+            log.Append(TestBatches.Batch(1, timeOf?.Invoke(i) ?? TimeOf(log.Id.Partition, (int)log.EndOffset.Value), 64 << 10), new LeaderEpoch(1));
         }
 
         store.FlushOnce();
