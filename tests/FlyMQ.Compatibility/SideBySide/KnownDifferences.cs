@@ -212,7 +212,7 @@ internal static class KnownDifferences
         "ListOffsets ignores a negative leader epoch. Kafka ignores only −1.",
         "A waiting fetch is answered early when DeleteRecords passes its offset, or when its limits keep it from reaching `min_bytes`. Kafka waits in these cases. It seems to answer early when a segment rolls.",
         "A fetch's answer goes on past the end of a segment, and only its whole batches count against `max_bytes`. Kafka's ends with the segment, and may end with a part of a batch.",
-        "A fetch's list of aborted transactions is empty where Kafka's is null.",
+        "With `read_committed`, a partition whose next batch does not fit the fetch has an empty list of aborted transactions. Kafka's is null.",
         "In a fetch session, a partition that has given records moves to the end of the order after the first fetch too. Kafka seems to move it only after later ones.",
         "OffsetCommit with a retention time of −2 keeps the offset for the default time, and with the greatest one for ever. Kafka drops both offsets at once.",
         "A JoinGroup that is repeated without a change renews the member's session. In Kafka it does not.",
