@@ -37,36 +37,35 @@ public sealed class SchedulerHintsTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public Task New_threads_do_not_inherit_a_hint(bool runsFirst) => OwnThread.Start(
-        () =>
-        {
-            var before = SchedulerHints.Current;
-            Assert.SkipUnless(before is { Policy: SchedulerHints.NormalPolicy, Nice: >= 0 }, "This needs sched_getattr and the normal policy.");
-            (runsFirst ? SchedulerHints.RunFirst : (Action)SchedulerHints.RunLast)();
+    public void New_threads_do_not_inherit_a_hint(bool runsFirst) => OnOwnThread(() =>
+    {
+        var before = SchedulerHints.Current;
+        Assert.SkipUnless(before is { Policy: SchedulerHints.NormalPolicy, Nice: >= 0 }, "This needs sched_getattr and the normal policy.");
+        (runsFirst ? SchedulerHints.RunFirst : (Action)SchedulerHints.RunLast)();
 
-            SchedulerHints.Attributes? inherited = null;
-            var child = new Thread(() => inherited = SchedulerHints.Current);
-            child.Start();
-            child.Join();
+        SchedulerHints.Attributes? inherited = null;
+        var child = new Thread(() => inherited = SchedulerHints.Current);
+        child.Start();
+        child.Join();
 
-            Assert.Equal(before, inherited);
-        },
-        TaskScheduler.Default);
+        Assert.Equal(before, inherited);
+    });
 
     [Theory]
     [InlineData(SchedulerHints.NormalPolicy)]
     [InlineData(IdlePolicy)]
-    public Task The_nice_value_and_the_policy_of_the_operator_stay(uint policy) => OwnThread.Start(
-        () =>
-        {
-            Assert.SkipUnless(SchedulerHints.Current is { Policy: SchedulerHints.NormalPolicy, Nice: <= 1 }, "This needs sched_getattr and the normal policy.");
-            SchedulerHints.Set(SchedulerHints.Current!.Value with { Nice = 1 });
-            SchedulerHints.Set(SchedulerHints.Current!.Value with { Policy = policy });
+    public void The_nice_value_and_the_policy_of_the_operator_stay(uint policy) => OnOwnThread(() =>
+    {
+        Assert.SkipUnless(SchedulerHints.Current is { Policy: SchedulerHints.NormalPolicy, Nice: <= 1 }, "This needs sched_getattr and the normal policy.");
+        SchedulerHints.Set(SchedulerHints.Current!.Value with { Nice = 1 });
+        SchedulerHints.Set(SchedulerHints.Current!.Value with { Policy = policy });
 
-            SchedulerHints.RunFirst();
-            SchedulerHints.RunLast();
+        SchedulerHints.RunFirst();
+        SchedulerHints.RunLast();
 
-            Assert.Equal((policy, 1), (SchedulerHints.Current!.Value.Policy, SchedulerHints.Current!.Value.Nice));
-        },
-        TaskScheduler.Default);
+        Assert.Equal((policy, 1), (SchedulerHints.Current!.Value.Policy, SchedulerHints.Current!.Value.Nice));
+    });
+
+    // Not awaited, because the next tests could then run on that thread, with its hints.
+    private static void OnOwnThread(Action test) => OwnThread.Start(test, TaskScheduler.Default).GetAwaiter().GetResult();
 }
