@@ -62,11 +62,13 @@ internal struct DirectWrite(IReadOnlyList<ReadOnlyMemory<byte>> sources)
 
     private void Write(SafeFileHandle handle, long position, long end)
     {
-        for (; position < end; position += BufferBytes)
+        while (position < end)
         {
-            var piece = _buffer!.Span[..(int)Math.Min(BufferBytes, end - position)];
+            // Pieces end at whole MiB of the file. Disks work in units larger than a page, and are slower when each write splits one.
+            var piece = _buffer!.Span[..(int)Math.Min(BufferBytes - (position % BufferBytes), end - position)];
             Fill(piece);
             RandomAccess.Write(handle, piece, position);
+            position += piece.Length;
         }
     }
 
