@@ -134,6 +134,28 @@ public sealed class DirectWriteTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData(100, 50, 100)]
+    [InlineData(400, 14, 40)]
+    public async Task Only_under_light_load_the_settler_writes_small_pieces(int batches, int minWrites, int maxWrites)
+    {
+        var (files, writes) = (new WatchedFiles(), 0);
+        await using var store = LogStore.Open(files, new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0 }, _ => LogConfig.Default, _time, NullLogger.Instance);
+        var log = await store.CreateAsync(Orders, "orders", LogConfig.Default);
+        files.Before = (call, path) => Interlocked.Add(ref writes, call == "Write" && path.EndsWith(".log", StringComparison.Ordinal) ? 1 : 0);
+
+        // On the settler's thread, so that its next round finds all of them.
+        await store.OnSettlerAsync(() =>
+        {
+            Assert.All(Enumerable.Range(0, batches), i => log.Append(TestBatches.Batch(1, valueBytes: 40_000, fill: (byte)i), new LeaderEpoch(1)));
+            Assert.True(SpinWait.SpinUntil(() => store.Journal.WrittenBytes > batches * 40_000, TimeSpan.FromMinutes(1)));
+        });
+
+        Assert.True(SpinWait.SpinUntil(() => log.TailStartOffset == log.EndOffset, TimeSpan.FromMinutes(1)));
+        Assert.InRange(writes, minWrites, maxWrites);
+        Assert.Equal(Enumerable.Range(0, batches).Select(i => (byte)i), log.ReadAll(Offset.Zero).Select(batch => batch.Bytes[20_000]));
+    }
+
     [Fact]
     public async Task The_operator_can_send_everything_through_the_cache()
     {

@@ -15,6 +15,19 @@ public sealed class SettlePaceTests
 
     public SettlePaceTests() => _pace = new SettlePace(() => _journal, () => _pressure, () => _mayWait, () => _journal += _journalBytesOfSleep);
 
+    [Fact]
+    public void Under_light_load_the_settler_pauses_after_each_small_piece_and_not_after_each_tiny_one()
+    {
+        var (settled, pausesAt) = (0, new List<int>());
+        var pace = new SettlePace(() => 0, () => 0, () => false, () => pausesAt.Add(settled)) { IsLoadLight = () => true };
+        for (settled = 1; settled <= 200; settled++)
+        {
+            pace.Spend(1 << 10);
+        }
+
+        Assert.Equal([64, 128, 192], pausesAt);
+    }
+
     [Theory]
     [InlineData(0, 1.25)]
     [InlineData(0.5, 2.25)]

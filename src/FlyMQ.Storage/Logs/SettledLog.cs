@@ -55,7 +55,7 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
         var used = 0;
         try
         {
-            while (TakePiece(batches, flushed, bypassesCache ? DirectPieceBytes : SettlePieceBytes) is > 0 and var count)
+            while (TakePiece(batches, flushed, PieceBytes(bypassesCache, pace)) is > 0 and var count)
             {
                 used = Math.Max(used, count);
                 var bytes = SettlePiece(batches.AsSpan(0, count), bypassesCache);
@@ -350,6 +350,8 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
             return count;
         }
     }
+
+    private static int PieceBytes(bool bypassesCache, SettlePace? pace) => bypassesCache ? DirectPieceBytes : pace?.IsLoadLight() == true ? SettlePace.LightPieceBytes : SettlePieceBytes;
 
     private long SettlePiece(ReadOnlySpan<TailBatch> batches, bool bypassesCache)
     {

@@ -2,7 +2,7 @@ namespace FlyMQ.Storage.Settling;
 
 /// <summary>
 /// Keeps a busy settler in step with the journal. Both write to the same disk, so a settler at full speed slows every acknowledgement until its round is over. With this pace it earns credit for each
-/// byte that the journal writes, and sleeps when the credit is spent. Used by the settler alone.
+/// byte that the journal writes, and sleeps when the credit is spent. Under light load it pauses after each small piece instead. Used by the settler alone.
 /// </summary>
 /// <param name="journalBytes">The bytes that the journal has written so far.</param>
 /// <param name="pressure">How full the tails are: 0 when the settler wakes, 1 when it is behind.</param>
@@ -19,19 +19,32 @@ internal sealed class SettlePace(Func<long> journalBytes, Func<double> pressure,
     /// <summary>The limit on saved credit, and so on a burst of writes.</summary>
     public const long MaxCredit = 4 << 20;
 
+    /// <summary>Under light load the settler pauses after this much. A round of the journal then waits for one small piece, and not for all that half a second has gathered.</summary>
+    public const int LightPieceBytes = 64 << 10;
+
     // Bytes of credit for a byte of the journal. It is more than 1, so that the settler catches up.
     private const double CalmRatio = 1.25, PressedRatio = 3.25;
 
     private long _seenBytes;
     private long _credit;
     private long _sleeps;
+    private long _bytesSincePause;
 
-    /// <summary>How often the settler has slept. Any thread.</summary>
+    /// <summary>True while the settler has so little to write that it can spread it out.</summary>
+    public Func<bool> IsLoadLight { get; init; } = static () => false;
+
+    /// <summary>How often the settler has slept for lack of credit. Any thread.</summary>
     public long Sleeps => Volatile.Read(ref _sleeps);
 
     /// <summary>Called after each small write to a segment. Returns when the next one may begin.</summary>
     public void Spend(long bytes)
     {
+        if (IsLoadLight())
+        {
+            PauseAfter(bytes);
+            return;
+        }
+
         _credit -= bytes;
         if (_credit >= 0)
         {
@@ -45,6 +58,16 @@ internal sealed class SettlePace(Func<long> journalBytes, Func<double> pressure,
         }
 
         _credit = Math.Max(_credit, MinCredit);
+    }
+
+    private void PauseAfter(long bytes)
+    {
+        _bytesSincePause += bytes;
+        if (_bytesSincePause >= LightPieceBytes)
+        {
+            _bytesSincePause = 0;
+            sleep();
+        }
     }
 
     private long Earn()

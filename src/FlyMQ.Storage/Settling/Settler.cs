@@ -12,6 +12,9 @@ namespace FlyMQ.Storage.Settling;
 /// </summary>
 internal sealed class Settler : IDisposable
 {
+    /// <summary>The load is light while no more than this waits for the settler. Its pauses then take a fraction of a second.</summary>
+    private const long LightBytes = 12 << 20;
+
     private static readonly TimeSpan SettleInterval = TimeSpan.FromMilliseconds(500), IdleInterval = TimeSpan.FromSeconds(5), IdleFileInterval = TimeSpan.FromMinutes(5), LeftFolderInterval = TimeSpan.FromMinutes(1);
 
     /// <summary>How often retention runs while the disk is full. An operator who has deleted records waits for their room.</summary>
@@ -51,7 +54,7 @@ internal sealed class Settler : IDisposable
     {
         (_store, _logs, _queue, _checkpoints, _checkpointer, _chunks, _retentionInterval) = (store, logs, queue, checkpoints, checkpointer, chunks, retentionInterval);
         _space = space;
-        Pace = new SettlePace(() => store.Journal.WrittenBytes, () => store.Room.Pressure, () => IsPaced, () => _sleepEnds.Wait(1));
+        Pace = new SettlePace(() => store.Journal.WrittenBytes, () => store.Room.Pressure, () => IsPaced, () => _sleepEnds.Wait(1)) { IsLoadLight = () => IsLoadLight };
     }
 
     public bool IsRunning => _thread is not null;
@@ -59,6 +62,9 @@ internal sealed class Settler : IDisposable
     public SettlePace Pace { get; }
 
     private bool IsPaced => _store.CacheBypass.IsBusy && !_stopping && _work.IsEmpty && !_store.Journal.IsOverLimit;
+
+    private bool IsLoadLight => !_store.CacheBypass.IsBusy && !_store.Room.IsFilling && !_stopping && _work.IsEmpty && !_store.IsFull
+        && _store.Journal.WrittenBytes - _queue.SettledJournalBytes <= LightBytes && !_store.Journal.NeedsCheckpoint;
 
     private bool WantsCheckpoint => _store.Failure is null && _checkpoints.MayStart && (_checkpointWanted || _store.Journal.NeedsCheckpoint || _checkpoints.IsDue);
 
