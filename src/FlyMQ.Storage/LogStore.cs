@@ -287,7 +287,7 @@ public sealed class LogStore : ILogStore
 
     public bool TailsAreFull => _room.IsTaken && Failure is null;
 
-    public void SettleSoon() => _settler.WakeOnce();
+    public void SettleSoon() => _settler.Hurry();
 
     public string? RefusalOf(int newLogs) => Failure ?? _space.RefusalOf(newLogs);
 
@@ -628,7 +628,7 @@ public sealed class LogStore : ILogStore
             return true;
         }
 
-        _settler.WakeOnce();
+        _settler.Hurry();
         return false;
     }
 }

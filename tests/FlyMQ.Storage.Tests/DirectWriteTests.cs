@@ -135,9 +135,10 @@ public sealed class DirectWriteTests : IDisposable
     }
 
     [Theory]
-    [InlineData(100, 50, 100)]
-    [InlineData(400, 14, 40)]
-    public async Task Only_under_light_load_the_settler_writes_small_pieces(int batches, int minWrites, int maxWrites)
+    [InlineData(100, false, 50, 100)]
+    [InlineData(100, true, 4, 10)]
+    [InlineData(400, false, 14, 40)]
+    public async Task Only_under_light_load_the_settler_writes_small_pieces(int batches, bool isAwaited, int minWrites, int maxWrites)
     {
         var (files, writes) = (new WatchedFiles(), 0);
         await using var store = LogStore.Open(files, new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0 }, _ => LogConfig.Default, _time, NullLogger.Instance);
@@ -149,6 +150,10 @@ public sealed class DirectWriteTests : IDisposable
         {
             Assert.All(Enumerable.Range(0, batches), i => log.Append(TestBatches.Batch(1, valueBytes: 40_000, fill: (byte)i), new LeaderEpoch(1)));
             Assert.True(SpinWait.SpinUntil(() => store.Journal.WrittenBytes > batches * 40_000, TimeSpan.FromMinutes(1)));
+            if (isAwaited)
+            {
+                store.SettleSoon();
+            }
         });
 
         Assert.True(SpinWait.SpinUntil(() => log.TailStartOffset == log.EndOffset, TimeSpan.FromMinutes(1)));

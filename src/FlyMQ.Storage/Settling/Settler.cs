@@ -37,6 +37,8 @@ internal sealed class Settler : IDisposable
     private Job[] _jobs = [];
     private Task _preparing = Task.CompletedTask;
     private bool _checkpointWanted;
+    private int _hurries;
+    private int _servedHurries;
     private Thread? _thread;
     private volatile bool _stopping;
 
@@ -63,8 +65,11 @@ internal sealed class Settler : IDisposable
 
     private bool IsPaced => _store.CacheBypass.IsBusy && !_stopping && _work.IsEmpty && !_store.Journal.IsOverLimit;
 
-    private bool IsLoadLight => !_store.CacheBypass.IsBusy && !_store.Room.IsFilling && !_stopping && _work.IsEmpty && !_store.IsFull
-        && _store.Journal.WrittenBytes - _queue.SettledJournalBytes <= LightBytes && !_store.Journal.NeedsCheckpoint;
+    private bool IsLoadLight => !_store.CacheBypass.IsBusy && !_store.Room.IsFilling && _store.Journal.WrittenBytes - _queue.SettledJournalBytes <= LightBytes && !IsAwaited;
+
+    // Near the disk's reserve, producers need the look at the disk that follows each round.
+    private bool IsAwaited => _stopping || !_work.IsEmpty || Volatile.Read(ref _hurries) != _servedHurries || _store.IsFull || _store.Journal.NeedsCheckpoint
+        || _store.Journal.AppendedDiskBytes + (4 * LightBytes) > _space.MaxDiskBytes(LogConfig.Default, batchBytes: 0);
 
     private bool WantsCheckpoint => _store.Failure is null && _checkpoints.MayStart && (_checkpointWanted || _store.Journal.NeedsCheckpoint || _checkpoints.IsDue);
 
@@ -108,6 +113,13 @@ internal sealed class Settler : IDisposable
         {
             _wake.Release();
         }
+    }
+
+    /// <summary>Wakes the thread for somebody who waits. It does not spread its writes out until it has finished a turn that began after this call.</summary>
+    public void Hurry()
+    {
+        Interlocked.Increment(ref _hurries);
+        WakeOnce();
     }
 
     /// <summary>Called when the tails are filling. During a round of settling that is no news, and a second round at once would write small pieces.</summary>
@@ -220,8 +232,10 @@ internal sealed class Settler : IDisposable
 
             try
             {
+                var hurries = Volatile.Read(ref _hurries);
                 NoteLoad(isWoken);
                 TakeTurn();
+                _servedHurries = hurries;
             }
             catch (StorageShortageException e)
             {
