@@ -145,11 +145,16 @@ public sealed class RecoveryWorkTests : IDisposable
         store.CheckpointOnce();
     }
 
-    private static void AssertEachIsFound(IPartitionLog log, int batches) => Assert.All(Enumerable.Range(0, batches), i =>
+    private static void AssertEachIsFound(IPartitionLog log, int batches)
     {
-        Assert.Equal(new Offset(i), log.FindByTimestamp(TimeOf(0, i), log.EndOffset)?.Offset);
-        Assert.Equal(TimeOf(0, i), log.ReadAll(new Offset(i))[0].Header.MaxTimestamp);
-    });
+        Assert.Equal(new Offset(batches), log.EndOffset);
+        Assert.Single(log.ReadAll(new Offset(batches - 1)));
+        Assert.All(Enumerable.Range(0, batches), i =>
+        {
+            Assert.Equal(new Offset(i), log.FindByTimestamp(TimeOf(0, i), log.EndOffset)?.Offset);
+            Assert.Equal(TimeOf(0, i), log.ReadAll(new Offset(i))[0].Header.MaxTimestamp);
+        });
+    }
 
     private static long TimeOf(int partition, int batch) => (1000L * partition) + batch;
 
