@@ -223,7 +223,7 @@ internal sealed class Settler : IDisposable
         while (!_stopping)
         {
             _store.Stepped();
-            var isWoken = _wake.Wait(_queue.IsEmpty && !_store.Journal.IsHeld ? idleWait : SettleInterval);
+            var isWoken = AwaitTurn(idleWait);
             // Wake-ups that came together are one.
             while (_wake.CurrentCount > 0)
             {
@@ -246,6 +246,20 @@ internal sealed class Settler : IDisposable
                 _store.Fail(e, $"The storage failed ({e.Message}); the broker takes no more writes until it is restarted.");
             }
         }
+    }
+
+    // An idle settler keeps looking at its queue. Otherwise the records of several seconds would gather, and go to the disk in one burst.
+    private bool AwaitTurn(TimeSpan idleWait)
+    {
+        for (var waited = SettleInterval; !_wake.Wait(SettleInterval); waited += SettleInterval)
+        {
+            if (waited >= idleWait || !_queue.IsEmpty || _store.Journal.IsHeld)
+            {
+                return false;
+            }
+        }
+
+        return true;
     }
 
     private void NoteLoad(bool isWoken)
