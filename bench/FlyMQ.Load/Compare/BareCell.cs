@@ -36,7 +36,7 @@ internal sealed class BareCell(string name, string title, int segments) : Cell(n
             journal.Write(round, (long)i * RoundBytes);
         }
 
-        WarmMemory.Prepare(contestant.Plan);
+        WarmMemory.Prepare(contestant);
         using var unsettled = new BlockingCollection<ReadOnlyMemory<byte>>(JournalRounds);
         using var settlerEnded = new CancellationTokenSource();
         var (began, cpuBefore, latencies) = (Stopwatch.GetTimestamp(), Environment.CpuUsage.TotalTime, new List<long>());

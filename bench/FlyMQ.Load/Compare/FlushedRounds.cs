@@ -10,7 +10,7 @@ internal static class FlushedRounds
     /// <param name="write">Writes and flushes the round with this number.</param>
     public static Figures Measure(Contestant contestant, int roundBytes, Action<long> write)
     {
-        WarmMemory.Prepare(contestant.Plan);
+        WarmMemory.Prepare(contestant);
         var (began, latencies) = (Stopwatch.GetTimestamp(), new List<long>());
         while (Stopwatch.GetElapsedTime(began).TotalSeconds < contestant.Plan.Seconds)
         {

@@ -16,7 +16,7 @@ internal sealed class KillCell(string name, string title, bool quick, Settings l
         using var broker = contestant.Another(Contestant.LoadedCore);
         var settings = contestant.On(broker, load);
         broker.StartUntilReady(settings, create: true);
-        WarmMemory.Prepare(contestant.Plan);
+        WarmMemory.Prepare(contestant);
         var produce = new Produce(settings with { Seconds = int.MaxValue });
         var running = Task.Run(produce.Run);
         var ended = Task.WaitAny([running], TimeSpan.FromSeconds(settings.Seconds * NextLength(contestant.Name))) == 0;

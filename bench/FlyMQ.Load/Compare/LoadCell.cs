@@ -12,7 +12,7 @@ internal abstract class LoadCell(string name, string title, bool quick, Settings
         var topic = new Topic(settings);
         topic.Create();
         Fill(settings);
-        WarmMemory.Prepare(contestant.Plan);
+        WarmMemory.Prepare(contestant);
         broker.AwaitIdle();
 
         var (began, cpuBefore) = (Stopwatch.GetTimestamp(), broker.CpuSeconds);

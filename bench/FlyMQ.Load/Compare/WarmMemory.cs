@@ -12,12 +12,15 @@ internal static partial class WarmMemory
     private const long GiB = 1 << 30;
     private const int PageBytes = 4096;
 
-    /// <summary>Writes out what is unwritten, then touches half a GiB for each second that will be measured: at least 1 and at most 8, and never more than half of what is free.</summary>
-    public static unsafe void Prepare(Plan plan)
+    /// <summary>Writes out what is unwritten, and waits for deletions. Then it touches half a GiB for each second that will be measured: at least 1 and at most 8, and never more than half of what is free.</summary>
+    public static unsafe void Prepare(Contestant contestant)
     {
+        var plan = contestant.Plan;
         Sync();
+        QuietDisk.AwaitRemovals(contestant.Work, contestant.Interrupted);
         if (plan.IsCold)
         {
+            QuietDisk.AwaitFreePageReports(contestant.Interrupted);
             return;
         }
 

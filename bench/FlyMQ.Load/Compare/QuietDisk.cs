@@ -1,0 +1,39 @@
+using System.Globalization;
+
+namespace FlyMQ.Load.Compare;
+
+/// <summary>Waits for work that the run before has left, and that would hold up the flushes of the next run.</summary>
+internal static class QuietDisk
+{
+    private const string Interrupts = "/proc/interrupts";
+
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
+
+    /// <summary>Brokers remove deleted files in the background. The interval is longer than the delay that <see cref="BrokerKind"/> gives Kafka.</summary>
+    public static void AwaitRemovals(string folder, CancellationToken interrupted) =>
+        AwaitRest("removal of files", () => new DriveInfo(folder).TotalFreeSpace, maxGrowth: 4 << 20, TimeSpan.FromSeconds(0.7), interrupted);
+
+    /// <summary>A virtual machine reports freed memory to its host every two seconds, and its disk may stand still meanwhile. A single report is small.</summary>
+    public static void AwaitFreePageReports(CancellationToken interrupted) => AwaitRest("reporting of free pages", CountReports, maxGrowth: 1, TimeSpan.FromSeconds(2.5), interrupted);
+
+    private static long CountReports() => !File.Exists(Interrupts) ? 0 : File.ReadLines(Interrupts)
+        .Where(line => line.EndsWith("reporting_vq", StringComparison.Ordinal))
+        .SelectMany(line => line.Split(' '))
+        .Sum(field => long.TryParse(field, CultureInfo.InvariantCulture, out var ofCore) ? ofCore : 0);
+
+    private static void AwaitRest(string work, Func<long> progress, long maxGrowth, TimeSpan interval, CancellationToken interrupted)
+    {
+        for (var waited = TimeSpan.Zero; waited < Limit; waited += interval)
+        {
+            var before = progress();
+            interrupted.WaitHandle.WaitOne(interval);
+            interrupted.ThrowIfCancellationRequested();
+            if (progress() - before <= maxGrowth)
+            {
+                return;
+            }
+        }
+
+        Console.Error.WriteLine($"The {work} has not ended, and may slow the next run.");
+    }
+}
