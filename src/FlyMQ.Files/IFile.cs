@@ -64,6 +64,9 @@ public interface IFile : IDisposable
     /// <summary>Asks whether a path still names this file: another program may have moved, replaced or deleted it.</summary>
     FilePlace PlaceOf(string path);
 
+    /// <summary>True if the file has no name left, and no other handle in any process. False where the system cannot tell.</summary>
+    bool IsLastReference() => false;
+
     /// <summary>Reserves room (fallocate, keeping the length); does nothing where the file system cannot.</summary>
     void Preallocate(long length);
 }

@@ -9,6 +9,7 @@ internal static partial class LibC
 {
     public const int ReadOnly = 0, ReadWrite = 2, Create = 0x40, Exclusive = 0x80, DataSync = 0x1000, CloseOnExec = 0x80000;
     private const int NumberOfFiles = 7;
+    private const int SetSignal = 10, SetLease = 1024, WriteLease = 1, NoLease = 2, UrgentSignal = 23;
     private const int NotFound = 2, CurrentFolder = -100, DescriptorItself = 0x1000;
 
     // Of ext4 and XFS. Others may keep the pages, and so their errors, elsewhere: the files of overlayfs do.
@@ -76,6 +77,14 @@ internal static partial class LibC
 
     /// <summary>True when <see cref="SyncFileRange"/> reports each error of a file that any earlier write to the disk met.</summary>
     public static bool KeepsWriteErrors(SafeHandle file) => Fstatfs(file, out var found) == 0 && found.Type is Ext4 or Xfs;
+
+    /// <summary>
+    /// Linux grants a write lease only to the sole handle of a file. The lease is given back at once. An open in between sends the holder a signal: SIGIO would end the process, and SIGURG is ignored.
+    /// </summary>
+    public static bool IsOnlyHandle(SafeHandle file) => Fcntl(file, SetSignal, UrgentSignal) == 0 && Fcntl(file, SetLease, WriteLease) == 0 && Fcntl(file, SetLease, NoLease) == 0;
+
+    [LibraryImport("libc", EntryPoint = "fcntl")]
+    private static partial int Fcntl(SafeHandle descriptor, int command, nint argument);
 
     /// <inheritdoc cref="IFiles.FreeInodes"/>
     public static long FreeInodes(string path) =>

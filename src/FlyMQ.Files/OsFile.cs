@@ -111,6 +111,8 @@ internal sealed class OsFile(string path, SafeFileHandle handle) : IFile
         return own == LibC.IdentityOf(path) ? FilePlace.Here : own.Names > 0 ? FilePlace.Moved : FilePlace.Deleted;
     }
 
+    public bool IsLastReference() => LibC.IdentityOf(handle, path).Names == 0 && LibC.IsOnlyHandle(handle);
+
     public void Preallocate(long length)
     {
         // Keeps the length; a file system that cannot is no reason to fail.

@@ -55,7 +55,7 @@ public sealed class LogStore : ILogStore
         _space = new SpaceWatch(Files, options, Events, () => (_logs.Count, SmallSegments.Count), () => Journal!.WrittenDiskBytes(_queue!.SettledJournalBytes), () => Failure is not null);
         _strays = new StrayLogs(Files, TopicsPath);
         _folders = new LogFolders(Files, TopicsPath, Events);
-        Removals = new FileRemovals(Files, Events, options.Threads ? OnOwnThreadAsync : null);
+        Removals = new FileRemovals(Files, Events, time, () => _space.IsNearlyFull || _queue!.LacksRoom || Journal?.LacksRoom == true, options.Threads ? OnOwnThreadAsync : null);
         _checkpointer = new Checkpointer(Files, options, _logs, Stepped);
         _queue = new SettleQueue(this, _logs, _checkpointer);
         _startsFile = new StartsFile(Files, options.DataDir);

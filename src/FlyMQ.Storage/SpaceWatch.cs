@@ -15,6 +15,7 @@ namespace FlyMQ.Storage;
 internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageEvents events, Func<(int Logs, int Segments)> count, Func<long> writtenBytes, Func<bool> hasFailed)
 {
     private const long BlockBytes = 4096;
+    private const long NearlyFullBytes = 2L << 30;
 
     /// <summary>The disk space of an empty log: a block for its folder and for each file in it.</summary>
     private const long NewLogBytes = 4 * BlockBytes;
@@ -45,9 +46,13 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
     private long _maxOfGroups = long.MaxValue;
     private int _logsUnderWay;
     private volatile bool _isFull;
+    private volatile bool _isNearlyFull;
     private volatile bool _isReserveLow;
 
     public bool IsFull => _isFull;
+
+    /// <summary>True if the disk is full, or could be after a few seconds of heavy load.</summary>
+    public bool IsNearlyFull => _isNearlyFull;
 
     /// <inheritdoc cref="ITailMemory.IsReserveLow"/>
     public bool IsReserveLow => _isReserveLow;
@@ -92,6 +97,7 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
         var (logs, segments) = count();
         var (wasFull, wasLow, minBytes, minInodes) = (_isFull, _isReserveLow, BytesNeeded, InodesNeeded(logs, segments, newLogs: 0));
         (_isFull, _isReserveLow) = (bytes < minBytes || inodes < minInodes, bytes < _reserve.Groups);
+        _isNearlyFull = _isFull || bytes - minBytes < NearlyFullBytes;
         // A file system without a fixed size may report any number.
         var untilFull = written + Math.Min(bytes, long.MaxValue / 2);
         Volatile.Write(ref _maxOfClients, untilFull - _reserve.Burst - BytesOfLaterFiles());

@@ -127,10 +127,10 @@ public sealed class FileRemovalTests : IDisposable
     public void Only_so_many_folders_wait_for_the_thread_and_segments_still_find_room()
     {
         // The thread never begins.
-        var removals = new FileRemovals(_files, new StorageEvents(NullLogger.Instance), _ => Task.CompletedTask);
+        var removals = new FileRemovals(_files, new StorageEvents(NullLogger.Instance), TimeProvider.System, () => false, _ => Task.CompletedTask);
 
         Assert.Equal(10_000, Enumerable.Range(0, 20_000).Count(i => removals.TryAdd([$"orders-{i}-delete"])));
-        removals.RemoveSegment("0.log", () => Assert.Fail("The settler had to remove it."));
+        removals.RemoveSegment("0.log", 1, () => Assert.Fail("The settler had to remove it."));
     }
 
     // Each batch has a segment, and its records are older than the topic keeps them.

@@ -34,6 +34,8 @@ internal abstract class ForwardedFile(IFile file) : IFile
 
     public FilePlace PlaceOf(string path) => file.PlaceOf(path);
 
+    public bool IsLastReference() => file.IsLastReference();
+
     public void Preallocate(long length) => file.Preallocate(length);
 
     public virtual void Dispose() => file.Dispose();

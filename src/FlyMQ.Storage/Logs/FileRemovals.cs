@@ -1,4 +1,5 @@
 using FlyMQ.Files;
+using FlyMQ.Storage.Segments;
 
 namespace FlyMQ.Storage.Logs;
 
@@ -6,10 +7,7 @@ namespace FlyMQ.Storage.Logs;
 /// Removes the folders of deleted logs, and the files of segments that retention has given up. It works on a thread that ends when nothing is left. Nobody waits for it, because large files take long.
 /// Any thread may add to its work. The next start knows what it has to remove if a stop leaves something: by a folder's name, and by the start offset of a log.
 /// </summary>
-/// <param name="files">The file system.</param>
-/// <param name="events">Told what cannot be removed.</param>
-/// <param name="onOwnThread">Starts a thread; null when whoever has something to remove does so itself.</param>
-internal sealed class FileRemovals(IFiles files, StorageEvents events, Func<Action, Task>? onOwnThread)
+internal sealed class FileRemovals
 {
     /// <summary>Clients can delete topics faster than the thread removes them. Beyond this a deletion waits for its files, and its partitions count towards their limit meanwhile.</summary>
     private const int MaxWaitingForFolders = 10_000;
@@ -17,22 +15,38 @@ internal sealed class FileRemovals(IFiles files, StorageEvents events, Func<Acti
     /// <summary>This is higher, because the settler has to remove the segments beyond it.</summary>
     private const int MaxWaitingForSegments = 100_000;
 
+    private readonly IFiles _files;
+    private readonly StorageEvents _events;
+    private readonly Func<Action, Task>? _onOwnThread;
+    private readonly FileShrinker _shrinker;
     private readonly Lock _lock = new();
     private readonly Queue<Action> _waiting = new();
     private Task _thread = Task.CompletedTask;
     private bool _isRunning;
     private volatile bool _ended;
 
+    /// <param name="files">The file system.</param>
+    /// <param name="events">Told what cannot be removed.</param>
+    /// <param name="time">The clock.</param>
+    /// <param name="needsRoom">True while the disk is nearly full. Large files are then freed at once.</param>
+    /// <param name="onOwnThread">Starts a thread; null when whoever has something to remove does so itself.</param>
+    public FileRemovals(IFiles files, StorageEvents events, TimeProvider time, Func<bool> needsRoom, Func<Action, Task>? onOwnThread)
+    {
+        (_files, _events, _onOwnThread) = (files, events, onOwnThread);
+        _shrinker = new FileShrinker(files, time, isUrgent: () => _ended || needsRoom(), Thread.Sleep);
+    }
+
     /// <summary>Leaves folders to the thread.</summary>
     /// <returns>False when there is no thread, or too much waits for it. The caller then removes its own.</returns>
-    public bool TryAdd(List<string> folders) => TryAdd([.. folders.Select(folder => (Action)(() => Remove(folder)))], MaxWaitingForFolders);
+    public bool TryAdd(List<string> folders) => TryAdd([.. folders.Select(folder => (Action)(() => Remove(folder, inSteps: true)))], MaxWaitingForFolders);
 
     /// <summary>Removes the files of a segment, on the thread if there is one and it has not too much to do.</summary>
     /// <param name="path">The segment's log file.</param>
+    /// <param name="bytes">The size of that file.</param>
     /// <param name="delete">Deletes the files.</param>
-    public void RemoveSegment(string path, Action delete)
+    public void RemoveSegment(string path, long bytes, Action delete)
     {
-        if (!TryAdd([Removal], MaxWaitingForSegments))
+        if (!TryAdd([() => _shrinker.Delete(path, bytes, Removal)], MaxWaitingForSegments))
         {
             Removal();
         }
@@ -45,35 +59,35 @@ internal sealed class FileRemovals(IFiles files, StorageEvents events, Func<Acti
             }
             catch (IOException e)
             {
-                events.CannotDelete(path, e.Message);
+                _events.CannotDelete(path, e.Message);
             }
         }
     }
 
-    /// <summary>Removes a folder now.</summary>
-    public void Remove(string folder)
+    /// <summary>Closes a deleted file that was kept open for its readers. That frees its blocks, and the last reader's thread has other connections to serve.</summary>
+    public void CloseKept(LogFile file, long bytes)
     {
-        try
+        if (bytes <= FileShrinker.StepBytes || !TryAdd([ShrinkAndClose], MaxWaitingForSegments))
         {
-            // File by file, so that a stop waits for one of them and not for a large log.
-            foreach (var file in files.List(folder))
-            {
-                if (_ended)
-                {
-                    return;
-                }
+            file.Close();
+        }
 
-                files.Delete(Path.Combine(folder, file.Name));
+        void ShrinkAndClose()
+        {
+            using (var use = file.UseIfOpen())
+            {
+                if (use is { File: var open })
+                {
+                    _shrinker.Shrink(open);
+                }
             }
 
-            files.DeleteFolder(folder);
-        }
-        catch (IOException e)
-        {
-            // The next start tries again: the name says what it is.
-            events.CannotDelete(folder, e.Message);
+            file.Close();
         }
     }
+
+    /// <summary>Removes a folder at once, for a caller that waits.</summary>
+    public void Remove(string folder) => Remove(folder, inSteps: false);
 
     /// <summary>Returns when the thread has ended. It leaves what still waits.</summary>
     public void End()
@@ -88,9 +102,41 @@ internal sealed class FileRemovals(IFiles files, StorageEvents events, Func<Acti
         thread.GetAwaiter().GetResult();
     }
 
+    private void Remove(string folder, bool inSteps)
+    {
+        try
+        {
+            // File by file, so that a stop waits for one of them and not for a large log.
+            foreach (var file in _files.List(folder))
+            {
+                if (_ended)
+                {
+                    return;
+                }
+
+                var path = Path.Combine(folder, file.Name);
+                if (inSteps)
+                {
+                    _shrinker.Delete(path, file.Length, () => _files.Delete(path));
+                }
+                else
+                {
+                    _files.Delete(path);
+                }
+            }
+
+            _files.DeleteFolder(folder);
+        }
+        catch (IOException e)
+        {
+            // The next start tries again: the name says what it is.
+            _events.CannotDelete(folder, e.Message);
+        }
+    }
+
     private bool TryAdd(Action[] removals, int maxWaiting)
     {
-        if (onOwnThread is null)
+        if (_onOwnThread is null)
         {
             return false;
         }
@@ -106,7 +152,7 @@ internal sealed class FileRemovals(IFiles files, StorageEvents events, Func<Acti
             if (!_isRunning && !_ended && _waiting.Count > 0)
             {
                 _isRunning = true;
-                _thread = onOwnThread(RemoveWaiting);
+                _thread = _onOwnThread(RemoveWaiting);
             }
 
             return true;

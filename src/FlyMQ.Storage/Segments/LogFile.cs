@@ -39,6 +39,9 @@ internal sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
     /// <summary>Written since the last flush. A file that is closed is not.</summary>
     public bool NeedsFlush => Volatile.Read(ref _needsFlush) || Volatile.Read(ref _isInSync);
 
+    /// <summary>True if <see cref="KeepIfRoom"/> has kept the file open.</summary>
+    public bool IsKept => Volatile.Read(ref _isKept);
+
     /// <summary>The open file, which stays so until the use is disposed.</summary>
     /// <exception cref="IOException"/>
     public LogFileUse Use() => Use(toWrite: false);

@@ -109,11 +109,19 @@ internal sealed class Segment
             return;
         }
 
-        CloseFiles();
+        if (_log.IsKept)
+        {
+            _files.Removals.CloseKept(_log, Size);
+        }
+        else
+        {
+            CloseFiles();
+        }
+
         _indexes.Forget();
         if (_deleted)
         {
-            _files.Removals.RemoveSegment(LogPath, DeleteFiles);
+            _files.Removals.RemoveSegment(LogPath, Size, DeleteFiles);
         }
     }
 

@@ -12,6 +12,8 @@ internal sealed class ControlledThread(Action run)
 
     public bool IsBackground { get; init; }
 
+    public static void Sleep(TimeSpan time) => Task.Delay(time).Wait();
+
     public void Start() => _running = Task.Run(() =>
     {
         try

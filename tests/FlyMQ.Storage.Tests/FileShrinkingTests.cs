@@ -1,0 +1,232 @@
+using System.Buffers;
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using FlyMQ.Files;
+using FlyMQ.Records;
+using FlyMQ.Storage.Logs;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+
+namespace FlyMQ.Storage.Tests;
+
+/// <summary>Large deleted files give their blocks back in steps, on the machine's own file system.</summary>
+/// <remarks>These tests run alone. A process that another test starts has all handles for a moment, and no file is cut then.</remarks>
+[Collection(nameof(FileShrinkingTests))]
+[CollectionDefinition(nameof(FileShrinkingTests), DisableParallelization = true)]
+public sealed class FileShrinkingTests : IDisposable
+{
+    private const int BatchBytes = 500_000;
+
+    private static readonly long Step = FileShrinker.StepBytes;
+    private static readonly TopicIdPartition Orders = new(Guid.NewGuid(), 0);
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("flymq-storage-").FullName;
+    private readonly CutFiles _files = new();
+    private readonly FakeTimeProvider _time = new();
+    private readonly List<TimeSpan> _pauses = [];
+
+    private string Large => Path.Combine(_folder, "large.log");
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public void A_file_is_cut_at_whole_steps_and_each_pause_is_as_long_as_its_step_up_to_a_limit()
+    {
+        _files.Cutting = () => _time.Advance(TimeSpan.FromMilliseconds(_files.Cuts.Count == 1 ? 3 : 500));
+        WriteLarge();
+
+        DeleteLarge();
+
+        Assert.Equal([2 * Step, Step], _files.Cuts);
+        Assert.Equal([TimeSpan.FromMilliseconds(3), FileShrinker.MaxPause], _pauses);
+    }
+
+    [Fact]
+    public void A_hard_link_keeps_every_byte()
+    {
+        var content = WriteLarge();
+        using var link = Process.Start("ln", [Large, Large + ".backup"]);
+        link.WaitForExit();
+
+        DeleteLarge();
+
+        Assert.True(File.ReadAllBytes(Large + ".backup").AsSpan().SequenceEqual(content));
+    }
+
+    [Fact]
+    public void Another_program_that_has_the_file_open_reads_every_byte()
+    {
+        var content = WriteLarge();
+        using var backup = Process.Start(new ProcessStartInfo("cat", [Large]) { RedirectStandardOutput = true })!;
+        var read = new byte[content.Length];
+        backup.StandardOutput.BaseStream.ReadExactly(read, 0, 1);
+
+        DeleteLarge();
+
+        backup.StandardOutput.BaseStream.ReadExactly(read.AsSpan(1));
+        Assert.True(read.AsSpan().SequenceEqual(content));
+    }
+
+    [Fact]
+    public void The_rest_of_a_file_is_freed_at_once_when_that_becomes_urgent()
+    {
+        WriteLarge();
+
+        DeleteLarge(isUrgent: () => !_files.Cuts.IsEmpty);
+
+        Assert.Equal([2 * Step], _files.Cuts);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_file_that_cannot_be_opened_or_cut_is_still_deleted(bool opens)
+    {
+        WriteLarge();
+        (_files.Opens, _files.Cutting) = (opens, () => throw new IOException("No space left on device"));
+
+        DeleteLarge();
+
+        Assert.Equal(opens ? [2 * Step] : [], _files.Cuts);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_deleted_topic_is_freed_in_steps_unless_the_disk_is_nearly_full(bool isNearlyFull)
+    {
+        _files.Free = isNearlyFull ? 1L << 30 : 1L << 40;
+        await using var store = Open();
+        await FillAsync(store);
+
+        await store.DeleteAsync(Orders);
+
+        AwaitNoFolder();
+        Assert.Equal(isNearlyFull ? [] : [2 * Step, Step], _files.Cuts);
+        Assert.Equal(0, _files.Handles);
+    }
+
+    [Fact]
+    public async Task A_segment_below_the_start_is_freed_in_steps_and_the_next_one_stays()
+    {
+        await using var store = Open();
+        var log = await FillAsync(store);
+        var start = log.EndOffset;
+        log.EndSegment();
+        log.Append(TestBatches.Batch(1, valueBytes: BatchBytes, fill: 200), new LeaderEpoch(1));
+        Await(() => log.FlushedOffset == log.EndOffset);
+        log.HighWatermark = log.EndOffset;
+
+        await log.AdvanceStartOffsetAsync(start);
+        await store.OnSettlerAsync(store.CheckpointOnce);
+
+        Await(() => _files.Cuts.Count == 2);
+        Assert.Equal([2 * Step, Step], _files.Cuts);
+        Assert.Equal(200, Assert.Single(log.ReadAll(start)).Bytes[BatchBytes / 2]);
+    }
+
+    [Fact]
+    public async Task The_last_reader_of_a_deleted_topic_gets_its_records_and_does_not_wait_for_the_removal()
+    {
+        await using var store = Open();
+        var log = await FillAsync(store);
+        var last = log.EndOffset - 1;
+        var expected = Assert.Single(log.ReadAll(last)).Bytes;
+        var records = log.Read(last, log.EndOffset, int.MaxValue, atLeastOneBatch: true).Records!;
+        using var readerLeft = new ManualResetEventSlim();
+        var hasWaited = false;
+        _files.Cutting = () => hasWaited |= !readerLeft.Wait(TimeSpan.FromSeconds(20));
+
+        await store.DeleteAsync(Orders);
+        AwaitNoFolder();
+        var read = new ArrayBufferWriter<byte>();
+        records.CopyTo(read, 0, records.Length);
+        records.Dispose();
+        readerLeft.Set();
+
+        Assert.True(read.WrittenSpan.SequenceEqual(expected));
+        Await(() => _files.Handles == 0);
+        Assert.Equal([2 * Step, Step], _files.Cuts);
+        Assert.False(hasWaited);
+    }
+
+    private static void Await(Func<bool> condition) => Assert.True(SpinWait.SpinUntil(condition, TimeSpan.FromMinutes(1)));
+
+    private static async Task<IPartitionLog> FillAsync(LogStore store)
+    {
+        var log = await store.CreateAsync(Orders, "orders", LogConfig.Default);
+        log.Listener = new PartitionWithoutProducers(log);
+        for (var i = 0; i < (2 * Step / BatchBytes) + 3; i++)
+        {
+            Assert.Equal(LogFault.None, log.Append(TestBatches.Batch(1, valueBytes: BatchBytes, fill: (byte)i), new LeaderEpoch(1)).Fault);
+        }
+
+        Await(() => log.TailStartOffset == log.EndOffset);
+        return log;
+    }
+
+    private void AwaitNoFolder() => Await(() => Directory.GetDirectories(Path.Combine(_folder, "topics")).Length == 0);
+
+    private LogStore Open() => LogStore.Open(_files, new LogStoreOptions { DataDir = _folder }, _ => LogConfig.Default, _time, NullLogger.Instance);
+
+    private byte[] WriteLarge()
+    {
+        var content = new byte[(2 * Step) + 12_345];
+        new Random(1).NextBytes(content);
+        File.WriteAllBytes(Large, content);
+        return content;
+    }
+
+    private void DeleteLarge(Func<bool>? isUrgent = null)
+    {
+        new FileShrinker(_files, _time, isUrgent ?? (() => false), _pauses.Add).Delete(Large, new FileInfo(Large).Length, () => File.Delete(Large));
+        Assert.False(File.Exists(Large));
+        Assert.Equal(0, _files.Handles);
+    }
+
+    /// <summary>The real files. Notes the open handles of log files, and the lengths that they are cut to.</summary>
+    private sealed class CutFiles : ForwardedFiles
+    {
+        private int _handles;
+
+        public int Handles => Volatile.Read(ref _handles);
+
+        public ConcurrentQueue<long> Cuts { get; } = new();
+
+        public Action Cutting { get; set; } = () => { };
+
+        public bool Opens { get; set; } = true;
+
+        public long Free { get; set; } = 1L << 40;
+
+        public override long FreeBytes(string path) => Free;
+
+        public override IFile Open(string path, FileOpenMode mode, FileAccessHint hint = FileAccessHint.Buffered)
+        {
+            var file = Opens ? base.Open(path, mode, hint) : throw new IOException("Permission denied");
+            if (!path.EndsWith(".log", StringComparison.Ordinal))
+            {
+                return file;
+            }
+
+            Interlocked.Increment(ref _handles);
+            return new CutFile(file, this);
+        }
+
+        private sealed class CutFile(IFile file, CutFiles files) : ForwardedFile(file)
+        {
+            public override void Truncate(long length)
+            {
+                files.Cuts.Enqueue(length);
+                files.Cutting();
+                base.Truncate(length);
+            }
+
+            public override void Dispose()
+            {
+                base.Dispose();
+                Interlocked.Decrement(ref files._handles);
+            }
+        }
+    }
+}
