@@ -17,7 +17,7 @@ internal sealed record BrokerKind(string Name, Func<string, int, IReadOnlyList<s
     /// <summary>Apache Kafka at its defaults, except for what <paramref name="configuration"/> changes and for one thing: it deletes the files of a deleted topic at once,
     /// not a minute later in the middle of another measurement.</summary>
     public static BrokerKind Apache(string name, string peer, params string[] configuration) => new(name, (folder, port) =>
-        [Path.Combine(peer, "broker.sh"), folder, port.ToString(CultureInfo.InvariantCulture), "log.segment.delete.delay.ms=500", .. configuration]);
+        [Path.Combine(peer, "broker.sh"), folder, port.ToString(CultureInfo.InvariantCulture), "log.segment.delete.delay.ms=500", "log.initial.task.delay.ms=1000", .. configuration]);
 
     private static string Address(string name, int port) => string.Create(CultureInfo.InvariantCulture, $"{name}127.0.0.1:{port}");
 }

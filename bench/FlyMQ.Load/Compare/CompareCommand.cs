@@ -36,7 +36,7 @@ internal static class CompareCommand
             var (isQuick, isCheck) = (parsed.GetValue(quick), parsed.GetValue(check));
             var retentionBytes = parsed.GetValue(retention) * 1_000_000;
             string[] ownRetention = retentionBytes is null ? [] : ["--storage.retention_check_interval_ms", "1000"];
-            string[] kafkaRetention = retentionBytes is null ? [] : ["log.retention.check.interval.ms=1000", "log.initial.task.delay.ms=1000"];
+            string[] kafkaRetention = retentionBytes is null ? [] : ["log.retention.check.interval.ms=1000"];
             List<BrokerKind> builds = [.. parsed.GetValue(binaries)!.Select(text => Build(text, ownRetention))];
             var kafka = parsed.GetValue(peer)!;
             List<BrokerKind> kafkas = [BrokerKind.Apache("kafka", kafka, kafkaRetention), BrokerKind.Apache("kafka-flush", kafka, [.. kafkaRetention, "log.flush.interval.messages=1"])];

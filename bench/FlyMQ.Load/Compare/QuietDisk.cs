@@ -9,11 +9,11 @@ internal static class QuietDisk
 
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
 
-    /// <summary>Brokers remove deleted files in the background. The interval is longer than the delay that <see cref="BrokerKind"/> gives Kafka.</summary>
+    /// <summary>Brokers remove deleted files in the background. The interval is more than twice the delay that <see cref="BrokerKind"/> gives Kafka.</summary>
     public static void AwaitRemovals(string folder, CancellationToken interrupted) =>
-        AwaitRest("removal of files", () => new DriveInfo(folder).TotalFreeSpace, maxGrowth: 4 << 20, TimeSpan.FromSeconds(0.7), interrupted);
+        AwaitRest("removal of files", () => new DriveInfo(folder).TotalFreeSpace, maxGrowth: 4 << 20, TimeSpan.FromSeconds(1.2), interrupted);
 
-    /// <summary>A virtual machine reports freed memory to its host every two seconds, and its disk may stand still meanwhile. A single report is small.</summary>
+    /// <summary>A virtual machine reports freed memory to its host every two seconds, and its disk may stand still meanwhile. One report in an interval is allowed, because an idle machine makes as many.</summary>
     public static void AwaitFreePageReports(CancellationToken interrupted) => AwaitRest("reporting of free pages", CountReports, maxGrowth: 1, TimeSpan.FromSeconds(2.5), interrupted);
 
     private static long CountReports() => !File.Exists(Interrupts) ? 0 : File.ReadLines(Interrupts)
