@@ -150,6 +150,32 @@ public sealed class FileShrinkingTests : IDisposable
         Assert.False(hasWaited);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_stop_leaves_no_file_of_a_deleted_topic_open(bool readerLeavesFirst)
+    {
+        var store = Open();
+        var log = await FillAsync(store);
+        var records = log.Read(Offset.Zero, log.EndOffset, 1, atLeastOneBatch: true).Records!;
+        await store.DeleteAsync(Orders);
+        AwaitNoFolder();
+        var busy = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        store.Removals.RemoveSegment(Large, 0, () =>
+        {
+            // The thread is at another file when the stop begins.
+            busy.SetResult();
+            Thread.Sleep(500);
+        });
+        await busy.Task;
+
+        (readerLeavesFirst ? records : null)?.Dispose();
+        await store.DisposeAsync();
+        records.Dispose();
+
+        Assert.Equal(0, _files.Handles);
+    }
+
     private static void Await(Func<bool> condition) => Assert.True(SpinWait.SpinUntil(condition, TimeSpan.FromMinutes(1)));
 
     private static async Task<IPartitionLog> FillAsync(LogStore store)

@@ -21,6 +21,9 @@ internal sealed class FileRemovals
     private readonly FileShrinker _shrinker;
     private readonly Lock _lock = new();
     private readonly Queue<Action> _waiting = new();
+
+    // These come first, and a stop does not leave them: each has a file handle. OpenLogFiles limits their number.
+    private readonly Queue<LogFile> _kept = new();
     private Task _thread = Task.CompletedTask;
     private bool _isRunning;
     private volatile bool _ended;
@@ -64,24 +67,11 @@ internal sealed class FileRemovals
         }
     }
 
-    /// <summary>Closes a deleted file that was kept open for its readers. That frees its blocks, and the last reader's thread has other connections to serve.</summary>
+    /// <summary>Closes a file that was kept open for its readers. The thread closes a large one, because that may free its blocks, and the last reader's thread has other connections to serve.</summary>
     public void CloseKept(LogFile file, long bytes)
     {
-        if (bytes <= FileShrinker.StepBytes || !TryAdd([ShrinkAndClose], MaxWaitingForSegments))
+        if (bytes <= FileShrinker.StepBytes || !TryAddKept(file))
         {
-            file.Close();
-        }
-
-        void ShrinkAndClose()
-        {
-            using (var use = file.UseIfOpen())
-            {
-                if (use is { File: var open })
-                {
-                    _shrinker.Shrink(open);
-                }
-            }
-
             file.Close();
         }
     }
@@ -89,7 +79,7 @@ internal sealed class FileRemovals
     /// <summary>Removes a folder at once, for a caller that waits.</summary>
     public void Remove(string folder) => Remove(folder, inSteps: false);
 
-    /// <summary>Returns when the thread has ended. It leaves what still waits.</summary>
+    /// <summary>Returns when the thread has ended. It leaves the folders and segments that still wait.</summary>
     public void End()
     {
         Task thread;
@@ -149,14 +139,51 @@ internal sealed class FileRemovals
             }
 
             Array.ForEach(removals, _waiting.Enqueue);
-            if (!_isRunning && !_ended && _waiting.Count > 0)
+            if (!_ended && _waiting.Count > 0)
             {
-                _isRunning = true;
-                _thread = _onOwnThread(RemoveWaiting);
+                StartThread();
             }
 
             return true;
         }
+    }
+
+    private bool TryAddKept(LogFile file)
+    {
+        lock (_lock)
+        {
+            if (_onOwnThread is null || _ended)
+            {
+                return false;
+            }
+
+            _kept.Enqueue(file);
+            StartThread();
+            return true;
+        }
+    }
+
+    // Under the lock.
+    private void StartThread()
+    {
+        if (!_isRunning)
+        {
+            _isRunning = true;
+            _thread = _onOwnThread!(RemoveWaiting);
+        }
+    }
+
+    private void ShrinkAndClose(LogFile file)
+    {
+        using (var use = file.UseIfOpen())
+        {
+            if (use is { File: var open })
+            {
+                _shrinker.Shrink(open);
+            }
+        }
+
+        file.Close();
     }
 
     private void RemoveWaiting()
@@ -171,6 +198,11 @@ internal sealed class FileRemovals
     {
         lock (_lock)
         {
+            if (_kept.TryDequeue(out var kept))
+            {
+                return () => ShrinkAndClose(kept);
+            }
+
             if (!_ended && _waiting.TryDequeue(out var removal))
             {
                 return removal;

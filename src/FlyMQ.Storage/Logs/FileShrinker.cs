@@ -4,8 +4,8 @@ using FlyMQ.Storage.Segments;
 namespace FlyMQ.Storage.Logs;
 
 /// <summary>
-/// Frees the blocks of a large deleted file in steps. A disk that gets a GiB back at once may serve nobody else for a quarter of a second (docs/decisions/0045). The file loses its name first, so no
-/// start finds a shortened segment.
+/// Frees the blocks of a large deleted file in steps. A disk that gets a GiB back at once may serve nobody else for a quarter of a second (docs/decisions/0045). The file loses its name first, as in
+/// a plain deletion. If a power loss brings the name back, the start removes the file again: it lies below its log's start, or in the folder of a deleted log.
 /// </summary>
 /// <param name="files">The file system.</param>
 /// <param name="time">The clock that measures a step.</param>
@@ -33,7 +33,7 @@ internal sealed class FileShrinker(IFiles files, TimeProvider time, Func<bool> i
         }
     }
 
-    /// <summary>Leaves at most one step for the caller's close. Does nothing while a reader, a backup or a hard link has the file.</summary>
+    /// <summary>Cuts the file down, and the caller's close frees the rest. Does nothing while a reader, a backup or a hard link has the file.</summary>
     public void Shrink(IFile file)
     {
         try
