@@ -82,7 +82,7 @@ public interface ITailMemory
     /// <summary>True while records cannot leave the tails because the disk has no room for them, whatever <c>storage.min_free_bytes</c> is.</summary>
     bool LacksRoom { get; }
 
-    /// <summary>Has the settler take its next turn now. Otherwise that turn is up to half a second away, or five seconds in an idle store.</summary>
+    /// <summary>Has the settler take its next turn now. Otherwise that turn is up to half a second away, or five seconds while nothing is appended.</summary>
     void SettleSoon();
 }
 

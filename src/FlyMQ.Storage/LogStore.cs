@@ -55,13 +55,13 @@ public sealed class LogStore : ILogStore
         _space = new SpaceWatch(Files, options, Events, () => (_logs.Count, SmallSegments.Count), () => Journal!.WrittenDiskBytes(_queue!.SettledJournalBytes), () => Failure is not null);
         _strays = new StrayLogs(Files, TopicsPath);
         _folders = new LogFolders(Files, TopicsPath, Events);
-        Removals = new FileRemovals(Files, Events, time, () => _space.IsNearlyFull || _queue!.LacksRoom || Journal?.LacksRoom == true, options.Threads ? OnOwnThreadAsync : null);
+        Removals = new FileRemovals(Files, Events, time, () => NeedsRoomSoon, options.Threads ? OnOwnThreadAsync : null);
         _checkpointer = new Checkpointer(Files, options, _logs, Stepped);
         _queue = new SettleQueue(this, _logs, _checkpointer);
         _startsFile = new StartsFile(Files, options.DataDir);
         _roomMaker = new RoomMaker(this, _logs, _queue, _checkpointer, _startsFile, options.Sync);
         _checkpoints = new Checkpoints(this, _logs, _queue, _checkpointer, _roomMaker);
-        _settler = new Settler(this, _logs, _queue, _checkpoints, _checkpointer, _chunks, _space, TimeSpan.FromMilliseconds(Math.Min(options.RetentionCheckIntervalMs, int.MaxValue)));
+        _settler = new Settler(this, _logs, _queue, _checkpoints, _checkpointer, _chunks, _space, options);
         Journal = null!;
     }
 
@@ -172,6 +172,9 @@ public sealed class LogStore : ILogStore
     internal Journal.Journal Journal { get; private set; }
 
     internal string TopicsPath => Path.Combine(_options.DataDir, TopicsFolder);
+
+    // There is no journal yet while the old one is replayed.
+    private bool NeedsRoomSoon => _space.IsNearlyFull || Journal is null || LacksRoom;
 
     /// <summary>Lets go of memory that is only kept for the next append.</summary>
     public void GiveBackMemory() => _chunks.Trim();

@@ -40,6 +40,12 @@ public sealed record LogStoreOptions
 
     public long RetentionCheckIntervalMs { get; init; } = 300_000;
 
+    /// <summary>The time between the settler's turns while there is something to settle, unless somebody wakes it.</summary>
+    public TimeSpan SettleInterval { get; init; } = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>The longest time between its turns while there is nothing to settle.</summary>
+    public TimeSpan IdleInterval { get; init; } = TimeSpan.FromSeconds(5);
+
     /// <summary>The size of the pieces of memory that the journal is written from; a larger batch gets one of its own.</summary>
     public int ChunkBytes { get; init; } = 1 << 20;
 

@@ -86,12 +86,27 @@ public sealed class CheckpointThreadsTests : IDisposable
         Assert.Equal(begins, SpinWait.SpinUntil(() => _flushing.Task.IsCompleted, TimeSpan.FromSeconds(begins ? 60 : 1)));
     }
 
+    [Fact]
+    public async Task An_idle_settler_finds_new_records_without_being_woken()
+    {
+        var options = new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0, IdleInterval = TimeSpan.FromHours(1) };
+        await using var store = LogStore.Open(OsFiles.Instance, options, _ => LogConfig.Default, TimeProvider.System, NullLogger.Instance);
+        var log = await store.CreateAsync(Orders, "orders", LogConfig.Default);
+        for (var i = 0; i < 3; i++)
+        {
+            // The settler's last turn ends meanwhile, with an empty queue.
+            await Task.Delay(100, TestContext.Current.CancellationToken);
+            log.Append(TestBatches.Batch(1), Epoch);
+            Assert.True(SpinWait.SpinUntil(() => log.TailStartOffset == new Offset(i + 1), TimeSpan.FromMinutes(1)), "The settler sleeps on.");
+        }
+    }
+
     /// <summary>Nothing else wakes the settler here. By its own clock, these checkpoints would take it over three minutes.</summary>
     [Fact]
     public async Task A_journal_that_is_smaller_than_the_tails_wakes_the_settler()
     {
-        await using var store = LogStore.Open(
-            OsFiles.Instance, new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0, JournalFileBytes = Mebi, JournalBytes = 2 * Mebi }, _ => LogConfig.Default, TimeProvider.System, NullLogger.Instance);
+        var options = new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0, JournalFileBytes = Mebi, JournalBytes = 2 * Mebi, SettleInterval = TimeSpan.FromSeconds(5) };
+        await using var store = LogStore.Open(OsFiles.Instance, options, _ => LogConfig.Default, TimeProvider.System, NullLogger.Instance);
         var log = await store.CreateAsync(Orders, "orders", LogConfig.Default);
         using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         for (var i = 0; i <= 40; i++)

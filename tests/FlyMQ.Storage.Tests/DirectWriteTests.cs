@@ -161,26 +161,6 @@ public sealed class DirectWriteTests : IDisposable
         Assert.Equal(Enumerable.Range(0, batches).Select(i => (byte)i), log.ReadAll(Offset.Zero).Select(batch => batch.Bytes[20_000]));
     }
 
-    // This takes 4 s. A settler that sleeps through its idle interval for each batch needs 40.
-    [Fact]
-    public async Task An_idle_settler_finds_new_records_without_being_woken()
-    {
-        await using var store = Open(directWrites: true);
-        var log = await store.CreateAsync(Orders, "orders", LogConfig.Default);
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        for (var i = 0; i < 8; i++)
-        {
-            log.Append(TestBatches.Batch(1), new LeaderEpoch(1));
-            do
-            {
-                await Task.Delay(100, patience.Token);
-            }
-            while (log.TailStartOffset < log.EndOffset);
-        }
-
-        Assert.Equal(new Offset(8), log.TailStartOffset);
-    }
-
     [Fact]
     public async Task The_operator_can_send_everything_through_the_cache()
     {

@@ -446,7 +446,7 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
 
         if (progress == ShardCompaction.Progress.Waits)
         {
-            // An idle settler sleeps for seconds. It is not woken for each request, because it would write all logs in small pieces.
+            // The settler's next turn may be far away. It is not woken for each request, because it would write all logs in small pieces.
             if (_compaction.WaitsForSettler && NowMs >= _wakesSettlerAtMs)
             {
                 _tails.SettleSoon();

@@ -15,7 +15,7 @@ internal sealed class Settler : IDisposable
     /// <summary>The load is light while no more than this waits for the settler. Its pauses then take a fraction of a second.</summary>
     private const long LightBytes = 12 << 20;
 
-    private static readonly TimeSpan SettleInterval = TimeSpan.FromMilliseconds(500), IdleInterval = TimeSpan.FromSeconds(5), IdleFileInterval = TimeSpan.FromMinutes(5), LeftFolderInterval = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan TrimInterval = TimeSpan.FromSeconds(5), IdleFileInterval = TimeSpan.FromMinutes(5), LeftFolderInterval = TimeSpan.FromMinutes(1);
 
     /// <summary>How often retention runs while the disk is full. An operator who has deleted records waits for their room.</summary>
     private static readonly TimeSpan FullRetentionInterval = TimeSpan.FromSeconds(2);
@@ -33,6 +33,7 @@ internal sealed class Settler : IDisposable
     private readonly ManualResetEventSlim _sleepEnds = new();
     private readonly ChunkPool _chunks;
     private readonly TimeSpan _retentionInterval;
+    private readonly LogStoreOptions _options;
     private readonly SpaceWatch _space;
     private Job[] _jobs = [];
     private Task _preparing = Task.CompletedTask;
@@ -49,12 +50,13 @@ internal sealed class Settler : IDisposable
     /// <param name="checkpointer">Learns which logs have changed.</param>
     /// <param name="chunks">Lets go of memory that nobody needs.</param>
     /// <param name="space">The free space of the disk.</param>
-    /// <param name="retentionInterval">The time between two looks at what retention keeps.</param>
+    /// <param name="options">The intervals.</param>
     public Settler(
         LogStore store, ConcurrentDictionary<TopicIdPartition, PartitionLog> logs, SettleQueue queue, Checkpoints checkpoints, Checkpointer checkpointer, ChunkPool chunks, SpaceWatch space,
-        TimeSpan retentionInterval)
+        LogStoreOptions options)
     {
-        (_store, _logs, _queue, _checkpoints, _checkpointer, _chunks, _retentionInterval) = (store, logs, queue, checkpoints, checkpointer, chunks, retentionInterval);
+        (_store, _logs, _queue, _checkpoints, _checkpointer, _chunks, _options) = (store, logs, queue, checkpoints, checkpointer, chunks, options);
+        _retentionInterval = TimeSpan.FromMilliseconds(Math.Min(options.RetentionCheckIntervalMs, int.MaxValue));
         _space = space;
         Pace = new SettlePace(() => store.Journal.WrittenBytes, () => store.Room.Pressure, () => IsPaced, () => _sleepEnds.Wait(1)) { IsLoadLight = () => IsLoadLight };
     }
@@ -80,7 +82,7 @@ internal sealed class Settler : IDisposable
         [
             new Job(_store.Time, _retentionInterval, ExpireAll),
             new Job(_store.Time, FullRetentionInterval, ExpireIfFull),
-            new Job(_store.Time, IdleInterval, _chunks.TrimUnused),
+            new Job(_store.Time, TrimInterval, _chunks.TrimUnused),
             new Job(_store.Time, IdleFileInterval, CloseIdleFilesOnce),
             new Job(_store.Time, LeftFolderInterval, _store.DeleteLeftFoldersOnce),
         ];
@@ -219,11 +221,10 @@ internal sealed class Settler : IDisposable
             SchedulerHints.RunLast();
         }
 
-        var idleWait = TimeSpan.FromTicks(Math.Clamp(_retentionInterval.Ticks, SettleInterval.Ticks, IdleInterval.Ticks));
         while (!_stopping)
         {
             _store.Stepped();
-            var isWoken = AwaitTurn(idleWait);
+            var isWoken = AwaitTurn();
             // Wake-ups that came together are one.
             while (_wake.CurrentCount > 0)
             {
@@ -249,11 +250,12 @@ internal sealed class Settler : IDisposable
     }
 
     // An idle settler keeps looking at its queue. Otherwise the records of several seconds would gather, and go to the disk in one burst.
-    private bool AwaitTurn(TimeSpan idleWait)
+    private bool AwaitTurn()
     {
-        for (var waited = SettleInterval; !_wake.Wait(SettleInterval); waited += SettleInterval)
+        var interval = _options.SettleInterval;
+        for (var waited = interval; !_wake.Wait(interval); waited += interval)
         {
-            if (waited >= idleWait || !_queue.IsEmpty || _store.Journal.IsHeld)
+            if (!_queue.IsEmpty || _store.Journal.IsHeld || waited >= _options.IdleInterval || waited >= _retentionInterval)
             {
                 return false;
             }

@@ -17,7 +17,7 @@ namespace FlyMQ.Broker.Tests.Groups;
 
 public class ShardRunnerTests
 {
-    /// <summary>An idle settler looks every five seconds. A compaction that waited for it moved one MiB each time.</summary>
+    /// <summary>A compaction that waited for the settler's turns moved one MiB each time.</summary>
     [Fact]
     public async Task A_compaction_wakes_the_settler()
     {
