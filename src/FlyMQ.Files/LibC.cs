@@ -76,12 +76,16 @@ internal static partial class LibC
         Statx(CurrentFolder, path, 0, Identity, out var found) == 0 ? found : LastError == NotFound ? null : throw Failure("statx", path);
 
     /// <summary>True when <see cref="SyncFileRange"/> reports each error of a file that any earlier write to the disk met.</summary>
-    public static bool KeepsWriteErrors(SafeHandle file) => Fstatfs(file, out var found) == 0 && found.Type is Ext4 or Xfs;
+    public static bool KeepsWriteErrors(SafeHandle file) => IsOnExt4OrXfs(file);
+
+    private static bool IsOnExt4OrXfs(SafeHandle file) => Fstatfs(file, out var found) == 0 && found.Type is Ext4 or Xfs;
 
     /// <summary>
     /// Linux grants a write lease only to the sole handle of a file. The lease is given back at once. An open in between sends the holder a signal: SIGIO would end the process, and SIGURG is ignored.
+    /// Only two file systems are believed, because overlayfs grants the lease for a file that another process has mapped.
     /// </summary>
-    public static bool IsOnlyHandle(SafeHandle file) => Fcntl(file, SetSignal, UrgentSignal) == 0 && Fcntl(file, SetLease, WriteLease) == 0 && Fcntl(file, SetLease, NoLease) == 0;
+    public static bool IsOnlyHandle(SafeHandle file) =>
+        IsOnExt4OrXfs(file) && Fcntl(file, SetSignal, UrgentSignal) == 0 && Fcntl(file, SetLease, WriteLease) == 0 && Fcntl(file, SetLease, NoLease) == 0;
 
     [LibraryImport("libc", EntryPoint = "fcntl")]
     private static partial int Fcntl(SafeHandle descriptor, int command, nint argument);

@@ -20,10 +20,16 @@ public sealed class FileShrinkingTests : IDisposable
     private static readonly long Step = FileShrinker.StepBytes;
     private static readonly TopicIdPartition Orders = new(Guid.NewGuid(), 0);
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("flymq-storage-").FullName;
+    private readonly string _folder;
     private readonly CutFiles _files = new();
     private readonly FakeTimeProvider _time = new();
     private readonly List<TimeSpan> _pauses = [];
+
+    public FileShrinkingTests()
+    {
+        Assert.SkipUnless(new DriveInfo(Path.GetTempPath()).DriveFormat is "ext2" or "ext3" or "ext4" or "xfs", "Files are only cut on ext4 and XFS.");
+        _folder = Directory.CreateTempSubdirectory("flymq-storage-").FullName;
+    }
 
     private string Large => Path.Combine(_folder, "large.log");
 
@@ -65,6 +71,17 @@ public sealed class FileShrinkingTests : IDisposable
 
         backup.StandardOutput.BaseStream.ReadExactly(read.AsSpan(1));
         Assert.True(read.AsSpan().SequenceEqual(content));
+    }
+
+    // overlayfs granted the lease for a file that a backup had mapped. tmpfs stands in for it, because that needs no mount.
+    [Fact]
+    public void The_lease_of_another_file_system_is_not_believed()
+    {
+        var path = Path.Combine("/dev/shm", Path.GetFileName(_folder));
+        using var file = OsFiles.Instance.Open(path, FileOpenMode.CreateNew);
+        File.Delete(path);
+
+        Assert.False(file.IsLastReference());
     }
 
     [Fact]
