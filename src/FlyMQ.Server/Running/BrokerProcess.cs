@@ -34,10 +34,11 @@ internal sealed class BrokerProcess(BrokerOptions options, IReadOnlyList<string>
             _events.Configuration(warning);
         }
 
-        FileHandles.Raise(_events);
+        var handles = FileHandles.Raise(_events);
         using var abandon = new CancellationTokenSource();
         try
         {
+            HandleShares.RequireEnough(handles);
             using var folder = DataFolder.Open(options.DataDir);
             // Before recovery, so that a probe is told of it instead of being refused; and until the process ends.
             using var health = HealthEndpoint.Start(options.Health, folder.Path, _watch, OsFiles.Instance, loggers, time);

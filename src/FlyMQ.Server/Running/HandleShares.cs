@@ -1,3 +1,4 @@
+using System.Globalization;
 using FlyMQ.Storage;
 
 namespace FlyMQ.Server.Running;
@@ -12,6 +13,20 @@ internal readonly record struct HandleShares(int LogFiles, int Connections)
 {
     // The runtime's own, the journal, metadata, health checks and scrapes, and what is open for a moment: some two hundred, and as many again.
     private const ulong Rest = 384;
+
+    // The rest is at most half of the limit. With less, connections to the ports for health and metrics could take the last handle.
+    private const ulong MinLimit = 512;
+
+    /// <param name="limit">The most there may be; null where it is not known.</param>
+    /// <exception cref="StartException">The limit is too low.</exception>
+    public static void RequireEnough(ulong? limit)
+    {
+        if (limit < MinLimit)
+        {
+            throw new StartException(string.Create(
+                CultureInfo.InvariantCulture, $"The process may open {limit} files, and the broker needs at least {MinLimit}. Raise the hard limit (LimitNOFILE of systemd, ulimit -Hn)."));
+        }
+    }
 
     /// <param name="limit">The most there may be; null where it is not known.</param>
     public static HandleShares Of(ulong? limit)

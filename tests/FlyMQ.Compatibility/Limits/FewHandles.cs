@@ -51,6 +51,20 @@ public sealed class FewHandles
         Assert.DoesNotContain("Too many open files", await File.ReadAllTextAsync(Path.Combine(broker.Folder, "broker.log"), TestContext.Current.CancellationToken), StringComparison.Ordinal);
     }
 
+    // With a limit of 128, idle connections to the ports for health and metrics took the last handle, and the next change of metadata ended the broker.
+    [Fact]
+    public async Task A_broker_with_too_few_handles_does_not_start_and_says_how_many_it_needs()
+    {
+        Assert.SkipWhen(SuiteEnvironment.IsKafka, "This is about FlyMQ's own bounds.");
+
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(async () =>
+        {
+            await using var broker = await BrokerProcess.StartAsync(new BrokerSettings { Wrapper = ["sh", "-c", "ulimit -n 511 && exec \"$@\"", "sh"] });
+        });
+
+        Assert.Contains("may open 511 files, and the broker needs at least 512", error.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Connections_beyond_the_handles_are_refused_and_those_that_are_open_work_on()
     {
