@@ -1,6 +1,7 @@
 using System.Net;
 using FlyMQ.Broker.Administration;
 using FlyMQ.Security.Users;
+using FlyMQ.Server.Running;
 using Microsoft.AspNetCore.Connections;
 
 namespace FlyMQ.Server.Admin;
@@ -62,14 +63,14 @@ internal sealed class AdminConnections(AdminCounts counts)
 
     /// <summary>
     /// Clients that have not logged in go first: those whose login has failed, then those of the network with the most such clients. So a flood of guesses closes its own connections, and not
-    /// that of an administrator whose request is still on its way. Among equals an idle client goes first, then the one that has not moved for longest.
+    /// that of an administrator whose request is still on its way. Among equals, <see cref="Displacement"/> chooses.
     /// </summary>
     private AdminConnection LeastUseful()
     {
         var strangers = _open.Where(c => !c.Client.IsLoggedIn).ToList();
         var crowds = strangers.CountBy(c => c.Network).ToDictionary();
-        // MinBy returns the first of equals.
-        return strangers.Count > 0 ? strangers.MinBy(c => (!c.Client.HasFailed, -crowds[c.Network], c.IsAsking))! : _open.MinBy(c => c.IsAsking)!;
+        var equals = strangers.GroupBy(c => (c.Client.HasFailed, crowds[c.Network])).MaxBy(rank => rank.Key) ?? _open.AsEnumerable();
+        return Displacement.Choose([.. equals], c => c.IsAsking);
     }
 }
 

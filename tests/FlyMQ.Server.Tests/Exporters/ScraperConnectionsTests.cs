@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using FlyMQ.Server.Exporters.Prometheus;
-using Microsoft.AspNetCore.Connections;
 
 namespace FlyMQ.Server.Tests.Exporters;
 
@@ -12,8 +11,8 @@ public sealed class ScraperConnectionsTests
     [Fact]
     public async Task Clients_that_ask_nothing_go_before_those_that_read_and_the_oldest_first()
     {
-        var connections = new ScraperConnections(max: 3, maxBytes: 1 << 20);
-        var clients = Enumerable.Range(0, 5).Select(_ => new DefaultConnectionContext()).ToList();
+        var connections = new ScraperConnections(max: 4, maxBytes: 1 << 20);
+        var clients = Enumerable.Range(0, 6).Select(_ => new NotingConnection()).ToList();
         var reader = connections.Add(clients[0]);
         connections.Set(reader, isAsking: true);
         connections.Read(reader, await PageAsync());
@@ -22,10 +21,34 @@ public sealed class ScraperConnectionsTests
         connections.Set(rested, isAsking: true);
         connections.Set(rested, isAsking: false);
         connections.Add(clients[3]);
-        await Closed(clients[2]);
+
         connections.Add(clients[4]);
-        await Closed(clients[1]);
-        Assert.All([clients[0], clients[3], clients[4]], c => Assert.False(c.ConnectionClosed.IsCancellationRequested));
+        Assert.Equal([2], NotingConnection.AbortedAmong(clients));
+        connections.Add(clients[5]);
+        Assert.Equal([1, 2], NotingConnection.AbortedAmong(clients));
+    }
+
+    // Among slow readers the scraper was the only idle client, and had to go for the next one that came.
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_scraper_stays_while_its_request_or_the_end_of_its_page_is_on_its_way(bool isAnswered)
+    {
+        var connections = new ScraperConnections(max: 8, maxBytes: 1 << 20);
+        var clients = Enumerable.Range(0, 12).Select(_ => new NotingConnection()).ToList();
+        clients[..7].ForEach(Ask);
+        var scraper = connections.Add(clients[7]);
+        if (isAnswered)
+        {
+            connections.Set(scraper, isAsking: true);
+            connections.Set(scraper, isAsking: false);
+        }
+
+        clients[8..].ForEach(Ask);
+
+        Assert.Equal([0, 1, 2, 3], NotingConnection.AbortedAmong(clients));
+
+        void Ask(NotingConnection client) => connections.Set(connections.Add(client), isAsking: true);
     }
 
     [Fact]
@@ -39,32 +62,23 @@ public sealed class ScraperConnectionsTests
 
         // Two pages beside the newest one, and not three.
         var connections = new ScraperConnections(max: 100, maxBytes: 5 * pages[0].CompressedBytes / 2);
-        var readers = new List<DefaultConnectionContext>();
+        var readers = new List<NotingConnection>();
         foreach (var page in new[] { pages[0], pages[0], pages[1], pages[2] })
         {
             Read(page);
         }
 
-        Assert.All(readers, r => Assert.False(r.ConnectionClosed.IsCancellationRequested));
+        Assert.Empty(NotingConnection.AbortedAmong(readers));
         Read(pages[3]);
-        await Closed(readers[0]);
-        await Closed(readers[1]);
-        Assert.All(readers[2..], r => Assert.False(r.ConnectionClosed.IsCancellationRequested));
+        Assert.Equal([0, 1], NotingConnection.AbortedAmong(readers));
 
         void Read(WrittenPage page)
         {
-            readers.Add(new DefaultConnectionContext());
+            readers.Add(new NotingConnection());
             var scraper = connections.Add(readers[^1]);
             connections.Set(scraper, isAsking: true);
             connections.Read(scraper, page);
         }
-    }
-
-    private static async Task Closed(DefaultConnectionContext connection)
-    {
-        var closed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var registration = connection.ConnectionClosed.Register(closed.SetResult);
-        await closed.Task.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
     }
 
     // Noise does not become smaller, so the pages have about the same size.

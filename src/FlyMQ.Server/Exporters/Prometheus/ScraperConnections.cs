@@ -1,3 +1,4 @@
+using FlyMQ.Server.Running;
 using Microsoft.AspNetCore.Connections;
 
 namespace FlyMQ.Server.Exporters.Prometheus;
@@ -24,7 +25,7 @@ internal sealed class ScraperConnections(int max, long maxBytes)
         {
             if (_open.Count >= max)
             {
-                surplus = _open.FirstOrDefault(c => !c.IsAsking) ?? _open.First!.Value;
+                surplus = Displacement.Choose(_open, c => c.IsAsking);
                 _open.Remove(surplus);
             }
 

@@ -1,0 +1,14 @@
+using Microsoft.AspNetCore.Connections;
+
+namespace FlyMQ.Server.Tests;
+
+/// <summary>A connection that notes an abort at once. Its base class tells it later, on another thread.</summary>
+internal sealed class NotingConnection : DefaultConnectionContext
+{
+    private bool _isAborted;
+
+    /// <summary>The indexes of the aborted connections.</summary>
+    public static IEnumerable<int> AbortedAmong(IEnumerable<NotingConnection> connections) => connections.Index().Where(c => c.Item._isAborted).Select(c => c.Index);
+
+    public override void Abort(ConnectionAbortedException abortReason) => _isAborted = true;
+}
