@@ -14,6 +14,9 @@ internal sealed class AdminConnections(AdminCounts counts)
     /// <summary>The most connections.</summary>
     public const int Max = 64;
 
+    /// <summary>So many clients without a login count as much as those with one. Otherwise each newcomer would close the one before it.</summary>
+    private const int PlacesToLogIn = 8;
+
     private readonly Lock _gate = new();
 
     // The one that did something last is the last one.
@@ -68,8 +71,13 @@ internal sealed class AdminConnections(AdminCounts counts)
     private AdminConnection LeastUseful()
     {
         var strangers = _open.Where(c => !c.Client.IsLoggedIn).ToList();
+        if (strangers.Count < PlacesToLogIn && !strangers.Exists(c => c.Client.HasFailed))
+        {
+            return Displacement.Choose(_open, c => c.IsAsking);
+        }
+
         var crowds = strangers.CountBy(c => c.Network).ToDictionary();
-        var equals = strangers.GroupBy(c => (c.Client.HasFailed, crowds[c.Network])).MaxBy(rank => rank.Key) ?? _open.AsEnumerable();
+        var equals = strangers.GroupBy(c => (c.Client.HasFailed, crowds[c.Network])).MaxBy(rank => rank.Key)!;
         return Displacement.Choose([.. equals], c => c.IsAsking);
     }
 }

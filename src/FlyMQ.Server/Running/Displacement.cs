@@ -9,5 +9,5 @@ internal static class Displacement
     /// <param name="connections">At least one, in the order in which they last did something.</param>
     /// <param name="isAsking">True while a request of the connection is being answered.</param>
     public static T Choose<T>(IReadOnlyCollection<T> connections, Func<T, bool> isAsking) =>
-        connections.Take(connections.Count / 2).FirstOrDefault(connection => !isAsking(connection), connections.First());
+        connections.Take((connections.Count + 1) / 2).FirstOrDefault(connection => !isAsking(connection), connections.First());
 }

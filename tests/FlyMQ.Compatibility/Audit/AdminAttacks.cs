@@ -86,6 +86,36 @@ public sealed class AdminAttacks : IAsyncLifetime
         }
     });
 
+    // The newcomer was the only client without a login, so the second socket of a browser closed its first one.
+    [Fact]
+    public async Task A_newcomer_has_time_to_log_in_when_all_others_have()
+    {
+        var request = $"GET {AdminRequests.Events}?limit=1 HTTP/1.1\r\nHost: x\r\n{AdminRequests.Authorization}\r\n\r\n";
+        var others = new List<Socket>();
+        try
+        {
+            await LogInAsync(64);
+            using var newcomer = await AdminRequests.ConnectAsync(_broker);
+
+            await LogInAsync(2);
+
+            Assert.Equal(200, await AdminRequests.StatusAsync(newcomer, request));
+        }
+        finally
+        {
+            others.ForEach(o => o.Dispose());
+        }
+
+        async Task LogInAsync(int clients)
+        {
+            for (var i = 0; i < clients; i++)
+            {
+                others.Add(await AdminRequests.ConnectAsync(_broker));
+                Assert.Equal(200, await AdminRequests.StatusAsync(others[^1], request));
+            }
+        }
+    }
+
     /// <summary>A client writes and reads records while the attack lasts.</summary>
     private async Task BesideMessagesAsync(Func<HealthyClient, Task> attack)
     {

@@ -5,14 +5,14 @@ using FlyMQ.Server.Admin;
 
 namespace FlyMQ.Server.Tests.Admin;
 
-/// <summary>Which clients of the admin API have to go, on a broker without logins.</summary>
+/// <summary>Which clients of the admin API have to go, among those that have not logged in yet.</summary>
 public sealed class AdminConnectionsTests
 {
     private readonly AdminConnections _connections = new(new AdminCounts());
     private readonly List<NotingConnection> _clients = [];
 
     [Fact]
-    public void A_newcomer_among_slow_readers_stays_while_its_request_is_on_its_way()
+    public void A_newcomer_among_waiting_clients_stays_while_its_request_is_on_its_way()
     {
         Connect(AdminConnections.Max - 1, isAsking: true);
         Connect(1, isAsking: false);
