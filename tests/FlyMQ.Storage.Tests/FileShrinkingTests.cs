@@ -4,6 +4,8 @@ using System.Diagnostics;
 using FlyMQ.Files;
 using FlyMQ.Records;
 using FlyMQ.Storage.Logs;
+using FlyMQ.Tests;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 
@@ -24,6 +26,7 @@ public sealed class FileShrinkingTests : IDisposable
     private readonly CutFiles _files = new();
     private readonly FakeTimeProvider _time = new();
     private readonly List<TimeSpan> _pauses = [];
+    private readonly LoggedLines _lines = new(LogLevel.Information);
 
     public FileShrinkingTests()
     {
@@ -105,6 +108,7 @@ public sealed class FileShrinkingTests : IDisposable
         DeleteLarge();
 
         Assert.Equal(opens ? [2 * Step] : [], _files.Cuts);
+        Assert.StartsWith("A deleted file cannot be freed in steps", Assert.Single(_lines), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -222,7 +226,7 @@ public sealed class FileShrinkingTests : IDisposable
 
     private void DeleteLarge(Func<bool>? isUrgent = null)
     {
-        new FileShrinker(_files, _time, isUrgent ?? (() => false), _pauses.Add).Delete(Large, new FileInfo(Large).Length, () => File.Delete(Large));
+        new FileShrinker(_files, new StorageEvents(_lines), _time, isUrgent ?? (() => false), _pauses.Add).Delete(Large, new FileInfo(Large).Length, () => File.Delete(Large));
         Assert.False(File.Exists(Large));
         Assert.Equal(0, _files.Handles);
     }

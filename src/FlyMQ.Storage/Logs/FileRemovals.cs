@@ -36,7 +36,7 @@ internal sealed class FileRemovals
     public FileRemovals(IFiles files, StorageEvents events, TimeProvider time, Func<bool> needsRoom, Func<Action, Task>? onOwnThread)
     {
         (_files, _events, _onOwnThread) = (files, events, onOwnThread);
-        _shrinker = new FileShrinker(files, time, isUrgent: () => _ended || needsRoom(), Thread.Sleep);
+        _shrinker = new FileShrinker(files, events, time, isUrgent: () => _ended || needsRoom(), Thread.Sleep);
     }
 
     /// <summary>Leaves folders to the thread.</summary>

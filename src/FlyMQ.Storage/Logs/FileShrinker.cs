@@ -8,10 +8,11 @@ namespace FlyMQ.Storage.Logs;
 /// a plain deletion. If a power loss brings the name back, the start removes the file again: it lies below its log's start, or in the folder of a deleted log.
 /// </summary>
 /// <param name="files">The file system.</param>
+/// <param name="events">The log.</param>
 /// <param name="time">The clock that measures a step.</param>
 /// <param name="isUrgent">True if the rest of a file has to be freed at once.</param>
 /// <param name="sleep">Sleeps for the given time.</param>
-internal sealed class FileShrinker(IFiles files, TimeProvider time, Func<bool> isUrgent, Action<TimeSpan> sleep)
+internal sealed class FileShrinker(IFiles files, StorageEvents events, TimeProvider time, Func<bool> isUrgent, Action<TimeSpan> sleep)
 {
     /// <summary>Each cut is at a multiple of this. Linux zeroes the rest of a folio that a cut splits, and a socket may still have to send those bytes.</summary>
     public static readonly long StepBytes = Math.Max(8 << 20, CrashCut.LargestFolioBytes);
@@ -55,6 +56,7 @@ internal sealed class FileShrinker(IFiles files, TimeProvider time, Func<bool> i
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             // The close frees the rest.
+            events.FreedAtOnce(e.Message);
         }
     }
 
@@ -64,9 +66,10 @@ internal sealed class FileShrinker(IFiles files, TimeProvider time, Func<bool> i
         {
             return files.Open(path, FileOpenMode.Existing);
         }
-        catch (IOException)
+        catch (IOException e)
         {
             // A deletion needs neither a file handle nor the right to write.
+            events.FreedAtOnce(e.Message);
             return null;
         }
     }
