@@ -48,10 +48,11 @@ public sealed class LogStore : ILogStore
         Indexes = new IndexMemory(options.IndexMemoryBytes, options.IndexSampleIntervalBytes);
         SmallSegments = new SmallSegments(options.SmallSegments);
         RecentReads = new RecentReads(time);
-        CacheBypass = new CacheBypass(options.DirectWrites, time);
         Files = new HandleSparingFiles(files, SpareHandle);
         _chunks = new ChunkPool(options.ChunkBytes, maxKeptBytes: Math.Max(2L * options.ChunkBytes, options.TailMemoryBytes)) { UsesHugePages = options is { HugePages: true, Sync: SyncMode.Commit } };
         _room = new TailRoom(_chunks, options.TailMemoryBytes) { LimitNow = options.LimitNow, MinLimitBytes = 8L * options.ChunkBytes };
+        Load = new StoreLoad(() => Journal!.WrittenBytes, minBytes: () => _room.LimitBytes / 4, time);
+        CacheBypass = new CacheBypass(options.DirectWrites, Load, time);
         _space = new SpaceWatch(Files, options, Events, () => (_logs.Count, SmallSegments.Count), () => Journal!.WrittenDiskBytes(_queue!.SettledJournalBytes), () => Failure is not null);
         _strays = new StrayLogs(Files, TopicsPath);
         _folders = new LogFolders(Files, TopicsPath, Events);
@@ -88,6 +89,8 @@ public sealed class LogStore : ILogStore
     internal SpaceWatch Space => _space;
 
     internal TailRoom Room => _room;
+
+    internal StoreLoad Load { get; }
 
     internal CacheBypass CacheBypass { get; }
 
@@ -212,7 +215,7 @@ public sealed class LogStore : ILogStore
         if (options.Threads)
         {
             store._journalThreads = new JournalThreads(store.Journal, options, time);
-            store.LogFiles.WriteBack.LimitBytes = () => store._room.IsFilling || store.CacheBypass.IsBusy ? store._room.WriteBackBytes : WriteBackWindow.CalmBytes;
+            store.LogFiles.WriteBack.LimitBytes = () => store._room.IsFilling || store.Load.IsBusy() ? store._room.WriteBackBytes : WriteBackWindow.CalmBytes;
             store._settler.Start(runsLast: options.SchedulerHints);
         }
 

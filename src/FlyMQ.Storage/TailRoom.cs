@@ -51,7 +51,8 @@ internal sealed class TailRoom
     /// </summary>
     public long WriteBackBytes => MinWriteBackBytes + Math.Max(0, SurplusBytes / 16);
 
-    private long LimitBytes => LimitNow is null ? _limitBytes : Math.Min(_limitBytes, Math.Max(MinLimitBytes, LimitNow(_limitBytes)));
+    /// <summary>The limit as it is now. It is lower while the process is low on memory.</summary>
+    public long LimitBytes => LimitNow is null ? _limitBytes : Math.Min(_limitBytes, Math.Max(MinLimitBytes, LimitNow(_limitBytes)));
 
     // The bytes beyond those that the settler lets gather.
     private long SurplusBytes

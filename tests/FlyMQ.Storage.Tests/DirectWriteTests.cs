@@ -87,9 +87,12 @@ public sealed class DirectWriteTests : IDisposable
             Assert.DoesNotContain(true, await LoadAsync(store, log));
 
             _time.Advance(Settling.CacheBypass.ReadFor);
+            // A checkpoint is due now, and might empty the tails before they fill.
+            await store.OnSettlerAsync(store.Load.NoteBusy);
             Assert.Contains(true, await LoadAsync(store, log));
 
-            _time.Advance(Settling.CacheBypass.BusyFor);
+            // Over this time, the last load is a small one.
+            _time.Advance(10 * Settling.StoreLoad.Interval);
             Assert.False(Assert.Single(await LoadAsync(store, log, batches: 1)));
         }
 
@@ -99,39 +102,64 @@ public sealed class DirectWriteTests : IDisposable
         Assert.Equal(Enumerable.Range(0, 181).Select(i => (i, (byte)i)), batches.Select(batch => ((int)batch.Header.BaseOffset.Value, batch.Bytes[BatchBytes / 2])));
     }
 
+    // A settler that kept up, or a checkpoint, kept the tails from filling. The store then counted as calm at full load, and filled the page cache.
     [Theory]
-    [InlineData(200_000, true)]
-    [InlineData(300_000, false)]
-    public async Task Only_a_busy_settler_with_small_pieces_sleeps_for_the_journal_and_it_finishes_when_producers_stop(int pieceBytes, bool sleeps)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_store_stays_busy_as_long_as_its_load_lasts(bool isMemoryLow)
     {
-        await using var store = LogStore.Open(OsFiles.Instance, new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0 }, _ => LogConfig.Default, _time, NullLogger.Instance);
-        var logs = await Task.WhenAll(Enumerable.Range(0, 60).Select(async i => await store.CreateAsync(Orders with { Partition = i }, "orders", LogConfig.Default)));
-        // Too little to make the store busy by itself.
-        Load();
-        Assert.Equal(0, store.Pace.Sleeps);
+        var options = new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0, Threads = false };
+        options = isMemoryLow ? options with { LimitNow = _ => 12 * Mebi } : options with { TailMemoryBytes = 12 * Mebi };
+        await using var store = LogStore.Open(_files, options, _ => LogConfig.Default, _time, NullLogger.Instance);
+        var log = await store.CreateAsync(Orders, "orders", LogConfig.Default);
+        store.Load.NoteBusy();
 
-        store.CacheBypass.NoteBusy();
-        // The settler's clock may split a load into rounds that its credit pays for.
-        for (var loads = 0; loads < (sleeps ? 20 : 3) && store.Pace.Sleeps == 0; loads++)
+        // 11 batches are a quarter of the tails' memory. That keeps a store busy, but does not make it so.
+        int[] batchesOfSeconds = [11, 30, 11, 10, 11];
+        Assert.Equal([true, true, true, false, false], batchesOfSeconds.Select(BypassesCache).ToList());
+        Assert.Equal(Enumerable.Range(0, batchesOfSeconds.Sum()).Select(i => (byte)i), log.ReadAll(Offset.Zero).Select(batch => batch.Bytes[BatchBytes / 2]));
+
+        bool BypassesCache(int batches)
         {
-            Load();
-        }
-
-        Assert.Equal(sleeps, store.Pace.Sleeps > 0);
-        Assert.All(logs, log => Assert.Equal(
-            Enumerable.Range(log.Id.Partition, (int)log.EndOffset.Value).Select(i => (byte)i), log.ReadAll(Offset.Zero).Select(batch => batch.Bytes[pieceBytes / 2])));
-
-        void Load()
-        {
-            foreach (var log in logs)
+            _files.Writes.Clear();
+            for (var i = 0; i < batches; i++)
             {
-                Assert.Equal(LogFault.None, log.Append(TestBatches.Batch(1, valueBytes: pieceBytes, fill: (byte)(log.Id.Partition + log.EndOffset.Value)), new LeaderEpoch(1)).Fault);
+                log.Append(TestBatches.Batch(1, valueBytes: BatchBytes, fill: (byte)log.EndOffset.Value), new LeaderEpoch(1));
+                store.FlushOnce();
             }
 
-            Assert.True(SpinWait.SpinUntil(() => store.Progress.Flushed == store.Progress.Appended, TimeSpan.FromMinutes(1)));
-            store.SettleSoon();
-            Assert.True(SpinWait.SpinUntil(() => logs.All(log => log.TailStartOffset == log.EndOffset), TimeSpan.FromMinutes(1)));
+            _time.Advance(TimeSpan.FromSeconds(1));
+            store.SettleOnce();
+            return _files.Writes.Contains(true);
         }
+    }
+
+    [Theory]
+    [InlineData(true, 200_000, 999, true)]
+    [InlineData(false, 200_000, 0, false)]
+    [InlineData(true, 300_000, 0, false)]
+    [InlineData(true, 200_000, 1000, false)]
+    public async Task A_settler_sleeps_for_the_journal_only_if_it_is_busy_with_small_pieces_and_its_turn_is_young(bool isBusy, int pieceBytes, int turnMs, bool sleeps)
+    {
+        await using var store = LogStore.Open(OsFiles.Instance, new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0 }, _ => LogConfig.Default, _time, NullLogger.Instance);
+        var logs = await Task.WhenAll(Enumerable.Range(0, 80).Select(async i => await store.CreateAsync(Orders with { Partition = i }, "orders", LogConfig.Default)));
+
+        // On the settler's thread, so that this turn finds all batches. They are too few to make the store busy.
+        await store.OnSettlerAsync(() =>
+        {
+            Assert.All(logs, log => log.Append(TestBatches.Batch(1, valueBytes: pieceBytes, fill: (byte)log.Id.Partition), new LeaderEpoch(1)));
+            Assert.True(SpinWait.SpinUntil(() => store.Progress.Flushed == store.Progress.Appended, TimeSpan.FromMinutes(1)));
+            _time.Advance(TimeSpan.FromMilliseconds(turnMs));
+            if (isBusy)
+            {
+                store.Load.NoteBusy();
+            }
+        });
+
+        // The journal writes no more, and the settler finishes all the same.
+        Assert.True(SpinWait.SpinUntil(() => logs.All(log => log.TailStartOffset == log.EndOffset), TimeSpan.FromMinutes(1)));
+        Assert.Equal(sleeps, store.Pace.Sleeps > 0);
+        Assert.All(logs, log => Assert.Equal(log.Id.Partition, Assert.Single(log.ReadAll(Offset.Zero)).Bytes[pieceBytes / 2]));
     }
 
     [Theory]
@@ -181,7 +209,7 @@ public sealed class DirectWriteTests : IDisposable
         var log = await store.CreateAsync(Orders, "orders", LogConfig.Default);
         if (bypassesCache)
         {
-            store.CacheBypass.NoteBusy();
+            store.Load.NoteBusy();
         }
 
         const int Batches = 40;
@@ -204,7 +232,7 @@ public sealed class DirectWriteTests : IDisposable
         await using var store = LogStore.Open(
             new NotingFiles { HasDirectWrites = false }, new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0, Threads = false }, _ => LogConfig.Default, _time, NullLogger.Instance);
         var log = await store.CreateAsync(Orders, "orders", LogConfig.Default);
-        store.CacheBypass.NoteBusy();
+        store.Load.NoteBusy();
         log.Append(TestBatches.Batch(1, valueBytes: BatchBytes, fill: 7), new LeaderEpoch(1));
         store.FlushOnce();
         store.SettleOnce();

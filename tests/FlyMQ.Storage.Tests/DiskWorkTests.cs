@@ -52,7 +52,7 @@ public sealed class DiskWorkTests : IDisposable
         await using var store = LogStore.Open(
             OsFiles.Instance, new LogStoreOptions { DataDir = _folder, Threads = false, MinFreeBytes = 0 }, _ => LogConfig.Default, new FakeTimeProvider(), NullLogger.Instance);
         var logs = await store.CreateAsync("orders", [.. Enumerable.Range(0, partitions).Select(p => new TopicIdPartition(Guid.AllBitsSet, p))], LogConfig.Default);
-        store.CacheBypass.NoteBusy();
+        store.Load.NoteBusy();
         Load(store, logs);
         var (writes, bytes) = (ThreadCounters.Writes, ThreadCounters.BytesWritten);
 

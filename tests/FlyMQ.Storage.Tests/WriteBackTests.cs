@@ -90,7 +90,7 @@ public sealed class WriteBackTests : IDisposable
         var files = new WatchedWriteBack { FailsNext = true, FailsAsFull = true };
         await using var store = Open(files);
         store.LogFiles.WriteBack.LimitBytes = () => 0;
-        store.CacheBypass.NoteBusy();
+        store.Load.NoteBusy();
         var log = await AppendAsync(store, batches: 20);
         store.SettleOnce();
         Assert.Contains("no space", store.Failure, StringComparison.Ordinal);

@@ -5,23 +5,14 @@ namespace FlyMQ.Storage.Settling;
 /// busy, and only for logs whose readers, if there are any, find all they need in the tail. Used by the settler.
 /// </summary>
 /// <param name="isAllowed"><c>storage.direct_writes</c>.</param>
+/// <param name="load">Tells whether the store is busy.</param>
 /// <param name="time">The store's clock.</param>
-internal sealed class CacheBypass(bool isAllowed, TimeProvider time)
+internal sealed class CacheBypass(bool isAllowed, StoreLoad load, TimeProvider time)
 {
-    /// <summary>A busy store's tails are nearly empty after each turn of the settler.</summary>
-    public static readonly TimeSpan BusyFor = TimeSpan.FromSeconds(1);
-
     /// <summary>A log whose segments were read this recently has a reader behind its tail.</summary>
     public static readonly TimeSpan ReadFor = TimeSpan.FromMinutes(1);
 
-    private long? _busyAt;
-
-    /// <summary>The tails are filling faster than the settler's clock would empty them.</summary>
-    public void NoteBusy() => _busyAt = time.GetTimestamp();
-
-    public bool IsBusy => _busyAt is { } busyAt && time.GetElapsedTime(busyAt) < BusyFor;
-
     /// <param name="segmentsReadAt">When somebody last read records from a segment of the log; null if nobody has.</param>
     public bool Suits(long? segmentsReadAt) =>
-        isAllowed && IsBusy && (segmentsReadAt is not { } readAt || time.GetElapsedTime(readAt) >= ReadFor);
+        isAllowed && load.IsBusy() && (segmentsReadAt is not { } readAt || time.GetElapsedTime(readAt) >= ReadFor);
 }

@@ -23,6 +23,9 @@ internal sealed class Settler : IDisposable
     /// <summary>The time that the settler spends on queued work before it settles again. Thousands of deletions follow one another for seconds, and the tails would fill meanwhile.</summary>
     private static readonly TimeSpan WorkSlice = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>After this time a turn goes on at full speed. Retention and the end of a checkpoint wait for it.</summary>
+    private static readonly TimeSpan MaxPacedTurn = TimeSpan.FromSeconds(1);
+
     private readonly LogStore _store;
     private readonly ConcurrentDictionary<TopicIdPartition, PartitionLog> _logs;
     private readonly SettleQueue _queue;
@@ -40,6 +43,7 @@ internal sealed class Settler : IDisposable
     private bool _checkpointWanted;
     private int _hurries;
     private int _servedHurries;
+    private long _turnBegan;
     private Thread? _thread;
     private volatile bool _stopping;
 
@@ -65,9 +69,9 @@ internal sealed class Settler : IDisposable
 
     public SettlePace Pace { get; }
 
-    private bool IsPaced => _store.CacheBypass.IsBusy && !_stopping && _work.IsEmpty && !_store.Journal.IsOverLimit;
+    private bool IsPaced => _store.Load.IsBusy() && !_stopping && _work.IsEmpty && !_store.Journal.IsOverLimit && _store.Time.GetElapsedTime(_turnBegan) < MaxPacedTurn;
 
-    private bool IsLoadLight => !_store.CacheBypass.IsBusy && !_store.Room.IsFilling && _store.Journal.WrittenBytes - _queue.SettledJournalBytes <= LightBytes && !IsAwaited;
+    private bool IsLoadLight => !_store.Load.IsBusy() && !_store.Room.IsFilling && _store.Journal.WrittenBytes - _queue.SettledJournalBytes <= LightBytes && !IsAwaited;
 
     // Near the disk's reserve, producers need the look at the disk that follows each round.
     private bool IsAwaited => _stopping || !_work.IsEmpty || Volatile.Read(ref _hurries) != _servedHurries || _store.IsFull || _store.Journal.NeedsCheckpoint
@@ -269,7 +273,7 @@ internal sealed class Settler : IDisposable
         var isFilling = _store.Room.IsFilling;
         if (isFilling)
         {
-            _store.CacheBypass.NoteBusy();
+            _store.Load.NoteBusy();
         }
 
         // After another wake-up the queue may have had no time to fill.
@@ -281,6 +285,7 @@ internal sealed class Settler : IDisposable
 
     private void TakeTurn()
     {
+        _turnBegan = _store.Time.GetTimestamp();
         if (_checkpoints.IsFlushed || (_checkpoints.IsUnderWay && _store.Journal.IsOverLimit))
         {
             // Past its limit the journal's files have to become free before more is settled: then producers wait for it.
