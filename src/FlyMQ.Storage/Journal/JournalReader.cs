@@ -260,6 +260,11 @@ internal sealed class JournalReader(IFiles files, string folder, bool isCovered)
             {
                 told = position;
                 progress(position);
+                // The page cache may have the only copy of other records.
+                if (record.IsFlushed)
+                {
+                    window.DropBehind();
+                }
             }
         }
 

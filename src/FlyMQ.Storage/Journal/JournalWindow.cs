@@ -43,6 +43,16 @@ internal sealed class JournalWindow(IFile file, long length, int readAhead) : ID
         return true;
     }
 
+    /// <summary>Drops the part of the file before the window from the page cache. The replay then reuses those pages, which is cheaper than taking new ones (docs/decisions/0047).</summary>
+    public void DropBehind()
+    {
+        // A length of 0 would mean the whole file.
+        if (_start > 0)
+        {
+            file.DropFromCache(0, _start);
+        }
+    }
+
     public void Dispose() => ArrayPool<byte>.Shared.Return(_buffer);
 
     private void Fill(long position)
