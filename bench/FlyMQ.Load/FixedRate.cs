@@ -15,10 +15,13 @@ internal sealed partial class FixedRate(Settings settings)
     private const int ClockMonotonic = 1, AbsoluteTime = 1, MaxWaitMs = 500, LimitSeconds = 60;
 
     private readonly long _began = Stopwatch.GetTimestamp() + (Stopwatch.Frequency / 10);
-    private readonly long _batches = (long)((settings.WarmupSeconds + settings.Seconds) * BatchesPerSecond);
+    private readonly long _batches = BatchesOf(settings);
 
     /// <summary>Records that the broker has acknowledged.</summary>
     public long Acknowledged { get; private set; }
+
+    /// <summary>The bytes of all values of a run, with its warm-up.</summary>
+    public static long BytesOf(Settings settings) => BatchesOf(settings) * settings.BatchRecords * settings.RecordBytes;
 
     public Result Run()
     {
@@ -80,6 +83,8 @@ internal sealed partial class FixedRate(Settings settings)
 
         return new Result((long)latencies.Count * settings.BatchRecords, latencies);
     }
+
+    private static long BatchesOf(Settings settings) => (long)((settings.WarmupSeconds + settings.Seconds) * BatchesPerSecond);
 
     private long DueAt(long batch) => _began + (batch * (Stopwatch.Frequency / BatchesPerSecond));
 

@@ -24,7 +24,7 @@ internal sealed class BareRateCell(string name, string title, Settings load) : C
             journal.Write(memory.Span, position);
         }
 
-        WarmMemory.Prepare(contestant);
+        WarmMemory.Prepare(contestant, FixedRate.BytesOf(load with { Seconds = contestant.Plan.Seconds }));
         var result = new Result(0, [.. Write(contestant, journal, memory).Order()]);
         return new Figures { P50Ms = result.LatencyMs(0.5), P99Ms = result.LatencyMs(0.99), SlowestMs = result.LatencyMs(1) };
     });

@@ -12,7 +12,7 @@ internal abstract class LoadCell(string name, string title, bool quick, Settings
         var topic = new Topic(settings);
         topic.Create();
         Fill(settings);
-        WarmMemory.Prepare(contestant);
+        WarmMemory.Prepare(contestant, KnownBytes(settings));
         broker.AwaitIdle();
 
         var (began, cpuBefore) = (Stopwatch.GetTimestamp(), broker.CpuSeconds);
@@ -40,6 +40,9 @@ internal abstract class LoadCell(string name, string title, bool quick, Settings
         topic.Delete();
         return figures;
     }
+
+    /// <summary>The bytes that the load will write. Null if that depends on the broker.</summary>
+    protected virtual long? KnownBytes(Settings settings) => null;
 
     /// <summary>Writes what the load will read.</summary>
     protected virtual void Fill(Settings settings)

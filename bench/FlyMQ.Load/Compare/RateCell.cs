@@ -5,6 +5,8 @@ internal sealed class RateCell(string name, string title, bool quick, Settings l
 {
     private long _acknowledged;
 
+    protected override long? KnownBytes(Settings settings) => FixedRate.BytesOf(settings);
+
     protected override (Result Result, long Records) Load(Settings settings)
     {
         var rate = new FixedRate(settings);
