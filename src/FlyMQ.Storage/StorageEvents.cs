@@ -64,8 +64,8 @@ internal sealed partial class StorageEvents(ILogger logger)
     [LoggerMessage(3011, LogLevel.Warning, "Cannot delete {Path}: {Message}")]
     public partial void CannotDelete(string path, string message);
 
-    [LoggerMessage(3025, LogLevel.Information, "A deleted file cannot be freed in steps, so the disk may pause while it frees all of it: {Message}")]
-    public partial void FreedAtOnce(string message);
+    [LoggerMessage(3025, LogLevel.Information, "A large file cannot be freed in steps, so its deletion may pause the disk (logged at most once a minute): {Message}")]
+    public partial void CannotFreeInSteps(string message);
 
     [LoggerMessage(3012, LogLevel.Warning, "The indexes of {Path} are missing or damaged, and are built anew from that file.")]
     public partial void IndexRebuilt(string path);

@@ -108,7 +108,23 @@ public sealed class FileShrinkingTests : IDisposable
         DeleteLarge();
 
         Assert.Equal(opens ? [2 * Step] : [], _files.Cuts);
-        Assert.StartsWith("A deleted file cannot be freed in steps", Assert.Single(_lines), StringComparison.Ordinal);
+        Assert.StartsWith("A large file cannot be freed in steps", Assert.Single(_lines), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Files_that_cannot_be_freed_in_steps_are_logged_once_a_minute()
+    {
+        _files.Opens = false;
+        var shrinker = new FileShrinker(_files, new StorageEvents(_lines), _time, () => false, _pauses.Add);
+
+        Assert.Equal([1, 1, 2], [LinesAfter(seconds: 0), LinesAfter(seconds: 59), LinesAfter(seconds: 1)]);
+
+        int LinesAfter(int seconds)
+        {
+            _time.Advance(TimeSpan.FromSeconds(seconds));
+            shrinker.Delete(Large, 2 * Step, () => { });
+            return _lines.Count;
+        }
     }
 
     [Theory]

@@ -8,7 +8,7 @@ namespace FlyMQ.Storage.Logs;
 /// a plain deletion. If a power loss brings the name back, the start removes the file again: it lies below its log's start, or in the folder of a deleted log.
 /// </summary>
 /// <param name="files">The file system.</param>
-/// <param name="events">The log.</param>
+/// <param name="events">Reports a file that cannot be freed in steps.</param>
 /// <param name="time">The clock that measures a step.</param>
 /// <param name="isUrgent">True if the rest of a file has to be freed at once.</param>
 /// <param name="sleep">Sleeps for the given time.</param>
@@ -18,6 +18,10 @@ internal sealed class FileShrinker(IFiles files, StorageEvents events, TimeProvi
     public static readonly long StepBytes = Math.Max(8 << 20, CrashCut.LargestFolioBytes);
 
     public static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(20);
+
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromMinutes(1);
+
+    private long? _reportedAt;
 
     /// <summary>Deletes a file, and returns when its blocks are free or somebody else holds them.</summary>
     /// <param name="path">The file. It does no harm if the path names another file by now, because only a deleted file is shrunk.</param>
@@ -56,7 +60,7 @@ internal sealed class FileShrinker(IFiles files, StorageEvents events, TimeProvi
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             // The close frees the rest.
-            events.FreedAtOnce(e.Message);
+            Report(e);
         }
     }
 
@@ -69,8 +73,18 @@ internal sealed class FileShrinker(IFiles files, StorageEvents events, TimeProvi
         catch (IOException e)
         {
             // A deletion needs neither a file handle nor the right to write.
-            events.FreedAtOnce(e.Message);
+            Report(e);
             return null;
+        }
+    }
+
+    // All files of a deleted topic may fail for the same reason.
+    private void Report(Exception cause)
+    {
+        if (_reportedAt is not { } reportedAt || time.GetElapsedTime(reportedAt) >= ReportInterval)
+        {
+            _reportedAt = time.GetTimestamp();
+            events.CannotFreeInSteps(cause.Message);
         }
     }
 }
