@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Connections;
 
 namespace FlyMQ.Server.Tests;
 
-/// <summary>A connection that notes an abort at once. Its base class tells it later, on another thread.</summary>
+/// <summary>A connection that notes an abort at once. Its base class signals <c>ConnectionClosed</c> later, on another thread.</summary>
 internal sealed class NotingConnection : DefaultConnectionContext
 {
     private bool _isAborted;

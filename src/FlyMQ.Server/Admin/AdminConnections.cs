@@ -14,7 +14,7 @@ internal sealed class AdminConnections(AdminCounts counts)
     /// <summary>The most connections.</summary>
     public const int Max = 64;
 
-    /// <summary>So many clients without a login count as much as those with one. Otherwise each newcomer would close the one before it.</summary>
+    /// <summary>The places kept for clients that have yet to log in. Without them, each newcomer would close the one before it.</summary>
     private const int PlacesToLogIn = 8;
 
     private readonly Lock _gate = new();
@@ -65,7 +65,8 @@ internal sealed class AdminConnections(AdminCounts counts)
     }
 
     /// <summary>
-    /// Clients that have not logged in go first: those whose login has failed, then those of the network with the most such clients. So a flood of guesses closes its own connections, and not
+    /// Logins are ignored while fewer than <see cref="PlacesToLogIn"/> clients lack one and none has failed.
+    /// Otherwise clients that have not logged in go first: those whose login has failed, then those of the network with the most such clients. So a flood of guesses closes its own connections, and not
     /// that of an administrator whose request is still on its way. Among equals, <see cref="Displacement"/> chooses.
     /// </summary>
     private AdminConnection LeastUseful()

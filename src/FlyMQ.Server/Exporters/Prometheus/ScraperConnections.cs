@@ -4,8 +4,8 @@ using Microsoft.AspNetCore.Connections;
 namespace FlyMQ.Server.Exporters.Prometheus;
 
 /// <summary>
-/// The open connections to the metrics port. Clients that stay must neither keep Prometheus out nor take the broker's memory, so the oldest ones have to go: first those
-/// that ask nothing, then those that read slowly. Safe to call from any thread.
+/// The open connections to the metrics port. Clients that stay must neither keep Prometheus out nor take the broker's memory, so some have to go
+/// (<see cref="Displacement"/>). Safe to call from any thread.
 /// </summary>
 /// <param name="max">The most connections.</param>
 /// <param name="maxBytes">The most compressed bytes of pages that are kept for slow readers, beside the newest page.</param>
