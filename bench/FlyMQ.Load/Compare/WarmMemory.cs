@@ -12,10 +12,13 @@ internal static partial class WarmMemory
     private const long GiB = 1 << 30;
     private const int PageBytes = 4096;
 
-    /// <summary>Writes out what is unwritten, and waits for deletions. Then it touches half a GiB for each second that will be measured: at least 1 and at most 8, and never more than half of what is free.</summary>
+    /// <summary>
+    /// Writes out what is unwritten, and waits for deletions. Then it touches twice <paramref name="knownBytes"/>, or else half a GiB for each measured second: at least 1 and at most 8. It never touches more than half of
+    /// what is free.
+    /// </summary>
     /// <param name="contestant">The broker that is measured next.</param>
     /// <param name="knownBytes">
-    /// The bytes that the run will write, if its rate is fixed. Then no more is touched, and the host first takes back what was free before. A single stall of the disk would decide the p99 of such a run.
+    /// The bytes that the run will write, if its rate is fixed. The host then first takes back what was free before, because a single stall of the disk would decide the p99 of such a run.
     /// </param>
     public static unsafe void Prepare(Contestant contestant, long? knownBytes = null)
     {
@@ -34,7 +37,7 @@ internal static partial class WarmMemory
 
         var line = File.ReadLines("/proc/meminfo").First(l => l.StartsWith("MemAvailable:", StringComparison.Ordinal));
         var available = long.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1], CultureInfo.InvariantCulture) * 1024;
-        var bytes = Math.Min(knownBytes ?? Math.Clamp((long)(plan.Seconds * GiB / 2), GiB, 8 * GiB), available / 2);
+        var bytes = Math.Min((2 * knownBytes) ?? Math.Clamp((long)(plan.Seconds * GiB / 2), GiB, 8 * GiB), available / 2);
         var memory = (byte*)NativeMemory.Alloc((nuint)bytes);
         for (var at = 0L; at < bytes; at += PageBytes)
         {
