@@ -91,7 +91,7 @@ public sealed class DirectWriteTests : IDisposable
             await store.OnSettlerAsync(store.Load.NoteBusy);
             Assert.Contains(true, await LoadAsync(store, log));
 
-            // Over this time, the last load is a small one.
+            // Averaged over ten intervals, the last load is too small to keep the store busy.
             _time.Advance(10 * Settling.StoreLoad.Interval);
             Assert.False(Assert.Single(await LoadAsync(store, log, batches: 1)));
         }

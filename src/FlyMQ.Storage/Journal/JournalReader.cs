@@ -260,10 +260,10 @@ internal sealed class JournalReader(IFiles files, string folder, bool isCovered)
             {
                 told = position;
                 progress(position);
-                // The page cache may have the only copy of other records.
+                // Records written without storage.sync=commit may exist only in the page cache.
                 if (record.IsFlushed)
                 {
-                    window.DropBehind();
+                    window.DropReadPages();
                 }
             }
         }

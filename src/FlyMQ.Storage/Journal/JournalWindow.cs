@@ -44,7 +44,7 @@ internal sealed class JournalWindow(IFile file, long length, int readAhead) : ID
     }
 
     /// <summary>Drops the part of the file before the window from the page cache. The replay then reuses those pages, which is cheaper than taking new ones (docs/decisions/0047).</summary>
-    public void DropBehind()
+    public void DropReadPages()
     {
         // A length of 0 would mean the whole file.
         if (_start > 0)

@@ -6,7 +6,7 @@ namespace FlyMQ.Storage.Settling;
 /// </summary>
 /// <param name="journalBytes">The bytes that the journal has written so far.</param>
 /// <param name="pressure">How full the tails are: 0 when the settler wakes, 1 when it is behind.</param>
-/// <param name="mayWait">False when somebody waits for the settler, or the store is no longer busy.</param>
+/// <param name="mayWait">False when somebody waits for the settler, its turn has lasted too long, or the store is no longer busy.</param>
 /// <param name="sleep">Sleeps for about a millisecond.</param>
 internal sealed class SettlePace(Func<long> journalBytes, Func<double> pressure, Func<bool> mayWait, Action sleep)
 {

@@ -23,7 +23,7 @@ internal sealed class Settler : IDisposable
     /// <summary>The time that the settler spends on queued work before it settles again. Thousands of deletions follow one another for seconds, and the tails would fill meanwhile.</summary>
     private static readonly TimeSpan WorkSlice = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>After this time a turn goes on at full speed. Retention and the end of a checkpoint wait for it.</summary>
+    /// <summary>The longest time for which a turn is paced. Retention and the end of a checkpoint wait for the turn to end.</summary>
     private static readonly TimeSpan MaxPacedTurn = TimeSpan.FromSeconds(1);
 
     private readonly LogStore _store;

@@ -1,13 +1,13 @@
 namespace FlyMQ.Storage.Settling;
 
 /// <summary>
-/// Tells whether the store is busy. It becomes so when the tails fill, and stays so while the journal writes much. The tails alone cannot tell that the load lasts, because a settler that keeps up
-/// empties them in time (docs/decisions/0046). Used by the settler alone.
+/// Tells whether the store is busy. It becomes so when the tails wake the settler early, and stays so while the journal keeps a minimum rate. The tails alone cannot tell that the load lasts,
+/// because a settler that keeps up empties them in time (docs/decisions/0046). Used by the settler alone.
 /// </summary>
 /// <param name="journalBytes">The bytes that the journal has written so far.</param>
-/// <param name="minBytes">The bytes in each <see cref="Interval"/> that keep the store busy.</param>
+/// <param name="minBytesPerInterval">The bytes in each <see cref="Interval"/> that keep the store busy.</param>
 /// <param name="time">The store's clock.</param>
-internal sealed class StoreLoad(Func<long> journalBytes, Func<long> minBytes, TimeProvider time)
+internal sealed class StoreLoad(Func<long> journalBytes, Func<long> minBytesPerInterval, TimeProvider time)
 {
     /// <summary>The shortest time over which the journal's rate is measured.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
@@ -23,7 +23,7 @@ internal sealed class StoreLoad(Func<long> journalBytes, Func<long> minBytes, Ti
     {
         if (_since is { } since && time.GetElapsedTime(since.Timestamp) / Interval is >= 1 and var intervals)
         {
-            _since = journalBytes() - since.JournalBytes >= intervals * minBytes() ? Now() : null;
+            _since = journalBytes() - since.JournalBytes >= intervals * minBytesPerInterval() ? Now() : null;
         }
 
         return _since is not null;
