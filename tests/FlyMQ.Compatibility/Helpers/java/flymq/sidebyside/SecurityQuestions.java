@@ -23,14 +23,16 @@ import org.apache.kafka.common.resource.ResourceType;
 /** ACLs, users, tokens and quotas, on a broker without an authorizer. */
 final class SecurityQuestions {
     private final Transcript transcript;
+    private final SideBySide clients;
     private final Admin admin;
 
-    SecurityQuestions(Transcript transcript, Admin admin) {
+    SecurityQuestions(Transcript transcript, SideBySide clients, Admin admin) {
         this.transcript = transcript;
+        this.clients = clients;
         this.admin = admin;
     }
 
-    void ask() {
+    void ask() throws Exception {
         AclBinding acl = new AclBinding(
             new ResourcePattern(ResourceType.TOPIC, "orders", PatternType.LITERAL), new AccessControlEntry("User:ann", "*", AclOperation.READ, AclPermissionType.ALLOW));
         transcript.ask("describeAcls", () -> admin.describeAcls(AclBindingFilter.ANY).values());
@@ -59,7 +61,7 @@ final class SecurityQuestions {
         transcript.ask("expireDelegationToken", () -> admin.expireDelegationToken(new byte[4]).expiryTimestamp());
     }
 
-    private void quotas() {
+    private void quotas() throws Exception {
         ClientQuotaEntity ann = new ClientQuotaEntity(Map.of(ClientQuotaEntity.USER, "ann"));
         transcript.ask("describeClientQuotas", () -> admin.describeClientQuotas(ClientQuotaFilter.all()).entities());
         transcript.ask("describeClientQuotas of an unknown kind", () -> admin.describeClientQuotas(
@@ -68,6 +70,7 @@ final class SecurityQuestions {
             List.of(new ClientQuotaAlteration(ann, List.of(new ClientQuotaAlteration.Op("producer_byte_rate", 1_000.0))))).all());
         transcript.ask("alterClientQuotas of the name of a host", () -> admin.alterClientQuotas(
             List.of(new ClientQuotaAlteration(new ClientQuotaEntity(Map.of(ClientQuotaEntity.IP, "localhost")), List.of(new ClientQuotaAlteration.Op("connection_creation_rate", 1_000.0))))).all());
+        clients.settle(admin);
         transcript.ask("describeClientQuotas of one user", () -> admin.describeClientQuotas(
             ClientQuotaFilter.containsOnly(List.of(ClientQuotaFilterComponent.ofEntity(ClientQuotaEntity.USER, "ann")))).entities());
         transcript.ask("alterClientQuotas of a fraction", () -> admin.alterClientQuotas(

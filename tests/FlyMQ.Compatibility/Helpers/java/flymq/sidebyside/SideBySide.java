@@ -52,7 +52,7 @@ public final class SideBySide {
             new GroupQuestions(transcript, clients, admin).ask();
             new NewerGroupQuestions(transcript, admin, impatient).ask();
             new TransactionQuestions(transcript, clients, admin, impatient).ask();
-            new SecurityQuestions(transcript, admin).ask();
+            new SecurityQuestions(transcript, clients, admin).ask();
             new WireQuestions(transcript, clients, admin, wire).ask();
             new WireGroupQuestions(transcript, wire).ask();
             new RebalanceQuestions(transcript, names, args[0], wire).ask();
