@@ -87,8 +87,8 @@ public sealed class DirectWriteTests : IDisposable
             Assert.DoesNotContain(true, await LoadAsync(store, log));
 
             _time.Advance(Settling.CacheBypass.ReadFor);
-            // A checkpoint is due now, and might empty the tails before they fill.
-            await store.OnSettlerAsync(store.Load.NoteBusy);
+            // A checkpoint is due now. During the next load it might empty the tails before they fill.
+            Assert.False(Assert.Single(await LoadAsync(store, log, batches: 1)));
             Assert.Contains(true, await LoadAsync(store, log));
 
             // Averaged over ten intervals, the last load is too small to keep the store busy.
@@ -99,7 +99,7 @@ public sealed class DirectWriteTests : IDisposable
         // Without a clean stop.
         await using var reopened = Open(directWrites: true);
         var batches = reopened.Find(Orders)!.ReadAll(Offset.Zero);
-        Assert.Equal(Enumerable.Range(0, 181).Select(i => (i, (byte)i)), batches.Select(batch => ((int)batch.Header.BaseOffset.Value, batch.Bytes[BatchBytes / 2])));
+        Assert.Equal(Enumerable.Range(0, 182).Select(i => (i, (byte)i)), batches.Select(batch => ((int)batch.Header.BaseOffset.Value, batch.Bytes[BatchBytes / 2])));
     }
 
     // A settler that kept up, or a checkpoint, kept the tails from filling. The store then counted as calm at full load, and filled the page cache.
@@ -147,7 +147,7 @@ public sealed class DirectWriteTests : IDisposable
         // On the settler's thread, so that this turn finds all batches. They are too few to make the store busy.
         await store.OnSettlerAsync(() =>
         {
-            Assert.All(logs, log => log.Append(TestBatches.Batch(1, valueBytes: pieceBytes, fill: (byte)log.Id.Partition), new LeaderEpoch(1)));
+            Assert.All(logs, log => Assert.Equal(LogFault.None, log.Append(TestBatches.Batch(1, valueBytes: pieceBytes, fill: (byte)log.Id.Partition), new LeaderEpoch(1)).Fault));
             Assert.True(SpinWait.SpinUntil(() => store.Progress.Flushed == store.Progress.Appended, TimeSpan.FromMinutes(1)));
             _time.Advance(TimeSpan.FromMilliseconds(turnMs));
             if (isBusy)
@@ -264,9 +264,10 @@ public sealed class DirectWriteTests : IDisposable
         return [.. _files.Writes];
     }
 
+    // The settler's clock does not empty the tails, so they fill on a slow machine too.
     private LogStore Open(bool directWrites) => LogStore.Open(
-        _files, new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0, TailMemoryBytes = 12 * Mebi, JournalFileBytes = 4 * Mebi, DirectWrites = directWrites }, _ => LogConfig.Default, _time,
-        NullLogger.Instance);
+        _files, new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0, TailMemoryBytes = 12 * Mebi, JournalFileBytes = 4 * Mebi, DirectWrites = directWrites, SettleInterval = TimeSpan.FromMinutes(1) },
+        _ => LogConfig.Default, _time, NullLogger.Instance);
 
     private sealed class NotingFiles : ForwardedFiles
     {
