@@ -28,6 +28,18 @@ public sealed class ScraperConnectionsTests
         Assert.Equal([1, 2], NotingConnection.AbortedAmong(clients));
     }
 
+    [Fact]
+    public void The_middle_one_of_three_clients_belongs_to_the_older_half()
+    {
+        var connections = new ScraperConnections(max: 3, maxBytes: 1 << 20);
+        var clients = Enumerable.Range(0, 4).Select(_ => new NotingConnection()).ToList();
+        connections.Set(connections.Add(clients[0]), isAsking: true);
+
+        clients[1..].ForEach(client => connections.Add(client));
+
+        Assert.Equal([1], NotingConnection.AbortedAmong(clients));
+    }
+
     // Among slow readers the scraper was the only idle client, and had to go for the next one that came.
     [Theory]
     [InlineData(false)]
