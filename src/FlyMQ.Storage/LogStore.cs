@@ -51,7 +51,7 @@ public sealed class LogStore : ILogStore
         Files = new HandleSparingFiles(files, SpareHandle);
         _chunks = new ChunkPool(options.ChunkBytes, maxKeptBytes: Math.Max(2L * options.ChunkBytes, options.TailMemoryBytes)) { UsesHugePages = options is { HugePages: true, Sync: SyncMode.Commit } };
         _room = new TailRoom(_chunks, options.TailMemoryBytes) { LimitNow = options.LimitNow, MinLimitBytes = 8L * options.ChunkBytes };
-        Load = new StoreLoad(() => Journal!.WrittenBytes, minBytesPerInterval: () => _room.LimitBytes / 4, time);
+        Load = new StoreLoad(() => Journal!.WrittenBytes, minBytesPerInterval: () => _room.MinGatheredBytes, time);
         CacheBypass = new CacheBypass(options.DirectWrites, Load, time);
         _space = new SpaceWatch(Files, options, Events, () => (_logs.Count, SmallSegments.Count), () => Journal!.WrittenDiskBytes(_queue!.SettledJournalBytes), () => Failure is not null);
         _strays = new StrayLogs(Files, TopicsPath);

@@ -54,13 +54,16 @@ internal sealed class TailRoom
     /// <summary>The limit as it is now. It is lower while the process is low on memory.</summary>
     public long LimitBytes => LimitNow is null ? _limitBytes : Math.Min(_limitBytes, Math.Max(MinLimitBytes, LimitNow(_limitBytes)));
 
+    /// <summary>The settler lets at least this much gather before it counts the tails as filling.</summary>
+    public long MinGatheredBytes => LimitBytes / 4;
+
     // The bytes beyond those that the settler lets gather.
     private long SurplusBytes
     {
         get
         {
-            var limit = LimitBytes;
-            return _chunks.BytesOut - Math.Clamp(Volatile.Read(ref _gatheredBytes), limit / 4, limit / 2);
+            var least = MinGatheredBytes;
+            return _chunks.BytesOut - Math.Clamp(Volatile.Read(ref _gatheredBytes), least, 2 * least);
         }
     }
 
