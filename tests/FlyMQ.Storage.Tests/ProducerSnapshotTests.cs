@@ -65,6 +65,28 @@ public sealed class ProducerSnapshotTests : IDisposable
         Assert.Equal([3, 5], Directory.GetFiles(Path.GetDirectoryName(PathOfSnapshot)!, "*.snapshot").Select(file => int.Parse(Path.GetFileNameWithoutExtension(file), null)).Order());
     }
 
+    // The settler took half a second to delete a thousand of them, and producers waited.
+    [Fact]
+    public async Task A_superseded_snapshot_is_deleted_beside_the_settler_once_the_checkpoint_is_on_disk()
+    {
+        await using var store = Open();
+        var log = await FillAsync(store);
+        log.Append(TestBatches.Batch(1), new LeaderEpoch(1));
+        log.TakeProducerSnapshot(log.EndOffset, [Producer]);
+        store.FlushOnce();
+        var wasThere = false;
+        _files.WhenOpened("log-checkpoint.tmp", () => wasThere = File.Exists(PathOfSnapshot));
+
+        Assert.True(store.BeginCheckpointOnce());
+        store.FlushCheckpointOnce();
+        var isThere = File.Exists(PathOfSnapshot);
+        store.EndCheckpointOnce();
+
+        Assert.Equal((true, false), (wasThere, isThere));
+        var found = log.RecoverProducers();
+        Assert.Equal((new Offset(4), Producer), (found.Offset, Assert.Single(found.Snapshot)));
+    }
+
     [Theory]
     [InlineData(10, true)]
     [InlineData(100, false)]

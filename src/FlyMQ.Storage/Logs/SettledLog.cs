@@ -175,7 +175,6 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
         var start = flush.Checkpoint.StartOffset;
         log.RaiseStart(start);
         snapshots.NoteFlushed(flush.UnflushedSnapshots);
-        snapshots.DeleteSuperseded(state.Segments, flush.NewestSnapshot);
         foreach (var (segment, size, indexes) in flush.Segments)
         {
             segment.Checkpointed(size);

@@ -221,7 +221,7 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space)
     }
 
     /// <summary>
-    /// Settler. A segment keeps the snapshot at its base, as in Kafka. Those of clean shutdowns in between are not needed once a checkpoint has made a newer one durable.
+    /// Called by the thread that flushes a checkpoint. A segment keeps the snapshot at its base, as in Kafka. Those in between are not needed once a checkpoint has made a newer one durable.
     /// </summary>
     /// <param name="segments">The log's.</param>
     /// <param name="newest">The newest snapshot that is on disk for sure.</param>

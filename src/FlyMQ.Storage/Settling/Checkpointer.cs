@@ -79,6 +79,7 @@ internal sealed class Checkpointer(IFiles files, LogStoreOptions options, Concur
             LimitSamples(lines);
             StoreCheckpoint.Write(files, options.DataDir, new StoreCheckpoint(round.CoveredSequence, round.Generation, lines, round.Fences));
             _written = lines;
+            DeleteSupersededSnapshots(round.Logs);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -153,6 +154,16 @@ internal sealed class Checkpointer(IFiles files, LogStoreOptions options, Concur
         {
             excess -= lines[id].Samples.Count;
             lines[id] = lines[id] with { Samples = [] };
+        }
+    }
+
+    // Not by the settler: each deletion may wait for the disk, and producers would wait for a thousand of them.
+    private void DeleteSupersededSnapshots(IReadOnlyList<LogFlush> flushes)
+    {
+        foreach (var flush in flushes.Where(l => l.Log.IsIn(logs)))
+        {
+            stepped();
+            flush.Log.Snapshots.DeleteSuperseded(flush.Log.State.Segments, flush.NewestSnapshot);
         }
     }
 
