@@ -413,6 +413,14 @@ public sealed class Partition : ILogListener
         }
     }
 
+    ProducerSnapshot? ILogListener.TakeInlineSnapshot(int maxEntries)
+    {
+        lock (_gate)
+        {
+            return _fenceReason is null ? _producers.TakeInlineSnapshot(maxEntries) : null;
+        }
+    }
+
     private void OnFenced(string reason)
     {
         int waiters;

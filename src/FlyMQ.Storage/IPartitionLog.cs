@@ -157,6 +157,14 @@ public interface ILogListener
     void OnRecordsExpire()
     {
     }
+
+    /// <summary>
+    /// A checkpoint begins, and can hold a small snapshot at the log's end. That makes a start after a crash quicker, but does not replace <see cref="IPartitionLog.TakeProducerSnapshot"/>. Called on
+    /// the settler's thread.
+    /// </summary>
+    /// <param name="maxEntries">The most entries that it has room for. May be 0.</param>
+    /// <returns>Null if a new snapshot is too large, or not worth it.</returns>
+    ProducerSnapshot? TakeInlineSnapshot(int maxEntries) => null;
 }
 
 /// <summary>The reasons for which an append or a read can fail.</summary>
@@ -201,4 +209,5 @@ public readonly record struct ProducerSnapshotEntry(
 
 /// <param name="Offset">The snapshot covers the batches below this offset; 0 without one.</param>
 /// <param name="Batches">Headers from <paramref name="Offset"/> on, read lazily.</param>
-public sealed record RecoveredProducers(Offset Offset, IReadOnlyList<ProducerSnapshotEntry> Snapshot, IEnumerable<RecordBatchHeader> Batches);
+/// <param name="IsInline">The snapshot is from <see cref="ILogListener.TakeInlineSnapshot"/>, so the log has no file of it.</param>
+public sealed record RecoveredProducers(Offset Offset, IReadOnlyList<ProducerSnapshotEntry> Snapshot, IEnumerable<RecordBatchHeader> Batches, bool IsInline = false);

@@ -169,14 +169,19 @@ internal sealed class PartitionLog : IPartitionLog
     {
         // Begin at the newest snapshot, even if it is below the start offset. Deleted records whose files still exist show the last sequences of their producers.
         var (offset, producers) = Snapshots.NewestBelow(EndOffset);
-        var first = FirstOffsetOnDisk();
-        if (offset < first)
+        var (first, inline) = (FirstOffsetOnDisk(), Snapshots.Inline.Settled);
+        var isInline = inline?.Offset > offset && inline.Offset >= first;
+        if (isInline)
+        {
+            (offset, producers) = (inline!.Offset, inline.Decode());
+        }
+        else if (offset < first)
         {
             // Batches after the snapshot are gone, and its sequences may be out of date. A producer that is not known may go on with any sequence (KIP-360).
             (offset, producers) = (first, []);
         }
 
-        return new RecoveredProducers(offset, producers, offset >= EndOffset ? [] : new LogContents(State).HeadersFrom(offset));
+        return new RecoveredProducers(offset, producers, offset >= EndOffset ? [] : new LogContents(State).HeadersFrom(offset), isInline);
     }
 
     public void EndSegment()

@@ -275,6 +275,28 @@ public class IdempotenceTests
         Assert.Equal(firstSnapshotAt, scenes[0].Log.Snapshots.Select(snapshot => (int?)snapshot.Offset.Value).FirstOrDefault());
     }
 
+    [Theory]
+    [InlineData(5, 1024)]
+    [InlineData(4, 64)]
+    public void Inline_snapshots_put_off_the_early_files_only_if_they_fit(int maxEntries, int firstFileAt)
+    {
+        var room = new ProducerRoom();
+        room.AddPartitions(2000);
+        var scene = new Scene(room: room);
+        for (var i = 0; i <= firstFileAt; i++)
+        {
+            using var builder = new RecordBatchBuilder { ProducerId = 7, ProducerEpoch = 0, BaseSequence = i };
+            scene.Appended(builder.Append(Scene.Start, null, new byte[16 << 10]).Build());
+            if (i % 10 == 9)
+            {
+                Assert.Equal(maxEntries == 5 ? i : null, scene.Log.Listener!.TakeInlineSnapshot(maxEntries)?.Producers[^1].LastSequence);
+                Assert.Null(scene.Log.Listener.TakeInlineSnapshot(maxEntries));
+            }
+        }
+
+        Assert.Equal(firstFileAt, Assert.Single(scene.Log.Snapshots).Offset.Value);
+    }
+
     [Fact]
     public void A_new_segment_begins_with_a_snapshot_of_what_came_before()
     {

@@ -30,7 +30,7 @@ internal sealed class ProducerKeeper(IPartitionLog log, ProducerOptions options)
     public Recovered Recover(long nowMs)
     {
         var known = log.RecoverProducers();
-        return new Recovered(ProducerStates.Recover(options, Room, known, nowMs), known.Offset);
+        return new Recovered(ProducerStates.Recover(options, Room, known, nowMs), known.IsInline ? Offset.Zero : known.Offset);
     }
 
     /// <summary>The producers of a log that takes no records, where nothing can be a duplicate. Any thread.</summary>
@@ -74,6 +74,25 @@ internal sealed class ProducerKeeper(IPartitionLog log, ProducerOptions options)
         }
     }
 
+    /// <inheritdoc cref="ILogListener.TakeInlineSnapshot"/>
+    public ProducerSnapshot? TakeInlineSnapshot(int maxEntries)
+    {
+        if (_states is not { } states || !states.IsInlineSnapshotDue(maxEntries))
+        {
+            return null;
+        }
+
+        if (states.Count == 0)
+        {
+            // An empty snapshot needs no file anyway.
+            TakeSnapshot(states, log.EndOffset);
+            return null;
+        }
+
+        states.InlineSnapshotTaken();
+        return new ProducerSnapshot(log.EndOffset, states.Snapshot());
+    }
+
     /// <summary>The node no longer leads. Others get the room of the producers.</summary>
     public void End()
     {
@@ -89,6 +108,6 @@ internal sealed class ProducerKeeper(IPartitionLog log, ProducerOptions options)
     }
 
     /// <param name="States">The producers.</param>
-    /// <param name="UpTo">The offset of the snapshot that they were read from.</param>
+    /// <param name="UpTo">The offset of the snapshot that they were read from; 0 for an inline one, because retention still needs a file then.</param>
     internal sealed record Recovered(ProducerStates States, Offset UpTo);
 }

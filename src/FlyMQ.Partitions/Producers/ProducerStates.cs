@@ -44,6 +44,9 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
     private long _bytesSinceSnapshot;
     private int _forgottenSinceSnapshot;
 
+    // The part of those batches and bytes that an inline snapshot covers.
+    private (long Batches, long Bytes) _inline;
+
     public int Count => _states.Count;
 
     /// <summary>The producers that the start had no room for.</summary>
@@ -265,7 +268,12 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
     public bool IsSnapshotDue(bool startsSegment) => HasForgottenMany || (_bytesSinceSnapshot >= SnapshotBytes
         && (startsSegment || (Count == 0 ? _batchesSinceSnapshot >= BatchesWithoutProducers : IsLongToRecover())));
 
-    public void SnapshotTaken() => (_batchesSinceSnapshot, _bytesSinceSnapshot, _forgottenSinceSnapshot) = (0, 0, 0);
+    public void SnapshotTaken() => (_batchesSinceSnapshot, _bytesSinceSnapshot, _forgottenSinceSnapshot, _inline) = (0, 0, 0, default);
+
+    /// <summary>Whether a checkpoint that begins now should get a snapshot. That has to fit, and to be much smaller than what was appended since the last one of either kind.</summary>
+    public bool IsInlineSnapshotDue(int maxEntries) => SnapshotBytes <= (long)maxEntries * ProducerSnapshotEntry.Size && HasGrownSinceInline(batches: 1, MinBytesFactor * SnapshotBytes);
+
+    public void InlineSnapshotTaken() => _inline = (_batchesSinceSnapshot, _bytesSinceSnapshot);
 
     private void SetCounted(bool isCounted)
     {
@@ -280,10 +288,13 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
     {
         var batches = Math.Clamp(BatchesOfNode / Math.Max(1, room.Partitions), MinBatchesOfSnapshot, BatchesOfSnapshot);
         var bytes = Math.Max(MinBytesOfSnapshot, batches * (BytesOfSnapshot / BatchesOfSnapshot));
-        return HasGrownBy(BatchesOfSnapshot, BytesOfSnapshot) || HasGrownBy(batches, Math.Max(bytes, MinBytesFactor * SnapshotBytes));
+        // The log may drop an inline snapshot, so that puts off only the early files.
+        return HasGrownBy(BatchesOfSnapshot, BytesOfSnapshot) || HasGrownSinceInline(batches, Math.Max(bytes, MinBytesFactor * SnapshotBytes));
     }
 
-    private bool HasGrownBy(int batches, long bytes) => _batchesSinceSnapshot >= batches && _bytesSinceSnapshot >= bytes;
+    private bool HasGrownSinceInline(int batches, long bytes) => HasGrownBy(_inline.Batches + batches, _inline.Bytes + bytes);
+
+    private bool HasGrownBy(long batches, long bytes) => _batchesSinceSnapshot >= batches && _bytesSinceSnapshot >= bytes;
 
     public IReadOnlyList<ActiveProducer> Describe() => [.. _states.Values.Select(state => state.Describe())];
 

@@ -107,6 +107,17 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
         }
     }
 
+    /// <summary>Called before a checkpoint begins. Asks the partition for a snapshot of its producers that needs no file.</summary>
+    public void TakeInlineSnapshot(int maxEntries)
+    {
+        snapshots.Inline.Advance(state.TailStartOffset, snapshots.KnownBelow);
+        // If each new snapshot replaced the pending one, a busy log might never have one that is settled.
+        if (!snapshots.Inline.HasPending && log.Listener?.TakeInlineSnapshot(maxEntries) is { } snapshot)
+        {
+            snapshots.Inline.Add(InlineSnapshot.Encode(snapshot));
+        }
+    }
+
     /// <summary>Notes where the log ends now, and what has to be on disk for a checkpoint to say so.</summary>
     /// <param name="withIndexes">Writes the indexes whatever they hold, so that the next start has nothing to build.</param>
     /// <exception cref="IOException">An index had to be loaded and could not be. Nothing is noted.</exception>
@@ -160,7 +171,8 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
             SegmentFirstTimestampMs: firstTimestampMs,
             NoProducersBelow: Offset.Min(snapshots.NoneBelow, recoveryPoint),
             Notes: [.. segments.Select(s => new SegmentNote(s.BaseOffset, s.Records.IsExact ? s.Records.Value : -1, s.UntimedAppendMs, s.NotedMaxTimestampMs))],
-            Samples: last?.TakeIndexSamples() ?? []);
+            Samples: last?.TakeIndexSamples() ?? [],
+            Producers: snapshots.Inline.Advance(recoveryPoint, snapshots.KnownBelow));
     }
 
     /// <summary>The entries of a segment's indexes that are on disk for sure.</summary>

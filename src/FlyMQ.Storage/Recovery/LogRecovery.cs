@@ -71,6 +71,7 @@ internal static class LogRecovery
 
         log.LastingFence = fence;
         log.Snapshots.Found(snapshots, checkpoint.NoProducersBelow);
+        log.Snapshots.Inline.Restore(checkpoint.Producers);
         log.State.Restore([.. segments], checkpoint, hasEpochs ? AtomicFile.TryRead(files, Path.Combine(paths.Folder, LogFileNames.LeaderEpochs)) : null);
         paths.HasChanged = true;
         if (damage is not null)

@@ -31,6 +31,11 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space)
         }
     }
 
+    /// <summary>The producers below this offset are known from a file, or there were none.</summary>
+    public Offset KnownBelow => Offset.Max(Newest, NoneBelow);
+
+    public InlineSnapshots Inline { get; } = new();
+
     /// <summary>The snapshots that were written and may not be on disk, in the order of their writing.</summary>
     public Offset[] Unflushed => _unflushed.ToArray();
 
@@ -209,6 +214,7 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space)
             NoneBelow = Offset.Min(NoneBelow, end);
         }
 
+        Inline.Clear();
         return gone;
     }
 

@@ -9,7 +9,7 @@ namespace FlyMQ.Storage.Recovery;
 
 /// <summary>
 /// The record of what is on disk in segments: one file, replaced whole (<c>log-checkpoint</c>). Everything up to journal record <see cref="CoveredSequence"/>
-/// is settled and flushed; a replay begins with the journal file of <see cref="Generation"/>. Text: a line per log, a line per fence, a checksum.
+/// is settled and flushed; a replay begins with the journal file of <see cref="Generation"/>. Text: a line per log, a line per fence and per inline snapshot, a checksum.
 /// </summary>
 /// <param name="Fences">
 /// The reasons why logs are out of service for good: records from the journal could not be appended to their segments. The journal does not keep these records, so without
@@ -19,7 +19,7 @@ internal sealed record StoreCheckpoint(
     long CoveredSequence, long Generation, IReadOnlyDictionary<TopicIdPartition, LogCheckpoint> Logs, IReadOnlyDictionary<TopicIdPartition, string> Fences)
 {
     public const string FileName = "log-checkpoint", CleanShutdown = "clean-shutdown";
-    private const string Version = "flymq-log-checkpoint 1", Fenced = "fenced ";
+    private const string Version = "flymq-log-checkpoint 1", Fenced = "fenced ", Producers = "producers ";
     private const int CrcLine = 9;
 
     public static readonly StoreCheckpoint None = new(0, 1, new Dictionary<TopicIdPartition, LogCheckpoint>(), new Dictionary<TopicIdPartition, string>());
@@ -51,10 +51,18 @@ internal sealed record StoreCheckpoint(
             text.Append('\n');
         }
 
-        // Behind the logs, where versions that know no fences do not look.
+        // Behind the logs, where versions that know neither fences nor inline snapshots do not look.
         foreach (var (id, reason) in checkpoint.Fences)
         {
             text.Append(CultureInfo.InvariantCulture, $"{Fenced}{id.TopicId:N} {id.Partition} {reason.ReplaceLineEndings(" ")}\n");
+        }
+
+        foreach (var (id, log) in checkpoint.Logs)
+        {
+            if (log.Producers is { } snapshot)
+            {
+                text.Append(CultureInfo.InvariantCulture, $"{Producers}{id.TopicId:N} {id.Partition} {snapshot.Offset} {Convert.ToBase64String(snapshot.Bytes)}\n");
+            }
         }
 
         return WithChecksum(text);
@@ -117,20 +125,25 @@ internal sealed record StoreCheckpoint(
         {
             var parts = line.Split(' ');
             long At(int i) => long.Parse(parts[i], CultureInfo.InvariantCulture);
-            logs[new TopicIdPartition(Guid.ParseExact(parts[0], "N"), (int)At(1))] = new LogCheckpoint(
+            logs[IdIn(parts)] = new LogCheckpoint(
                 new Offset(At(2)), new Offset(At(3)), new Offset(At(4)), new Offset(At(5)), At(6), new IndexEntries((int)At(7), (int)At(8)), At(9), new Offset(At(10)),
-                parts.Length > 11 ? NotesIn(parts[11]) : [], parts.Length > 12 ? SamplesIn(parts[12]) : []);
+                parts.Length > 11 ? NotesIn(parts[11]) : [], parts.Length > 12 ? SamplesIn(parts[12]) : [], Producers: null);
         }
 
-        var fences = new Dictionary<TopicIdPartition, string>();
-        foreach (var line in lines.Skip(2 + count).Where(l => l.StartsWith(Fenced, StringComparison.Ordinal)))
+        foreach (var parts in LinesOf(Producers, fields: 4))
         {
-            var parts = line[Fenced.Length..].Split(' ', 3);
-            fences[new TopicIdPartition(Guid.ParseExact(parts[0], "N"), int.Parse(parts[1], CultureInfo.InvariantCulture))] = parts[2];
+            var id = IdIn(parts);
+            logs[id] = logs[id] with { Producers = new InlineSnapshot(new Offset(long.Parse(parts[2], CultureInfo.InvariantCulture)), Convert.FromBase64String(parts[3])) };
         }
 
+        var fences = LinesOf(Fenced, fields: 3).ToDictionary(IdIn, parts => parts[2]);
         return new StoreCheckpoint(long.Parse(head[0], CultureInfo.InvariantCulture), long.Parse(head[1], CultureInfo.InvariantCulture), logs, fences);
+
+        IEnumerable<string[]> LinesOf(string prefix, int fields) =>
+            lines.Skip(2 + count).Where(line => line.StartsWith(prefix, StringComparison.Ordinal)).Select(line => line[prefix.Length..].Split(' ', fields));
     }
+
+    private static TopicIdPartition IdIn(string[] parts) => new(Guid.ParseExact(parts[0], "N"), int.Parse(parts[1], CultureInfo.InvariantCulture));
 }
 
 /// <summary>One log's part in a <see cref="StoreCheckpoint"/>.</summary>
@@ -143,11 +156,12 @@ internal sealed record StoreCheckpoint(
 /// All segments, with facts that no file of theirs tells for sure; of the last segment, those about its <paramref name="SegmentBytes"/>. Older versions left out segments without such facts.
 /// </param>
 /// <param name="Samples">Some of the last segment's index entries after <paramref name="Entries"/>.</param>
+/// <param name="Producers">A snapshot at or below <paramref name="RecoveryPoint"/> that is newer than the log's snapshot files; null when there is none.</param>
 internal readonly record struct LogCheckpoint(
     Offset StartOffset, Offset HighWatermark, Offset RecoveryPoint, Offset SegmentBase, long SegmentBytes, IndexEntries Entries,
-    long SegmentFirstTimestampMs, Offset NoProducersBelow, IReadOnlyList<SegmentNote> Notes, IReadOnlyList<IndexSample> Samples)
+    long SegmentFirstTimestampMs, Offset NoProducersBelow, IReadOnlyList<SegmentNote> Notes, IReadOnlyList<IndexSample> Samples, InlineSnapshot? Producers)
 {
-    public static readonly LogCheckpoint Empty = new(Offset.Zero, Offset.Zero, Offset.Zero, Offset.Zero, 0, default, -1, Offset.Zero, [], []);
+    public static readonly LogCheckpoint Empty = new(Offset.Zero, Offset.Zero, Offset.Zero, Offset.Zero, 0, default, -1, Offset.Zero, [], [], null);
 
     /// <summary>
     /// Nobody needs what lies below: it is deleted, and producers are known without it. Whoever deletes segments goes by this, and so does the next start. A power loss may bring

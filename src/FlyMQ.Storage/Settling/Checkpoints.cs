@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using FlyMQ.Records;
 using FlyMQ.Files;
+using FlyMQ.Storage.Recovery;
 
 namespace FlyMQ.Storage.Settling;
 
@@ -15,6 +16,9 @@ namespace FlyMQ.Storage.Settling;
 /// <param name="roomMaker">Deletes segments when the disk has no room for the checkpoint.</param>
 internal sealed class Checkpoints(LogStore store, ConcurrentDictionary<TopicIdPartition, PartitionLog> logs, SettleQueue queue, Checkpointer checkpointer, RoomMaker roomMaker)
 {
+    /// <summary>Inline snapshots only make a start quicker. So they take at most a hundredth of the free disk.</summary>
+    private const int MaxInlineBytes = 2 << 20, FreeBytesOfInlineByte = 100;
+
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1), RetryInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>A fast disk fills a quarter of the journal in less time than this, and replays it as fast. More checkpoints would only cost it throughput.</summary>
@@ -107,6 +111,7 @@ internal sealed class Checkpoints(LogStore store, ConcurrentDictionary<TopicIdPa
             return null;
         }
 
+        TakeInlineSnapshots();
         // Every record up to this sequence is in its log's tail already: PartitionLog.OnRoundFlushed waits for an append that is under way, and the journal raises
         // the sequence after it has told each log.
         var covered = store.Journal.FlushedSequence;
@@ -128,6 +133,26 @@ internal sealed class Checkpoints(LogStore store, ConcurrentDictionary<TopicIdPa
         return queue.IsStalled
             ? checkpointer.BeginPart(withIndexes)
             : checkpointer.Begin(covered, store.Journal.OldestGenerationAfter(covered), withIndexes);
+    }
+
+    // Logs that have an inline snapshot keep their room. The others take snapshot files sooner.
+    private void TakeInlineSnapshots()
+    {
+        var all = logs.Values;
+        var room = Math.Min(MaxInlineBytes, store.Space.FreeBytes() / FreeBytesOfInlineByte) - all.Sum(log => (long)log.Snapshots.Inline.CheckpointBytes);
+        foreach (var log in all)
+        {
+            var inline = log.Snapshots.Inline;
+            room += inline.CheckpointBytes;
+            log.Settled.TakeInlineSnapshot(InlineSnapshot.MaxEntriesIn(room));
+            // A new snapshot always fits. An older one does not if the disk has filled since.
+            if (inline.CheckpointBytes > room)
+            {
+                inline.Clear();
+            }
+
+            room -= inline.CheckpointBytes;
+        }
     }
 
     private bool End(CheckpointRound round)

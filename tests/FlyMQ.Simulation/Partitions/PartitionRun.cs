@@ -25,6 +25,7 @@ internal sealed class PartitionRun
     private readonly FakeTimeProvider _time = new(DateTimeOffset.FromUnixTimeMilliseconds(1_800_000_000_000));
     private readonly LogStoreOptions _options;
     private readonly LogConfig _config;
+    private readonly int _keyBytes;
     private readonly SimulatedProducer[] _producers = [new(1), new(2), new(3)];
     private readonly SortedDictionary<long, int> _told = [];
     private readonly Dictionary<int, long> _places = [];
@@ -47,7 +48,9 @@ internal sealed class PartitionRun
             FlushedTogether = 1 + _random.Next(4),
             NewSecret = _disk.NewSecret,
         };
-        _config = LogConfig.Default with { SegmentBytes = _random.Next(300, 3000), RetentionMs = _random.Next(2) == 0 ? -1 : 3_600_000, IndexIntervalBytes = 200 };
+        // Only large batches are worth an inline snapshot.
+        (_keyBytes, var segmentFactor) = seed % 8 == 0 ? (6000, 100) : (0, 1);
+        _config = LogConfig.Default with { SegmentBytes = segmentFactor * _random.Next(300, 3000), RetentionMs = _random.Next(2) == 0 ? -1 : 3_600_000, IndexIntervalBytes = 200 };
     }
 
     public int Acknowledged { get; private set; }
@@ -57,6 +60,8 @@ internal sealed class PartitionRun
     public int Crashes { get; private set; }
 
     public int StartsWithoutRoom { get; private set; }
+
+    public int StartsFromInlineSnapshots { get; private set; }
 
     public void Go(int steps)
     {
@@ -159,7 +164,7 @@ internal sealed class PartitionRun
 
     private void Produce(SimulatedProducer producer)
     {
-        var batch = producer.InFlight ?? producer.Send([.. Enumerable.Range(0, _random.Next(1, 4)).Select(_ => ++_lastValue)], _time.GetUtcNow().ToUnixTimeMilliseconds());
+        var batch = producer.InFlight ?? producer.Send([.. Enumerable.Range(0, _random.Next(1, 4)).Select(_ => ++_lastValue)], _time.GetUtcNow().ToUnixTimeMilliseconds(), _keyBytes);
         var outcome = _partition.Append(new ReadOnlySequence<byte>(batch), new AppendOptions(-1));
         Tell($"Producer {producer.Id} sends {string.Join(' ', producer.Values)}: {outcome.Error}, at {outcome.BaseOffset}.");
         Assert.True(outcome.Error == ErrorCode.None, $"Producer {producer.Id} is refused: {outcome.Error}, {outcome.Message}");
@@ -304,6 +309,7 @@ internal sealed class PartitionRun
             log = _store.CreateAsync(Orders, "orders", _config).AsTask().GetAwaiter().GetResult();
         }
 
+        StartsFromInlineSnapshots += log.RecoverProducers().IsInline ? 1 : 0;
         _partition = new Partition(log, new PartitionRules(), new ProducerOptions { Expiration = TimeSpan.FromDays(1000) }, _time, NullLogger.Instance);
         _partition.Lead(new LeaderEpoch(++_epoch));
         Tell($"Open: from {log.StartOffset} to {log.EndOffset}. Known producers: {string.Join(' ', _partition.Producers().Select(p => $"{p.ProducerId}:{p.LastSequence}"))}.");

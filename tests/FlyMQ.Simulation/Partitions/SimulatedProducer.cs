@@ -18,12 +18,12 @@ internal sealed class SimulatedProducer(long id)
     /// <summary>The offset in the broker's answer. The batch is acknowledged when the high watermark reaches it.</summary>
     public Offset? Required { get; set; }
 
-    public byte[] Send(IReadOnlyList<int> values, long timestampMs)
+    public byte[] Send(IReadOnlyList<int> values, long timestampMs, int keyBytes)
     {
         using var builder = new RecordBatchBuilder { ProducerId = id, ProducerEpoch = 0, BaseSequence = _nextSequence };
         foreach (var value in values)
         {
-            builder.Append(timestampMs, null, BitConverter.GetBytes(value));
+            builder.Append(timestampMs, new byte[keyBytes], BitConverter.GetBytes(value));
         }
 
         Values = values;

@@ -385,7 +385,9 @@ internal sealed class LogRun
         }
     }
 
-    private void Snapshot(LogModel model, IPartitionLog log, Offset offset)
+    private void Snapshot(LogModel model, IPartitionLog log, Offset offset) => log.TakeProducerSnapshot(offset, ProducersAt(model, offset));
+
+    private IReadOnlyList<ProducerSnapshotEntry> ProducersAt(LogModel model, Offset offset)
     {
         // What is known at an offset is always the same.
         var producers = model.Snapshots.TryGetValue(offset.Value, out var known) ? known
@@ -393,7 +395,7 @@ internal sealed class LogRun
             : [new ProducerSnapshotEntry(offset.Value, 1, _random.Next(1000), offset - 1, 0, 5, 0, new Offset(-1))];
         Tell($"Producers of {model.Topic} at {offset}: {(producers.Count > 0 ? producers[0] : "none")}.");
         model.Snapshots[offset.Value] = producers;
-        log.TakeProducerSnapshot(offset, producers);
+        return producers;
     }
 
     private void Create()
@@ -481,7 +483,8 @@ internal sealed class LogRun
 
         var start = new Offset(_random.NextInt64(model.Start.Value, model.HighWatermark.Value + 1));
         Tell($"Start of {model.Topic} to {start}.");
-        model.DeletedBelow = start;
+        // An earlier deletion of more records may still wait for room.
+        model.DeletedBelow = Offset.Max(start, model.DeletedBelow);
         model.LatestStart = Offset.Max(start, model.LatestStart);
         Done(log.AdvanceStartOffsetAsync(start).AsTask());
         Assert.True(log.StartOffset >= start && log.StartOffset <= model.LatestStart);
@@ -838,7 +841,13 @@ internal sealed class LogRun
 
     private LogConfig ConfigOf(TopicIdPartition id) => _models.TryGetValue(id, out var model) ? model.Config : LogConfig.Default;
 
-    private void Listen(LogModel model) => _store!.Find(model.Id)!.Listener = new Listener(this, model);
+    private void Listen(LogModel model)
+    {
+        var log = _store!.Find(model.Id)!;
+        // A new process knows no deletion that waited for room.
+        model.DeletedBelow = log.StartOffset;
+        log.Listener = new Listener(this, model);
+    }
 
     private (LogModel Model, IPartitionLog Log)? Pick()
     {
@@ -933,6 +942,12 @@ internal sealed class LogRun
         {
             var log = run._store!.Find(model.Id)!;
             run.Snapshot(model, log, log.EndOffset);
+        }
+
+        public ProducerSnapshot? TakeInlineSnapshot(int maxEntries)
+        {
+            var end = run._store!.Find(model.Id)!.EndOffset;
+            return maxEntries > 0 && run._random.Next(2) == 0 ? new ProducerSnapshot(end, run.ProducersAt(model, end)) : null;
         }
     }
 }
