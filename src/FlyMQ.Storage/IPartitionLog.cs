@@ -85,6 +85,7 @@ public interface IPartitionLog
     ValueTask AdvanceStartOffsetAsync(Offset startOffset);
 
     /// <summary>Writer. Cuts away everything at and above <paramref name="offset"/>; a journal record, so that replay cannot bring it back. Durable when it returns.</summary>
+    /// <remarks>The partition has to resign first. A leader would still remember the batches that are cut, and put them into its snapshots.</remarks>
     ValueTask TruncateAsync(Offset offset);
 
     /// <summary>

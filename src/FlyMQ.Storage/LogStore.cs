@@ -57,7 +57,7 @@ public sealed class LogStore : ILogStore
         _strays = new StrayLogs(Files, TopicsPath);
         _folders = new LogFolders(Files, TopicsPath, Events);
         Removals = new FileRemovals(Files, Events, time, () => NeedsRoomSoon, options.Threads ? OnOwnThreadAsync : null);
-        _checkpointer = new Checkpointer(Files, options, _logs, Stepped);
+        _checkpointer = new Checkpointer(Files, options, _logs, Events, Stepped);
         _queue = new SettleQueue(this, _logs, _checkpointer);
         _startsFile = new StartsFile(Files, options.DataDir);
         _roomMaker = new RoomMaker(this, _logs, _queue, _checkpointer, _startsFile, options.Sync);

@@ -169,11 +169,10 @@ internal sealed class PartitionLog : IPartitionLog
     {
         // Begin at the newest snapshot, even if it is below the start offset. Deleted records whose files still exist show the last sequences of their producers.
         var (offset, producers) = Snapshots.NewestBelow(EndOffset);
-        var (first, inline) = (FirstOffsetOnDisk(), Snapshots.Inline.Settled);
-        var isInline = inline?.Offset > offset && inline.Offset >= first;
-        if (isInline)
+        var (first, isInline) = (FirstOffsetOnDisk(), false);
+        if (Snapshots.Inline.Settled is { } inline && inline.Offset > offset && inline.Offset >= first && inline.TryDecode() is { } newer)
         {
-            (offset, producers) = (inline!.Offset, inline.Decode());
+            (offset, producers, isInline) = (inline.Offset, newer, true);
         }
         else if (offset < first)
         {

@@ -83,7 +83,7 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
     /// <summary>Asks the disk. Groups and the audit trail may have taken the room that was kept for the indexes of closed segments.</summary>
     public bool HasRoomForIndexes() => Leaves(_reserve.Snapshots, BytesOfSegment);
 
-    /// <summary>Asks the disk.</summary>
+    /// <summary>The bytes that are free on the data folder's disk now.</summary>
     public long FreeBytes() => files.FreeBytes(options.DataDir);
 
     /// <summary>Looks whether there is room.</summary>

@@ -31,8 +31,10 @@ public sealed class InlineSnapshotRoomTests : IDisposable
             crashed.FlushOnce();
             crashed.CheckpointOnce();
             Assert.InRange(InlineBytes(), 2_000_000, 2 << 20);
+            Assert.Equal(256, partitions.Max(partition => partition.Given.Length));
+            // A full checkpoint offers each log its own room again. The offer assumes the worst case, so the new snapshots are smaller.
             crashed.CheckpointOnce();
-            Assert.InRange(InlineBytes(), 1, 2 << 20);
+            Assert.InRange(InlineBytes(), 1 << 20, 2 << 20);
         }
 
         await using var store = Open();

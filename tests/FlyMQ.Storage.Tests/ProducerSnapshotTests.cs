@@ -87,6 +87,21 @@ public sealed class ProducerSnapshotTests : IDisposable
         Assert.Equal((new Offset(4), Producer), (found.Offset, Assert.Single(found.Snapshot)));
     }
 
+    [Fact]
+    public async Task A_superseded_snapshot_that_cannot_be_deleted_does_not_fail_the_store()
+    {
+        var files = new WatchedFiles { Before = (call, path) => _ = call == "Delete" && path == PathOfSnapshot ? throw new IOException("The file stays.") : 0 };
+        await using var store = Open(files);
+        var log = await FillAsync(store);
+        log.Append(TestBatches.Batch(1), new LeaderEpoch(1));
+        log.TakeProducerSnapshot(log.EndOffset, [Producer]);
+        store.FlushOnce();
+
+        store.CheckpointOnce();
+
+        Assert.Equal((null, true, new Offset(4)), (store.Failure, File.Exists(PathOfSnapshot), log.RecoverProducers().Offset));
+    }
+
     [Theory]
     [InlineData(10, true)]
     [InlineData(100, false)]

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Text;
 using FlyMQ.Records;
 using FlyMQ.Files;
 using FlyMQ.Storage.Recovery;
@@ -132,6 +133,26 @@ public sealed class RecoveryWorkTests : IDisposable
 
         Assert.InRange(files.LogReads, 50, 60);
         Assert.Equal(Enumerable.Range(150, 50), store.Find(First)!.RecoverProducers().Batches.Select(batch => (int)batch.BaseOffset.Value));
+    }
+
+    /// <summary>The line is spelled out, because later versions have to read it. The second one ends within an entry.</summary>
+    [Theory]
+    [InlineData("DgIEBggKDAEAAAoKAAAAAA==", true)]
+    [InlineData("DgIEBggKDAEAAAoK", false)]
+    public async Task A_start_reads_no_headers_that_an_inline_snapshot_covers(string entries, bool isWhole)
+    {
+        await CrashAsync(partitions: 1, checkpointed: 200, later: 0, valueBytes: 64 << 10, snapshotAt: 150);
+        var path = Path.Combine(_folder, StoreCheckpoint.FileName);
+        var text = string.Join('\n', File.ReadLines(path).SkipLast(1)) + $"\nproducers {Topic:N} 0 200 {entries}\n";
+        await File.WriteAllTextAsync(path, $"{text}{Crc32C.Compute(Encoding.UTF8.GetBytes(text)):x8}\n", TestContext.Current.CancellationToken);
+
+        var files = new CountingFiles();
+        await using var store = Open(files, new LogStoreOptions { DataDir = _folder });
+
+        Assert.InRange(files.LogReads, 0, 10);
+        var found = store.Find(First)!.RecoverProducers();
+        Assert.Equal(isWhole ? 200 : 150, found.Offset.Value);
+        Assert.Equal(isWhole, found.Snapshot.SequenceEqual([new(7, 1, 2, new Offset(3), 4, 5, 6, new Offset(-1)), new(7, 1, 7, new Offset(8), 4, 5, 6, new Offset(-1))]));
     }
 
     private static void Checkpoint(LogStore store, IPartitionLog log, int batches, Func<int, long>? timeOf = null)

@@ -14,7 +14,7 @@ internal sealed class ProducerKeeper(IPartitionLog log, ProducerOptions options)
     // Producers whose first batch came while nobody led.
     private ProducerStates? _awaited;
 
-    // The offset of the snapshot that was recovered, or that Keep took last.
+    // The offset of the snapshot that was recovered, or that Keep took last. Inline snapshots do not count.
     private Offset _keptUpTo;
 
     public ProducerRoom Room { get; set; } = new();
@@ -75,6 +75,7 @@ internal sealed class ProducerKeeper(IPartitionLog log, ProducerOptions options)
     }
 
     /// <inheritdoc cref="ILogListener.TakeInlineSnapshot"/>
+    /// <remarks>Without producers it gives the log an ordinary snapshot instead, because an empty one needs no file.</remarks>
     public ProducerSnapshot? TakeInlineSnapshot(int maxEntries)
     {
         if (_states is not { } states || !states.IsInlineSnapshotDue(maxEntries))
@@ -84,7 +85,6 @@ internal sealed class ProducerKeeper(IPartitionLog log, ProducerOptions options)
 
         if (states.Count == 0)
         {
-            // An empty snapshot needs no file anyway.
             TakeSnapshot(states, log.EndOffset);
             return null;
         }

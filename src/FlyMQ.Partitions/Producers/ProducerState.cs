@@ -104,26 +104,25 @@ internal sealed class ProducerState(long producerId)
     }
 
     /// <summary>
-    /// An entry for each batch that is remembered, the newest last: a client may send all of them again after a restart. Kafka's snapshots have the newest alone, and whoever reads
+    /// Adds an entry for each batch that is remembered, the newest last: a client may send all of them again after a restart. Kafka's snapshots have the newest alone, and whoever reads
     /// this one as Kafka does keeps the last entry of each producer.
     /// </summary>
-    public IEnumerable<ProducerSnapshotEntry> ToSnapshot()
+    public void AddTo(List<ProducerSnapshotEntry> snapshot)
     {
         if (IsAwaited)
         {
-            yield break;
+            return;
         }
 
         if (_window.IsEmpty)
         {
-            yield return new ProducerSnapshotEntry(ProducerId, Epoch, -1, new Offset(-1), 0, LastAppendMs, CoordinatorEpoch, CurrentTransactionFirstOffset);
+            snapshot.Add(new ProducerSnapshotEntry(ProducerId, Epoch, -1, new Offset(-1), 0, LastAppendMs, CoordinatorEpoch, CurrentTransactionFirstOffset));
         }
 
         for (var age = _window.Count - 1; age >= 0; age--)
         {
             var batch = _window[age];
-            yield return new ProducerSnapshotEntry(
-                ProducerId, Epoch, batch.LastSequence, batch.LastOffset, batch.OffsetDelta, LastAppendMs, CoordinatorEpoch, CurrentTransactionFirstOffset);
+            snapshot.Add(new ProducerSnapshotEntry(ProducerId, Epoch, batch.LastSequence, batch.LastOffset, batch.OffsetDelta, LastAppendMs, CoordinatorEpoch, CurrentTransactionFirstOffset));
         }
     }
 

@@ -39,13 +39,13 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
     // Whether the room counts this partition. Idle ones are left out, or a busy one beside them would take needless snapshots.
     private bool _isCounted;
 
-    // They include what a start has read from the log, so that crashes do not put the next snapshot off.
+    // They include what a start has read from the log, so that crashes do not put the next snapshot off. They lack what a start found in an inline snapshot.
     private long _batchesSinceSnapshot;
     private long _bytesSinceSnapshot;
     private int _forgottenSinceSnapshot;
 
     // The part of those batches and bytes that an inline snapshot covers.
-    private (long Batches, long Bytes) _inline;
+    private (long Batches, long Bytes) _coveredByInline;
 
     public int Count => _states.Count;
 
@@ -97,6 +97,13 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
         }
 
         Expire(nowMs);
+        if (recovered.IsInline)
+        {
+            // More than this was appended since the last file. So a segment that begins now gets one.
+            _bytesSinceSnapshot = SnapshotBytes;
+            InlineSnapshotTaken();
+        }
+
         foreach (var batch in recovered.Batches)
         {
             // The log has the client's timestamps and not the time of arrival. Taking the present time remembers a producer for too long, but never too briefly.
@@ -258,7 +265,21 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
         }
     }
 
-    public IReadOnlyList<ProducerSnapshotEntry> Snapshot() => Count == 0 ? [] : [.. _states.Values.SelectMany(state => state.ToSnapshot())];
+    public IReadOnlyList<ProducerSnapshotEntry> Snapshot()
+    {
+        if (Count == 0)
+        {
+            return [];
+        }
+
+        var entries = new List<ProducerSnapshotEntry>((int)_snapshotEntries);
+        foreach (var state in _states.Values)
+        {
+            state.AddTo(entries);
+        }
+
+        return entries;
+    }
 
     /// <summary>
     /// Whether a snapshot should be taken before the next batch. A start after a crash reads the header of each batch after the last snapshot. An empty one needs no file, so it is taken more often. Unless
@@ -268,12 +289,12 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
     public bool IsSnapshotDue(bool startsSegment) => HasForgottenMany || (_bytesSinceSnapshot >= SnapshotBytes
         && (startsSegment || (Count == 0 ? _batchesSinceSnapshot >= BatchesWithoutProducers : IsLongToRecover())));
 
-    public void SnapshotTaken() => (_batchesSinceSnapshot, _bytesSinceSnapshot, _forgottenSinceSnapshot, _inline) = (0, 0, 0, default);
+    public void SnapshotTaken() => (_batchesSinceSnapshot, _bytesSinceSnapshot, _forgottenSinceSnapshot, _coveredByInline) = (0, 0, 0, default);
 
     /// <summary>Whether a checkpoint that begins now should get a snapshot. That has to fit, and to be much smaller than what was appended since the last one of either kind.</summary>
     public bool IsInlineSnapshotDue(int maxEntries) => SnapshotBytes <= (long)maxEntries * ProducerSnapshotEntry.Size && HasGrownSinceInline(batches: 1, MinBytesFactor * SnapshotBytes);
 
-    public void InlineSnapshotTaken() => _inline = (_batchesSinceSnapshot, _bytesSinceSnapshot);
+    public void InlineSnapshotTaken() => _coveredByInline = (_batchesSinceSnapshot, _bytesSinceSnapshot);
 
     private void SetCounted(bool isCounted)
     {
@@ -288,11 +309,11 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
     {
         var batches = Math.Clamp(BatchesOfNode / Math.Max(1, room.Partitions), MinBatchesOfSnapshot, BatchesOfSnapshot);
         var bytes = Math.Max(MinBytesOfSnapshot, batches * (BytesOfSnapshot / BatchesOfSnapshot));
-        // The log may drop an inline snapshot, so that puts off only the early files.
+        // An inline snapshot delays only the early files, because a checkpoint may leave it out.
         return HasGrownBy(BatchesOfSnapshot, BytesOfSnapshot) || HasGrownSinceInline(batches, Math.Max(bytes, MinBytesFactor * SnapshotBytes));
     }
 
-    private bool HasGrownSinceInline(int batches, long bytes) => HasGrownBy(_inline.Batches + batches, _inline.Bytes + bytes);
+    private bool HasGrownSinceInline(int batches, long bytes) => HasGrownBy(_coveredByInline.Batches + batches, _coveredByInline.Bytes + bytes);
 
     private bool HasGrownBy(long batches, long bytes) => _batchesSinceSnapshot >= batches && _bytesSinceSnapshot >= bytes;
 

@@ -110,11 +110,11 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
     /// <summary>Called before a checkpoint begins. Asks the partition for a snapshot of its producers that needs no file.</summary>
     public void TakeInlineSnapshot(int maxEntries)
     {
-        snapshots.Inline.Advance(state.TailStartOffset, snapshots.KnownBelow);
+        snapshots.Inline.Advance(state.TailStartOffset, snapshots.KnownWithoutInlineBelow);
         // If each new snapshot replaced the pending one, a busy log might never have one that is settled.
         if (!snapshots.Inline.HasPending && log.Listener?.TakeInlineSnapshot(maxEntries) is { } snapshot)
         {
-            snapshots.Inline.Add(InlineSnapshot.Encode(snapshot));
+            snapshots.Inline.SetPending(InlineSnapshot.Encode(snapshot));
         }
     }
 
@@ -146,6 +146,7 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
             throw;
         }
 
+        snapshots.Inline.Advance(state.TailStartOffset, snapshots.KnownWithoutInlineBelow);
         return new LogFlush(log, CheckpointAt(state.TailStartOffset), flushes, snapshots.Newest, snapshots.Unflushed);
     }
 
@@ -172,7 +173,7 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
             NoProducersBelow: Offset.Min(snapshots.NoneBelow, recoveryPoint),
             Notes: [.. segments.Select(s => new SegmentNote(s.BaseOffset, s.Records.IsExact ? s.Records.Value : -1, s.UntimedAppendMs, s.NotedMaxTimestampMs))],
             Samples: last?.TakeIndexSamples() ?? [],
-            Producers: snapshots.Inline.Advance(recoveryPoint, snapshots.KnownBelow));
+            Producers: snapshots.Inline.Settled);
     }
 
     /// <summary>The entries of a segment's indexes that are on disk for sure.</summary>

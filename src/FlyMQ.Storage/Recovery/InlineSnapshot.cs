@@ -4,7 +4,7 @@ using FlyMQ.Records;
 namespace FlyMQ.Storage.Recovery;
 
 /// <summary>
-/// A small snapshot of producers that is kept in the store's checkpoint instead of a file. It only makes a start quicker: no segment or snapshot file is deleted because of it (docs/decisions/0048).
+/// A small snapshot of producers that is kept in the store's checkpoint instead of a file. Recovery is correct without it: no segment or snapshot file is deleted because of it (docs/decisions/0048).
 /// </summary>
 /// <param name="Offset">The snapshot covers the batches below this offset.</param>
 /// <param name="Bytes">The entries. Each field is a varint of its difference from that field in the entry before, so most take one byte.</param>
@@ -20,6 +20,9 @@ internal sealed record InlineSnapshot(Offset Offset, byte[] Bytes)
 
     /// <summary>The room that it takes in the checkpoint, where the entries are in Base64.</summary>
     public int CheckpointBytes => LineOverhead + (Bytes.Length * 4 / 3);
+
+    /// <summary>The room of all logs' snapshots in a checkpoint: 2 MiB, and at most a hundredth of the free disk.</summary>
+    public static long MaxBytesOfAll(long freeBytes) => Math.Min(2 << 20, freeBytes / 100);
 
     /// <summary>The most entries of a snapshot that fits for sure into some bytes of the checkpoint.</summary>
     public static int MaxEntriesIn(long checkpointBytes) => (int)Math.Clamp((checkpointBytes - LineOverhead) * 3 / 4 / MaxBytesOfEntry, 0, MaxEntries);
@@ -46,8 +49,8 @@ internal sealed record InlineSnapshot(Offset Offset, byte[] Bytes)
         return new InlineSnapshot(snapshot.Offset, bytes);
     }
 
-    /// <exception cref="InvalidDataException">The bytes are not those of <see cref="Encode"/>.</exception>
-    public List<ProducerSnapshotEntry> Decode()
+    /// <returns>Null when the bytes end within an entry. A snapshot file and the log make up for it.</returns>
+    public List<ProducerSnapshotEntry>? TryDecode()
     {
         List<ProducerSnapshotEntry> producers = [];
         var fields = new long[Fields];
@@ -57,7 +60,7 @@ internal sealed record InlineSnapshot(Offset Offset, byte[] Bytes)
             {
                 if (!Varint.TryRead(Bytes.AsSpan(at), out var difference, out var read))
                 {
-                    throw new InvalidDataException($"The producers at offset {Offset} in {StoreCheckpoint.FileName} end within an entry.");
+                    return null;
                 }
 
                 (fields[i], at) = (unchecked(fields[i] + difference), at + read);

@@ -22,12 +22,12 @@ internal sealed class InlineSnapshots
     /// <summary>Called at start with the snapshot that the checkpoint had.</summary>
     public void Restore(InlineSnapshot? found) => _settled = found;
 
-    public void Add(InlineSnapshot snapshot) => _pending = snapshot;
+    public void SetPending(InlineSnapshot snapshot) => _pending = snapshot;
 
-    /// <summary>Brings <see cref="Settled"/> up to date, and returns it.</summary>
+    /// <summary>Brings <see cref="Settled"/> up to date.</summary>
     /// <param name="settledEnd">The end of what is in segments.</param>
     /// <param name="knownBelow">The producers below this offset are known without an inline snapshot.</param>
-    public InlineSnapshot? Advance(Offset settledEnd, Offset knownBelow)
+    public void Advance(Offset settledEnd, Offset knownBelow)
     {
         if (_pending?.Offset <= settledEnd)
         {
@@ -38,8 +38,6 @@ internal sealed class InlineSnapshots
         {
             _settled = null;
         }
-
-        return _settled;
     }
 
     public void Clear() => (_settled, _pending) = (null, null);

@@ -32,7 +32,7 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space)
     }
 
     /// <summary>The producers below this offset are known from a file, or there were none.</summary>
-    public Offset KnownBelow => Offset.Max(Newest, NoneBelow);
+    public Offset KnownWithoutInlineBelow => Offset.Max(Newest, NoneBelow);
 
     public InlineSnapshots Inline { get; } = new();
 
@@ -201,7 +201,7 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space)
         return (NoneBelow <= end ? NoneBelow : Offset.Zero, []);
     }
 
-    /// <summary>Settler. The log was cut: forgets the snapshots that lie behind its end.</summary>
+    /// <summary>Settler. The log was cut: forgets the snapshots that lie behind its end, and all inline ones.</summary>
     /// <returns>Their offsets. <see cref="Delete"/> follows when a checkpoint says that the log is shorter.</returns>
     public List<Offset> ForgetBehind(Offset end)
     {

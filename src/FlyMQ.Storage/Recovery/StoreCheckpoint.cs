@@ -51,7 +51,7 @@ internal sealed record StoreCheckpoint(
             text.Append('\n');
         }
 
-        // Behind the logs, where versions that know neither fences nor inline snapshots do not look.
+        // After the logs, where versions that know neither fences nor inline snapshots do not look.
         foreach (var (id, reason) in checkpoint.Fences)
         {
             text.Append(CultureInfo.InvariantCulture, $"{Fenced}{id.TopicId:N} {id.Partition} {reason.ReplaceLineEndings(" ")}\n");

@@ -14,8 +14,9 @@ namespace FlyMQ.Storage.Settling;
 /// <param name="files">The file system.</param>
 /// <param name="options">The folder of the checkpoint, and the number of files that are flushed together.</param>
 /// <param name="logs">The store's logs.</param>
+/// <param name="events">Told of snapshots that cannot be deleted.</param>
 /// <param name="stepped">Called for each log, so that the health check sees progress.</param>
-internal sealed class Checkpointer(IFiles files, LogStoreOptions options, ConcurrentDictionary<TopicIdPartition, PartitionLog> logs, Action stepped)
+internal sealed class Checkpointer(IFiles files, LogStoreOptions options, ConcurrentDictionary<TopicIdPartition, PartitionLog> logs, StorageEvents events, Action stepped)
 {
     /// <summary>Samples only make a start quicker. With this much free space for each, they take about a hundredth of it.</summary>
     private const int FreeBytesOfSample = 4096;
@@ -57,7 +58,7 @@ internal sealed class Checkpointer(IFiles files, LogStoreOptions options, Concur
     /// <param name="withIndexes">Writes the indexes whatever they hold, so that the next start has nothing to build.</param>
     public CheckpointRound BeginPart(bool withIndexes) => StartRound(CoveredSequence, Generation, isWhole: false, withIndexes);
 
-    /// <summary>Flushes all that the checkpoint covers, then writes the checkpoint. Sets <see cref="CheckpointRound.Failure"/> if that fails.</summary>
+    /// <summary>Flushes all that the checkpoint covers, then writes the checkpoint. Sets <see cref="CheckpointRound.Failure"/> if that fails. Otherwise deletes superseded snapshots.</summary>
     public void Flush(CheckpointRound round)
     {
         try
@@ -77,6 +78,7 @@ internal sealed class Checkpointer(IFiles files, LogStoreOptions options, Concur
             }
 
             LimitSamples(lines);
+            LimitInlineSnapshots(lines);
             StoreCheckpoint.Write(files, options.DataDir, new StoreCheckpoint(round.CoveredSequence, round.Generation, lines, round.Fences));
             _written = lines;
             DeleteSupersededSnapshots(round.Logs);
@@ -157,13 +159,33 @@ internal sealed class Checkpointer(IFiles files, LogStoreOptions options, Concur
         }
     }
 
+    // They fitted when they were taken, but the disk may have filled since. The logs keep them, because a start writes a checkpoint before its partitions read their producers.
+    private void LimitInlineSnapshots(Dictionary<TopicIdPartition, LogCheckpoint> lines)
+    {
+        var bytes = lines.Values.Sum(line => line.Producers?.CheckpointBytes ?? 0L);
+        var excess = bytes == 0 ? 0 : bytes - InlineSnapshot.MaxBytesOfAll(files.FreeBytes(options.DataDir));
+        foreach (var id in excess > 0 ? lines.Keys.ToList().TakeWhile(_ => excess > 0) : [])
+        {
+            excess -= lines[id].Producers?.CheckpointBytes ?? 0;
+            lines[id] = lines[id] with { Producers = null };
+        }
+    }
+
     // Not by the settler: each deletion may wait for the disk, and producers would wait for a thousand of them.
     private void DeleteSupersededSnapshots(IReadOnlyList<LogFlush> flushes)
     {
         foreach (var flush in flushes.Where(l => l.Log.IsIn(logs)))
         {
             stepped();
-            flush.Log.Snapshots.DeleteSuperseded(flush.Log.State.Segments, flush.NewestSnapshot);
+            try
+            {
+                flush.Log.Snapshots.DeleteSuperseded(flush.Log.State.Segments, flush.NewestSnapshot);
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                // The checkpoint is on disk. The next start finds the files, and tries again.
+                events.CannotDelete($"old snapshots in {flush.Log.Folder}", e.Message);
+            }
         }
     }
 

@@ -16,9 +16,6 @@ namespace FlyMQ.Storage.Settling;
 /// <param name="roomMaker">Deletes segments when the disk has no room for the checkpoint.</param>
 internal sealed class Checkpoints(LogStore store, ConcurrentDictionary<TopicIdPartition, PartitionLog> logs, SettleQueue queue, Checkpointer checkpointer, RoomMaker roomMaker)
 {
-    /// <summary>Inline snapshots only make a start quicker. So they take at most a hundredth of the free disk.</summary>
-    private const int MaxInlineBytes = 2 << 20, FreeBytesOfInlineByte = 100;
-
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1), RetryInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>A fast disk fills a quarter of the journal in less time than this, and replays it as fast. More checkpoints would only cost it throughput.</summary>
@@ -135,22 +132,16 @@ internal sealed class Checkpoints(LogStore store, ConcurrentDictionary<TopicIdPa
             : checkpointer.Begin(covered, store.Journal.OldestGenerationAfter(covered), withIndexes);
     }
 
-    // Logs that have an inline snapshot keep their room. The others take snapshot files sooner.
+    // Each log is offered the free room and that of its own snapshot. A partition that needs more takes snapshot files sooner.
     private void TakeInlineSnapshots()
     {
         var all = logs.Values;
-        var room = Math.Min(MaxInlineBytes, store.Space.FreeBytes() / FreeBytesOfInlineByte) - all.Sum(log => (long)log.Snapshots.Inline.CheckpointBytes);
+        var room = InlineSnapshot.MaxBytesOfAll(store.Space.FreeBytes()) - all.Sum(log => (long)log.Snapshots.Inline.CheckpointBytes);
         foreach (var log in all)
         {
             var inline = log.Snapshots.Inline;
             room += inline.CheckpointBytes;
             log.Settled.TakeInlineSnapshot(InlineSnapshot.MaxEntriesIn(room));
-            // A new snapshot always fits. An older one does not if the disk has filled since.
-            if (inline.CheckpointBytes > room)
-            {
-                inline.Clear();
-            }
-
             room -= inline.CheckpointBytes;
         }
     }

@@ -1,4 +1,6 @@
 using System.Buffers;
+using System.Text;
+using FlyMQ.Files;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
@@ -55,7 +57,7 @@ public sealed class InlineSnapshotTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_checkpoint_has_no_snapshot_that_covers_unflushed_batches_but_the_one_before(bool settlesBetween)
+    public async Task A_checkpoint_repeats_the_older_snapshot_while_the_newer_covers_unflushed_batches(bool settlesBetween)
     {
         Send(0..5);
         _store.CheckpointOnce();
@@ -120,6 +122,39 @@ public sealed class InlineSnapshotTests : IAsyncLifetime
         Send(0..4);
     }
 
+    [Fact]
+    public async Task A_start_on_a_full_disk_still_takes_the_producers_from_the_checkpoint()
+    {
+        Send(0..10);
+        Checkpoint();
+        _disk.Capacity = 0;
+
+        await LosePowerAsync();
+
+        Assert.Empty(HeadersToRead());
+        Assert.Equal(9, Assert.Single(_partition.Producers()).LastSequence);
+    }
+
+    // On a full disk, only that file lets the segment before it go.
+    [Fact]
+    public async Task A_segment_that_begins_right_after_a_start_gets_a_file_which_replaces_the_inline_snapshot()
+    {
+        Send(0..10);
+        Checkpoint();
+        await LosePowerAsync();
+
+        _partition.Log.EndSegment();
+        Send(10..11);
+        Checkpoint();
+
+        Assert.Equal([$"{10:D20}.snapshot"], FilesOf(".snapshot"));
+        // One batch is too little for another inline snapshot.
+        Assert.DoesNotContain("producers", CheckpointText(), StringComparison.Ordinal);
+        Send(11..12);
+        Checkpoint();
+        Assert.Contains($"producers {Orders.TopicId:N} 0 12 ", CheckpointText(), StringComparison.Ordinal);
+    }
+
     private async ValueTask StartAsync()
     {
         var config = LogConfig.Default with { RetentionMs = 3_600_000 };
@@ -155,6 +190,8 @@ public sealed class InlineSnapshotTests : IAsyncLifetime
         using var builder = new RecordBatchBuilder { ProducerId = producer, ProducerEpoch = (short)Math.Min(0, producer), BaseSequence = sequence };
         return _partition.Append(new ReadOnlySequence<byte>(builder.Append(_time.GetUtcNow().ToUnixTimeMilliseconds(), null, new byte[8192]).Build()), new AppendOptions(-1));
     }
+
+    private string CheckpointText() => Encoding.UTF8.GetString(AtomicFile.Read(_disk, "/data/log-checkpoint"));
 
     private IEnumerable<long> HeadersToRead() => _partition.Log.RecoverProducers().Batches.Select(batch => batch.BaseOffset.Value);
 
