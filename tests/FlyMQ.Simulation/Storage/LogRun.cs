@@ -438,6 +438,11 @@ internal sealed class LogRun
         }
 
         Tell($"Delete {model.Topic}.");
+        Delete(model);
+    }
+
+    private void Delete(LogModel model)
+    {
         model.IsDoomed = true;
         Done(_store!.DeleteAsync(model.Id).AsTask());
         _models.Remove(model.Id);
@@ -723,8 +728,7 @@ internal sealed class LogRun
             }
             else if (model.IsDoomed)
             {
-                Done(_store.DeleteAsync(model.Id).AsTask());
-                _models.Remove(model.Id);
+                Delete(model);
             }
             else
             {
