@@ -161,7 +161,7 @@ internal static class KnownDifferences
         new(
             ["produces: DescribeProducers *.lastTimestamp"], "*",
             "The last timestamp of a producer is when its last batch arrived.",
-            "A producer is forgotten some time after it has gone silent, whatever times its records have. Kafka tells the records' time."),
+            "A producer is forgotten some time after it has gone silent, whatever times its records have. Kafka tells the records' time. After a crash, producers that wrote since the last snapshot get the time of the start."),
         new(
             ["offsets: ListOffsets at -3 after the deletion of * records:*"], "*",
             "The greatest timestamp is looked for among the records that are still there.",
