@@ -27,6 +27,7 @@ public interface ILogStore : ITailMemory, IAsyncDisposable
     /// <summary>
     /// Forgets logs at once (appends and reads of them answer <see cref="LogFault.Fenced"/>). Ids without a log are ignored.
     /// Durable when it returns: a restart does not bring them back, and their names are free. The room on the disk comes back later, because large files take long to remove.
+    /// The exception is a folder that the disk fails to rename or delete. The store logs that and tries again later, and until then a restart may find the log.
     /// </summary>
     ValueTask DeleteAsync(IReadOnlyCollection<TopicIdPartition> ids);
 

@@ -160,7 +160,7 @@ public interface ILogListener
     }
 
     /// <summary>
-    /// A checkpoint begins, and can hold a small snapshot at the log's end. That makes a start after a crash quicker, but does not replace <see cref="IPartitionLog.TakeProducerSnapshot"/>. Called on
+    /// A checkpoint begins, and can hold a small snapshot at the log's end. A start after a crash then reads fewer headers. It does not replace <see cref="IPartitionLog.TakeProducerSnapshot"/>. Called on
     /// the settler's thread.
     /// </summary>
     /// <param name="maxEntries">The most entries that it has room for. May be 0.</param>

@@ -168,16 +168,11 @@ internal sealed class PartitionLog : IPartitionLog
     public RecoveredProducers RecoverProducers()
     {
         // Begin at the newest snapshot, even if it is below the start offset. Deleted records whose files still exist show the last sequences of their producers.
-        var (offset, producers) = Snapshots.NewestBelow(EndOffset);
-        var (first, isInline) = (FirstOffsetOnDisk(), false);
-        if (Snapshots.Inline.Settled is { } inline && inline.Offset > offset && inline.Offset >= first && inline.TryDecode() is { } newer)
+        var ((offset, producers), isInline) = Snapshots.ReadNewest(FirstOffsetOnDisk(), EndOffset);
+        if (offset < FirstOffsetOnDisk())
         {
-            (offset, producers, isInline) = (inline.Offset, newer, true);
-        }
-        else if (offset < first)
-        {
-            // Batches after the snapshot are gone, and its sequences may be out of date. A producer that is not known may go on with any sequence (KIP-360).
-            (offset, producers) = (first, []);
+            // Retention has deleted batches after the snapshot while it was read.
+            return RecoverProducers();
         }
 
         return new RecoveredProducers(offset, producers, offset >= EndOffset ? [] : new LogContents(State).HeadersFrom(offset), isInline);

@@ -41,10 +41,36 @@ public sealed class InlineSnapshotRoomTests : IDisposable
         Assert.All(partitions, partition => Assert.Equal(partition.Given, store.Find(partition.Log.Id)!.RecoverProducers().Snapshot));
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task A_checkpoint_that_has_room_for_one_snapshot_keeps_that_of_the_busy_log(int busy)
+    {
+        var (topic, disk) = (new Guid("00000000-0000-4000-8000-00000000abcd"), new FillingDisk());
+        await using var store = Open(disk);
+        var logs = await store.CreateAsync("orders", [new TopicIdPartition(topic, 0), new TopicIdPartition(topic, 1)], LogConfig.Default);
+        foreach (var log in logs)
+        {
+            log.Listener = new GreedyPartition(log, new Random(1));
+            log.Append(TestBatches.Batch(1), new LeaderEpoch(1));
+        }
+
+        store.FlushOnce();
+        store.CheckpointOnce();
+        logs[0].Listener = logs[1].Listener = null;
+        logs[busy].Append(TestBatches.Batch(1), new LeaderEpoch(1));
+        store.FlushOnce();
+        // Snapshots may take a hundredth of the free disk, which is now three quarters of what both need.
+        disk.Leave(75 * InlineBytes(), _folder);
+        store.CheckpointOnce();
+
+        Assert.Equal([logs[busy].Id], StoreCheckpoint.Read(OsFiles.Instance, _folder).Logs.Where(line => line.Value.Producers is not null).Select(line => line.Key));
+    }
+
     private int InlineBytes() => File.ReadLines(Path.Combine(_folder, StoreCheckpoint.FileName)).Where(line => line.StartsWith("producers ", StringComparison.Ordinal)).Sum(line => line.Length + 1);
 
-    private LogStore Open() =>
-        LogStore.Open(OsFiles.Instance, new LogStoreOptions { DataDir = _folder, Threads = false, MinFreeBytes = 0 }, _ => LogConfig.Default, TimeProvider.System, NullLogger.Instance);
+    private LogStore Open(IFiles? files = null) =>
+        LogStore.Open(files ?? OsFiles.Instance, new LogStoreOptions { DataDir = _folder, Threads = false, MinFreeBytes = 0 }, _ => LogConfig.Default, TimeProvider.System, NullLogger.Instance);
 
     /// <summary>Gives as many entries as it may, with any values.</summary>
     private sealed class GreedyPartition(IPartitionLog log, Random random) : ILogListener

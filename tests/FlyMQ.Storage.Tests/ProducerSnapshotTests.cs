@@ -1,5 +1,7 @@
 using FlyMQ.Records;
 using FlyMQ.Files;
+using FlyMQ.Tests;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Storage.Tests;
@@ -65,7 +67,46 @@ public sealed class ProducerSnapshotTests : IDisposable
         Assert.Equal([3, 5], Directory.GetFiles(Path.GetDirectoryName(PathOfSnapshot)!, "*.snapshot").Select(file => int.Parse(Path.GetFileNameWithoutExtension(file), null)).Order());
     }
 
-    // The settler took half a second to delete a thousand of them, and producers waited.
+    [Fact]
+    public async Task An_older_snapshot_does_not_replace_a_torn_one_if_the_batches_between_them_are_deleted_meanwhile()
+    {
+        await using var store = Open();
+        var batch = TestBatches.Batch(1);
+        var log = await store.CreateAsync(Orders, "orders", LogConfig.Default with { SegmentBytes = batch.Length });
+        for (var i = 0; i < 4; i++)
+        {
+            log.TakeProducerSnapshot(log.EndOffset, [Producer]);
+            log.Append(batch, new LeaderEpoch(1));
+            store.FlushOnce();
+            store.CheckpointOnce();
+        }
+
+        await File.WriteAllBytesAsync(PathOfSnapshot, [], TestContext.Current.CancellationToken);
+        Assert.Equal(new Offset(2), log.RecoverProducers().Offset);
+        await log.AdvanceStartOffsetAsync(new Offset(3));
+        _files.WhenOpened(".snapshot", () => store.CheckpointOnce());
+
+        var found = log.RecoverProducers();
+
+        Assert.Equal((new Offset(3), 0), (found.Offset, found.Snapshot.Count));
+    }
+
+    [Fact]
+    public async Task A_snapshot_that_is_not_written_yet_does_not_bring_back_producers_that_were_forgotten_since()
+    {
+        await using var store = Open();
+        var log = await FillAsync(store);
+        log.Append(TestBatches.Batch(1), new LeaderEpoch(1));
+        log.TakeProducerSnapshot(log.EndOffset, [Producer]);
+        log.Append(TestBatches.Batch(1), new LeaderEpoch(1));
+        log.TakeProducerSnapshot(log.EndOffset, []);
+
+        var found = log.RecoverProducers();
+
+        Assert.Equal((new Offset(5), 0), (found.Offset, found.Snapshot.Count));
+    }
+
+    // The settler took half a second to delete a thousand of them.
     [Fact]
     public async Task A_superseded_snapshot_is_deleted_beside_the_settler_once_the_checkpoint_is_on_disk()
     {
@@ -91,7 +132,8 @@ public sealed class ProducerSnapshotTests : IDisposable
     public async Task A_superseded_snapshot_that_cannot_be_deleted_does_not_fail_the_store()
     {
         var files = new WatchedFiles { Before = (call, path) => _ = call == "Delete" && path == PathOfSnapshot ? throw new IOException("The file stays.") : 0 };
-        await using var store = Open(files);
+        var lines = new LoggedLines();
+        await using var store = Open(files, logger: lines);
         var log = await FillAsync(store);
         log.Append(TestBatches.Batch(1), new LeaderEpoch(1));
         log.TakeProducerSnapshot(log.EndOffset, [Producer]);
@@ -100,6 +142,7 @@ public sealed class ProducerSnapshotTests : IDisposable
         store.CheckpointOnce();
 
         Assert.Equal((null, true, new Offset(4)), (store.Failure, File.Exists(PathOfSnapshot), log.RecoverProducers().Offset));
+        Assert.Equal([$"Cannot delete old snapshots in {Path.GetDirectoryName(PathOfSnapshot)}: The file stays."], lines);
     }
 
     [Theory]
@@ -244,8 +287,8 @@ public sealed class ProducerSnapshotTests : IDisposable
         return log;
     }
 
-    private LogStore Open(IFiles? files = null, long minFreeBytes = 0) => LogStore.Open(
-        files ?? _files, new LogStoreOptions { DataDir = _folder, Threads = false, MinFreeBytes = minFreeBytes }, _ => LogConfig.Default, TimeProvider.System, NullLogger.Instance);
+    private LogStore Open(IFiles? files = null, long minFreeBytes = 0, ILogger? logger = null) => LogStore.Open(
+        files ?? _files, new LogStoreOptions { DataDir = _folder, Threads = false, MinFreeBytes = minFreeBytes }, _ => LogConfig.Default, TimeProvider.System, logger ?? NullLogger.Instance);
 
     private sealed class LosingDisk(string failingCall) : ForwardedFiles
     {
@@ -265,43 +308,6 @@ public sealed class ProducerSnapshotTests : IDisposable
                     throw new IOException("The snapshot is lost.");
                 }
             }
-        }
-    }
-
-    private sealed class FillingDisk : ForwardedFiles
-    {
-        private Func<long> _free = () => long.MaxValue / 2;
-
-        public long LeastBeforeDeletion { get; private set; } = long.MaxValue;
-
-        public bool RefusesNextSnapshot { get; set; }
-
-        /// <summary>So many bytes are free now. They change with the files in a folder.</summary>
-        public void Leave(long bytes, string folder)
-        {
-            var size = bytes + Used();
-            _free = () => size - Used();
-
-            long Used() => new DirectoryInfo(folder).EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Length);
-        }
-
-        public override long FreeBytes(string path) => _free();
-
-        public override IFile Open(string path, FileOpenMode mode, FileAccessHint hint = FileAccessHint.Buffered)
-        {
-            if (RefusesNextSnapshot && path.EndsWith(".snapshot", StringComparison.Ordinal))
-            {
-                RefusesNextSnapshot = false;
-                throw new StorageFullException($"No room for {path}.");
-            }
-
-            return base.Open(path, mode, hint);
-        }
-
-        public override void Delete(string path)
-        {
-            LeastBeforeDeletion = Math.Min(LeastBeforeDeletion, _free());
-            base.Delete(path);
         }
     }
 }

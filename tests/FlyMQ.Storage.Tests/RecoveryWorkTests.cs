@@ -10,6 +10,11 @@ namespace FlyMQ.Storage.Tests;
 /// <summary>What a start after a crash has to read beside the journal. The page cache may have none of it.</summary>
 public sealed class RecoveryWorkTests : IDisposable
 {
+    /// <summary><see cref="InlineEntries"/> in a checkpoint. They are spelled out, because later versions have to read them.</summary>
+    private const string EncodedInlineEntries = "DgIEBggKDAEAAAoKAAAAAA==";
+
+    private static readonly ProducerSnapshotEntry[] InlineEntries = [new(7, 1, 2, new Offset(3), 4, 5, 6, new Offset(-1)), new(7, 1, 7, new Offset(8), 4, 5, 6, new Offset(-1))];
+    private static readonly ProducerSnapshotEntry[] FileEntries = [new(7, 1, 2, new Offset(2), 0, 5, 0, new Offset(-1))];
     private static readonly Guid Topic = new("00000000-0000-4000-8000-00000000abcd");
     private static readonly TopicIdPartition First = new(Topic, 0);
     private readonly string _folder = Directory.CreateTempSubdirectory("flymq-recovery-").FullName;
@@ -135,16 +140,14 @@ public sealed class RecoveryWorkTests : IDisposable
         Assert.Equal(Enumerable.Range(150, 50), store.Find(First)!.RecoverProducers().Batches.Select(batch => (int)batch.BaseOffset.Value));
     }
 
-    /// <summary>The line is spelled out, because later versions have to read it. The second one ends within an entry.</summary>
+    /// <summary>The second snapshot ends within an entry.</summary>
     [Theory]
-    [InlineData("DgIEBggKDAEAAAoKAAAAAA==", true)]
+    [InlineData(EncodedInlineEntries, true)]
     [InlineData("DgIEBggKDAEAAAoK", false)]
     public async Task A_start_reads_no_headers_that_an_inline_snapshot_covers(string entries, bool isWhole)
     {
         await CrashAsync(partitions: 1, checkpointed: 200, later: 0, valueBytes: 64 << 10, snapshotAt: 150);
-        var path = Path.Combine(_folder, StoreCheckpoint.FileName);
-        var text = string.Join('\n', File.ReadLines(path).SkipLast(1)) + $"\nproducers {Topic:N} 0 200 {entries}\n";
-        await File.WriteAllTextAsync(path, $"{text}{Crc32C.Compute(Encoding.UTF8.GetBytes(text)):x8}\n", TestContext.Current.CancellationToken);
+        AddInlineSnapshot(offset: 200, entries);
 
         var files = new CountingFiles();
         await using var store = Open(files, new LogStoreOptions { DataDir = _folder });
@@ -152,7 +155,25 @@ public sealed class RecoveryWorkTests : IDisposable
         Assert.InRange(files.LogReads, 0, 10);
         var found = store.Find(First)!.RecoverProducers();
         Assert.Equal(isWhole ? 200 : 150, found.Offset.Value);
-        Assert.Equal(isWhole, found.Snapshot.SequenceEqual([new(7, 1, 2, new Offset(3), 4, 5, 6, new Offset(-1)), new(7, 1, 7, new Offset(8), 4, 5, 6, new Offset(-1))]));
+        Assert.Equal(isWhole ? InlineEntries : FileEntries, found.Snapshot);
+    }
+
+    [Theory]
+    [InlineData(149, false)]
+    [InlineData(150, false)]
+    [InlineData(151, true)]
+    public async Task A_partition_opens_no_snapshot_file_that_is_older_than_its_inline_snapshot(int inlineAt, bool takesInline)
+    {
+        await CrashAsync(partitions: 1, checkpointed: 200, later: 0, valueBytes: 10, snapshotAt: 150);
+        AddInlineSnapshot(inlineAt, EncodedInlineEntries);
+        var (files, opensFile) = (new WatchedFiles(), false);
+        await using var store = Open(files, new LogStoreOptions { DataDir = _folder, Threads = false });
+        files.Before = (_, path) => opensFile |= path.EndsWith(".snapshot", StringComparison.Ordinal);
+
+        var found = store.Find(First)!.RecoverProducers();
+
+        Assert.Equal((Math.Max(inlineAt, 150), takesInline, !takesInline), (found.Offset.Value, found.IsInline, opensFile));
+        Assert.Equal(takesInline ? InlineEntries : FileEntries, found.Snapshot);
     }
 
     private static void Checkpoint(LogStore store, IPartitionLog log, int batches, Func<int, long>? timeOf = null)
@@ -181,6 +202,13 @@ public sealed class RecoveryWorkTests : IDisposable
 
     private static LogStore Open(IFiles files, LogStoreOptions options) => LogStore.Open(files, options with { MinFreeBytes = 0 }, _ => LogConfig.Default, TimeProvider.System, NullLogger.Instance);
 
+    private void AddInlineSnapshot(int offset, string entries)
+    {
+        var path = Path.Combine(_folder, StoreCheckpoint.FileName);
+        var text = string.Join('\n', File.ReadLines(path).SkipLast(1)) + $"\nproducers {Topic:N} 0 {offset} {entries}\n";
+        File.WriteAllText(path, $"{text}{Crc32C.Compute(Encoding.UTF8.GetBytes(text)):x8}\n");
+    }
+
     // The later batches are in the segments too, where the start has to cut them off.
     private async Task CrashAsync(int partitions, int checkpointed, int later, int valueBytes, int snapshotAt = -1)
     {
@@ -192,7 +220,7 @@ public sealed class RecoveryWorkTests : IDisposable
             {
                 if (i == snapshotAt)
                 {
-                    log.TakeProducerSnapshot(log.EndOffset, [new(7, 1, 2, new Offset(2), 0, 5, 0, new Offset(-1))]);
+                    log.TakeProducerSnapshot(log.EndOffset, FileEntries);
                 }
 
                 log.Append(TestBatches.Batch(1, TimeOf(log.Id.Partition, i), valueBytes), new LeaderEpoch(1));

@@ -26,15 +26,15 @@ internal sealed class InlineSnapshots
 
     /// <summary>Brings <see cref="Settled"/> up to date.</summary>
     /// <param name="settledEnd">The end of what is in segments.</param>
-    /// <param name="knownBelow">The producers below this offset are known without an inline snapshot.</param>
-    public void Advance(Offset settledEnd, Offset knownBelow)
+    /// <param name="knownWithoutInlineBelow">The producers below this offset are known without an inline snapshot.</param>
+    public void Advance(Offset settledEnd, Offset knownWithoutInlineBelow)
     {
         if (_pending?.Offset <= settledEnd)
         {
             (_settled, _pending) = (_pending, null);
         }
 
-        if (_settled?.Offset <= knownBelow)
+        if (_settled?.Offset <= knownWithoutInlineBelow)
         {
             _settled = null;
         }

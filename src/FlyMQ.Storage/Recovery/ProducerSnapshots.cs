@@ -14,7 +14,7 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space)
     private readonly Lock _lock = new();
     private readonly List<Offset> _onDisk = [];
     private readonly ConcurrentQueue<Offset> _unflushed = new();
-    private readonly List<(Offset Offset, IReadOnlyList<ProducerSnapshotEntry> Producers)> _pending = [];
+    private readonly List<ProducerSnapshot> _pending = [];
 
     /// <summary>No producer was known when the log ended here; 0 when nothing is said.</summary>
     public Offset NoneBelow { get; private set; } = Offset.Zero;
@@ -33,6 +33,9 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space)
 
     /// <summary>The producers below this offset are known from a file, or there were none.</summary>
     public Offset KnownWithoutInlineBelow => Offset.Max(Newest, NoneBelow);
+
+    /// <summary>The producers below this offset are known without reading batches, unless a snapshot is damaged.</summary>
+    public Offset KnownBelow => Offset.Max(KnownWithoutInlineBelow, Inline.Settled?.Offset ?? Offset.Zero);
 
     public InlineSnapshots Inline { get; } = new();
 
@@ -62,7 +65,7 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space)
                 return;
             }
 
-            _pending.Add((offset, producers));
+            _pending.Add(new ProducerSnapshot(offset, producers));
         }
     }
 
@@ -71,7 +74,7 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space)
     /// <param name="freedBytes">The size of the segments that wait to be deleted. A larger snapshot waits while the disk is nearly full.</param>
     public void WriteUpTo(Offset settled, long freedBytes)
     {
-        (Offset Offset, IReadOnlyList<ProducerSnapshotEntry> Producers) newest;
+        ProducerSnapshot newest;
         lock (_lock)
         {
             var index = _pending.FindLastIndex(p => p.Offset <= settled);
@@ -175,30 +178,15 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space)
         }
     }
 
-    /// <summary>The newest readable snapshot at or below an offset. It covers the batches below its own offset.</summary>
-    public (Offset Offset, IReadOnlyList<ProducerSnapshotEntry> Producers) NewestBelow(Offset end)
+    /// <summary>The newest readable snapshot between two offsets, both included. Without one, it is an empty snapshot at the first offset.</summary>
+    /// <param name="first">The first offset that the log still has a batch for.</param>
+    /// <param name="end">The end of the log. No inline snapshot lies after it.</param>
+    public (ProducerSnapshot Snapshot, bool IsInline) ReadNewest(Offset first, Offset end)
     {
-        Offset[] onDisk;
-        lock (_lock)
-        {
-            if (_pending.FindLast(p => p.Offset <= end) is { Producers: { } producers } pending)
-            {
-                return (pending.Offset, producers);
-            }
-
-            onDisk = [.. _onDisk];
-        }
-
-        for (var i = onDisk.Length - 1; i >= 0 && onDisk[i] > NoneBelow; i--)
-        {
-            if (onDisk[i] <= end && files.Files.FileExists(PathOf(onDisk[i]))
-                && ProducerSnapshotFile.TryDecode(AtomicFile.TryRead(files.Files, PathOf(onDisk[i]))) is { } read)
-            {
-                return (onDisk[i], read);
-            }
-        }
-
-        return (NoneBelow <= end ? NoneBelow : Offset.Zero, []);
+        ProducerSnapshot? inline = Inline.Settled is { } settled && settled.Offset >= first && settled.TryDecode() is { } producers ? new(settled.Offset, producers) : null;
+        // A snapshot below the first offset may be out of date, because batches after it are gone. A producer that is not known may go on with any sequence (KIP-360).
+        var fallback = inline ?? new ProducerSnapshot(first, []);
+        return ReadNewestWithoutInline(fallback.Offset, end) is { } found ? (found, false) : (fallback, inline is not null);
     }
 
     /// <summary>Settler. The log was cut: forgets the snapshots that lie behind its end, and all inline ones.</summary>
@@ -256,6 +244,32 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space)
         }
 
         Delete(gone);
+    }
+
+    private ProducerSnapshot? ReadNewestWithoutInline(Offset from, Offset upTo)
+    {
+        List<Offset> onDisk;
+        lock (_lock)
+        {
+            if (_pending.FindLastIndex(p => IsInRange(p.Offset) && p.Offset > NoneBelow) is >= 0 and var index)
+            {
+                return _pending[index];
+            }
+
+            onDisk = _onDisk.FindAll(IsInRange);
+        }
+
+        for (var i = onDisk.Count - 1; i >= 0 && onDisk[i] > NoneBelow; i--)
+        {
+            if (files.Files.FileExists(PathOf(onDisk[i])) && ProducerSnapshotFile.TryDecode(AtomicFile.TryRead(files.Files, PathOf(onDisk[i]))) is { } read)
+            {
+                return new ProducerSnapshot(onDisk[i], read);
+            }
+        }
+
+        return NoneBelow is var none && IsInRange(none) ? new ProducerSnapshot(none, []) : null;
+
+        bool IsInRange(Offset offset) => offset >= from && offset <= upTo;
     }
 
     // A snapshot that was truncated away is gone.

@@ -242,8 +242,7 @@ internal sealed class StoreRecovery
         {
             _ = log.State.Segments is [.., { Size: > 0 } last] ? last.FindMaxTimestampMs() : 0;
             // The partition restores its producers from these, and then finds them in the page cache.
-            var known = Offset.Max(log.Snapshots.KnownWithoutInlineBelow, log.Snapshots.Inline.Settled?.Offset ?? Offset.Zero);
-            _ = new LogContents(log.State).HeadersFrom(Offset.Max(log.StartOffset, known)).Take(MaxHeadersAhead).Count();
+            _ = new LogContents(log.State).HeadersFrom(Offset.Max(log.StartOffset, log.Snapshots.KnownBelow)).Take(MaxHeadersAhead).Count();
         }
         catch (IOException)
         {

@@ -77,8 +77,7 @@ internal sealed class Checkpointer(IFiles files, LogStoreOptions options, Concur
                 lines.Remove(id);
             }
 
-            LimitSamples(lines);
-            LimitInlineSnapshots(lines);
+            LimitOptionalParts(lines);
             StoreCheckpoint.Write(files, options.DataDir, new StoreCheckpoint(round.CoveredSequence, round.Generation, lines, round.Fences));
             _written = lines;
             DeleteSupersededSnapshots(round.Logs);
@@ -142,32 +141,30 @@ internal sealed class Checkpointer(IFiles files, LogStoreOptions options, Concur
         return new CheckpointRound(covered, generation, isWhole, flushes, fences);
     }
 
-    // Idle logs lose their samples first. Otherwise they would keep them from busy logs for ever.
-    private void LimitSamples(Dictionary<TopicIdPartition, LogCheckpoint> lines)
+    // Drops the index samples and inline snapshots that do not fit. The logs keep their inline snapshots in memory, because a start writes a checkpoint before its partitions read their producers.
+    private void LimitOptionalParts(Dictionary<TopicIdPartition, LogCheckpoint> lines)
     {
-        var count = lines.Values.Sum(line => (long)line.Samples.Count);
-        var excess = count == 0 ? 0 : count - Math.Min(options.IndexSamples, files.FreeBytes(options.DataDir) / FreeBytesOfSample);
+        if (lines.Values.Any(line => line.Samples.Count > 0 || line.Producers is not null))
+        {
+            var freeBytes = files.FreeBytes(options.DataDir);
+            DropPartsBeyond(lines, Math.Min(options.IndexSamples, freeBytes / FreeBytesOfSample), line => line.Samples.Count, line => line with { Samples = [] });
+            DropPartsBeyond(lines, InlineSnapshot.MaxBytesOfAll(freeBytes), line => line.Producers?.CheckpointBytes ?? 0, line => line with { Producers = null });
+        }
+    }
+
+    // Idle logs lose their part first. Otherwise their samples would keep the room from those of busy logs for ever.
+    private void DropPartsBeyond(Dictionary<TopicIdPartition, LogCheckpoint> lines, long limit, Func<LogCheckpoint, long> sizeOfPart, Func<LogCheckpoint, LogCheckpoint> withoutPart)
+    {
+        var excess = lines.Values.Sum(sizeOfPart) - limit;
         if (excess <= 0)
         {
             return;
         }
 
-        foreach (var id in lines.Keys.Where(id => lines[id].Samples.Count > 0).OrderBy(id => lines[id].RecoveryPoint > Of(id).RecoveryPoint).TakeWhile(_ => excess > 0))
+        foreach (var id in lines.Keys.OrderBy(id => lines[id].RecoveryPoint > Of(id).RecoveryPoint).TakeWhile(_ => excess > 0))
         {
-            excess -= lines[id].Samples.Count;
-            lines[id] = lines[id] with { Samples = [] };
-        }
-    }
-
-    // They fitted when they were taken, but the disk may have filled since. The logs keep them, because a start writes a checkpoint before its partitions read their producers.
-    private void LimitInlineSnapshots(Dictionary<TopicIdPartition, LogCheckpoint> lines)
-    {
-        var bytes = lines.Values.Sum(line => line.Producers?.CheckpointBytes ?? 0L);
-        var excess = bytes == 0 ? 0 : bytes - InlineSnapshot.MaxBytesOfAll(files.FreeBytes(options.DataDir));
-        foreach (var id in excess > 0 ? lines.Keys.ToList().TakeWhile(_ => excess > 0) : [])
-        {
-            excess -= lines[id].Producers?.CheckpointBytes ?? 0;
-            lines[id] = lines[id] with { Producers = null };
+            excess -= sizeOfPart(lines[id]);
+            lines[id] = withoutPart(lines[id]);
         }
     }
 
