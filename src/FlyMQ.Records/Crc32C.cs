@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Numerics;
 using System.Runtime.InteropServices;
+using System.Runtime.Intrinsics.X86;
 
 namespace FlyMQ.Records;
 
@@ -11,7 +12,7 @@ namespace FlyMQ.Records;
 /// </remarks>
 public static class Crc32C
 {
-    private const int LaneBytes = 1024, ByteValues = 256;
+    private const int LaneBytes = 1024, LaneWords = LaneBytes / sizeof(ulong), ByteValues = 256;
 
     /// <summary>The table that carries a sum over one lane of zeros. It has an entry for each value of each byte of the sum.</summary>
     private static readonly uint[] AfterLane = TableOfLane();
@@ -29,11 +30,41 @@ public static class Crc32C
         return ~sum;
     }
 
+    /// <summary>Adds the first three lanes of the data to a sum, on any processor.</summary>
+    internal static uint AppendLanes(uint first, ReadOnlySpan<byte> data)
+    {
+        var lanes = LanesOf(data);
+        var (second, third) = (0u, 0u);
+        for (var i = 0; i < LaneWords; i++)
+        {
+            first = BitOperations.Crc32C(first, lanes[i]);
+            second = BitOperations.Crc32C(second, lanes[LaneWords + i]);
+            third = BitOperations.Crc32C(third, lanes[(2 * LaneWords) + i]);
+        }
+
+        return Join(first, second, third);
+    }
+
+    // In the native binary, BitOperations.Crc32C asks for each word whether the processor has the instruction. That takes longer than the instruction (docs/decisions/0031).
+    private static uint AppendLanesWithSse42(ulong first, ReadOnlySpan<byte> data)
+    {
+        var lanes = LanesOf(data);
+        var (second, third) = (0ul, 0ul);
+        for (var i = 0; i < LaneWords; i++)
+        {
+            first = Sse42.X64.Crc32(first, lanes[i]);
+            second = Sse42.X64.Crc32(second, lanes[LaneWords + i]);
+            third = Sse42.X64.Crc32(third, lanes[(2 * LaneWords) + i]);
+        }
+
+        return Join((uint)first, (uint)second, (uint)third);
+    }
+
     private static uint Append(uint sum, ReadOnlySpan<byte> data)
     {
         for (; data.Length >= 3 * LaneBytes; data = data[(3 * LaneBytes)..])
         {
-            sum = AppendLanes(sum, data);
+            sum = Sse42.X64.IsSupported ? AppendLanesWithSse42(sum, data) : AppendLanes(sum, data);
         }
 
         for (; data.Length >= sizeof(ulong); data = data[sizeof(ulong)..])
@@ -49,22 +80,11 @@ public static class Crc32C
         return sum;
     }
 
-    private static uint AppendLanes(uint first, ReadOnlySpan<byte> data)
-    {
-        const int words = LaneBytes / sizeof(ulong);
-        // FlyMQ runs only on little-endian processors.
-        var lanes = MemoryMarshal.Cast<byte, ulong>(data)[..(3 * words)];
-        var (second, third) = (0u, 0u);
-        for (var i = 0; i < words; i++)
-        {
-            first = BitOperations.Crc32C(first, lanes[i]);
-            second = BitOperations.Crc32C(second, lanes[words + i]);
-            third = BitOperations.Crc32C(third, lanes[(2 * words) + i]);
-        }
+    // FlyMQ runs only on little-endian processors.
+    private static ReadOnlySpan<ulong> LanesOf(ReadOnlySpan<byte> data) => MemoryMarshal.Cast<byte, ulong>(data)[..(3 * LaneWords)];
 
-        // A CRC is linear: the sum of two parts is that of the first, carried over the length of the second, XOR that of the second.
-        return OverLane(OverLane(first) ^ second) ^ third;
-    }
+    // A CRC is linear: the sum of two parts is that of the first, carried over the length of the second, XOR that of the second.
+    private static uint Join(uint first, uint second, uint third) => OverLane(OverLane(first) ^ second) ^ third;
 
     private static uint OverLane(uint sum) =>
         AfterLane[(byte)sum] ^ AfterLane[ByteValues + (byte)(sum >> 8)] ^ AfterLane[(2 * ByteValues) + (byte)(sum >> 16)] ^ AfterLane[(3 * ByteValues) + (sum >> 24)];

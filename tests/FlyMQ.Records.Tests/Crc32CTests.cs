@@ -30,6 +30,14 @@ public class Crc32CTests
         }
     }
 
+    [Fact]
+    public void Processors_without_SSE42_get_the_same_sum()
+    {
+        var threeLanes = new byte[3072];
+        new Random(2).NextBytes(threeLanes);
+        Assert.Equal(Crc32.HashToUInt32(Crc32ParameterSet.Crc32C, threeLanes), ~Crc32C.AppendLanes(uint.MaxValue, threeLanes));
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(3071)]
