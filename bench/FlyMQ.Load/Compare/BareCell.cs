@@ -37,6 +37,7 @@ internal sealed class BareCell(string name, string title, int segments) : Cell(n
         }
 
         WarmMemory.Prepare(contestant);
+        using var disk = new DiskWatch(contestant.Work);
         using var unsettled = new BlockingCollection<ReadOnlyMemory<byte>>(JournalRounds);
         using var settlerEnded = new CancellationTokenSource();
         var (began, cpuBefore, latencies) = (Stopwatch.GetTimestamp(), Environment.CpuUsage.TotalTime, new List<long>());
@@ -75,7 +76,7 @@ internal sealed class BareCell(string name, string title, int segments) : Cell(n
         return new Figures
         {
             MegabytesPerSecond = gigabytes * 1000 / Stopwatch.GetElapsedTime(began).TotalSeconds, P50Ms = result.LatencyMs(0.5), P99Ms = result.LatencyMs(0.99), SlowestMs = result.LatencyMs(1),
-            CpuSecondsPerGigabyte = (Environment.CpuUsage.TotalTime - cpuBefore).TotalSeconds / gigabytes,
+            CpuSecondsPerGigabyte = (Environment.CpuUsage.TotalTime - cpuBefore).TotalSeconds / gigabytes, Disk = disk.End(),
         };
     }
 

@@ -3,16 +3,19 @@ using System.Globalization;
 namespace FlyMQ.Load.Compare;
 
 /// <summary>A broker that can be compared: its name in the table, and the command that starts it on a port (and the three after it) over a folder.</summary>
-internal sealed record BrokerKind(string Name, Func<string, int, IReadOnlyList<string>> Command)
+internal sealed record BrokerKind(string Name, Func<string, int, IReadOnlyList<string>> Command, bool IsFlyMQ = false)
 {
     /// <summary>The number of consecutive ports that a broker takes.</summary>
     public const int Ports = 4;
 
+    /// <summary>FlyMQ's metrics listen this far after its first port.</summary>
+    public const int MetricsPortOffset = 3;
+
     public static BrokerKind FlyMQ(string name, string binary, params string[] options) => new(name, (folder, port) =>
     [
         binary, "--data_dir", folder, "--listeners", Address("clients=", port), "--metadata.listen", Address("", port + 1), "--health.listen", Address("", port + 2),
-        "--observability.metrics.listen", Address("", port + 3), "--admin.listen", Address("", 0), .. options,
-    ]);
+        "--observability.metrics.listen", Address("", port + MetricsPortOffset), "--admin.listen", Address("", 0), .. options,
+    ], IsFlyMQ: true);
 
     /// <summary>Apache Kafka at its defaults, except for what <paramref name="configuration"/> changes and for one thing: it deletes the files of a deleted topic at once,
     /// not a minute later in the middle of another measurement.</summary>

@@ -93,6 +93,28 @@ internal sealed class BrokerProcess : IDisposable
         }
     }
 
+    /// <summary>Reads one of FlyMQ's metrics that has a single series. Null for another broker.</summary>
+    /// <exception cref="IOException"/>
+    public double? ReadMetric(string name)
+    {
+        if (!_kind.IsFlyMQ)
+        {
+            return null;
+        }
+
+        try
+        {
+            using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+            var page = client.GetStringAsync(new UriBuilder("http", "127.0.0.1", _port + BrokerKind.MetricsPortOffset, "metrics").Uri, _interrupted).GetAwaiter().GetResult();
+            var series = Array.Find(page.Split('\n'), line => line.Split(' ', '{')[0] == name) ?? throw new IOException($"{_kind.Name} has no metric {name}.");
+            return double.Parse(series.Split(' ')[^1], CultureInfo.InvariantCulture);
+        }
+        catch (Exception e) when (e is HttpRequestException or TaskCanceledException { InnerException: TimeoutException })
+        {
+            throw new IOException($"The metrics of {_kind.Name} cannot be read: {e.Message}", e);
+        }
+    }
+
     public void Stop()
     {
         Process.Start("kill", [_process!.Id.ToString(CultureInfo.InvariantCulture)]).WaitForExit();

@@ -11,6 +11,7 @@ internal static class FlushedRounds
     public static Figures Measure(Contestant contestant, int roundBytes, Action<long> write)
     {
         WarmMemory.Prepare(contestant);
+        using var disk = new DiskWatch(contestant.Work);
         var (began, latencies) = (Stopwatch.GetTimestamp(), new List<long>());
         while (Stopwatch.GetElapsedTime(began).TotalSeconds < contestant.Plan.Seconds)
         {
@@ -24,7 +25,7 @@ internal static class FlushedRounds
         return new Figures
         {
             MegabytesPerSecond = result.Records * roundBytes / 1e6 / Stopwatch.GetElapsedTime(began).TotalSeconds,
-            P50Ms = result.LatencyMs(0.5), P99Ms = result.LatencyMs(0.99), SlowestMs = result.LatencyMs(1),
+            P50Ms = result.LatencyMs(0.5), P99Ms = result.LatencyMs(0.99), SlowestMs = result.LatencyMs(1), Disk = disk.End(),
         };
     }
 }

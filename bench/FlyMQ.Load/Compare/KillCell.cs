@@ -37,7 +37,7 @@ internal sealed class KillCell(string name, string title, bool quick, Settings l
             throw new IOException($"{contestant.Name} has {records} records after it was killed, {produce.Acknowledged} were acknowledged.");
         }
 
-        return new Figures { P50Ms = readyMs, ResidentMiB = broker.ResidentMiB };
+        return new Figures { P50Ms = readyMs, ResidentMiB = broker.ResidentMiB, ReplayedMiB = broker.ReadMetric("flymq_storage_recovery_replayed_bytes") / (1 << 20) };
     }
 
     /// <summary>

@@ -17,9 +17,9 @@ internal abstract class LoadCell(string name, string title, bool quick, Settings
 
         var (began, cpuBefore) = (Stopwatch.GetTimestamp(), broker.CpuSeconds);
         var loadCpuBefore = Environment.CpuUsage.TotalTime;
-        using var stalls = new DiskStalls(contestant.Work);
+        using var disk = new DiskWatch(contestant.Work);
         var (result, records) = Load(settings);
-        var diskStallMs = stalls.End();
+        var diskUse = disk.End();
         var loadShare = (Environment.CpuUsage.TotalTime - loadCpuBefore) / Stopwatch.GetElapsedTime(began);
         broker.AwaitIdle();
         var (seconds, cpuSeconds) = (Stopwatch.GetElapsedTime(began).TotalSeconds, broker.CpuSeconds - cpuBefore);
@@ -28,7 +28,7 @@ internal abstract class LoadCell(string name, string title, bool quick, Settings
         {
             MegabytesPerSecond = result.MegabytesPerSecond(settings), P50Ms = result.LatencyMs(0.5), P99Ms = result.LatencyMs(0.99), SlowestMs = result.LatencyMs(1),
             CpuSecondsPerGigabyte = cpuSeconds / (records * settings.RecordBytes / 1e9), ResidentMiB = broker.ResidentMiB,
-            DiskStallMs = diskStallMs, LoadShare = loadShare,
+            Disk = diskUse, LoadShare = loadShare,
         };
         // A broker on one core cannot have used more time than there was. Linux counts in hundredths of a second.
         if (figures is not { MegabytesPerSecond: > 0, P50Ms: > 0 } || cpuSeconds <= 0 || cpuSeconds > seconds + 0.02)

@@ -2,13 +2,14 @@ using System.Globalization;
 
 namespace FlyMQ.Load.Compare;
 
-/// <summary>The runs as a table in Markdown: medians, with their ranges where there are several rounds, and ratios.</summary>
+/// <summary>The runs as a table in Markdown: medians, with their ranges where there are several rounds, and ratios. Empty columns are left out.</summary>
 internal static class Table
 {
     public static void Write(TextWriter output, Plan plan, IReadOnlyCollection<Run> runs)
     {
-        output.WriteLine($"| | | {string.Join(" | ", Figures.All.Select(f => f.Title))} {string.Concat(plan.Against.Select(name => $" | ÷ {name}"))} |");
-        output.WriteLine($"|---|---|{string.Concat(Figures.All.Select(_ => "---|"))}{string.Concat(plan.Against.Select(_ => "---|"))}");
+        var figures = Figures.All.Where(figure => runs.Any(run => figure.Of(run.Figures) is not null)).ToList();
+        output.WriteLine($"| | |{string.Concat(figures.Select(f => $" {f.Title} |"))}{string.Concat(plan.Against.Select(name => $" ÷ {name} |"))}");
+        output.WriteLine($"|---|---|{string.Concat(figures.Select(_ => "---|"))}{string.Concat(plan.Against.Select(_ => "---|"))}");
         foreach (var cell in plan.Cells)
         {
             var title = cell.Title;
@@ -21,7 +22,7 @@ internal static class Table
                     continue;
                 }
 
-                var columns = Figures.All.Select(figure => Column(figure, [.. own.Select(r => figure.Of(r.Figures)).OfType<double>()]));
+                var columns = figures.Select(figure => Column(figure, [.. own.Select(r => figure.Of(r.Figures)).OfType<double>()]));
                 var ratios = plan.Against.Select(other => plan.Against.Contains(broker.Name) ? "" : Ratios(own, Of(other)));
                 output.WriteLine($"| {title} | {(cell.IsOfBroker ? broker.Name : "")} | {string.Join(" | ", columns.Concat(ratios))} |");
                 title = "";

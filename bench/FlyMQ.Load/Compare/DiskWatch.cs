@@ -3,26 +3,26 @@ using System.Globalization;
 
 namespace FlyMQ.Load.Compare;
 
-/// <summary>
-/// Watches a disk during a run, and finds the longest time in which it had requests and completed none. A broker that flushes cannot acknowledge anything during such a stall.
-/// </summary>
-internal sealed class DiskStalls : IDisposable
+/// <summary>Watches a disk during a run. Its figures show whether a broker had to wait for the disk.</summary>
+internal sealed class DiskWatch : IDisposable
 {
+    private const int SectorBytes = 512;
+
     // Columns of the file "stat" (Documentation/block/stat.rst). Discards and flushes are missing on old kernels.
-    private const int InFlight = 8;
+    private const int WrittenSectors = 6, InFlight = 8, BusyMs = 9;
     private static readonly int[] Completions = [0, 4, 11, 15];
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
 
     private readonly ManualResetEventSlim _ended = new(initialState: false, spinCount: 0);
-    private readonly Task<double?> _longestMs;
+    private readonly Task<DiskUse?> _use;
 
-    public DiskStalls(string folder) => _longestMs = Task.Factory.StartNew(() => Watch(folder), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    public DiskWatch(string folder) => _use = Task.Factory.StartNew(() => Watch(folder), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    /// <returns>The longest stall in milliseconds. The figure is up to 40 ms too low. Null if the folder is on no disk.</returns>
-    public double? End()
+    /// <returns>Null if the folder is on no disk.</returns>
+    public DiskUse? End()
     {
         _ended.Set();
-        return _longestMs.GetAwaiter().GetResult();
+        return _use.GetAwaiter().GetResult();
     }
 
     public void Dispose()
@@ -31,7 +31,7 @@ internal sealed class DiskStalls : IDisposable
         _ended.Dispose();
     }
 
-    private double? Watch(string folder)
+    private DiskUse? Watch(string folder)
     {
         string file;
         try
@@ -43,12 +43,13 @@ internal sealed class DiskStalls : IDisposable
             return null;
         }
 
+        var (began, first) = (Stopwatch.GetTimestamp(), ColumnsOf(file));
         var (longest, completedBefore, stalledSince) = (TimeSpan.Zero, -1L, (long?)null);
         while (!_ended.Wait(Interval))
         {
             // The stall is timed from after one look to before another, so that a pause of this thread cannot make it longer.
             var lookBegan = Stopwatch.GetTimestamp();
-            var columns = Array.ConvertAll(File.ReadAllText(file).Split(' ', StringSplitOptions.RemoveEmptyEntries), text => long.Parse(text, CultureInfo.InvariantCulture));
+            var columns = ColumnsOf(file);
             var completed = Completions.Sum(column => columns.ElementAtOrDefault(column));
             if (completed == completedBefore && stalledSince is { } since)
             {
@@ -60,6 +61,11 @@ internal sealed class DiskStalls : IDisposable
             }
         }
 
-        return longest.TotalMilliseconds;
+        var (last, elapsed) = (ColumnsOf(file), Stopwatch.GetElapsedTime(began));
+        return new DiskUse(
+            (last[WrittenSectors] - first[WrittenSectors]) * SectorBytes / 1e6 / elapsed.TotalSeconds, 100 * (last[BusyMs] - first[BusyMs]) / elapsed.TotalMilliseconds, longest.TotalMilliseconds);
     }
+
+    private static long[] ColumnsOf(string file) =>
+        Array.ConvertAll(File.ReadAllText(file).Split(' ', StringSplitOptions.RemoveEmptyEntries), text => long.Parse(text, CultureInfo.InvariantCulture));
 }
