@@ -75,8 +75,9 @@ public interface IPartitionLog
     /// </summary>
     void TakeProducerSnapshot(Offset offset, IReadOnlyList<ProducerSnapshotEntry> producers);
 
-    /// <summary>The newest producer snapshot at or below <see cref="EndOffset"/>, and every batch header from its offset on: what recovery needs.</summary>
-    RecoveredProducers RecoverProducers();
+    /// <summary>Gives a reader the newest producer snapshot at or below <see cref="EndOffset"/>, and every batch header from its offset on.</summary>
+    /// <param name="read">Must be done with the headers when it returns. Until then, the log keeps the segments of deleted records.</param>
+    T RecoverProducers<T>(Func<RecoveredProducers, T> read);
 
     /// <summary>Any thread. The next batch begins a new segment. A start after a crash may put it into the old one.</summary>
     void EndSegment();

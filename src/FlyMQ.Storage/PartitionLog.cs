@@ -165,17 +165,19 @@ internal sealed class PartitionLog : IPartitionLog
         }
     }
 
-    public RecoveredProducers RecoverProducers()
+    public T RecoverProducers<T>(Func<RecoveredProducers, T> read)
     {
-        // Begin at the newest snapshot, even if it is below the start offset. Deleted records whose files still exist show the last sequences of their producers.
-        var ((offset, producers), isInline) = Snapshots.ReadNewest(FirstOffsetOnDisk(), EndOffset);
-        if (offset < FirstOffsetOnDisk())
+        var first = State.PinSegments();
+        try
         {
-            // Retention has deleted batches after the snapshot while it was read.
-            return RecoverProducers();
+            // Begin at the newest snapshot, even if it is below the start offset. Deleted records whose files still exist show the last sequences of their producers.
+            var ((offset, producers), isInline) = Snapshots.ReadNewest(first, EndOffset);
+            return read(new RecoveredProducers(offset, producers, offset >= EndOffset ? [] : new LogContents(State).HeadersFrom(offset), isInline));
         }
-
-        return new RecoveredProducers(offset, producers, offset >= EndOffset ? [] : new LogContents(State).HeadersFrom(offset), isInline);
+        finally
+        {
+            State.UnpinSegments();
+        }
     }
 
     public void EndSegment()
@@ -545,14 +547,6 @@ internal sealed class PartitionLog : IPartitionLog
             {
                 segment.Release();
             }
-        }
-    }
-
-    private Offset FirstOffsetOnDisk()
-    {
-        lock (State.Gate)
-        {
-            return State.Segments.Length > 0 ? State.Segments[0].BaseOffset : State.Tail.Count > 0 ? State.Tail[0].BaseOffset : EndOffset;
         }
     }
 

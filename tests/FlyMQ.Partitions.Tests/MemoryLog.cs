@@ -108,7 +108,7 @@ internal sealed class MemoryLog : IPartitionLog
 
     public void TakeProducerSnapshot(Offset offset, IReadOnlyList<ProducerSnapshotEntry> producers) => Snapshots.Add(LacksMemory ? throw new InsufficientMemoryException() : (offset, producers));
 
-    public RecoveredProducers RecoverProducers()
+    public T RecoverProducers<T>(Func<RecoveredProducers, T> read)
     {
         if (Failure is not null)
         {
@@ -116,7 +116,7 @@ internal sealed class MemoryLog : IPartitionLog
         }
 
         var (offset, producers) = Snapshots.Where(snapshot => snapshot.Offset <= EndOffset).OrderBy(snapshot => snapshot.Offset.Value).LastOrDefault((Offset.Zero, []));
-        return new RecoveredProducers(offset, producers, _batches.Where(batch => batch.Header.BaseOffset >= offset).Select(batch => batch.Header));
+        return read(new RecoveredProducers(offset, producers, _batches.Where(batch => batch.Header.BaseOffset >= offset).Select(batch => batch.Header)));
     }
 
     public void EndSegment()

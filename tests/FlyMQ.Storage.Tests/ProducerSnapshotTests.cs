@@ -64,27 +64,51 @@ public sealed class ProducerSnapshotTests : IDisposable
 
         store.FlushOnce();
         store.CheckpointOnce();
-        Assert.Equal([3, 5], Directory.GetFiles(Path.GetDirectoryName(PathOfSnapshot)!, "*.snapshot").Select(file => int.Parse(Path.GetFileNameWithoutExtension(file), null)).Order());
+        Assert.Equal([3, 5], OffsetsOfFiles("*.snapshot"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_batches_that_make_up_for_a_torn_snapshot_are_not_deleted_until_they_are_read(bool whileSnapshotIsRead)
+    {
+        await using var store = Open();
+        var log = await DeleteRecordsBelowTornSnapshotAsync(store);
+        if (whileSnapshotIsRead)
+        {
+            _files.WhenOpened(".snapshot", () => store.CheckpointOnce());
+        }
+
+        var found = log.RecoverProducers(known =>
+        {
+            store.CheckpointOnce();
+            return known with { Batches = [.. known.Batches] };
+        });
+
+        Assert.Equal((new Offset(2), Producer), (found.Offset, Assert.Single(found.Snapshot)));
+        Assert.Equal([2, 3], found.Batches.Select(batch => batch.BaseOffset.Value));
+        log.ApplyRetention();
+        Assert.Equal([3], OffsetsOfFiles("*.log"));
     }
 
     [Fact]
-    public async Task An_older_snapshot_does_not_replace_a_torn_one_if_the_batches_between_them_are_deleted_meanwhile()
+    public async Task A_failed_recovery_of_producers_keeps_no_segments()
     {
         await using var store = Open();
-        var batch = TestBatches.Batch(1);
-        var log = await store.CreateAsync(Orders, "orders", LogConfig.Default with { SegmentBytes = batch.Length });
-        for (var i = 0; i < 4; i++)
-        {
-            log.TakeProducerSnapshot(log.EndOffset, [Producer]);
-            log.Append(batch, new LeaderEpoch(1));
-            store.FlushOnce();
-            store.CheckpointOnce();
-        }
+        var log = await DeleteRecordsBelowTornSnapshotAsync(store);
 
-        await File.WriteAllBytesAsync(PathOfSnapshot, [], TestContext.Current.CancellationToken);
-        Assert.Equal(new Offset(2), log.RecoverProducers().Offset);
-        await log.AdvanceStartOffsetAsync(new Offset(3));
-        _files.WhenOpened(".snapshot", () => store.CheckpointOnce());
+        Assert.Throws<IOException>(() => log.RecoverProducers<int>(_ => throw new IOException("A header cannot be read.")));
+
+        store.CheckpointOnce();
+        Assert.Equal([3], OffsetsOfFiles("*.log"));
+    }
+
+    [Fact]
+    public async Task An_older_snapshot_does_not_replace_a_torn_one_if_the_batches_between_them_are_gone()
+    {
+        await using var store = Open();
+        var log = await DeleteRecordsBelowTornSnapshotAsync(store);
+        store.CheckpointOnce();
 
         var found = log.RecoverProducers();
 
@@ -310,4 +334,26 @@ public sealed class ProducerSnapshotTests : IDisposable
             }
         }
     }
+
+    // Four segments with one batch each. The log starts at 3, and the next checkpoint would delete the segments below.
+    private async Task<IPartitionLog> DeleteRecordsBelowTornSnapshotAsync(LogStore store)
+    {
+        var batch = TestBatches.Batch(1);
+        var log = await store.CreateAsync(Orders, "orders", LogConfig.Default with { SegmentBytes = batch.Length });
+        for (var i = 0; i < 4; i++)
+        {
+            log.TakeProducerSnapshot(log.EndOffset, [Producer]);
+            log.Append(batch, new LeaderEpoch(1));
+            store.FlushOnce();
+            store.CheckpointOnce();
+        }
+
+        log.HighWatermark = log.EndOffset;
+        await File.WriteAllBytesAsync(PathOfSnapshot, [], TestContext.Current.CancellationToken);
+        await log.AdvanceStartOffsetAsync(new Offset(3));
+        return log;
+    }
+
+    private IEnumerable<int> OffsetsOfFiles(string pattern) =>
+        Directory.GetFiles(Path.GetDirectoryName(PathOfSnapshot)!, pattern).Select(file => int.Parse(Path.GetFileNameWithoutExtension(file), null)).Order();
 }

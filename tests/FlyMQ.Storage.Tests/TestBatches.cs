@@ -18,6 +18,8 @@ internal static class TestBatches
         return builder.Build().ToArray();
     }
 
+    public static RecoveredProducers RecoverProducers(this IPartitionLog log) => log.RecoverProducers(known => known with { Batches = [.. known.Batches] });
+
     public static LogAppend Append(this IPartitionLog log, byte[] batch, LeaderEpoch epoch)
     {
         RecordBatchHeader.TryRead(batch, out var header);

@@ -27,11 +27,8 @@ internal sealed class ProducerKeeper(IPartitionLog log, ProducerOptions options)
 
     /// <summary>Reads the producers back, from files if need be. Called outside the partition's lock. Nothing is appended meanwhile, because the partition has no leader.</summary>
     /// <exception cref="IOException"/>
-    public Recovered Recover(long nowMs)
-    {
-        var known = log.RecoverProducers();
-        return new Recovered(ProducerStates.Recover(options, Room, known, nowMs), known.IsInline ? Offset.Zero : known.Offset);
-    }
+    public Recovered Recover(long nowMs) =>
+        log.RecoverProducers(known => new Recovered(ProducerStates.Recover(options, Room, known, nowMs), known.IsInline ? Offset.Zero : known.Offset));
 
     /// <summary>The producers of a log that takes no records, where nothing can be a duplicate. Any thread.</summary>
     public Recovered None() => new(new ProducerStates(options, Room), log.EndOffset);

@@ -22,6 +22,7 @@ internal sealed class LogState
     private long _tailStart;
     private long _sizeInBytes;
     private long _tailBytes;
+    private int _pins;
 
     /// <param name="id">The log.</param>
     /// <param name="smallSegments">Counts the segments of the store.</param>
@@ -50,6 +51,9 @@ internal sealed class LogState
 
     /// <summary>The log has left the store. Its files may have another name, or none.</summary>
     public bool IsDeleted { get; set; }
+
+    /// <summary>Under the gate. True between <see cref="PinSegments"/> and <see cref="UnpinSegments"/>.</summary>
+    public bool AreSegmentsPinned => _pins > 0;
 
     public Offset StartOffset
     {
@@ -205,6 +209,26 @@ internal sealed class LogState
 
     /// <summary>Under the gate. Records below an offset are to be deleted. The log starts there once a checkpoint says so.</summary>
     public void GiveUpBelow(Offset start) => Volatile.Write(ref _givenUpBelow, Math.Max(_givenUpBelow, start.Value));
+
+    /// <summary>Keeps the segments below the start offset in the log, for a reader that must not miss a batch. The start offset may still rise.</summary>
+    /// <returns>The first offset that the log still has a batch for.</returns>
+    public Offset PinSegments()
+    {
+        lock (Gate)
+        {
+            _pins++;
+            return _segments.Length > 0 ? _segments[0].BaseOffset : Tail.Count > 0 ? Tail[0].BaseOffset : EndOffset;
+        }
+    }
+
+    /// <summary>The next checkpoint deletes the segments that had to stay. Retention asks for one when it finds them.</summary>
+    public void UnpinSegments()
+    {
+        lock (Gate)
+        {
+            _pins--;
+        }
+    }
 
     /// <summary>Gives back the memory of all batches in the tail. Under the gate.</summary>
     public void ReleaseTail()

@@ -249,7 +249,7 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
         {
             state.Epochs.TrimTo(start);
             var below = state.SegmentsBelow(superfluous);
-            if (below == 0)
+            if (below == 0 || state.AreSegmentsPinned)
             {
                 return [];
             }

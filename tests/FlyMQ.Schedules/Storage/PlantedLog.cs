@@ -90,7 +90,7 @@ internal sealed class PlantedLog(PartitionLog log, Plant plant) : IPartitionLog
 
     public void TakeProducerSnapshot(Offset offset, IReadOnlyList<ProducerSnapshotEntry> producers) => log.TakeProducerSnapshot(offset, producers);
 
-    public RecoveredProducers RecoverProducers() => log.RecoverProducers();
+    public T RecoverProducers<T>(Func<RecoveredProducers, T> read) => log.RecoverProducers(read);
 
     public void EndSegment() => log.EndSegment();
 

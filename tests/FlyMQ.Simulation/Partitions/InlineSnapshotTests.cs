@@ -193,7 +193,7 @@ public sealed class InlineSnapshotTests : IAsyncLifetime
 
     private string CheckpointText() => Encoding.UTF8.GetString(AtomicFile.Read(_disk, "/data/log-checkpoint"));
 
-    private IEnumerable<long> HeadersToRead() => _partition.Log.RecoverProducers().Batches.Select(batch => batch.BaseOffset.Value);
+    private IEnumerable<long> HeadersToRead() => _partition.Log.RecoverProducers(known => known.Batches.Select(batch => batch.BaseOffset.Value).ToList());
 
     private IEnumerable<string> FilesOf(string suffix) => _disk.List("/data/topics/orders-0").Select(file => file.Name).Where(name => name.EndsWith(suffix, StringComparison.Ordinal));
 }

@@ -309,7 +309,7 @@ internal sealed class PartitionRun
             log = _store.CreateAsync(Orders, "orders", _config).AsTask().GetAwaiter().GetResult();
         }
 
-        StartsFromInlineSnapshots += log.RecoverProducers().IsInline ? 1 : 0;
+        StartsFromInlineSnapshots += log.RecoverProducers(known => known.IsInline) ? 1 : 0;
         _partition = new Partition(log, new PartitionRules(), new ProducerOptions { Expiration = TimeSpan.FromDays(1000) }, _time, NullLogger.Instance);
         _partition.Lead(new LeaderEpoch(++_epoch));
         Tell($"Open: from {log.StartOffset} to {log.EndOffset}. Known producers: {string.Join(' ', _partition.Producers().Select(p => $"{p.ProducerId}:{p.LastSequence}"))}.");
