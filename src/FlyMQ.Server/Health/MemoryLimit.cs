@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 
 namespace FlyMQ.Server.Health;
 
@@ -71,12 +72,22 @@ internal static class MemoryLimit
     {
         try
         {
-            return File.Exists(path) ? File.ReadAllText(path) : null;
+            return File.Exists(path) ? ReadText(path) : null;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
             return null;
         }
+    }
+
+    // Small files are read on the stack, because the health monitor reads them twice a second. Larger ones fall back to ReadAllText, which allocates 8 KB.
+    // ReadAllBytes trusts a file's length, which is wrong for some files of the kernel.
+    private static string ReadText(string path)
+    {
+        Span<byte> bytes = stackalloc byte[4096];
+        using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 0);
+        var count = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
+        return count < bytes.Length ? Encoding.UTF8.GetString(bytes[..count]) : File.ReadAllText(path);
     }
 
     // A group is also held to the limits of those above it. Inside a container the path may be the host's, and only the root is to be seen.
@@ -98,10 +109,10 @@ internal static class MemoryLimit
 
     private static long MachineBytes(string meminfo)
     {
-        foreach (var line in meminfo.Split('\n'))
+        foreach (var line in meminfo.AsSpan().EnumerateLines())
         {
             if (line.StartsWith("MemTotal:", StringComparison.Ordinal)
-                && line.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [_, var kilobytes, "kB"]
+                && line.ToString().Split(' ', StringSplitOptions.RemoveEmptyEntries) is [_, var kilobytes, "kB"]
                 && long.TryParse(kilobytes, NumberStyles.None, CultureInfo.InvariantCulture, out var number))
             {
                 return number * 1024;

@@ -2,10 +2,13 @@ using FlyMQ.Server.Health;
 
 namespace FlyMQ.Server.Tests.Health;
 
-public sealed class MemoryLimitTests
+public sealed class MemoryLimitTests : IDisposable
 {
     private const long Machine = 16_000_000L * 1024;
     private const string MemInfo = "MemTotal:       16000000 kB\nMemFree:         1000000 kB\n";
+    private readonly string _file = Path.GetTempFileName();
+
+    public void Dispose() => File.Delete(_file);
 
     [Fact]
     public void Version_2_has_memory_max() =>
@@ -45,6 +48,29 @@ public sealed class MemoryLimitTests
 
     [Fact]
     public void This_machine_has_a_memory_limit() => Assert.InRange(MemoryLimit.Bytes(MemoryLimit.ReadFile), 1 << 20, 1L << 50);
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(20)]
+    [InlineData(4096)]
+    [InlineData(10_000)]
+    public void A_file_is_read_whole(int bytes)
+    {
+        var text = new string('é', bytes / 2);
+        File.WriteAllText(_file, text);
+        Assert.Equal(text, MemoryLimit.ReadFile(_file));
+    }
+
+    // The health monitor reads several such files twice a second. They were most of an idle broker's garbage.
+    [Fact]
+    public void Reading_a_limit_allocates_no_buffers()
+    {
+        File.WriteAllText(_file, "max\n");
+        MemoryLimit.ReadFile(_file);
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        MemoryLimit.ReadFile(_file);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 1024);
+    }
 
     private static long Limit(params (string Path, string Content)[] files) =>
         MemoryLimit.Bytes(path => path == "/proc/meminfo" ? MemInfo : files.FirstOrDefault(f => f.Path == path).Content);
