@@ -76,7 +76,8 @@ public interface IPartitionLog
     void TakeProducerSnapshot(Offset offset, IReadOnlyList<ProducerSnapshotEntry> producers);
 
     /// <summary>Gives a reader the newest producer snapshot at or below <see cref="EndOffset"/>, and every batch header from its offset on.</summary>
-    /// <param name="read">Must be done with the headers when it returns. Until then, the log keeps the segments of deleted records.</param>
+    /// <param name="read">The callback must enumerate the headers before it returns. The log keeps the segments below its start offset only until then.</param>
+    /// <returns>The result of the callback.</returns>
     T RecoverProducers<T>(Func<RecoveredProducers, T> read);
 
     /// <summary>Any thread. The next batch begins a new segment. A start after a crash may put it into the old one.</summary>
@@ -210,6 +211,6 @@ public readonly record struct ProducerSnapshotEntry(
 }
 
 /// <param name="Offset">The snapshot covers the batches below this offset; 0 without one.</param>
-/// <param name="Batches">Headers from <paramref name="Offset"/> on, read lazily.</param>
+/// <param name="Batches">Headers from <paramref name="Offset"/> on, read lazily. They are valid only inside the callback of <see cref="IPartitionLog.RecoverProducers"/>.</param>
 /// <param name="IsInline">The snapshot is from <see cref="ILogListener.TakeInlineSnapshot"/>, so the log has no file of it.</param>
 public sealed record RecoveredProducers(Offset Offset, IReadOnlyList<ProducerSnapshotEntry> Snapshot, IEnumerable<RecordBatchHeader> Batches, bool IsInline = false);

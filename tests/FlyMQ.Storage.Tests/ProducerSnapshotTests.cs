@@ -70,17 +70,19 @@ public sealed class ProducerSnapshotTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task The_batches_that_make_up_for_a_torn_snapshot_are_not_deleted_until_they_are_read(bool whileSnapshotIsRead)
+    public async Task The_batches_that_make_up_for_a_torn_snapshot_are_not_deleted_until_they_are_read(bool alsoCheckpointWhenSnapshotOpens)
     {
         await using var store = Open();
         var log = await DeleteRecordsBelowTornSnapshotAsync(store);
-        if (whileSnapshotIsRead)
+        if (alsoCheckpointWhenSnapshotOpens)
         {
             _files.WhenOpened(".snapshot", () => store.CheckpointOnce());
         }
 
         var found = log.RecoverProducers(known =>
         {
+            // Another recovery that ends first releases only its own pin.
+            log.RecoverProducers();
             store.CheckpointOnce();
             return known with { Batches = [.. known.Batches] };
         });
@@ -92,7 +94,7 @@ public sealed class ProducerSnapshotTests : IDisposable
     }
 
     [Fact]
-    public async Task A_failed_recovery_of_producers_keeps_no_segments()
+    public async Task A_failed_recovery_of_producers_unpins_the_segments()
     {
         await using var store = Open();
         var log = await DeleteRecordsBelowTornSnapshotAsync(store);

@@ -18,6 +18,7 @@ internal static class TestBatches
         return builder.Build().ToArray();
     }
 
+    /// <summary>Reads all headers at once, so that a test can look at them later.</summary>
     public static RecoveredProducers RecoverProducers(this IPartitionLog log) => log.RecoverProducers(known => known with { Batches = [.. known.Batches] });
 
     public static LogAppend Append(this IPartitionLog log, byte[] batch, LeaderEpoch epoch)

@@ -211,7 +211,7 @@ internal sealed class LogState
     public void GiveUpBelow(Offset start) => Volatile.Write(ref _givenUpBelow, Math.Max(_givenUpBelow, start.Value));
 
     /// <summary>Keeps the segments below the start offset in the log, for a reader that must not miss a batch. The start offset may still rise.</summary>
-    /// <returns>The first offset that the log still has a batch for.</returns>
+    /// <returns>The base offset of the oldest segment, or else of the tail. The end offset if the log has neither.</returns>
     public Offset PinSegments()
     {
         lock (Gate)
@@ -221,7 +221,7 @@ internal sealed class LogState
         }
     }
 
-    /// <summary>The next checkpoint deletes the segments that had to stay. Retention asks for one when it finds them.</summary>
+    /// <summary>Releases a pin. Once no pin is left, the next checkpoint or retention pass deletes the segments below the start offset.</summary>
     public void UnpinSegments()
     {
         lock (Gate)

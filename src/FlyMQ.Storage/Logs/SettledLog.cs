@@ -179,7 +179,7 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
     /// <summary>The entries of a segment's indexes that are on disk for sure.</summary>
     public IndexEntries SavedEntriesAt(Offset segmentBase) => Array.FindLast(state.Segments, s => s.BaseOffset == segmentBase)?.SavedEntries ?? default;
 
-    /// <summary>Called when the checkpoint is on disk. Raises the start offset to the one in the checkpoint, and removes the segments below it from the log.</summary>
+    /// <summary>Called when the checkpoint is on disk. Raises the start offset to the one in the checkpoint, and removes the segments below it from the log unless they are pinned.</summary>
     /// <param name="flush">This log's part of the checkpoint.</param>
     /// <param name="mayDrop">False while the store recovers: partitions have yet to read from deleted records how far their producers had come.</param>
     /// <returns>Segments that are out of sight; their files may go.</returns>

@@ -101,6 +101,29 @@ public class RoomComesBackTests
         }
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task Segments_that_a_recovery_of_producers_has_pinned_are_deleted_afterwards(bool powerGoesFirst)
+    {
+        await FillAsync(Producer, isCheckpointed: true);
+        _time.Advance(TimeSpan.FromHours(2));
+        var before = SegmentFiles.Order().ToList();
+
+        _partition.Log.RecoverProducers(_ => _partition.Log.ApplyRetention());
+
+        Assert.Equal(before, SegmentFiles.Order());
+        Assert.Equal(Batches, _partition.Log.StartOffset.Value);
+        if (!powerGoesFirst)
+        {
+            _partition.Log.ApplyRetention();
+            Assert.Equal([before[^1]], SegmentFiles);
+        }
+
+        await RestartAsync();
+        Assert.Empty(SegmentFiles.Intersect(before[..^1]));
+        Assert.Equal((null, Batches), (_partition.Log.FenceReason, _partition.Log.StartOffset.Value));
+        Assert.Equal(Batches - 1, Assert.Single(_partition.Producers()).LastSequence);
+    }
+
     [Fact]
     public async Task A_store_that_started_without_room_for_its_file_of_start_offsets_makes_the_file_later()
     {

@@ -64,7 +64,7 @@ public class DeletedRecordsTests
     private static Offset RequireNoHoles(LogStore store, string when)
     {
         var log = store.Find(Orders)!;
-        var known = log.RecoverProducers(read => read with { Batches = [.. read.Batches] });
+        var known = log.RecoverProducers(recovered => recovered with { Batches = [.. recovered.Batches] });
         var expected = Enumerable.Range((int)known.Offset.Value, (int)(log.EndOffset - known.Offset)).Select(offset => new Offset(offset));
         var found = known.Batches.Select(batch => batch.BaseOffset).ToList();
         Assert.True(expected.SequenceEqual(found), $"{when}: producers are read from {known.Offset} on, from the batches {string.Join(' ', found)}; the log ends at {log.EndOffset}.");

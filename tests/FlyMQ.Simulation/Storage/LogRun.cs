@@ -827,7 +827,7 @@ internal sealed class LogRun
 
     private static void CompareProducers(string what, LogModel model, IPartitionLog log)
     {
-        var producers = log.RecoverProducers(read => read with { Batches = [.. read.Batches] });
+        var producers = log.RecoverProducers(recovered => recovered with { Batches = [.. recovered.Batches] });
         Assert.True(producers.Offset <= log.EndOffset, $"{what}: producers known up to {producers.Offset}.");
         if (producers.Snapshot.Count > 0)
         {
