@@ -37,7 +37,7 @@ internal sealed class PartitionLog : IPartitionLog
             Indexes = store.Indexes, Removals = store.Removals, IndexRebuilt = store.Events.IndexRebuilt, HasRoomForIndexes = store.Space.HasRoomForIndexes,
         };
         State = new LogState(id, store.SmallSegments, () => store.QueueToCount(this));
-        Snapshots = new ProducerSnapshots(Files, store.Space);
+        Snapshots = new ProducerSnapshots(Files, store.Space, store.Events);
         Settled = new SettledLog(this, State, Snapshots, store.Metrics);
         SideFiles = new SideFiles(State, Files, Snapshots);
         _search = new LogSearch(State, Metrics, store.Time);

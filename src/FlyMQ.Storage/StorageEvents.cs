@@ -70,6 +70,10 @@ internal sealed partial class StorageEvents(ILogger logger)
     [LoggerMessage(3012, LogLevel.Warning, "The indexes of {Path} are missing or damaged, and are built anew from that file.")]
     public partial void IndexRebuilt(string path);
 
+    [LoggerMessage(
+        3026, LogLevel.Warning, "The producer snapshot {Path} is damaged or unreadable, so producers are read from the log. If a batch has been deleted, its retry may be stored again.")]
+    public partial void SnapshotDamaged(string path);
+
     [LoggerMessage(3014, LogLevel.Information, "Segments can be written again.")]
     public partial void SettlingGoesOn();
 

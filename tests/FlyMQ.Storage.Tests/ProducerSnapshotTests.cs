@@ -118,6 +118,38 @@ public sealed class ProducerSnapshotTests : IDisposable
     }
 
     [Fact]
+    public async Task A_start_after_a_clean_stop_keeps_the_segments_that_make_up_for_a_damaged_snapshot()
+    {
+        Dictionary<string, byte[]> segments;
+        await using (var store = Open())
+        {
+            await DeleteRecordsBelowTornSnapshotAsync(store);
+            segments = Directory.GetFiles(Path.GetDirectoryName(PathOfSnapshot)!, "*.log").ToDictionary(path => path, File.ReadAllBytes);
+            await store.CloseCleanlyAsync(TestContext.Current.CancellationToken);
+        }
+
+        // A stop does not wait for the thread that deletes files.
+        segments.ToList().ForEach(segment => File.WriteAllBytes(segment.Key, segment.Value));
+        var warnings = new LoggedLines();
+        await using var again = Open(logger: warnings);
+
+        Assert.Equal([2, 3], again.Find(Orders)!.RecoverProducers().Batches.Select(batch => batch.BaseOffset.Value));
+        Assert.Single(warnings, line => line.Contains($"{PathOfSnapshot} is damaged", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_recovery_of_producers_warns_of_a_damaged_snapshot()
+    {
+        var warnings = new LoggedLines();
+        await using var store = Open(logger: warnings);
+        var log = await DeleteRecordsBelowTornSnapshotAsync(store);
+
+        log.RecoverProducers();
+
+        Assert.Contains($"{PathOfSnapshot} is damaged", Assert.Single(warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_snapshot_that_is_not_written_yet_does_not_bring_back_producers_that_were_forgotten_since()
     {
         await using var store = Open();

@@ -6,7 +6,7 @@ using FlyMQ.Storage.Segments;
 namespace FlyMQ.Storage.Recovery;
 
 /// <summary>
-/// Compares a log's folder with the checkpoint. After a clean shutdown it opens no file. Otherwise it cuts off everything after the checkpoint, because the journal has it:
+/// Compares a log's folder with the checkpoint. After a clean shutdown it opens no segment. Otherwise it cuts off everything after the checkpoint, because the journal has it:
 /// after a failed flush the page cache may show bytes that never reached the disk and never will. If anything is missing that the checkpoint promises, the log is fenced and
 /// nothing is deleted. A log that the checkpoint has fenced stays fenced.
 /// </summary>
@@ -63,7 +63,12 @@ internal static class LogRecovery
                 }
 
                 snapshots.RemoveAll(s => s > checkpoint.RecoveryPoint);
-                DropTorn(snapshots, files, paths);
+            }
+
+            // After a clean stop the snapshot is read only if segments may be deleted because of it.
+            if (!clean || (segments.Count > 1 && segments[1].BaseOffset <= checkpoint.StartOffset))
+            {
+                DropTorn(snapshots, log);
             }
 
             DropBelowStart(segments, checkpoint, snapshots, paths);
@@ -97,13 +102,13 @@ internal static class LogRecovery
         return [.. all.Zip(all.Skip(1)).Where(s => !there.Contains(s.First) && s.Second > checkpoint.StartOffset)];
     }
 
-    // The newest snapshot may have been written and not flushed. It must not pass for one that makes older ones, and deleted records, superfluous.
-    private static void DropTorn(List<Offset> snapshots, IFiles files, SegmentFiles paths)
+    // The newest snapshot may have been written and not flushed, or damaged since. It must not pass for one that makes older ones, and deleted records, superfluous.
+    private static void DropTorn(List<Offset> snapshots, PartitionLog log)
     {
         snapshots.Sort();
-        while (snapshots.Count > 0 && paths.PathOf(snapshots[^1], LogFileNames.ProducerSnapshot) is var newest && ProducerSnapshotFile.TryDecode(AtomicFile.TryRead(files, newest)) is null)
+        while (snapshots.Count > 0 && log.Snapshots.TryRead(snapshots[^1]) is null)
         {
-            paths.Delete(newest);
+            log.Snapshots.Delete([snapshots[^1]]);
             snapshots.RemoveAt(snapshots.Count - 1);
         }
     }

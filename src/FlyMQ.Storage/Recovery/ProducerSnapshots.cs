@@ -9,7 +9,7 @@ namespace FlyMQ.Storage.Recovery;
 /// The producer snapshots of one log: on disk, and taken but not written yet. Taken under the log's gate, written by the settler, and flushed with the next
 /// checkpoint. For one that is torn an older one and the log make up.
 /// </summary>
-internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space)
+internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space, StorageEvents events)
 {
     private readonly Lock _lock = new();
     private readonly List<Offset> _onDisk = [];
@@ -189,6 +189,20 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space)
         return ReadNewestWithoutInline(fallback.Offset, end) is { } found ? (found, false) : (fallback, inline is not null);
     }
 
+    /// <summary>Reads a snapshot's file, and warns if it is damaged or unreadable.</summary>
+    /// <returns>Null in those cases, and if the file is gone.</returns>
+    public IReadOnlyList<ProducerSnapshotEntry>? TryRead(Offset offset)
+    {
+        var producers = ProducerSnapshotFile.TryDecode(AtomicFile.TryRead(files.Files, PathOf(offset)));
+        // A checkpoint may have deleted it meanwhile.
+        if (producers is null && files.Files.FileExists(PathOf(offset)))
+        {
+            events.SnapshotDamaged(PathOf(offset));
+        }
+
+        return producers;
+    }
+
     /// <summary>Settler. The log was cut: forgets the snapshots that lie behind its end, and all inline ones.</summary>
     /// <returns>Their offsets. <see cref="Delete"/> follows when a checkpoint says that the log is shorter.</returns>
     public List<Offset> ForgetBehind(Offset end)
@@ -261,7 +275,7 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space)
 
         for (var i = onDisk.Count - 1; i >= 0 && onDisk[i] > NoneBelow; i--)
         {
-            if (files.Files.FileExists(PathOf(onDisk[i])) && ProducerSnapshotFile.TryDecode(AtomicFile.TryRead(files.Files, PathOf(onDisk[i]))) is { } read)
+            if (TryRead(onDisk[i]) is { } read)
             {
                 return new ProducerSnapshot(onDisk[i], read);
             }
