@@ -48,7 +48,7 @@ public interface IFile : IDisposable
 
     /// <summary>
     /// fdatasync. After an exception nothing that was written since the last successful flush may be believed to be on disk, and a second
-    /// call must not be made.
+    /// call must not be made. Linux also flushes a file that was opened only for reading.
     /// </summary>
     void Flush();
 

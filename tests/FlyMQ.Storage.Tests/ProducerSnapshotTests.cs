@@ -1,5 +1,6 @@
 using FlyMQ.Records;
 using FlyMQ.Files;
+using FlyMQ.Storage.Recovery;
 using FlyMQ.Tests;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -83,6 +84,8 @@ public sealed class ProducerSnapshotTests : IDisposable
         {
             // Another recovery that ends first releases only its own pin.
             log.RecoverProducers();
+            // With a new snapshot, only the pin keeps the segments.
+            log.TakeProducerSnapshot(new Offset(3), [Producer]);
             store.CheckpointOnce();
             return known with { Batches = [.. known.Batches] };
         });
@@ -101,6 +104,7 @@ public sealed class ProducerSnapshotTests : IDisposable
 
         Assert.Throws<IOException>(() => log.RecoverProducers<int>(_ => throw new IOException("A header cannot be read.")));
 
+        log.TakeProducerSnapshot(log.EndOffset, [Producer]);
         store.CheckpointOnce();
         Assert.Equal([3], OffsetsOfFiles("*.log"));
     }
@@ -135,6 +139,183 @@ public sealed class ProducerSnapshotTests : IDisposable
 
         Assert.Equal([2, 3], again.Find(Orders)!.RecoverProducers().Batches.Select(batch => batch.BaseOffset.Value));
         Assert.Single(warnings, line => line.Contains($"{PathOfSnapshot} is damaged", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_snapshot_that_was_found_damaged_lets_no_segment_go_until_it_is_written_again()
+    {
+        await using var store = Open();
+        var log = await DeleteRecordsBelowTornSnapshotAsync(store);
+        log.RecoverProducers();
+
+        store.CheckpointOnce();
+        Assert.Equal([2, 3], OffsetsOfFiles("*.log"));
+
+        log.TakeProducerSnapshot(new Offset(3), [Producer]);
+        store.CheckpointOnce();
+        Assert.Equal([3], OffsetsOfFiles("*.log"));
+        Assert.Equal([Producer], log.RecoverProducers().Snapshot);
+    }
+
+    [Fact]
+    public async Task A_snapshot_that_was_damaged_after_a_clean_stop_lets_no_segment_go_later()
+    {
+        await using (var store = Open())
+        {
+            await FillFourSegmentsAsync(store);
+            await store.CloseCleanlyAsync(TestContext.Current.CancellationToken);
+        }
+
+        TearSnapshot();
+        await using var again = Open();
+        var log = again.Find(Orders)!;
+        await log.AdvanceStartOffsetAsync(new Offset(3));
+        again.CheckpointOnce();
+
+        Assert.Equal([2, 3], log.RecoverProducers().Batches.Select(batch => batch.BaseOffset.Value));
+    }
+
+    [Fact]
+    public async Task A_snapshot_that_the_start_could_not_read_is_used_when_it_can_be_read_again()
+    {
+        await using (var store = Open())
+        {
+            await FillFourSegmentsAsync(store);
+        }
+
+        _files.WhenOpened(".snapshot", () => throw new IOException("Input/output error"));
+        var warnings = new LoggedLines();
+        await using var again = Open(logger: warnings);
+
+        Assert.Single(warnings, line => line.Contains($"{PathOfSnapshot} is damaged or unreadable", StringComparison.Ordinal));
+        var log = again.Find(Orders)!;
+        Assert.Equal(new Offset(3), log.RecoverProducers().Offset);
+        await log.AdvanceStartOffsetAsync(new Offset(3));
+        again.CheckpointOnce();
+        Assert.Equal([3], OffsetsOfFiles("*.log"));
+    }
+
+    [Fact]
+    public async Task A_checkpoint_lets_no_segment_go_if_its_snapshot_is_found_damaged_meanwhile()
+    {
+        await using var store = Open();
+        var log = await DeleteRecordsBelowTornSnapshotAsync(store);
+        Assert.True(store.BeginCheckpointOnce());
+
+        log.RecoverProducers();
+        store.FlushCheckpointOnce();
+        store.EndCheckpointOnce();
+
+        Assert.Equal([2, 3], log.RecoverProducers().Batches.Select(batch => batch.BaseOffset.Value));
+    }
+
+    [Fact]
+    public async Task A_snapshot_that_is_written_again_during_a_checkpoint_still_needs_a_flush()
+    {
+        await using var store = Open();
+        var log = (PartitionLog)await FillWithoutCheckpointAsync(store);
+        Assert.True(store.BeginCheckpointOnce());
+        store.FlushCheckpointOnce();
+
+        TearSnapshot();
+        log.RecoverProducers();
+        log.TakeProducerSnapshot(log.EndOffset, [Producer]);
+        log.Settled.Settle();
+        store.EndCheckpointOnce();
+
+        Assert.Equal([new Offset(3)], log.Snapshots.Unflushed);
+    }
+
+    [Fact]
+    public async Task One_failed_read_does_not_get_a_snapshot_replaced_by_one_that_lacks_its_producers()
+    {
+        await using var store = Open();
+        var log = await FillAsync(store);
+        _files.WhenOpened(".snapshot", () => throw new IOException("Input/output error"));
+        Assert.Empty(log.RecoverProducers().Snapshot);
+
+        log.TakeProducerSnapshot(log.EndOffset, [Producer with { ProducerId = 8 }]);
+        store.CheckpointOnce();
+
+        Assert.Equal([Producer], log.RecoverProducers().Snapshot);
+    }
+
+    [Fact]
+    public async Task A_snapshot_that_cannot_be_opened_does_not_fail_a_checkpoint_and_is_replaced()
+    {
+        var disk = new RefusingDisk();
+        await using var store = Open(disk);
+        var log = await FillWithoutCheckpointAsync(store);
+        store.SettleOnce();
+        disk.Refuses = (path, _) => path == PathOfSnapshot && File.Exists(path);
+        Assert.Empty(log.RecoverProducers().Snapshot);
+
+        store.CheckpointOnce();
+        log.TakeProducerSnapshot(log.EndOffset, Producers(2));
+        Assert.True(store.BeginCheckpointOnce());
+        disk.Refuses = null;
+        store.FlushCheckpointOnce();
+        store.EndCheckpointOnce();
+
+        Assert.Null(store.Failure);
+        Assert.Equal(Producers(2), ProducerSnapshotFile.TryDecode(File.ReadAllBytes(PathOfSnapshot)));
+    }
+
+    // A backup that was restored by another user leaves such files.
+    [Fact]
+    public async Task A_snapshot_that_may_only_be_read_lets_segments_go()
+    {
+        await using (var store = Open())
+        {
+            await FillFourSegmentsAsync(store);
+        }
+
+        await using var again = Open(new RefusingDisk { Refuses = (path, mode) => path == PathOfSnapshot && mode != FileOpenMode.Read });
+        await again.Find(Orders)!.AdvanceStartOffsetAsync(new Offset(3));
+        again.CheckpointOnce();
+
+        Assert.Null(again.Failure);
+        Assert.Equal([3], OffsetsOfFiles("*.log"));
+    }
+
+    [Fact]
+    public async Task A_start_does_not_warn_of_a_damaged_snapshot_whose_producers_are_forgotten()
+    {
+        await using (var store = Open())
+        {
+            (await FillFourSegmentsAsync(store)).TakeProducerSnapshot(new Offset(4), []);
+            await store.CloseCleanlyAsync(TestContext.Current.CancellationToken);
+        }
+
+        TearSnapshot();
+        var warnings = new LoggedLines();
+        await using var again = Open(logger: warnings);
+
+        Assert.Equal(new Offset(4), again.Find(Orders)!.RecoverProducers().Offset);
+        Assert.Empty(warnings);
+    }
+
+    [Theory]
+    [InlineData(false, 3)]
+    [InlineData(true, 2)]
+    public async Task StartWithoutCheckpoint_reads_an_older_snapshot_before_it_relies_on_it(bool isTorn, int firstKept)
+    {
+        await using (var store = Open())
+        {
+            (await FillFourSegmentsAsync(store)).TakeProducerSnapshot(new Offset(4), [Producer]);
+            await store.CloseCleanlyAsync(TestContext.Current.CancellationToken);
+        }
+
+        if (isTorn)
+        {
+            TearSnapshot();
+        }
+
+        await using var again = Open();
+        var log = (PartitionLog)again.Find(Orders)!;
+        await log.AdvanceStartOffsetAsync(new Offset(3));
+
+        Assert.Equal(new Offset(firstKept), log.Settled.StartWithoutCheckpoint(recoveryPoint: new Offset(3)).FirstSegment);
     }
 
     [Fact]
@@ -333,6 +514,13 @@ public sealed class ProducerSnapshotTests : IDisposable
     /// <summary>Three records in a segment, and a snapshot behind them.</summary>
     private static async Task<IPartitionLog> FillAsync(LogStore store)
     {
+        var log = await FillWithoutCheckpointAsync(store);
+        store.CheckpointOnce();
+        return log;
+    }
+
+    private static async Task<IPartitionLog> FillWithoutCheckpointAsync(LogStore store)
+    {
         var log = await store.CreateAsync(Orders, "orders", LogConfig.Default);
         for (var i = 0; i < 3; i++)
         {
@@ -341,12 +529,19 @@ public sealed class ProducerSnapshotTests : IDisposable
 
         log.TakeProducerSnapshot(log.EndOffset, [Producer]);
         store.FlushOnce();
-        store.CheckpointOnce();
         return log;
     }
 
     private LogStore Open(IFiles? files = null, long minFreeBytes = 0, ILogger? logger = null) => LogStore.Open(
         files ?? _files, new LogStoreOptions { DataDir = _folder, Threads = false, MinFreeBytes = minFreeBytes }, _ => LogConfig.Default, TimeProvider.System, logger ?? NullLogger.Instance);
+
+    private sealed class RefusingDisk : ForwardedFiles
+    {
+        public Func<string, FileOpenMode, bool>? Refuses { get; set; }
+
+        public override IFile Open(string path, FileOpenMode mode, FileAccessHint hint = FileAccessHint.Buffered) =>
+            Refuses?.Invoke(path, mode) == true ? throw new IOException("Permission denied") : base.Open(path, mode, hint);
+    }
 
     private sealed class LosingDisk(string failingCall) : ForwardedFiles
     {
@@ -369,8 +564,19 @@ public sealed class ProducerSnapshotTests : IDisposable
         }
     }
 
-    // Four segments with one batch each. The log starts at 3, and the next checkpoint would delete the segments below.
+    // The log starts at 3. The next checkpoint deletes the segments below, unless the damage is noticed.
     private async Task<IPartitionLog> DeleteRecordsBelowTornSnapshotAsync(LogStore store)
+    {
+        var log = await FillFourSegmentsAsync(store);
+        TearSnapshot();
+        await log.AdvanceStartOffsetAsync(new Offset(3));
+        return log;
+    }
+
+    private void TearSnapshot() => File.WriteAllBytes(PathOfSnapshot, []);
+
+    // Each segment has one batch, and a snapshot at its base.
+    private static async Task<IPartitionLog> FillFourSegmentsAsync(LogStore store)
     {
         var batch = TestBatches.Batch(1);
         var log = await store.CreateAsync(Orders, "orders", LogConfig.Default with { SegmentBytes = batch.Length });
@@ -383,8 +589,6 @@ public sealed class ProducerSnapshotTests : IDisposable
         }
 
         log.HighWatermark = log.EndOffset;
-        await File.WriteAllBytesAsync(PathOfSnapshot, [], TestContext.Current.CancellationToken);
-        await log.AdvanceStartOffsetAsync(new Offset(3));
         return log;
     }
 

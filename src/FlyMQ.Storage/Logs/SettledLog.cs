@@ -147,7 +147,7 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
         }
 
         snapshots.Inline.Advance(state.TailStartOffset, snapshots.KnownWithoutInlineBelow);
-        return new LogFlush(log, CheckpointAt(state.TailStartOffset), flushes, snapshots.Newest, snapshots.Unflushed);
+        return new LogFlush(log, CheckpointAt(state.TailStartOffset), flushes, snapshots.DamageVersion, snapshots.Newest, snapshots.Unflushed);
     }
 
     private LogCheckpoint CheckpointAt(Offset recoveryPoint)
@@ -187,7 +187,11 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
     {
         var start = flush.Checkpoint.StartOffset;
         log.RaiseStart(start);
-        snapshots.NoteFlushed(flush.UnflushedSnapshots);
+        if (flush.TrustsSnapshots)
+        {
+            snapshots.NoteFlushed(flush.UnflushedSnapshots);
+        }
+
         foreach (var (segment, size, indexes) in flush.Segments)
         {
             segment.Checkpointed(size);
@@ -215,7 +219,7 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
             }
 
             // The next start deletes the snapshots after the end that it knows. That end is the checkpoint's, or the first segment's base if this is greater.
-            if (snapshots.HasBetween(first, Offset.Max(first, recoveryPoint)))
+            if (snapshots.HasIntactBetween(first, Offset.Max(first, recoveryPoint)))
             {
                 return new RaisedStart(start, first, NoProducersBelow: Offset.Zero);
             }

@@ -64,18 +64,15 @@ internal static class LogRecovery
 
                 snapshots.RemoveAll(s => s > checkpoint.RecoveryPoint);
             }
+        }
 
-            // After a clean stop the snapshot is read only if segments may be deleted because of it.
-            if (!clean || (segments.Count > 1 && segments[1].BaseOffset <= checkpoint.StartOffset))
-            {
-                DropTorn(snapshots, log);
-            }
-
-            DropBelowStart(segments, checkpoint, snapshots, paths);
+        log.Snapshots.Load(snapshots, checkpoint.NoProducersBelow);
+        if (damage is null)
+        {
+            DropBelowStart(segments, checkpoint, log.Snapshots.Newest, paths);
         }
 
         log.LastingFence = fence;
-        log.Snapshots.Found(snapshots, checkpoint.NoProducersBelow);
         log.Snapshots.Inline.Restore(checkpoint.Producers);
         log.State.Restore([.. segments], checkpoint, hasEpochs ? AtomicFile.TryRead(files, Path.Combine(paths.Folder, LogFileNames.LeaderEpochs)) : null);
         paths.HasChanged = true;
@@ -102,31 +99,19 @@ internal static class LogRecovery
         return [.. all.Zip(all.Skip(1)).Where(s => !there.Contains(s.First) && s.Second > checkpoint.StartOffset)];
     }
 
-    // The newest snapshot may have been written and not flushed, or damaged since. It must not pass for one that makes older ones, and deleted records, superfluous.
-    private static void DropTorn(List<Offset> snapshots, PartitionLog log)
-    {
-        snapshots.Sort();
-        while (snapshots.Count > 0 && log.Snapshots.TryRead(snapshots[^1]) is null)
-        {
-            log.Snapshots.Delete([snapshots[^1]]);
-            snapshots.RemoveAt(snapshots.Count - 1);
-        }
-    }
-
     // Removes segments below the start offset whose files outlived the crash. Segments that no producer snapshot covers stay, because producers are read back from them.
-    private static void DropBelowStart(List<Segment> segments, LogCheckpoint checkpoint, List<Offset> snapshots, SegmentFiles paths)
+    private static void DropBelowStart(List<Segment> segments, LogCheckpoint checkpoint, Offset newestSnapshot, SegmentFiles paths)
     {
-        var newest = snapshots.Count > 0 ? snapshots.Max() : Offset.Zero;
-        var covered = checkpoint.SuperfluousBelow(newest);
+        var covered = checkpoint.SuperfluousBelow(newestSnapshot);
         if (segments.Count < 2 || segments[1].BaseOffset > covered)
         {
             return;
         }
 
-        if (newest > Offset.Zero)
+        if (newestSnapshot > Offset.Zero)
         {
             // The process that wrote it may have ended before it flushed it, or before its name was on disk. A power loss must not bring back the segments without the snapshot.
-            using (var snapshot = paths.Files.Open(paths.PathOf(newest, LogFileNames.ProducerSnapshot), FileOpenMode.Existing))
+            using (var snapshot = paths.Files.Open(paths.PathOf(newestSnapshot, LogFileNames.ProducerSnapshot), FileOpenMode.Read))
             {
                 snapshot.Flush();
             }

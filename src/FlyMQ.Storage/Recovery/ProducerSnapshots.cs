@@ -9,24 +9,44 @@ namespace FlyMQ.Storage.Recovery;
 /// The producer snapshots of one log: on disk, and taken but not written yet. Taken under the log's gate, written by the settler, and flushed with the next
 /// checkpoint. For one that is torn an older one and the log make up.
 /// </summary>
+/// <remarks>A file replaces segments and older snapshots only if it is intact: this process has written it or read it back, and no read has failed since.</remarks>
 internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space, StorageEvents events)
 {
     private readonly Lock _lock = new();
-    private readonly List<Offset> _onDisk = [];
+    private readonly SortedList<Offset, FileState> _onDisk = [];
     private readonly ConcurrentQueue<Offset> _unflushed = new();
     private readonly List<ProducerSnapshot> _pending = [];
+    private int _damageVersion;
+
+    private enum FileState
+    {
+        /// <summary>An earlier process has written it.</summary>
+        Unread,
+        Intact,
+
+        /// <summary>The last read has failed, or found wrong bytes.</summary>
+        Damaged,
+    }
 
     /// <summary>No producer was known when the log ended here; 0 when nothing is said.</summary>
     public Offset NoneBelow { get; private set; } = Offset.Zero;
 
-    /// <summary>The newest snapshot that was written; 0 when there is none.</summary>
+    /// <summary>The newest snapshot whose file is known to be intact; 0 when there is none.</summary>
     public Offset Newest
     {
         get
         {
             lock (_lock)
             {
-                return _onDisk.Count > 0 ? _onDisk[^1] : Offset.Zero;
+                for (var i = _onDisk.Count - 1; i >= 0; i--)
+                {
+                    if (_onDisk.GetValueAtIndex(i) == FileState.Intact)
+                    {
+                        return _onDisk.GetKeyAtIndex(i);
+                    }
+                }
+
+                return Offset.Zero;
             }
         }
     }
@@ -37,21 +57,31 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space, St
     /// <summary>The producers below this offset are known without reading batches, unless a snapshot is damaged.</summary>
     public Offset KnownBelow => Offset.Max(KnownWithoutInlineBelow, Inline.Settled?.Offset ?? Offset.Zero);
 
+    /// <summary>Changes when a file is found damaged, and when it is intact again. A checkpoint that began before that must not rely on the files it has noted.</summary>
+    public int DamageVersion => Volatile.Read(ref _damageVersion);
+
     public InlineSnapshots Inline { get; } = new();
 
-    /// <summary>The snapshots that were written and may not be on disk, in the order of their writing.</summary>
+    /// <summary>The snapshots that may not be flushed, in the order in which they became intact.</summary>
     public Offset[] Unflushed => _unflushed.ToArray();
 
-    public void Found(IEnumerable<Offset> onDisk, Offset noneBelow)
+    /// <summary>Called at start with the snapshots in the log's folder. Reads them from the newest down, until one is intact or superfluous.</summary>
+    /// <exception cref="StorageShortageException">No file can be opened now.</exception>
+    public void Load(List<Offset> onDisk, Offset noneBelow)
     {
-        _onDisk.AddRange(onDisk.Order());
-        if (_onDisk.Count > 0)
+        NoneBelow = noneBelow;
+        foreach (var offset in onDisk.Order())
         {
-            // The process that wrote it may have ended before it was flushed.
-            _unflushed.Enqueue(_onDisk[^1]);
+            _onDisk[offset] = FileState.Unread;
         }
 
-        NoneBelow = noneBelow;
+        foreach (var offset in onDisk.OrderDescending())
+        {
+            if (offset <= noneBelow || CheckIntact(offset))
+            {
+                break;
+            }
+        }
     }
 
     public void Add(Offset offset, IReadOnlyList<ProducerSnapshotEntry> producers)
@@ -84,12 +114,14 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space, St
             }
 
             newest = _pending[index];
-            if (_onDisk.Contains(newest.Offset))
-            {
-                // It tells the same, because records below an offset do not change. A process that ended while it wrote the file again would leave half of it.
-                _pending.RemoveAll(p => p.Offset <= newest.Offset);
-                return;
-            }
+        }
+
+        // A damaged file is read once more. After a failed read, the new snapshot may lack producers that the file has.
+        if (StateOf(newest.Offset) is { } state && (state == FileState.Intact || TryRead(newest.Offset) is not null))
+        {
+            // It tells the same, because records below an offset do not change. A process that ended while it wrote the file again would leave half of it.
+            RemovePendingUpTo(newest.Offset);
+            return;
         }
 
         var size = (long)newest.Producers.Count * ProducerSnapshotEntry.Size;
@@ -101,6 +133,12 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space, St
         var bytes = ProducerSnapshotFile.Encode(newest.Producers);
         try
         {
+            if (StateOf(newest.Offset) == FileState.Damaged)
+            {
+                // A file that cannot be read may refuse writes too.
+                files.Delete(PathOf(newest.Offset));
+            }
+
             using var file = files.OpenOrCreate(PathOf(newest.Offset));
             file.Write(bytes, 0);
             file.Truncate(bytes.Length);
@@ -117,12 +155,10 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space, St
 
         lock (_lock)
         {
-            _pending.RemoveAll(p => p.Offset <= newest.Offset);
-            _onDisk.Add(newest.Offset);
-            _onDisk.Sort();
+            NoteIntact(newest.Offset);
         }
 
-        _unflushed.Enqueue(newest.Offset);
+        RemovePendingUpTo(newest.Offset);
     }
 
     /// <summary>True when no record below an offset is needed to know the producers, or none will be once the pending snapshots are written.</summary>
@@ -130,25 +166,30 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space, St
     {
         lock (_lock)
         {
-            return NoneBelow >= offset || (_onDisk.Count > 0 && _onDisk[^1] >= offset) || _pending.Exists(p => p.Offset >= offset);
+            return KnownWithoutInlineBelow >= offset || _pending.Exists(p => p.Offset >= offset);
         }
     }
 
-    /// <summary>True when a snapshot was written whose offset is between two others, both included.</summary>
-    public bool HasBetween(Offset from, Offset upTo)
+    /// <summary>True when there is an intact snapshot between two offsets, both included. May read files.</summary>
+    public bool HasIntactBetween(Offset from, Offset upTo)
     {
-        lock (_lock)
+        try
         {
-            return _onDisk.Exists(offset => offset >= from && offset <= upTo);
+            return NewestFirst(from, upTo).Exists(CheckIntact);
+        }
+        catch (StorageShortageException)
+        {
+            // No file can be opened now. The segments stay, and the settler asks again in its next turn.
+            return false;
         }
     }
 
-    /// <summary>Every snapshot written before is on disk when it returns. One thread at a time, beside the settler.</summary>
+    /// <summary>Every snapshot that was intact before is on disk when it returns. One thread at a time, beside the settler.</summary>
     public void Flush()
     {
         while (_unflushed.TryPeek(out var offset))
         {
-            using var file = OpenIfThere(offset);
+            using var file = OpenToFlush(offset);
             file?.Flush();
             _unflushed.TryDequeue(out _);
         }
@@ -161,7 +202,7 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space, St
     {
         foreach (var offset in snapshots)
         {
-            using var file = OpenIfThere(offset);
+            using var file = OpenToFlush(offset);
             file?.ConfirmSync(synced);
         }
     }
@@ -189,20 +230,6 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space, St
         return ReadNewestWithoutInline(fallback.Offset, end) is { } found ? (found, false) : (fallback, inline is not null);
     }
 
-    /// <summary>Reads a snapshot's file, and warns if it is damaged or unreadable.</summary>
-    /// <returns>Null in those cases, and if the file is gone.</returns>
-    public IReadOnlyList<ProducerSnapshotEntry>? TryRead(Offset offset)
-    {
-        var producers = ProducerSnapshotFile.TryDecode(AtomicFile.TryRead(files.Files, PathOf(offset)));
-        // A checkpoint may have deleted it meanwhile.
-        if (producers is null && files.Files.FileExists(PathOf(offset)))
-        {
-            events.SnapshotDamaged(PathOf(offset));
-        }
-
-        return producers;
-    }
-
     /// <summary>Settler. The log was cut: forgets the snapshots that lie behind its end, and all inline ones.</summary>
     /// <returns>Their offsets. <see cref="Delete"/> follows when a checkpoint says that the log is shorter.</returns>
     public List<Offset> ForgetBehind(Offset end)
@@ -211,8 +238,8 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space, St
         lock (_lock)
         {
             _pending.RemoveAll(p => p.Offset > end);
-            gone = _onDisk.FindAll(o => o > end);
-            _onDisk.RemoveAll(o => o > end);
+            gone = [.. _onDisk.Keys.Where(o => o > end)];
+            gone.ForEach(offset => _onDisk.Remove(offset));
             NoneBelow = Offset.Min(NoneBelow, end);
         }
 
@@ -240,7 +267,7 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space, St
         {
             // Both are in order.
             var next = 0;
-            foreach (var offset in _onDisk)
+            foreach (var offset in _onDisk.Keys)
             {
                 while (next < segments.Length && segments[next].BaseOffset < offset)
                 {
@@ -254,7 +281,7 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space, St
                 }
             }
 
-            _onDisk.RemoveAll(offset => gone.BinarySearch(offset) >= 0);
+            gone.ForEach(offset => _onDisk.Remove(offset));
         }
 
         Delete(gone);
@@ -262,22 +289,20 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space, St
 
     private ProducerSnapshot? ReadNewestWithoutInline(Offset from, Offset upTo)
     {
-        List<Offset> onDisk;
         lock (_lock)
         {
             if (_pending.FindLastIndex(p => IsInRange(p.Offset) && p.Offset > NoneBelow) is >= 0 and var index)
             {
                 return _pending[index];
             }
-
-            onDisk = _onDisk.FindAll(IsInRange);
         }
 
-        for (var i = onDisk.Count - 1; i >= 0 && onDisk[i] > NoneBelow; i--)
+        // Damaged files are tried too, because a read may have failed only once.
+        foreach (var offset in NewestFirst(from, upTo).TakeWhile(offset => offset > NoneBelow))
         {
-            if (TryRead(onDisk[i]) is { } read)
+            if (TryRead(offset) is { } read)
             {
-                return new ProducerSnapshot(onDisk[i], read);
+                return new ProducerSnapshot(offset, read);
             }
         }
 
@@ -286,8 +311,80 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space, St
         bool IsInRange(Offset offset) => offset >= from && offset <= upTo;
     }
 
-    // A snapshot that was truncated away is gone.
-    private IFile? OpenIfThere(Offset offset) => files.Files.FileExists(PathOf(offset)) ? files.Files.Open(PathOf(offset), FileOpenMode.Existing) : null;
+    private List<Offset> NewestFirst(Offset from, Offset upTo)
+    {
+        lock (_lock)
+        {
+            return [.. _onDisk.Keys.Where(offset => offset >= from && offset <= upTo).Reverse()];
+        }
+    }
+
+    private FileState? StateOf(Offset offset)
+    {
+        lock (_lock)
+        {
+            return _onDisk.TryGetValue(offset, out var state) ? state : null;
+        }
+    }
+
+    private bool CheckIntact(Offset offset) => StateOf(offset) switch
+    {
+        FileState.Intact => true,
+        FileState.Unread => TryRead(offset) is not null,
+        _ => false,
+    };
+
+    /// <summary>Reads a snapshot's file, and notes its state. Warns once if it is damaged or unreadable.</summary>
+    /// <returns>Null in those cases, and if the file is gone.</returns>
+    private IReadOnlyList<ProducerSnapshotEntry>? TryRead(Offset offset)
+    {
+        var producers = ProducerSnapshotFile.TryDecode(AtomicFile.TryRead(files.Files, PathOf(offset)));
+        var state = producers is null ? FileState.Damaged : FileState.Intact;
+        lock (_lock)
+        {
+            // A checkpoint may have deleted it meanwhile.
+            if (!_onDisk.TryGetValue(offset, out var before) || before == state)
+            {
+                return producers;
+            }
+
+            if (state == FileState.Intact)
+            {
+                NoteIntact(offset);
+                return producers;
+            }
+
+            _onDisk[offset] = FileState.Damaged;
+            Interlocked.Increment(ref _damageVersion);
+        }
+
+        events.SnapshotDamaged(PathOf(offset));
+        return null;
+    }
+
+    // Under the lock. A file that was only read needs a flush too, because its writer may have ended before that.
+    private void NoteIntact(Offset offset)
+    {
+        if (StateOf(offset) == FileState.Damaged)
+        {
+            Interlocked.Increment(ref _damageVersion);
+        }
+
+        _unflushed.Enqueue(offset);
+        _onDisk[offset] = FileState.Intact;
+    }
+
+    private void RemovePendingUpTo(Offset offset)
+    {
+        lock (_lock)
+        {
+            _pending.RemoveAll(p => p.Offset <= offset);
+        }
+    }
+
+    // A snapshot that was truncated away is gone. A damaged one needs no flush, and may not open.
+    private IFile? OpenToFlush(Offset offset) =>
+        StateOf(offset) != FileState.Damaged && files.Files.FileExists(PathOf(offset)) ? files.Files.Open(PathOf(offset), FileOpenMode.Read) : null;
 
     private string PathOf(Offset offset) => files.PathOf(offset, LogFileNames.ProducerSnapshot);
 }

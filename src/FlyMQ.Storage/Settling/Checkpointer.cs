@@ -176,7 +176,7 @@ internal sealed class Checkpointer(IFiles files, LogStoreOptions options, Concur
             stepped();
             try
             {
-                flush.Log.Snapshots.DeleteSuperseded(flush.Log.State.Segments, flush.NewestSnapshot);
+                flush.Log.Snapshots.DeleteSuperseded(flush.Log.State.Segments, flush.TrustedSnapshot);
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {

@@ -515,7 +515,7 @@ internal sealed class SimulatedDisk(Random random) : IFiles
 
         public void Flush()
         {
-            CheckWritable();
+            Check();
             RequireWhole("fdatasync");
             if (_inode.SkipsFlushes)
             {
@@ -527,7 +527,7 @@ internal sealed class SimulatedDisk(Random random) : IFiles
                 _inode.Flush(() =>
                 {
                     others(_path);
-                    CheckWritable();
+                    Check();
                     _disk.Step(_path);
                 });
                 return;
@@ -548,7 +548,7 @@ internal sealed class SimulatedDisk(Random random) : IFiles
 
         public void ConfirmSync(string synced)
         {
-            CheckWritable();
+            Check();
             _disk.Step(_path);
             RequireWhole("sync_file_range");
         }
