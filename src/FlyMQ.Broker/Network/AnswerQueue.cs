@@ -125,13 +125,21 @@ internal sealed class AnswerQueue(ResponseWriter output, ConnectionMemory memory
         var reader = _pending.Reader;
         while (await reader.WaitToReadAsync(CancellationToken.None).ConfigureAwait(false))
         {
-            var (answered, bytes) = (0, 0L);
+            var (answered, bytes, hasYielded) = (0, 0L, false);
             while (reader.TryRead(out var pending))
             {
+                if (answered > 0 && !hasYielded && !pending.Answer.IsCompleted)
+                {
+                    // One flush of the journal completes many produces, each in its own work item. The yield gives those items a chance to run, so that their answers share a send.
+                    // Only once for each send, because the written answers wait meanwhile (docs/decisions/0050).
+                    await Task.Yield();
+                    hasYielded = true;
+                }
+
                 if (answered > 0 && !pending.Answer.IsCompleted)
                 {
                     await SendAnsweredAsync(answered, bytes).ConfigureAwait(false);
-                    (answered, bytes) = (0, 0);
+                    (answered, bytes, hasYielded) = (0, 0, false);
                 }
 
                 using var room = pending.Request.Room;

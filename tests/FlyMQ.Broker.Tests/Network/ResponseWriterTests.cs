@@ -96,7 +96,7 @@ public sealed class ResponseWriterTests : IDisposable
     public async Task Answers_that_wait_count_as_memory_of_connections_and_few_may_wait_when_half_of_it_is_used()
     {
         const int answerBytes = 5000, half = 1 << 29;
-        var answers = new AnswerQueue(_writer, _connectionMemory, maxRequests: 10, _time, (e, _) => throw e, CancellationToken.None);
+        var answers = NewAnswerQueue();
         var answering = answers.RunAsync();
         var answer = new TaskCompletionSource<IResponseMessage?>();
         await answers.AddAsync(new AnswerQueue.Pending(Request(ApiTable.Produce, 9, 1), new(answer.Task), answerBytes));
@@ -109,6 +109,37 @@ public sealed class ResponseWriterTests : IDisposable
         answers.Complete();
         await answering;
         Assert.Equal((half, true), (_connectionMemory.Used, answers.HasRoomFor(100_000)));
+    }
+
+    [Fact]
+    public async Task The_answers_that_are_ready_after_one_yield_share_a_send_and_wait_for_no_later_one()
+    {
+        var pool = new SteppedContext();
+        var (produces, answering) = await StartProducesAsync(7, pool);
+
+        foreach (var flushed in (int[][])[[0, 1, 2], [3], [4, 5, 6]])
+        {
+            pool.Run(produces[flushed[0]].Complete);
+            Assert.Empty(TakeSentProduces());
+
+            Array.ForEach(flushed[1..], id => produces[id].Complete());
+            pool.RunNext();
+            Assert.Equal(flushed, TakeSentProduces());
+        }
+
+        await answering;
+    }
+
+    [Fact]
+    public async Task A_single_answer_is_sent_without_a_yield()
+    {
+        var pool = new SteppedContext();
+        var (produces, answering) = await StartProducesAsync(1, pool);
+
+        pool.Run(produces[0].Complete);
+
+        Assert.Equal([0], TakeSentProduces());
+        await answering;
     }
 
     // TLS flushes its pipe when the connection has ended. That failed with a stack trace in the log.
@@ -232,6 +263,8 @@ public sealed class ResponseWriterTests : IDisposable
         Assert.True(records.IsDisposed);
     }
 
+    private AnswerQueue NewAnswerQueue() => new(_writer, _connectionMemory, maxRequests: 10, _time, (e, _) => throw e, CancellationToken.None);
+
     private ResponseWriter WriterTo(PipeWriter pipe) => WriterTo(pipe, socket: null, CancellationToken.None);
 
     private ResponseWriter WriterTo(PipeWriter pipe, Socket? socket, CancellationToken ending)
@@ -249,6 +282,35 @@ public sealed class ResponseWriterTests : IDisposable
     {
         await _writer.WriteAsync(request, response, 0);
         await _writer.FlushAsync();
+    }
+
+    // Each produce has its index as its correlation id.
+    private async Task<(List<WaitingProduce> Produces, Task Answering)> StartProducesAsync(int count, SteppedContext pool)
+    {
+        var answers = NewAnswerQueue();
+        var produces = Enumerable.Range(0, count).Select(_ => new WaitingProduce()).ToList();
+        foreach (var (id, produce) in produces.Index())
+        {
+            await answers.AddAsync(new AnswerQueue.Pending(Request(ApiTable.Produce, 9, id), produce.Answer, AnswerBytes: 0));
+        }
+
+        answers.Complete();
+        return (produces, pool.Start(answers.RunAsync));
+    }
+
+    // The correlation ids of the produce responses that were flushed since the last call.
+    private List<int> TakeSentProduces()
+    {
+        List<int> ids = [];
+        while (_pipe.Reader.TryRead(out var read))
+        {
+            var frame = read.Buffer.Slice(Frame.SizePrefix, BinaryPrimitives.ReadInt32BigEndian(read.Buffer.Slice(0, Frame.SizePrefix).ToArray()));
+            Frame.ReadResponse<ProduceResponse>(frame, 9, out var id);
+            ids.Add(id);
+            _pipe.Reader.AdvanceTo(frame.End);
+        }
+
+        return ids;
     }
 
     private async Task<byte[]> ReceiveAsync()
