@@ -239,7 +239,7 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space, St
         {
             _pending.RemoveAll(p => p.Offset > end);
             gone = [.. _onDisk.Keys.Where(o => o > end)];
-            gone.ForEach(offset => _onDisk.Remove(offset));
+            Forget(gone);
             NoneBelow = Offset.Min(NoneBelow, end);
         }
 
@@ -281,7 +281,7 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space, St
                 }
             }
 
-            gone.ForEach(offset => _onDisk.Remove(offset));
+            Forget(gone);
         }
 
         Delete(gone);
@@ -372,6 +372,17 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space, St
 
         _unflushed.Enqueue(offset);
         _onDisk[offset] = FileState.Intact;
+    }
+
+    // Under the lock. Each single removal would move the rest of the list, and retention may delete thousands of segments at once.
+    private void Forget(List<Offset> ascending)
+    {
+        if (ascending.Count > 0)
+        {
+            var kept = _onDisk.Where(file => ascending.BinarySearch(file.Key) < 0).ToList();
+            _onDisk.Clear();
+            kept.ForEach(file => _onDisk.Add(file.Key, file.Value));
+        }
     }
 
     private void RemovePendingUpTo(Offset offset)
