@@ -72,7 +72,7 @@ internal sealed class HealthServer : IDisposable
         {
             try
             {
-                Start(listener.Accept());
+                Start(listener.Accept(), listener);
             }
             catch (Exception error) when (error is SocketException or ObjectDisposedException)
             {
@@ -88,10 +88,11 @@ internal sealed class HealthServer : IDisposable
         }
     }
 
-    private void Start(Socket socket)
+    private void Start(Socket socket, Socket listener)
     {
         var connection = new HealthConnection(socket, _sources, _timeoutMs, _time);
-        if (IsFull && connection.HasMissedItsTime())
+        // A late client is turned away only if others wait behind it. It may be a prober whose machine has paused.
+        if (IsFull && connection.HasMissedItsTime() && listener.Poll(TimeSpan.Zero, SelectMode.SelectRead))
         {
             socket.Dispose();
             return;

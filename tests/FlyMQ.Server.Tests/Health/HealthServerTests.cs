@@ -290,6 +290,44 @@ public sealed class HealthServerTests : IDisposable
         }
     }
 
+    // A pause of the machine between a probe's connect and its request cost the probe its answer.
+    [Fact]
+    public async Task A_probe_that_was_silent_in_the_backlog_is_answered_if_nobody_waits_behind_it()
+    {
+        var cancel = TestContext.Current.CancellationToken;
+        SemaphoreSlim asked = new(0), mayAnswer = new(0);
+        var sources = new HealthSources(() => Verdict(_facts), () =>
+        {
+            asked.Release();
+            mayAnswer.Wait();
+            return [];
+        });
+        using var server = new HealthServer(new ListenAddress("127.0.0.1", 0), sources, new HealthEvents(NullLogger.Instance), TimeProvider.System, timeoutMs: 60_000);
+        var busy = new List<Socket>();
+        try
+        {
+            while (busy.Count < HealthServer.EffectiveMaxConnections)
+            {
+                busy.Add(Annoy("reads nothing", server.Bound[0]));
+                Assert.True(await asked.WaitAsync(TimeSpan.FromSeconds(30), cancel));
+            }
+
+            // The server waits for a place for the first. Meanwhile the kernel counts the probe's silence.
+            using Socket silent = Ask.Connect(server.Bound[0]), probe = Ask.Connect(server.Bound[0]);
+            await Task.Delay(100, cancel);
+            mayAnswer.Release();
+            Socket.Select(new List<Socket> { silent, probe }, null, null, TimeSpan.FromSeconds(30));
+
+            probe.Send("GET /live HTTP/1.1\r\nHost: localhost\r\n\r\n"u8);
+            Assert.Equal("OK", Answer.Parse(Ask.ReadToEnd(probe)).Body);
+        }
+        finally
+        {
+            mayAnswer.Release(HealthServer.EffectiveMaxConnections);
+            busy.ForEach(socket => socket.Dispose());
+        }
+    }
+
     [Theory, InlineData("", true), InlineData("GET /li", true), InlineData("GET /live HTTP/1.1\r\n\r\n", false)]
     public async Task A_client_has_missed_its_time_if_it_lay_in_the_backlog_without_a_whole_request(string sent, bool hasMissed)
     {
