@@ -55,13 +55,14 @@ public static class AtomicFile
     /// <summary>The second half: the flushed file takes the place of the old one.</summary>
     public static void TakePlace(IFiles files, string path) => files.Rename(path + Suffix, path);
 
+    /// <inheritdoc cref="Read" path="/param"/>
     /// <returns>Null when the disk cannot read the file.</returns>
     /// <exception cref="StorageShortageException">No file can be opened now.</exception>
-    public static byte[]? TryRead(IFiles files, string path)
+    public static byte[]? TryRead(IFiles files, string path, bool dropsCache = false)
     {
         try
         {
-            return Read(files, path);
+            return Read(files, path, dropsCache);
         }
         catch (IOException e) when (e is not StorageShortageException)
         {
@@ -69,10 +70,18 @@ public static class AtomicFile
         }
     }
 
+    /// <param name="files">The file system.</param>
+    /// <param name="path">The file.</param>
+    /// <param name="dropsCache">Drops the file's clean pages first. After a failed flush, they may show bytes that the disk lacks.</param>
     /// <exception cref="IOException">There is none, or it cannot be read.</exception>
-    public static byte[] Read(IFiles files, string path)
+    public static byte[] Read(IFiles files, string path, bool dropsCache = false)
     {
         using var file = files.Open(path, FileOpenMode.Read);
+        if (dropsCache)
+        {
+            file.DropFromCache(0, 0);
+        }
+
         var bytes = new byte[file.Length];
         var read = file.Read(bytes, 0);
         return read == bytes.Length ? bytes : bytes[..read];

@@ -30,6 +30,8 @@ public interface IFile : IDisposable
     bool TryWriteDirect(IReadOnlyList<ReadOnlyMemory<byte>> sources, long position) => false;
 
     /// <summary>Lets the operating system reuse the memory of a range that is on the disk. The next read of it waits for the disk. Does nothing where the system cannot.</summary>
+    /// <param name="position">The beginning of the range.</param>
+    /// <param name="length">Its length; 0 for the rest of the file.</param>
     void DropFromCache(long position, long length)
     {
     }

@@ -405,10 +405,11 @@ public sealed class Partition : ILogListener
 
     void ILogListener.OnStartOffsetAdvanced(Offset startOffset) => Refresh();
 
-    void ILogListener.OnRecordsExpire()
+    void ILogListener.OnSnapshotNeeded()
     {
         lock (_gate)
         {
+            _producers.NoteSnapshotMissing();
             KeepProducers();
         }
     }

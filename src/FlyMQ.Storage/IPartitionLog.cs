@@ -157,7 +157,7 @@ public interface ILogListener
     /// Records are about to be deleted that producers could be read back from, and no snapshot has what they tell: the time for one at the log's end
     /// (<see cref="IPartitionLog.TakeProducerSnapshot"/>). Called on the settler's thread.
     /// </summary>
-    void OnRecordsExpire()
+    void OnSnapshotNeeded()
     {
     }
 

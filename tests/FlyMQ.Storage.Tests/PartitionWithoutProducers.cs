@@ -17,5 +17,5 @@ internal sealed class PartitionWithoutProducers(IPartitionLog log) : ILogListene
     {
     }
 
-    public void OnRecordsExpire() => log.TakeProducerSnapshot(log.EndOffset, []);
+    public void OnSnapshotNeeded() => log.TakeProducerSnapshot(log.EndOffset, []);
 }

@@ -300,12 +300,7 @@ public sealed class ProducerSnapshotTests : IDisposable
     [InlineData(true, 2)]
     public async Task StartWithoutCheckpoint_reads_an_older_snapshot_before_it_relies_on_it(bool isTorn, int firstKept)
     {
-        await using (var store = Open())
-        {
-            (await FillFourSegmentsAsync(store)).TakeProducerSnapshot(new Offset(4), [Producer]);
-            await store.CloseCleanlyAsync(TestContext.Current.CancellationToken);
-        }
-
+        await StopWithSnapshotAtFourAsync();
         if (isTorn)
         {
             TearSnapshot();
@@ -316,6 +311,128 @@ public sealed class ProducerSnapshotTests : IDisposable
         await log.AdvanceStartOffsetAsync(new Offset(3));
 
         Assert.Equal(new Offset(firstKept), log.Settled.StartWithoutCheckpoint(recoveryPoint: new Offset(3)).FirstSegment);
+    }
+
+    [Fact]
+    public async Task An_older_snapshot_is_flushed_once_a_file_handle_is_free()
+    {
+        await StopWithSnapshotAtFourAsync();
+        var (files, warnings) = (new WatchedFiles(), new LoggedLines());
+        await using var store = Open(files, logger: warnings);
+        var snapshots = ((PartitionLog)store.Find(Orders)!).Snapshots;
+
+        files.Before = RefuseHandlesOfSnapshots;
+        Assert.False(snapshots.TryFlushOneBetween(new Offset(3), new Offset(3)));
+        var calls = new List<(string, string)>();
+        files.Before = (call, path) => calls.Add((call, path));
+
+        Assert.True(snapshots.TryFlushOneBetween(new Offset(3), new Offset(3)));
+        Assert.Contains((nameof(IFile.Flush), PathOfSnapshot), calls);
+        Assert.Empty(warnings);
+    }
+
+    [Fact]
+    public async Task A_start_without_a_file_handle_for_a_snapshot_fails_and_keeps_it()
+    {
+        await StopWithSnapshotAtFourAsync();
+
+        Assert.Throws<TooManyOpenFilesException>(() => Open(new WatchedFiles { Before = RefuseHandlesOfSnapshots }));
+
+        await using var store = Open();
+        Assert.Equal(new Offset(4), store.Find(Orders)!.RecoverProducers().Offset);
+    }
+
+    [Fact]
+    public async Task After_a_truncation_an_unread_torn_snapshot_does_not_replace_its_segment()
+    {
+        await StopWithSnapshotAtFourAsync();
+        TearSnapshot();
+        await using var store = Open();
+        var log = store.Find(Orders)!;
+
+        await log.TruncateAsync(new Offset(3));
+        await log.AdvanceStartOffsetAsync(new Offset(3));
+        store.CheckpointOnce();
+
+        Assert.Contains(2, OffsetsOfFiles("*.log"));
+        Assert.Equal([2], log.RecoverProducers().Batches.Select(batch => batch.BaseOffset.Value));
+    }
+
+    [Fact]
+    public async Task A_read_beside_a_failing_flush_does_not_make_a_snapshot_intact()
+    {
+        var disk = new ThinVolume();
+        await using var store = Open(disk);
+        var log = (PartitionLog)await FillWithoutCheckpointAsync(store);
+        store.SettleOnce();
+        disk.FlushError = ThinVolume.NoSpace;
+        disk.BeforeNextRead = () => Assert.Throws<StorageFullException>(log.Snapshots.Flush);
+
+        log.RecoverProducers();
+
+        Assert.Equal(Offset.Zero, log.Snapshots.Newest);
+    }
+
+    [Fact]
+    public async Task A_checkpoint_reads_a_new_snapshot_back_without_dropping_its_pages()
+    {
+        var reads = 0;
+        var disk = new ThinVolume { BeforeNextRead = () => reads++ };
+        await using var store = Open(disk);
+
+        await FillAsync(store);
+
+        Assert.Equal((1, 0), (reads, disk.Drops));
+    }
+
+    [Fact]
+    public async Task While_every_new_snapshot_is_lost_an_older_one_lets_segments_go_and_the_log_warns_once()
+    {
+        var (disk, warnings) = (new ThinVolume(), new LoggedLines());
+        await using var store = Open(disk, logger: warnings);
+        var log = (PartitionLog)await FillFourSegmentsAsync(store);
+        await log.AdvanceStartOffsetAsync(new Offset(3));
+        disk.FlushError = ThinVolume.NoSpace;
+
+        for (var attempt = 0; attempt < 5; attempt++)
+        {
+            log.TakeProducerSnapshot(new Offset(4), [Producer]);
+            store.CheckpointOnce();
+        }
+
+        Assert.Null(store.Failure);
+        Assert.Equal([3], OffsetsOfFiles("*.log"));
+        Assert.Single(warnings, line => line.Contains("4.snapshot is damaged", StringComparison.Ordinal));
+        Assert.Empty(log.Snapshots.Unflushed);
+    }
+
+    [Fact]
+    public async Task On_a_full_disk_another_error_of_a_snapshots_flush_fails_the_store_and_lets_no_segment_go()
+    {
+        await StopWithSnapshotAtFourAsync();
+        var disk = new ThinVolume();
+        await using var store = Open(disk);
+        await store.Find(Orders)!.AdvanceStartOffsetAsync(new Offset(3));
+        var flushes = 0;
+        disk.FlushError = () => ++flushes == 1 ? ThinVolume.NoSpace() : new IOException("Input/output error");
+
+        store.CheckpointOnce();
+
+        Assert.StartsWith("A producer snapshot could not be written (Input/output error)", store.Failure, StringComparison.Ordinal);
+        Assert.Equal([0, 1, 2, 3], OffsetsOfFiles("*.log"));
+    }
+
+    [Fact]
+    public async Task A_snapshot_that_somebody_deletes_before_its_flush_is_not_intact()
+    {
+        await using var store = Open();
+        var log = (PartitionLog)await FillWithoutCheckpointAsync(store);
+        store.SettleOnce();
+
+        File.Delete(PathOfSnapshot);
+        store.CheckpointOnce();
+
+        Assert.Equal((null, Offset.Zero), (store.Failure, log.Snapshots.Newest));
     }
 
     [Fact]
@@ -571,6 +688,22 @@ public sealed class ProducerSnapshotTests : IDisposable
         TearSnapshot();
         await log.AdvanceStartOffsetAsync(new Offset(3));
         return log;
+    }
+
+    // The next start reads only that snapshot, and not the one at 3.
+    private async Task StopWithSnapshotAtFourAsync()
+    {
+        await using var store = Open();
+        (await FillFourSegmentsAsync(store)).TakeProducerSnapshot(new Offset(4), [Producer]);
+        await store.CloseCleanlyAsync(TestContext.Current.CancellationToken);
+    }
+
+    private static void RefuseHandlesOfSnapshots(string call, string path)
+    {
+        if (call == nameof(IFiles.Open) && path.EndsWith(".snapshot", StringComparison.Ordinal))
+        {
+            throw new TooManyOpenFilesException("No handle is left.");
+        }
     }
 
     private void TearSnapshot() => File.WriteAllBytes(PathOfSnapshot, []);

@@ -62,6 +62,9 @@ internal sealed class ProducerKeeper(IPartitionLog log, ProducerOptions options)
         }
     }
 
+    /// <summary>The log lacks a snapshot, perhaps because the disk has lost the last one. So <see cref="Keep"/> takes another, even if nothing was appended since.</summary>
+    public void NoteSnapshotMissing() => _keptUpTo = Offset.Zero;
+
     /// <summary>Takes a snapshot before a batch that was just appended, if one is due. Called before the batch is applied.</summary>
     public void KeepIfDue(Offset baseOffset, bool startsSegment)
     {

@@ -103,7 +103,7 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
         if ((state.SegmentsBelow(start) > 0 || start >= state.TailStartOffset) && !snapshots.Covers(start))
         {
             // A partition that has yet to read its producers from these segments takes none. That takes longer when no file handle is left.
-            log.Listener?.OnRecordsExpire();
+            log.Listener?.OnSnapshotNeeded();
         }
     }
 
@@ -147,7 +147,7 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
         }
 
         snapshots.Inline.Advance(state.TailStartOffset, snapshots.KnownWithoutInlineBelow);
-        return new LogFlush(log, CheckpointAt(state.TailStartOffset), flushes, snapshots.DamageVersion, snapshots.Newest, snapshots.Unflushed);
+        return new LogFlush(log, CheckpointAt(state.TailStartOffset), flushes, snapshots.TrustVersion, snapshots.Newest, snapshots.Unflushed);
     }
 
     private LogCheckpoint CheckpointAt(Offset recoveryPoint)
@@ -205,7 +205,7 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
         return Drop(start, mayDrop ? Offset.Min(flush.Superfluous, flush.Checkpoint.SegmentBase) : Offset.Zero);
     }
 
-    /// <summary>The start that the log can have without a new checkpoint. A segment stays if the next start would need it to know the producers.</summary>
+    /// <summary>The start that the log can have without a new checkpoint. A segment stays if the next start would need it to know the producers. Flushes the snapshot that it relies on.</summary>
     /// <param name="recoveryPoint">The end of the log in the checkpoint on disk.</param>
     public RaisedStart StartWithoutCheckpoint(Offset recoveryPoint)
     {
@@ -219,7 +219,7 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
             }
 
             // The next start deletes the snapshots after the end that it knows. That end is the checkpoint's, or the first segment's base if this is greater.
-            if (snapshots.HasIntactBetween(first, Offset.Max(first, recoveryPoint)))
+            if (snapshots.TryFlushOneBetween(first, Offset.Max(first, recoveryPoint)))
             {
                 return new RaisedStart(start, first, NoProducersBelow: Offset.Zero);
             }

@@ -69,7 +69,7 @@ internal static class LogRecovery
         log.Snapshots.Load(snapshots, checkpoint.NoProducersBelow);
         if (damage is null)
         {
-            DropBelowStart(segments, checkpoint, log.Snapshots.Newest, paths);
+            DropBelowStart(segments, checkpoint, log.Snapshots, paths);
         }
 
         log.LastingFence = fence;
@@ -100,30 +100,23 @@ internal static class LogRecovery
     }
 
     // Removes segments below the start offset whose files outlived the crash. Segments that no producer snapshot covers stay, because producers are read back from them.
-    private static void DropBelowStart(List<Segment> segments, LogCheckpoint checkpoint, Offset newestSnapshot, SegmentFiles paths)
+    private static void DropBelowStart(List<Segment> segments, LogCheckpoint checkpoint, ProducerSnapshots snapshots, SegmentFiles paths)
     {
-        var covered = checkpoint.SuperfluousBelow(newestSnapshot);
-        if (segments.Count < 2 || segments[1].BaseOffset > covered)
+        if (IsFirstSuperfluous() && snapshots.Newest > Offset.Zero)
         {
-            return;
-        }
-
-        if (newestSnapshot > Offset.Zero)
-        {
-            // The process that wrote it may have ended before it flushed it, or before its name was on disk. A power loss must not bring back the segments without the snapshot.
-            using (var snapshot = paths.Files.Open(paths.PathOf(newestSnapshot, LogFileNames.ProducerSnapshot), FileOpenMode.Read))
-            {
-                snapshot.Flush();
-            }
-
+            // The snapshot's writer may have ended before it flushed it, or before its name was on disk. A power loss must not take both the segments and the snapshot.
+            snapshots.Flush();
             paths.Files.SyncFolder(paths.Folder);
         }
 
-        while (segments.Count > 1 && segments[1].BaseOffset <= covered)
+        // The flush may have found the snapshot damaged.
+        while (IsFirstSuperfluous())
         {
             segments[0].Unlink();
             segments.RemoveAt(0);
         }
+
+        bool IsFirstSuperfluous() => segments.Count > 1 && segments[1].BaseOffset <= checkpoint.SuperfluousBelow(snapshots.Newest);
     }
 
     // The last segment was begun and had no file yet. New batches go into it, and not into the one before, whose length the checkpoint does not have.

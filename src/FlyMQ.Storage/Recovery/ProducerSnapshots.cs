@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using FlyMQ.Records;
 using FlyMQ.Files;
 using FlyMQ.Storage.Segments;
@@ -9,19 +8,22 @@ namespace FlyMQ.Storage.Recovery;
 /// The producer snapshots of one log: on disk, and taken but not written yet. Taken under the log's gate, written by the settler, and flushed with the next
 /// checkpoint. For one that is torn an older one and the log make up.
 /// </summary>
-/// <remarks>A file replaces segments and older snapshots only if it is intact: this process has written it or read it back, and no read has failed since.</remarks>
+/// <remarks>A file replaces segments and older snapshots only after this process has flushed it and then read it back (docs/decisions/0051).</remarks>
 internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space, StorageEvents events)
 {
     private readonly Lock _lock = new();
     private readonly SortedList<Offset, FileState> _onDisk = [];
-    private readonly ConcurrentQueue<Offset> _unflushed = new();
+    private readonly SortedSet<Offset> _unflushed = [];
     private readonly List<ProducerSnapshot> _pending = [];
-    private int _damageVersion;
+    private int _trustVersion;
+    private Offset? _lastDamaged;
 
     private enum FileState
     {
-        /// <summary>An earlier process has written it.</summary>
-        Unread,
+        /// <summary>An earlier process has written it, or its flush has failed. The page cache may show more than the disk has.</summary>
+        Unverified,
+
+        /// <summary>This process has written it, or has read it after dropping its clean pages. It may still need a flush.</summary>
         Intact,
 
         /// <summary>The last read has failed, or found wrong bytes.</summary>
@@ -57,13 +59,22 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space, St
     /// <summary>The producers below this offset are known without reading batches, unless a snapshot is damaged.</summary>
     public Offset KnownBelow => Offset.Max(KnownWithoutInlineBelow, Inline.Settled?.Offset ?? Offset.Zero);
 
-    /// <summary>Changes when a file is found damaged, and when it is intact again. A checkpoint that began before that must not rely on the files it has noted.</summary>
-    public int DamageVersion => Volatile.Read(ref _damageVersion);
+    /// <summary>Changes when a file is found damaged or its flush fails, and when a damaged one is intact again. A checkpoint that began before that must not rely on the files it has noted.</summary>
+    public int TrustVersion => Volatile.Read(ref _trustVersion);
 
     public InlineSnapshots Inline { get; } = new();
 
-    /// <summary>The snapshots that may not be flushed, in the order in which they became intact.</summary>
-    public Offset[] Unflushed => _unflushed.ToArray();
+    /// <summary>The intact snapshots that may not be flushed.</summary>
+    public Offset[] Unflushed
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return [.. _unflushed];
+            }
+        }
+    }
 
     /// <summary>Called at start with the snapshots in the log's folder. Reads them from the newest down, until one is intact or superfluous.</summary>
     /// <exception cref="StorageShortageException">No file can be opened now.</exception>
@@ -72,7 +83,7 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space, St
         NoneBelow = noneBelow;
         foreach (var offset in onDisk.Order())
         {
-            _onDisk[offset] = FileState.Unread;
+            _onDisk[offset] = FileState.Unverified;
         }
 
         foreach (var offset in onDisk.OrderDescending())
@@ -170,52 +181,30 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space, St
         }
     }
 
-    /// <summary>True when there is an intact snapshot between two offsets, both included. May read files.</summary>
-    public bool HasIntactBetween(Offset from, Offset upTo)
-    {
-        try
-        {
-            return NewestFirst(from, upTo).Exists(CheckIntact);
-        }
-        catch (StorageShortageException)
-        {
-            // No file can be opened now. The segments stay, and the settler asks again in its next turn.
-            return false;
-        }
-    }
+    /// <summary>Called by the settler while no checkpoint is under way. Makes sure that a snapshot between two offsets is on disk, both included.</summary>
+    /// <returns>False if there is none that is intact and can be flushed now.</returns>
+    public bool TryFlushOneBetween(Offset from, Offset upTo) => NewestFirst(from, upTo).Exists(TryFlush);
 
-    /// <summary>Every snapshot that was intact before is on disk when it returns. One thread at a time, beside the settler.</summary>
-    public void Flush()
-    {
-        while (_unflushed.TryPeek(out var offset))
-        {
-            using var file = OpenToFlush(offset);
-            file?.Flush();
-            _unflushed.TryDequeue(out _);
-        }
-    }
+    /// <summary>Every snapshot that was intact before is on disk when it returns, or has been found damaged. One thread at a time, beside the settler.</summary>
+    public void Flush() => Array.ForEach(Unflushed, Flush);
 
-    /// <summary>Takes the place of <see cref="Flush"/> after <see cref="IFiles.SyncAll"/> (<see cref="IFile.ConfirmSync"/>). <see cref="NoteFlushed"/> follows when the checkpoint is on disk.</summary>
+    /// <summary>Takes the place of <see cref="Flush()"/> after <see cref="IFiles.SyncAll"/> (<see cref="IFile.ConfirmSync"/>). <see cref="NoteFlushed"/> follows when the checkpoint is on disk.</summary>
     /// <param name="snapshots">The snapshots that were unflushed before the sync.</param>
     /// <param name="synced">The folder of the checkpoint.</param>
     public void ConfirmSync(Offset[] snapshots, string synced)
     {
         foreach (var offset in snapshots)
         {
-            using var file = OpenToFlush(offset);
-            file?.ConfirmSync(synced);
+            FlushAndReadBack(offset, file => file.ConfirmSync(synced));
         }
     }
 
     /// <summary>Called by the settler when a checkpoint has brought these snapshots to disk.</summary>
     public void NoteFlushed(Offset[] snapshots)
     {
-        foreach (var offset in snapshots)
+        lock (_lock)
         {
-            if (_unflushed.TryPeek(out var first) && first == offset)
-            {
-                _unflushed.TryDequeue(out _);
-            }
+            _unflushed.ExceptWith(snapshots);
         }
     }
 
@@ -330,7 +319,7 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space, St
     private bool CheckIntact(Offset offset) => StateOf(offset) switch
     {
         FileState.Intact => true,
-        FileState.Unread => TryRead(offset) is not null,
+        FileState.Unverified => TryRead(offset) is not null,
         _ => false,
     };
 
@@ -338,28 +327,62 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space, St
     /// <returns>Null in those cases, and if the file is gone.</returns>
     private IReadOnlyList<ProducerSnapshotEntry>? TryRead(Offset offset)
     {
-        var producers = ProducerSnapshotFile.TryDecode(AtomicFile.TryRead(files.Files, PathOf(offset)));
-        var state = producers is null ? FileState.Damaged : FileState.Intact;
+        while (true)
+        {
+            var version = TrustVersion;
+            var producers = ProducerSnapshotFile.TryDecode(AtomicFile.TryRead(files.Files, PathOf(offset), dropsCache: StateOf(offset) != FileState.Intact));
+            // The read is out of date if the file was replaced meanwhile, or its flush has failed.
+            if (TryNoteRead(offset, producers is null ? FileState.Damaged : FileState.Intact, version))
+            {
+                return producers;
+            }
+        }
+    }
+
+    private bool TryNoteRead(Offset offset, FileState found, int version)
+    {
+        var warns = false;
         lock (_lock)
         {
-            // A checkpoint may have deleted it meanwhile.
-            if (!_onDisk.TryGetValue(offset, out var before) || before == state)
+            if (version != _trustVersion)
             {
-                return producers;
+                return false;
             }
 
-            if (state == FileState.Intact)
+            // A checkpoint may have deleted it meanwhile.
+            if (!_onDisk.TryGetValue(offset, out var before) || before == found)
+            {
+                return true;
+            }
+
+            if (found == FileState.Intact)
             {
                 NoteIntact(offset);
-                return producers;
             }
-
-            _onDisk[offset] = FileState.Damaged;
-            Interlocked.Increment(ref _damageVersion);
+            else
+            {
+                Distrust(offset, FileState.Damaged);
+                // A volume without blocks loses the same snapshot twice a second.
+                (warns, _lastDamaged) = (offset != _lastDamaged, offset);
+            }
         }
 
-        events.SnapshotDamaged(PathOf(offset));
-        return null;
+        if (warns)
+        {
+            events.SnapshotDamaged(PathOf(offset));
+        }
+
+        return true;
+    }
+
+    private void Distrust(Offset offset, FileState state)
+    {
+        lock (_lock)
+        {
+            _onDisk[offset] = state;
+            _unflushed.Remove(offset);
+            Interlocked.Increment(ref _trustVersion);
+        }
     }
 
     // Under the lock. A file that was only read needs a flush too, because its writer may have ended before that.
@@ -367,10 +390,10 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space, St
     {
         if (StateOf(offset) == FileState.Damaged)
         {
-            Interlocked.Increment(ref _damageVersion);
+            Interlocked.Increment(ref _trustVersion);
         }
 
-        _unflushed.Enqueue(offset);
+        _unflushed.Add(offset);
         _onDisk[offset] = FileState.Intact;
     }
 
@@ -380,6 +403,7 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space, St
         if (ascending.Count > 0)
         {
             var kept = _onDisk.Where(file => ascending.BinarySearch(file.Key) < 0).ToList();
+            _unflushed.ExceptWith(ascending);
             _onDisk.Clear();
             kept.ForEach(file => _onDisk.Add(file.Key, file.Value));
         }
@@ -393,9 +417,65 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space, St
         }
     }
 
-    // A snapshot that was truncated away is gone. A damaged one needs no flush, and may not open.
-    private IFile? OpenToFlush(Offset offset) =>
-        StateOf(offset) != FileState.Damaged && files.Files.FileExists(PathOf(offset)) ? files.Files.Open(PathOf(offset), FileOpenMode.Read) : null;
+    private bool TryFlush(Offset offset)
+    {
+        try
+        {
+            if (CheckIntact(offset) && Unflushed.Contains(offset))
+            {
+                Flush(offset);
+            }
+
+            return StateOf(offset) == FileState.Intact;
+        }
+        catch (StorageShortageException)
+        {
+            // An older snapshot may still let some segments go. The settler asks again in its next turn.
+            return false;
+        }
+    }
+
+    private void Flush(Offset offset)
+    {
+        var version = TrustVersion;
+        FlushAndReadBack(offset, file => file.Flush());
+        lock (_lock)
+        {
+            // A file that was replaced meanwhile needs another flush.
+            if (version == _trustVersion)
+            {
+                _unflushed.Remove(offset);
+            }
+        }
+    }
+
+    private void FlushAndReadBack(Offset offset, Action<IFile> flush)
+    {
+        // A damaged snapshot needs no flush, and may not open.
+        if (StateOf(offset) != FileState.Intact)
+        {
+            return;
+        }
+
+        try
+        {
+            using var file = files.Files.Open(PathOf(offset), FileOpenMode.Read);
+            flush(file);
+        }
+        catch (FileNotFoundException)
+        {
+            // The read below notes it as damaged.
+        }
+        catch (StorageFullException)
+        {
+            // The store goes on after this error. A second flush would succeed without writing anything.
+            Distrust(offset, FileState.Unverified);
+            throw;
+        }
+
+        // The file was closed since its write. If Linux has evicted it, a write error is forgotten, and this read goes to the disk.
+        _ = TryRead(offset);
+    }
 
     private string PathOf(Offset offset) => files.PathOf(offset, LogFileNames.ProducerSnapshot);
 }

@@ -8,13 +8,13 @@ namespace FlyMQ.Storage.Settling;
 /// <param name="Log">The log.</param>
 /// <param name="Checkpoint">The end of the log when the settler began the checkpoint. It holds once the segments and indexes are on disk.</param>
 /// <param name="Segments">The segments that have to be flushed. Each has a reference, so that its files stay.</param>
-/// <param name="DamageVersion">The <see cref="ProducerSnapshots.DamageVersion"/>, read before the two values below.</param>
+/// <param name="TrustVersion">The <see cref="ProducerSnapshots.TrustVersion"/>, read before the two values below.</param>
 /// <param name="NewestSnapshot">The newest snapshot of producers that was known to be intact by then.</param>
 /// <param name="UnflushedSnapshots">The snapshots that had to be flushed by then.</param>
-internal sealed record LogFlush(PartitionLog Log, LogCheckpoint Checkpoint, IReadOnlyList<SegmentFlush> Segments, int DamageVersion, Offset NewestSnapshot, Offset[] UnflushedSnapshots)
+internal sealed record LogFlush(PartitionLog Log, LogCheckpoint Checkpoint, IReadOnlyList<SegmentFlush> Segments, int TrustVersion, Offset NewestSnapshot, Offset[] UnflushedSnapshots)
 {
-    /// <summary>False if a snapshot was found damaged or was replaced since the checkpoint began.</summary>
-    public bool TrustsSnapshots => DamageVersion == Log.Snapshots.DamageVersion;
+    /// <summary>False if a snapshot was found damaged, failed to flush, or was replaced since the checkpoint began.</summary>
+    public bool TrustsSnapshots => TrustVersion == Log.Snapshots.TrustVersion;
 
     /// <summary>The snapshot that replaces older ones and the segments below it; 0 if there is none.</summary>
     public Offset TrustedSnapshot => TrustsSnapshots ? NewestSnapshot : Offset.Zero;

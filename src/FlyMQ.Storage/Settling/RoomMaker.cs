@@ -35,10 +35,10 @@ internal sealed class RoomMaker(LogStore store, ConcurrentDictionary<TopicIdPart
     public void Checkpointed() => Restore([]);
 
     /// <summary>Raises the start of the logs that have segments to delete, and deletes these.</summary>
-    public void DeleteSegments() => Raise([.. Candidates(logs.Values).Where(c => c.Bytes > 0).OrderByDescending(c => c.Bytes)]);
+    public void DeleteSegments() => Raise(Candidates(logs.Values).Where(c => c.Bytes > 0).OrderByDescending(c => c.Bytes));
 
     /// <summary>Raises the start of one log, also if that deletes no segment.</summary>
-    public void RaiseStartOf(PartitionLog log) => Raise([.. Candidates([log])]);
+    public void RaiseStartOf(PartitionLog log) => Raise(Candidates([log]));
 
     // Internal logs are left out. They give up records that they have copied, and the copies may not be on disk.
     private IEnumerable<Candidate> Candidates(IEnumerable<PartitionLog> among) =>
@@ -49,16 +49,24 @@ internal sealed class RoomMaker(LogStore store, ConcurrentDictionary<TopicIdPart
 
     private RaisedStart StartOf(PartitionLog log)
     {
+        store.Stepped();
         var recoveryPoint = checkpointer.Of(log.Id).RecoveryPoint;
         var start = log.Settled.StartWithoutCheckpoint(recoveryPoint);
         // If a power loss can take the journal's records, the log must not start after those that are safe. Its producers would be read from a log with a hole.
         return sync == SyncMode.Commit ? start : start with { StartOffset = Offset.Min(start.StartOffset, Offset.Max(recoveryPoint, start.FirstSegment)) };
     }
 
-    private void Raise(List<Candidate> candidates)
+    // Finding the candidates flushes snapshots, which can fail.
+    private void Raise(IEnumerable<Candidate> lazyCandidates)
     {
         // The halves may have more entries together than one holds, if an earlier start could not read them.
         if (!file.IsReserved || store.Failure is not null || _written.Count > StartsFile.MaxEntries)
+        {
+            return;
+        }
+
+        var candidates = new List<Candidate>();
+        if (!Try(() => candidates.AddRange(lazyCandidates), "A producer snapshot"))
         {
             return;
         }
@@ -89,18 +97,17 @@ internal sealed class RoomMaker(LogStore store, ConcurrentDictionary<TopicIdPart
 
     private void Write(List<Candidate> raised, Dictionary<TopicIdPartition, RaisedStart> starts)
     {
-        // The snapshots that replace the segments have their blocks, but may not be on disk yet.
+        // The snapshots that replace the segments are on disk, but their names may not be.
         foreach (var (log, _, _) in raised.Where(c => c.Start.FirstSegment > c.Start.NoProducersBelow))
         {
             store.Stepped();
-            log.SideFiles.FlushSnapshots();
             log.SideFiles.SyncFolder();
         }
 
         file.Write(starts);
     }
 
-    private bool Try(Action write)
+    private bool Try(Action write, string what = StartsFile.FileName)
     {
         try
         {
@@ -114,7 +121,7 @@ internal sealed class RoomMaker(LogStore store, ConcurrentDictionary<TopicIdPart
         }
         catch (IOException e)
         {
-            store.Fail(e, $"{StartsFile.FileName} could not be written ({e.Message}). What was acknowledged is in the journal; the broker takes no more writes until it is restarted.");
+            store.Fail(e, $"{what} could not be written ({e.Message}). What was acknowledged is in the journal; the broker takes no more writes until it is restarted.");
         }
 
         return false;

@@ -105,7 +105,7 @@ public class TrailPropertyTests
                 switch (random.Next(10))
                 {
                     case 0:
-                        _disk.FailFlushAfter(random.Next(3));
+                        _disk.FailFlushAfter(random.Next(3), withNoSpace: random.Next(2) == 0);
                         break;
                     case 1:
                         _disk.Capacity = _disk.UsedBytes + random.Next(12_000);

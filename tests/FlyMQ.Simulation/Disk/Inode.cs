@@ -62,6 +62,7 @@ internal sealed class FileInode : Inode
     private byte[] _cache = [];
     private byte[] _disk = [];
     private int _diskLength;
+    private int _flushesUnderWay;
     private int _handles;
     private int _life;
 
@@ -140,6 +141,7 @@ internal sealed class FileInode : Inode
     {
         var (pages, length) = (_dirty.ToList(), Length);
         _dirty.Clear();
+        _flushesUnderWay++;
         try
         {
             meanwhile();
@@ -148,6 +150,10 @@ internal sealed class FileInode : Inode
         {
             _dirty.UnionWith(pages);
             throw;
+        }
+        finally
+        {
+            _flushesUnderWay--;
         }
 
         pages.ForEach(page => Persist(page, Page));
@@ -164,6 +170,28 @@ internal sealed class FileInode : Inode
 
         _dirty.Clear();
         _diskLength = Math.Max(_diskLength, random.Next(2) == 0 ? Length : 0);
+    }
+
+    /// <summary>The clean pages of a range are read from the disk again. That shows what a failed flush has lost.</summary>
+    /// <param name="position">The beginning of the range.</param>
+    /// <param name="length">Its length; 0 for the rest of the file.</param>
+    public void DropFromCache(int position, int length)
+    {
+        // Linux keeps pages that it is writing.
+        if (_flushesUnderWay > 0)
+        {
+            return;
+        }
+
+        var end = length == 0 ? DiskBytes : Math.Min(position + length, DiskBytes);
+        for (var page = (position + Page - 1) / Page; page < end / Page; page++)
+        {
+            if (!_dirty.Contains(page))
+            {
+                Array.Resize(ref _disk, Math.Max(_disk.Length, DiskBytes));
+                _disk.AsSpan(page * Page, Math.Min(Page, Length - (page * Page))).CopyTo(_cache.AsSpan(page * Page));
+            }
+        }
     }
 
     /// <summary>A direct write that failed: any of its pages is on the disk, whole or in part; the page cache never had it.</summary>

@@ -12,6 +12,7 @@ internal sealed class SimulatedDisk(Random random) : IFiles
     private readonly List<string> _open = [];
     private long _opsToPowerLoss = -1;
     private int _flushesToFailure = -1;
+    private bool _failsWithNoSpace;
     private int _life;
     private bool _off;
 
@@ -70,7 +71,23 @@ internal sealed class SimulatedDisk(Random random) : IFiles
     /// <summary>After that many more changes the power goes, in the middle of one.</summary>
     public void LosePowerAfter(int changes) => _opsToPowerLoss = changes;
 
-    public void FailFlushAfter(int flushes) => _flushesToFailure = flushes;
+    /// <param name="flushes">The number of flushes that succeed first.</param>
+    /// <param name="withNoSpace">The error is ENOSPC, as from a thin volume without blocks. The pages are lost all the same.</param>
+    public void FailFlushAfter(int flushes, bool withNoSpace = false) => (_flushesToFailure, _failsWithNoSpace) = (flushes, withNoSpace);
+
+    /// <summary>The write-back of closed files fails. Linux then evicts these files from memory, and their errors with them, so no flush fails.</summary>
+    /// <returns>The number of these files. Some of their pages may have reached the disk.</returns>
+    public int LoseWritesOfClosedFiles()
+    {
+        var files = FilesBelow(_root).Where(file => file.IsDirty && file.HandlesIn(_life) == 0).ToList();
+        foreach (var file in files)
+        {
+            file.FailFlush(random);
+            file.DropFromCache(0, 0);
+        }
+
+        return files.Count;
+    }
 
     public void StopFailing()
     {
@@ -78,8 +95,15 @@ internal sealed class SimulatedDisk(Random random) : IFiles
         HasFailedFlush = false;
         WasFull = false;
         WasOutOfHandles = false;
+        EndShortages();
+    }
+
+    /// <summary>No further call lacks room or a handle. A flush may still fail for another reason.</summary>
+    public void EndShortages()
+    {
         Capacity = long.MaxValue;
         MaxHandles = int.MaxValue;
+        _flushesToFailure = _failsWithNoSpace ? -1 : _flushesToFailure;
     }
 
     /// <summary>The process is gone; what it wrote is in the page cache.</summary>
@@ -375,11 +399,17 @@ internal sealed class SimulatedDisk(Random random) : IFiles
         return true;
     }
 
+    private IOException FlushError(string call, string path)
+    {
+        WasFull |= _failsWithNoSpace;
+        return _failsWithNoSpace ? new StorageFullException($"{call} {path}: no space left on device") : new IOException($"{call} {path}: input/output error");
+    }
+
     private void Flushed(string path)
     {
         if (FlushFails())
         {
-            throw new IOException($"fsync {path}: input/output error");
+            throw FlushError("fsync", path);
         }
     }
 
@@ -490,7 +520,7 @@ internal sealed class SimulatedDisk(Random random) : IFiles
             if (direct && _disk.FlushFails())
             {
                 _inode.FailDirect(source, (int)position, _disk.Chance);
-                throw new IOException($"write {_path}: input/output error");
+                throw _disk.FlushError("write", _path);
             }
 
             _inode.Write(source, (int)position);
@@ -507,11 +537,17 @@ internal sealed class SimulatedDisk(Random random) : IFiles
             if (_inode.IsDirty && _disk.FlushFails())
             {
                 _inode.FailFlush(_disk.Chance);
-                throw new IOException($"sync_file_range {_path}: structure needs cleaning");
+                throw _disk.FlushError("sync_file_range", _path);
             }
         }
 
         public void AwaitWriteBack(long position, long length) => CheckWritable();
+
+        public void DropFromCache(long position, long length)
+        {
+            Check();
+            _inode.DropFromCache((int)position, (int)length);
+        }
 
         public void Flush()
         {
@@ -537,7 +573,7 @@ internal sealed class SimulatedDisk(Random random) : IFiles
             if (_disk.FlushFails())
             {
                 _inode.FailFlush(_disk.Chance);
-                throw new IOException($"fdatasync {_path}: input/output error");
+                throw _disk.FlushError("fdatasync", _path);
             }
 
             if (_disk.FlushesReachTheDisk)
@@ -597,7 +633,7 @@ internal sealed class SimulatedDisk(Random random) : IFiles
         {
             if (_inode.HasLostWrites)
             {
-                throw new IOException($"{call} {_path}: input/output error");
+                throw _disk.FlushError(call, _path);
             }
         }
 

@@ -12,7 +12,7 @@ namespace FlyMQ.Simulation.Partitions;
 /// <summary>
 /// One partition over a simulated disk, and all that its clients were told of it. The next process has to keep to it: records that were acknowledged to acks=all or read
 /// are there, the log's start and end do not go back, and a producer goes on where it was, each record once. The process is killed in every mode; with
-/// <see cref="SyncMode.Commit"/> the power goes too.
+/// <see cref="SyncMode.Commit"/> the power goes too, and the disk loses writes.
 /// </summary>
 internal sealed class PartitionRun
 {
@@ -59,6 +59,10 @@ internal sealed class PartitionRun
 
     public int Crashes { get; private set; }
 
+    public int FailedFlushes { get; private set; }
+
+    public int LostWrites { get; private set; }
+
     public int StartsWithoutRoom { get; private set; }
 
     public int StartsFromInlineSnapshots { get; private set; }
@@ -84,7 +88,7 @@ internal sealed class PartitionRun
 
     private void Step()
     {
-        switch (_random.Next(100))
+        switch (_random.Next(_sync == SyncMode.Commit ? 105 : 100))
         {
             case < 40:
                 Produce(_producers[_random.Next(_producers.Length)]);
@@ -129,8 +133,16 @@ internal sealed class PartitionRun
             case < 98:
                 Crash(losesPower: _sync == SyncMode.Commit && _random.Next(2) == 0);
                 break;
-            default:
+            case < 100:
                 CloseCleanly();
+                break;
+            case < 103:
+                CheckpointWithFailingFlush();
+                break;
+            default:
+                Tell("Settle, and the writes of closed files are lost.");
+                _store.SettleOnce();
+                LostWrites += _disk.LoseWritesOfClosedFiles();
                 break;
         }
     }
@@ -160,6 +172,32 @@ internal sealed class PartitionRun
         {
             _disk.WhileFlushing = null;
         }
+    }
+
+    /// <summary>The store goes on if it can. Otherwise the next process starts with a page cache that shows more than the disk has.</summary>
+    private void CheckpointWithFailingFlush()
+    {
+        DeleteRecords();
+        Tell("Checkpoint, and a flush may fail.");
+        _disk.FailFlushAfter(_random.Next(8), withNoSpace: _random.Next(2) == 0);
+        try
+        {
+            _store.CheckpointOnce();
+            Assert.True(_store.Failure is null || _disk.HasFailedFlush, $"The store failed by itself: {_store.Failure}");
+            FailedFlushes += _disk.HasFailedFlush ? 1 : 0;
+        }
+        finally
+        {
+            _disk.StopFailing();
+        }
+
+        if (_store.Failure is not null)
+        {
+            Crash(losesPower: false);
+        }
+
+        Tell("Checkpoint.");
+        _store.CheckpointOnce();
     }
 
     private void Produce(SimulatedProducer producer)
@@ -315,6 +353,9 @@ internal sealed class PartitionRun
         Tell($"Open: from {log.StartOffset} to {log.EndOffset}. Known producers: {string.Join(' ', _partition.Producers().Select(p => $"{p.ProducerId}:{p.LastSequence}"))}.");
         foreach (var producer in _producers)
         {
+            // An acknowledgement may get lost on its way. A partition that has forgotten the batch would store the retry too.
+            var known = _partition.Producers().Where(p => p.ProducerId == producer.Id).Select(p => p.LastSequence).SingleOrDefault(-1);
+            Assert.True(known >= producer.AcknowledgedSequence, $"Producer {producer.Id} is known up to {known}, and was acknowledged up to {producer.AcknowledgedSequence}.");
             // The producer's connection is gone, so it sends every unanswered batch again.
             producer.Required = null;
         }

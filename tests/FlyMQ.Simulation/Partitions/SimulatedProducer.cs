@@ -9,6 +9,9 @@ internal sealed class SimulatedProducer(long id)
 
     public long Id => id;
 
+    /// <summary>The sequence of the last acknowledged record; -1 before the first.</summary>
+    public int AcknowledgedSequence => _nextSequence - 1;
+
     /// <summary>Sent and not acknowledged yet; null when there is nothing to wait for.</summary>
     public byte[]? InFlight { get; private set; }
 

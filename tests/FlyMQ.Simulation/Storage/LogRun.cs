@@ -184,7 +184,7 @@ internal sealed class LogRun
                 CloseCleanly();
                 break;
             case < 98:
-                _disk.FailFlushAfter(_random.Next(10));
+                _disk.FailFlushAfter(_random.Next(10), withNoSpace: _random.Next(2) == 0);
                 Tell("A flush will fail.");
                 break;
             case < 99:
@@ -910,8 +910,7 @@ internal sealed class LogRun
         {
             // What needs a flush waits for room, as a produce does; what continues then does so on a thread of the pool, while this one waits.
             Tell("The journal can be written again.");
-            _disk.Capacity = long.MaxValue;
-            _disk.MaxHandles = int.MaxValue;
+            _disk.EndShortages();
             while (_store.FlushOnce())
             {
             }
@@ -942,7 +941,7 @@ internal sealed class LogRun
             model.Start = Offset.Max(model.Start, startOffset);
         }
 
-        public void OnRecordsExpire()
+        public void OnSnapshotNeeded()
         {
             var log = run._store!.Find(model.Id)!;
             run.Snapshot(model, log, log.EndOffset);
