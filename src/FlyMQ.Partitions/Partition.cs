@@ -57,6 +57,8 @@ public sealed class Partition : ILogListener
         _reader = new LogReader(log);
         _flushed = log.FlushedOffset;
         var highWatermark = Offset.Max(log.StartOffset, Offset.Min(log.HighWatermark, log.EndOffset));
+        // After a crash, the log's value may be below its start offset. Retention would stop there until the next append.
+        log.HighWatermark = highWatermark;
         _view = new ReadView(IsLeader: false, LeaderEpoch.None, log.StartOffset, highWatermark, highWatermark, log.EndOffset, log.BytesBelow(highWatermark));
         log.Listener = this;
         // After the listener is set: an earlier fence is found here, and a later one calls the listener.

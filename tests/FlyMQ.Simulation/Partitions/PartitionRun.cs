@@ -84,6 +84,18 @@ internal sealed class PartitionRun
         }
 
         Crash(losesPower: false);
+        AssertDeletionFreesAllSegments();
+    }
+
+    /// <summary>Deleted records give their room back, even if the process is killed first and no producer comes again.</summary>
+    private void AssertDeletionFreesAllSegments()
+    {
+        Tell("Delete all records.");
+        Assert.Equal(ErrorCode.None, _partition.DeleteRecordsAsync(new Offset(-1)).AsTask().GetAwaiter().GetResult().Error);
+        Crash(losesPower: false);
+        _partition.Log.ApplyRetention();
+        _store.CheckpointOnce();
+        Assert.DoesNotContain(_disk.Paths, path => path.EndsWith(".log", StringComparison.Ordinal));
     }
 
     private void Step()
