@@ -422,6 +422,25 @@ public sealed class ProducerSnapshotTests : IDisposable
         Assert.Equal([0, 1, 2, 3], OffsetsOfFiles("*.log"));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_new_snapshot_truncates_its_file_only_if_a_longer_one_was_left_there(bool wasLeft)
+    {
+        var truncates = false;
+        await using var store = Open(new WatchedFiles { Before = (call, path) => truncates |= call == nameof(IFile.Truncate) && path == PathOfSnapshot });
+        await FillWithoutCheckpointAsync(store);
+        if (wasLeft)
+        {
+            File.WriteAllBytes(PathOfSnapshot, new byte[1000]);
+        }
+
+        store.CheckpointOnce();
+
+        Assert.Equal(wasLeft, truncates);
+        Assert.Equal([Producer], ProducerSnapshotFile.TryDecode(File.ReadAllBytes(PathOfSnapshot)));
+    }
+
     [Fact]
     public async Task A_snapshot_that_somebody_deletes_before_its_flush_is_not_intact()
     {

@@ -152,7 +152,12 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space, St
 
             using var file = files.OpenOrCreate(PathOf(newest.Offset));
             file.Write(bytes, 0);
-            file.Truncate(bytes.Length);
+            // Only if needed: XFS waits for the disk in a truncation, and a lack of room there fails the store.
+            if (file.Length > bytes.Length)
+            {
+                file.Truncate(bytes.Length);
+            }
+
             // A checkpoint of many logs does not flush this file. Some errors reach only the caller that starts the write (docs/decisions/0016).
             file.StartWriteBack(0, 0);
         }
