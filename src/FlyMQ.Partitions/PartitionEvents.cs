@@ -40,7 +40,7 @@ internal sealed partial class PartitionEvents(ILogger logger, string topic, int 
 
     public void Resigned(LeaderEpoch epoch) => Resigned(logger, topic, partition, epoch);
 
-    public void Fenced(string reason, int waiters) => Fenced(logger, topic, partition, reason, waiters);
+    public void Fenced(string reason, int waiters) => Fenced(logger, topic, partition, reason.TrimEnd('.'), waiters);
 
     public void CannotLeadYet(string reason) => CannotLeadYet(logger, topic, partition, reason);
 

@@ -118,7 +118,7 @@ internal sealed class SettleQueue(LogStore store, ConcurrentDictionary<TopicIdPa
             }
             catch (IOException e)
             {
-                log.Fence($"Its segment could not be written ({e.Message}); what was acknowledged is in the journal and comes back with a restart.");
+                log.Fence($"A segment or a snapshot could not be written ({e.Message}); what was acknowledged is in the journal and comes back with a restart.");
                 store.Fail(e, $"Settling {log.Folder} failed ({e.Message}); the broker takes no more writes until it is restarted.");
                 return any;
             }
