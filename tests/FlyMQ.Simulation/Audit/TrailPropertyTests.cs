@@ -15,6 +15,10 @@ public class TrailPropertyTests
     [Fact]
     public Task Acknowledged_events_are_in_an_unbroken_chain() => Seeds.RunAsync(300, (seed, story) => new Run(new Random(seed), story).Go());
 
+    /// <summary>The disk kept sectors of both attempts, and the verification took the mixed line for a forgery.</summary>
+    [Fact]
+    public Task A_power_loss_during_the_retry_of_a_failed_write_leaves_an_unbroken_chain() => Seeds.RunAsync(100, (seed, story) => new Run(new Random(seed), story).LosePowerInRetry());
+
     /// <summary>Each attempt left a file, and the broker tries every second.</summary>
     /// <param name="full">A part of the name of the file whose writes find no room.</param>
     [Theory, InlineData("audit.log"), InlineData("torn-")]
@@ -84,6 +88,26 @@ public class TrailPropertyTests
                 }
             }
 
+            RecoverAndCheck();
+        }
+
+        public void LosePowerInRetry()
+        {
+            using var writer = new TrailWriter(_disk, Options, 1, _time, ChainHead.Start);
+            Append(writer, 1);
+            _disk.FailFlushAfter(0);
+            _disk.LosePowerAfter(random.Next(3, 6));
+            Assert.Throws<PowerLossException>(() =>
+            {
+                Append(writer, 20);
+                Append(writer, 1);
+            });
+            _disk.LosePower();
+            RecoverAndCheck();
+        }
+
+        private void RecoverAndCheck()
+        {
             _disk.StopFailing();
             using (var last = new TrailWriter(_disk, Options, 1, _time, ChainHead.Start))
             {

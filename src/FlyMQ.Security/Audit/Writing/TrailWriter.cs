@@ -318,6 +318,8 @@ internal sealed class TrailWriter : IDisposable
                 var again = _files.Open(_path, FileOpenMode.Existing);
                 _file.Dispose();
                 _file = again;
+                // The disk may have some of the failed write. A power failure could otherwise mix that with the next one, into a line that looks forged.
+                _file.Flush();
             }
             else
             {
