@@ -442,6 +442,44 @@ public sealed class ProducerSnapshotTests : IDisposable
     }
 
     [Fact]
+    public async Task A_snapshot_that_one_process_could_not_read_still_serves_the_next_if_the_log_is_empty()
+    {
+        await using (var store = Open())
+        {
+            var log = await FillAsync(store);
+            log.HighWatermark = log.EndOffset;
+            await log.AdvanceStartOffsetAsync(log.EndOffset);
+            Assert.Equal(1, log.ApplyRetention());
+        }
+
+        await using (var store = Open(new RefusingDisk { Refuses = (path, _) => path == PathOfSnapshot }))
+        {
+            var log = store.Find(Orders)!;
+            log.Listener = new PartitionWithoutProducers(log);
+            store.CheckpointOnce();
+        }
+
+        await using var again = Open();
+        Assert.Equal([Producer], again.Find(Orders)!.RecoverProducers().Snapshot);
+    }
+
+    [Fact]
+    public async Task A_start_keeps_deleted_segments_if_their_snapshot_finds_no_room()
+    {
+        await using (var store = Open())
+        {
+            await (await FillFourSegmentsAsync(store)).AdvanceStartOffsetAsync(new Offset(3));
+        }
+
+        // The checkpoint of this start has the new start offset, but deletes nothing.
+        await Open().DisposeAsync();
+        await using var again = Open(new ThinVolume { FlushError = ThinVolume.NoSpace });
+
+        Assert.Equal([0, 1, 2, 3], OffsetsOfFiles("*.log"));
+        Assert.Equal([Producer], again.Find(Orders)!.RecoverProducers().Snapshot);
+    }
+
+    [Fact]
     public async Task A_snapshot_that_somebody_deletes_before_its_flush_is_not_intact()
     {
         await using var store = Open();

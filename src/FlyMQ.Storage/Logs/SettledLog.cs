@@ -100,7 +100,9 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
     public void KeepProducersOfDropped()
     {
         var start = state.NextStart;
-        if ((state.SegmentsBelow(start) > 0 || start >= state.TailStartOffset) && !snapshots.Covers(start))
+        // An emptied log needs no new snapshot. A partition that could not read the old one would replace it with an empty one.
+        var hasRecordsBelowStart = (state.Segments is [var first, ..] ? first.BaseOffset : state.TailStartOffset) < start;
+        if (hasRecordsBelowStart && (state.SegmentsBelow(start) > 0 || start >= state.TailStartOffset) && !snapshots.Covers(start))
         {
             // A partition that has yet to read its producers from these segments takes none. That takes longer when no file handle is left.
             log.Listener?.OnSnapshotNeeded();

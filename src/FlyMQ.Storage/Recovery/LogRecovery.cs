@@ -105,8 +105,16 @@ internal static class LogRecovery
         if (IsFirstSuperfluous() && snapshots.Newest > Offset.Zero)
         {
             // The snapshot's writer may have ended before it flushed it, or before its name was on disk. A power loss must not take both the segments and the snapshot.
-            snapshots.Flush();
-            paths.Files.SyncFolder(paths.Folder);
+            try
+            {
+                snapshots.Flush();
+                paths.Files.SyncFolder(paths.Folder);
+            }
+            catch (StorageFullException)
+            {
+                // A start needs no room. Retention deletes the segments later.
+                return;
+            }
         }
 
         // The flush may have found the snapshot damaged.

@@ -422,16 +422,24 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space, St
         }
     }
 
+    private bool IsDurable(Offset offset)
+    {
+        lock (_lock)
+        {
+            return StateOf(offset) == FileState.Intact && !_unflushed.Contains(offset);
+        }
+    }
+
     private bool TryFlush(Offset offset)
     {
         try
         {
-            if (CheckIntact(offset) && Unflushed.Contains(offset))
+            if (CheckIntact(offset) && !IsDurable(offset))
             {
                 Flush(offset);
             }
 
-            return StateOf(offset) == FileState.Intact;
+            return IsDurable(offset);
         }
         catch (StorageShortageException)
         {
