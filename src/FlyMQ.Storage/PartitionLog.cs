@@ -39,7 +39,7 @@ internal sealed class PartitionLog : IPartitionLog
         State = new LogState(id, store.SmallSegments, () => store.QueueToCount(this));
         Snapshots = new ProducerSnapshots(Files, store.Space, store.Events);
         Settled = new SettledLog(this, State, Snapshots, store.Metrics);
-        SideFiles = new SideFiles(State, Files, Snapshots);
+        SideFiles = new SideFiles(State, Files);
         _search = new LogSearch(State, Metrics, store.Time);
         _journaled = new JournaledLog(OnRoundFlushed);
         _handle = new LogHandle(this);

@@ -258,7 +258,7 @@ public sealed class ProducerSnapshotTests : IDisposable
         store.EndCheckpointOnce();
 
         Assert.Null(store.Failure);
-        Assert.Equal(Producers(2), ProducerSnapshotFile.TryDecode(File.ReadAllBytes(PathOfSnapshot)));
+        Assert.Equal(Producers(2), ReadSnapshotFile());
     }
 
     // A backup that was restored by another user leaves such files.
@@ -438,7 +438,7 @@ public sealed class ProducerSnapshotTests : IDisposable
         store.CheckpointOnce();
 
         Assert.Equal(wasLeft, truncates);
-        Assert.Equal([Producer], ProducerSnapshotFile.TryDecode(File.ReadAllBytes(PathOfSnapshot)));
+        Assert.Equal([Producer], ReadSnapshotFile());
     }
 
     [Fact]
@@ -679,6 +679,13 @@ public sealed class ProducerSnapshotTests : IDisposable
 
         Assert.Contains("failed (The snapshot is lost.)", store.Failure, StringComparison.Ordinal);
         Assert.Equal(logs.Count, Directory.GetFiles(_folder, $"{0:D20}.log", SearchOption.AllDirectories).Length);
+    }
+
+    private IReadOnlyList<ProducerSnapshotEntry> ReadSnapshotFile()
+    {
+        var bytes = File.ReadAllBytes(PathOfSnapshot);
+        Assert.True(ProducerSnapshotFile.IsWhole(bytes));
+        return ProducerSnapshotFile.Decode(bytes);
     }
 
     private static ProducerSnapshotEntry[] Producers(int count) => [.. Enumerable.Range(0, count).Select(id => Producer with { ProducerId = id })];

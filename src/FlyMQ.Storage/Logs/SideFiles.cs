@@ -1,14 +1,10 @@
 using FlyMQ.Files;
-using FlyMQ.Storage.Recovery;
 using FlyMQ.Storage.Segments;
 
 namespace FlyMQ.Storage.Logs;
 
-/// <summary>
-/// The files of a log beside its segments: leader epochs and snapshots of producers. The thread that flushes a checkpoint brings them to disk, and the names in the log's folder, while the settler goes
-/// on.
-/// </summary>
-internal sealed class SideFiles(LogState state, SegmentFiles files, ProducerSnapshots snapshots)
+/// <summary>The leader epochs of a log, and the names in its folder. The thread that flushes a checkpoint brings them to disk while the settler goes on.</summary>
+internal sealed class SideFiles(LogState state, SegmentFiles files)
 {
     /// <summary>True when a checkpoint has more to bring to disk than the bytes of segments: names of files, or epochs.</summary>
     public bool HaveChanged
@@ -23,9 +19,6 @@ internal sealed class SideFiles(LogState state, SegmentFiles files, ProducerSnap
     }
 
     private string EpochsPath => Path.Combine(files.Folder, LogFileNames.LeaderEpochs);
-
-    /// <summary>Brings the snapshots of producers to disk.</summary>
-    public void FlushSnapshots() => snapshots.Flush();
 
     /// <summary>Brings the names of new files to disk.</summary>
     public void SyncFolder()

@@ -36,21 +36,17 @@ internal static class ProducerSnapshotFile
         return bytes;
     }
 
-    /// <returns>Null when the bytes are not such a file: a torn write, for which an older snapshot and the log make up.</returns>
-    public static IReadOnlyList<ProducerSnapshotEntry>? TryDecode(ReadOnlySpan<byte> bytes)
+    /// <summary>False when the bytes are not such a file, as after a torn write.</summary>
+    public static bool IsWhole(ReadOnlySpan<byte> bytes) =>
+        bytes.Length >= HeaderSize
+        && BinaryPrimitives.ReadInt16BigEndian(bytes) == Version
+        && BinaryPrimitives.ReadUInt32BigEndian(bytes[2..]) == Crc32C.Compute(bytes[6..])
+        && bytes.Length == HeaderSize + ((long)BinaryPrimitives.ReadInt32BigEndian(bytes[6..]) * EntrySize);
+
+    /// <param name="bytes">A file that <see cref="IsWhole"/>.</param>
+    public static IReadOnlyList<ProducerSnapshotEntry> Decode(ReadOnlySpan<byte> bytes)
     {
-        if (bytes.Length < HeaderSize || BinaryPrimitives.ReadInt16BigEndian(bytes) != Version
-            || BinaryPrimitives.ReadUInt32BigEndian(bytes[2..]) != Crc32C.Compute(bytes[6..]))
-        {
-            return null;
-        }
-
         var count = BinaryPrimitives.ReadInt32BigEndian(bytes[6..]);
-        if (count < 0 || bytes.Length != HeaderSize + ((long)count * EntrySize))
-        {
-            return null;
-        }
-
         var producers = new ProducerSnapshotEntry[count];
         for (var i = 0; i < count; i++)
         {

@@ -296,7 +296,7 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space, St
         {
             if (TryRead(offset) is { } read)
             {
-                return new ProducerSnapshot(offset, read);
+                return new ProducerSnapshot(offset, ProducerSnapshotFile.Decode(read));
             }
         }
 
@@ -329,17 +329,18 @@ internal sealed class ProducerSnapshots(SegmentFiles files, SpaceWatch space, St
     };
 
     /// <summary>Reads a snapshot's file, and notes its state. Warns once if it is damaged or unreadable.</summary>
-    /// <returns>Null in those cases, and if the file is gone.</returns>
-    private IReadOnlyList<ProducerSnapshotEntry>? TryRead(Offset offset)
+    /// <returns>Its bytes. Null in those cases, and if the file is gone.</returns>
+    private byte[]? TryRead(Offset offset)
     {
         while (true)
         {
             var version = TrustVersion;
-            var producers = ProducerSnapshotFile.TryDecode(AtomicFile.TryRead(files.Files, PathOf(offset), dropsCache: StateOf(offset) != FileState.Intact));
+            var bytes = AtomicFile.TryRead(files.Files, PathOf(offset), dropsCache: StateOf(offset) != FileState.Intact);
+            var isWhole = ProducerSnapshotFile.IsWhole(bytes);
             // The read is out of date if the file was replaced meanwhile, or its flush has failed.
-            if (TryNoteRead(offset, producers is null ? FileState.Damaged : FileState.Intact, version))
+            if (TryNoteRead(offset, isWhole ? FileState.Intact : FileState.Damaged, version))
             {
-                return producers;
+                return isWhole ? bytes : null;
             }
         }
     }

@@ -254,7 +254,7 @@ internal sealed class Checkpointer(IFiles files, LogStoreOptions options, Concur
         {
             stepped();
             flush.WriteIndexes(flush: true);
-            flush.Log.SideFiles.FlushSnapshots();
+            flush.Log.Snapshots.Flush();
             if (flush.Log.SideFiles.WriteEpochs(flush: true))
             {
                 flush.Log.SideFiles.ReplaceEpochs();
