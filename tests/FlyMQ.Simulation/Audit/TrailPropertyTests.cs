@@ -96,7 +96,7 @@ public class TrailPropertyTests
             using var writer = new TrailWriter(_disk, Options, 1, _time, ChainHead.Start);
             Append(writer, 1);
             _disk.FailFlushAfter(0);
-            _disk.LosePowerAfter(random.Next(3, 6));
+            _disk.LosePowerAfter(random.Next(3, 7));
             Assert.Throws<PowerLossException>(() =>
             {
                 Append(writer, 20);
