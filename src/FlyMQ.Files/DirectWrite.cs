@@ -1,5 +1,4 @@
 #pragma warning disable RS0030 // This is the one place of the storage that touches the file system; everything else goes through IFiles.
-using System.Globalization;
 using Microsoft.Win32.SafeHandles;
 
 namespace FlyMQ.Files;
@@ -35,14 +34,12 @@ internal struct DirectWrite(IReadOnlyList<ReadOnlyMemory<byte>> sources)
             return false;
         }
 
-        // A second handle, because readers use the first one meanwhile. The file's path may name another file by now.
-        var descriptor = LibC.Open(string.Create(CultureInfo.InvariantCulture, $"/proc/self/fd/{file.DangerousGetHandle()}"), LibC.ReadWrite | LibC.Direct | LibC.CloseOnExec, 0);
-        if (descriptor < 0)
+        using var direct = LibC.TryOpenDirect(file);
+        if (direct is null)
         {
             return false;
         }
 
-        using var direct = new SafeFileHandle(descriptor, ownsHandle: true);
         var end = position + sources.Sum(static source => (long)source.Length);
         var pagesBegin = Math.Min(end, (position + PageBytes - 1) & -PageBytes);
         var pagesEnd = Math.Max(pagesBegin, end & -PageBytes);

@@ -13,6 +13,12 @@ public interface IFile : IDisposable
     /// <returns>Bytes read: fewer than asked for only at the end of the file.</returns>
     int Read(Span<byte> destination, long position);
 
+    /// <summary>Reads past the page cache (O_DIRECT), where the file system can. Linux first writes the dirty pages of the range.</summary>
+    /// <param name="pages">Whole pages of aligned memory.</param>
+    /// <param name="position">The beginning of a page.</param>
+    /// <returns>Bytes read: fewer than asked for at the end of the file. Null if the file cannot be read that way now, whatever the reason is.</returns>
+    int? TryReadDirect(Span<byte> pages, long position) => null;
+
     /// <summary>Sends bytes to a socket without a copy (sendfile).</summary>
     /// <returns>Bytes sent: fewer than asked for when the socket has no room for more, or something is wrong with either. Reading and sending the next bytes tells which.</returns>
     int SendTo(SafeHandle socket, long position, int count) => 0;

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Globalization;
 using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
 
 namespace FlyMQ.Files;
 
@@ -67,6 +68,13 @@ internal static partial class LibC
 
     [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
     private static partial int Statx(int folder, string path, int flags, uint mask, out FileIdentity identity);
+
+    /// <summary>Opens a file once more, with O_DIRECT. Readers use the first handle meanwhile, and the path may name another file by now.</summary>
+    /// <returns>Null if the file system has no O_DIRECT, or the process has no handle left.</returns>
+    public static SafeFileHandle? TryOpenDirect(SafeFileHandle file) =>
+        Open(string.Create(CultureInfo.InvariantCulture, $"/proc/self/fd/{file.DangerousGetHandle()}"), ReadWrite | Direct | CloseOnExec, 0) is >= 0 and var descriptor
+            ? new SafeFileHandle(descriptor, ownsHandle: true)
+            : null;
 
     /// <summary>The identity of an open file.</summary>
     public static FileIdentity IdentityOf(SafeHandle file, string path) => Statx(file, "", DescriptorItself, Identity, out var found) == 0 ? found : throw Failure("statx", path);

@@ -29,6 +29,19 @@ internal sealed class OsFile(string path, SafeFileHandle handle) : IFile
         return total;
     }
 
+    public int? TryReadDirect(Span<byte> pages, long position)
+    {
+        using var direct = LibC.TryOpenDirect(handle);
+        try
+        {
+            return direct is null ? null : RandomAccess.Read(direct, pages, position);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
     public int SendTo(SafeHandle socket, long position, int count)
     {
         try

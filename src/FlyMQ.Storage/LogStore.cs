@@ -198,17 +198,18 @@ public sealed class LogStore : ILogStore
         IFiles files, LogStoreOptions options, Func<TopicIdPartition, LogConfig> configOf, TimeProvider time, ILogger logger, RecoveryProgress? recovery = null,
         Func<TopicIdPartition, string?>? topicOf = null, CancellationToken cancellation = default)
     {
-        var store = new LogStore(files, options, time, logger);
         recovery?.Begin();
         var began = time.GetTimestamp();
+        var store = new LogStore(files, options, time, logger);
         try
         {
-            store.Recover(configOf, topicOf ?? (_ => null), recovery, cancellation);
+            store.Recover(configOf, topicOf, keepsUncovered: true, recovery, cancellation);
         }
-        catch (OperationCanceledException)
+        catch (UnconfirmedBytesException e)
         {
-            store.CloseLogs();
-            throw;
+            store.Events.RecoversAgain(e.Path);
+            store = new LogStore(files, options, time, logger);
+            store.Recover(configOf, topicOf, keepsUncovered: false, recovery, cancellation);
         }
 
         recovery?.End(time.GetElapsedTime(began));
@@ -458,10 +459,20 @@ public sealed class LogStore : ILogStore
     /// <summary>The settler has done a piece of its work, or the thread that flushes for it: the health check looks for that.</summary>
     internal void Stepped() => Interlocked.Increment(ref _steps);
 
-    private void Recover(Func<TopicIdPartition, LogConfig> configOf, Func<TopicIdPartition, string?> topicOf, RecoveryProgress? progress, CancellationToken cancellation)
+    private void Recover(Func<TopicIdPartition, LogConfig> configOf, Func<TopicIdPartition, string?>? topicOf, bool keepsUncovered, RecoveryProgress? progress, CancellationToken cancellation)
     {
-        var recovery = new StoreRecovery(this, _options, _logs, _strays, _folders, Removals, _chunks, _queue, _checkpoints, _checkpointer, _startsFile, topicOf);
-        Journal = recovery.OpenLogs(configOf, progress, cancellation);
+        var recovery = new StoreRecovery(this, _options, _logs, _strays, _folders, Removals, _chunks, _queue, _checkpoints, _checkpointer, _startsFile, topicOf ?? (_ => null));
+        try
+        {
+            Journal = recovery.OpenLogs(configOf, keepsUncovered, progress, cancellation);
+        }
+        catch (Exception e) when (e is OperationCanceledException or UnconfirmedBytesException)
+        {
+            CloseLogs();
+            _chunks.Trim();
+            throw;
+        }
+
         Journal.Failed = reason => Fail(new IOException(reason), reason);
         Journal.HalfFull = _settler.WakeOnce;
         recovery.End();

@@ -38,7 +38,7 @@ public sealed class RecoveryProgress(TimeProvider time)
     /// <summary>How long opening the store took; null while it is being opened.</summary>
     public TimeSpan? Took => Volatile.Read(ref _ended) != 0 ? new TimeSpan(Volatile.Read(ref _elapsedTicks)) : null;
 
-    /// <summary>Bytes of the batches that the journal had and the segments lacked; after a clean end none.</summary>
+    /// <summary>Bytes of the batches that the journal had and no checkpoint covered; after a clean end none.</summary>
     public long ReplayedBytes => Volatile.Read(ref _replayedBytes);
 
     /// <summary>Journal records of logs that are there: batches, truncations, deletions of records.</summary>
@@ -46,10 +46,15 @@ public sealed class RecoveryProgress(TimeProvider time)
 
     public void Begin() => Volatile.Write(ref _begun, 1);
 
-    /// <param name="done">Bytes that are replayed. Only rises.</param>
+    /// <param name="done">Bytes that are replayed. A recovery that begins again is not shown until it has come as far as before.</param>
     /// <param name="total">Bytes that there are.</param>
     public void Report(long done, long total)
     {
+        if (done < _last?.Done)
+        {
+            return;
+        }
+
         var now = new Mark(done, total, time.GetTimestamp());
         if (_first is null)
         {

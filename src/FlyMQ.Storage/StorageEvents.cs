@@ -17,6 +17,9 @@ internal sealed partial class StorageEvents(ILogger logger)
     [LoggerMessage(3003, LogLevel.Information, "Replayed {DoneMiB} of {TotalMiB} MiB of the journal.")]
     public partial void Replayed(long doneMiB, long totalMiB);
 
+    [LoggerMessage(3027, LogLevel.Information, "The journal does not confirm the end of {Path}. The recovery begins again, and writes everything after the last checkpoint anew.")]
+    public partial void RecoversAgain(string path);
+
     [LoggerMessage(3004, LogLevel.Information, "Recovered {Logs} logs with {Records} journal records in {ElapsedMs} ms.")]
     public partial void Recovered(int logs, long records, long elapsedMs);
 

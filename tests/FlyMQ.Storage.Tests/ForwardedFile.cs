@@ -13,6 +13,8 @@ internal abstract class ForwardedFile(IFile file) : IFile
 
     public virtual int Read(Span<byte> destination, long position) => file.Read(destination, position);
 
+    public virtual int? TryReadDirect(Span<byte> pages, long position) => file.TryReadDirect(pages, position);
+
     public virtual void Write(ReadOnlySpan<byte> source, long position) => file.Write(source, position);
 
     public virtual void Write(IReadOnlyList<ReadOnlyMemory<byte>> sources, long position) => file.Write(sources, position);

@@ -209,7 +209,7 @@ public sealed class RecoveryWorkTests : IDisposable
         File.WriteAllText(path, $"{text}{Crc32C.Compute(Encoding.UTF8.GetBytes(text)):x8}\n");
     }
 
-    // The later batches are in the segments too, where the start has to cut them off.
+    // The later batches are in the segments too, where the start has to confirm them.
     private async Task CrashAsync(int partitions, int checkpointed, int later, int valueBytes, int snapshotAt = -1)
     {
         await using var store = Open(OsFiles.Instance, new LogStoreOptions { DataDir = _folder, Threads = false });

@@ -130,7 +130,7 @@ internal sealed class Journal : IDisposable
     /// <summary>True when a checkpoint should make files free. Then half of the journal is left for what comes while it is written.</summary>
     public bool NeedsCheckpoint => _isHeld || _files.AreBeyond(_files.LimitBytes / 2);
 
-    /// <summary>True when a quarter of the journal is full. A start after a crash reads that and writes it again, which takes a slow disk more than a second.</summary>
+    /// <summary>True when a quarter of the journal is full. A start after a crash reads that, and as much of the segments, which takes a slow disk more than a second.</summary>
     public bool IsLongToReplay => _files.AreBeyond(_files.LimitBytes / 4);
 
     /// <summary>True when checkpoints do not keep up: the journal has grown past <c>storage.journal_bytes</c>.</summary>

@@ -10,10 +10,12 @@ namespace FlyMQ.Storage.Recovery;
 /// <param name="find">A log by its id; null when it was deleted since.</param>
 /// <param name="queue">Tells that a log has something to settle.</param>
 /// <param name="settle">Moves all of that into segments, as far as the disk has room. Throws when too much is left, which ends the replay.</param>
+/// <param name="requireConfirmed">Throws if a segment has <see cref="UncoveredBytes"/> left.</param>
 /// <param name="checkpoint">Says on disk that everything up to a record is in segments. Throws when it cannot.</param>
 /// <param name="salvage">Keeps the batches of damaged logs.</param>
 internal sealed class JournalReplay(
-    ChunkPool chunks, Func<TopicIdPartition, PartitionLog?> find, Action<PartitionLog> queue, Action settle, Action<JournalRecord> checkpoint, JournalSalvage salvage) : IDisposable
+    ChunkPool chunks, Func<TopicIdPartition, PartitionLog?> find, Action<PartitionLog> queue, Action settle, Action requireConfirmed, Action<JournalRecord> checkpoint,
+    JournalSalvage salvage) : IDisposable
 {
     private const int PieceBytes = 16 << 20;
 
@@ -24,7 +26,7 @@ internal sealed class JournalReplay(
     /// <summary>The number of replayed records whose log still exists.</summary>
     public long Records { get; private set; }
 
-    /// <summary>The bytes of batches that the segments lacked.</summary>
+    /// <summary>The bytes of batches that no checkpoint covered.</summary>
     public long Bytes { get; private set; }
 
     /// <param name="record">In the journal's order.</param>
@@ -69,6 +71,7 @@ internal sealed class JournalReplay(
             // Each truncation writes a checkpoint, which has to say where this log ends.
             queue(log);
             settle();
+            requireConfirmed();
             try
             {
                 new LogTruncation(log).To(record.Offset, () => checkpoint(record));

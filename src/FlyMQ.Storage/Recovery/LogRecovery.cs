@@ -1,14 +1,14 @@
 using System.Globalization;
 using FlyMQ.Records;
 using FlyMQ.Files;
+using FlyMQ.Storage.Journal;
 using FlyMQ.Storage.Segments;
 
 namespace FlyMQ.Storage.Recovery;
 
 /// <summary>
-/// Compares a log's folder with the checkpoint. After a clean shutdown it opens no segment. Otherwise it cuts off everything after the checkpoint, because the journal has it:
-/// after a failed flush the page cache may show bytes that never reached the disk and never will. If anything is missing that the checkpoint promises, the log is fenced and
-/// nothing is deleted. A log that the checkpoint has fenced stays fenced.
+/// Compares a log's folder with the checkpoint. After a clean shutdown it opens no segment. Otherwise the log ends where the checkpoint says, and the journal has the rest.
+/// If anything is missing that the checkpoint promises, the log is fenced and nothing is deleted. A log that the checkpoint has fenced stays fenced.
 /// </summary>
 internal static class LogRecovery
 {
@@ -16,7 +16,8 @@ internal static class LogRecovery
     /// <param name="checkpoint">The log's line in the checkpoint.</param>
     /// <param name="fence">The reason, from the checkpoint, why the log is out of service for good; null when it is not.</param>
     /// <param name="clean">The store was closed cleanly, and the checkpoint knows the log.</param>
-    public static void Open(PartitionLog log, LogCheckpoint checkpoint, string? fence, bool clean)
+    /// <param name="buffers">Memory to read the <see cref="UncoveredBytes"/> with, if a replay follows that can confirm them. Null cuts them off.</param>
+    public static void Open(PartitionLog log, LogCheckpoint checkpoint, string? fence, bool clean, ChunkPool? buffers = null)
     {
         var paths = log.Files;
         var files = paths.Files;
@@ -56,7 +57,7 @@ internal static class LogRecovery
             AddUnwritten(segments, checkpoint, paths);
             if (!clean)
             {
-                CutToCheckpoint(segments, checkpoint, found);
+                EndAtCheckpoint(segments, checkpoint, found, buffers);
                 foreach (var beyond in snapshots.Where(s => s > checkpoint.RecoveryPoint))
                 {
                     paths.Delete(paths.PathOf(beyond, LogFileNames.ProducerSnapshot));
@@ -157,7 +158,7 @@ internal static class LogRecovery
             : null;
     }
 
-    private static void CutToCheckpoint(List<Segment> segments, LogCheckpoint checkpoint, List<(Offset Base, long Length)> files)
+    private static void EndAtCheckpoint(List<Segment> segments, LogCheckpoint checkpoint, List<(Offset Base, long Length)> files, ChunkPool? buffers)
     {
         foreach (var beyond in segments.Where(s => s.BaseOffset > checkpoint.SegmentBase))
         {
@@ -167,7 +168,7 @@ internal static class LogRecovery
         segments.RemoveAll(s => s.BaseOffset > checkpoint.SegmentBase);
         if (files.Exists(f => f.Base == checkpoint.SegmentBase))
         {
-            segments[^1].CutFileOf(files.Find(f => f.Base == checkpoint.SegmentBase).Length);
+            segments[^1].Inherit(files.Find(f => f.Base == checkpoint.SegmentBase).Length, buffers);
         }
     }
 }

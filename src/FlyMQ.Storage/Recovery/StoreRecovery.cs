@@ -43,6 +43,7 @@ internal sealed class StoreRecovery
     private readonly ConcurrentDictionary<TopicIdPartition, RaisedStart> _uncoveredStarts = [];
     private bool _clean;
     private bool _isFirst;
+    private bool _keepsUncovered;
     private bool _holdsTooMuch;
     private long _replayed;
 
@@ -79,10 +80,16 @@ internal sealed class StoreRecovery
     public IReadOnlyDictionary<TopicIdPartition, RaisedStart> UncoveredStarts => _uncoveredStarts;
 
     /// <summary>Opens the logs and replays the journal over them.</summary>
+    /// <param name="configOf">Returns the configuration of a log.</param>
+    /// <param name="keepsUncovered">True if the replay compares the <see cref="UncoveredBytes"/> of segments. Otherwise they are cut off and written again.</param>
+    /// <param name="progress">Told how far the replay is.</param>
+    /// <param name="cancellation">Gives the recovery up.</param>
     /// <returns>The journal, to which nothing may be appended before <see cref="End"/>.</returns>
     /// <exception cref="OperationCanceledException">The files are as a crash would leave them.</exception>
-    public Journal.Journal OpenLogs(Func<TopicIdPartition, LogConfig> configOf, RecoveryProgress? progress, CancellationToken cancellation)
+    /// <exception cref="UnconfirmedBytesException">The files are as a crash would leave them.</exception>
+    public Journal.Journal OpenLogs(Func<TopicIdPartition, LogConfig> configOf, bool keepsUncovered, RecoveryProgress? progress, CancellationToken cancellation)
     {
+        _keepsUncovered = keepsUncovered;
         _files.CreateFolder(_topicsPath);
         _files.CreateFolder(_journalPath);
         // The process that ended may have failed to sync these folders. Without a sync now, files that this start sees could disappear later.
@@ -112,21 +119,20 @@ internal sealed class StoreRecovery
             _checkpointer.Add(log);
         }
 
-        if (!_clean && _options.Threads)
-        {
-            many.ForEach([.. _logs.Values.Where(log => log.FenceReason is null)], ReadHeaders);
-        }
-
+        ReadAhead(many, ReadHeadersOfIndexes);
         try
         {
             Replay(reader, checkpoint, progress, cancellation);
         }
         catch (StorageFullException e)
         {
+            // Cutting off the uncovered bytes may make the room.
+            RequireConfirmed();
             // The error of a salvage names only its file.
             throw NoRoom(e);
         }
 
+        ReadAhead(many, ReadHeadersOfProducers);
         return new Journal.Journal(_files, _journalPath, _options, _chunks, _store.Events, _store.Time, reader.NextGeneration(_clean, _options.NewSecret()), reader.LastSequence);
     }
 
@@ -231,22 +237,43 @@ internal sealed class StoreRecovery
             _uncoveredStarts[log.Id] = start;
         }
 
-        LogRecovery.Open(log, raised, fence, _clean && known);
+        LogRecovery.Open(log, raised, fence, _clean && known, _keepsUncovered ? _chunks : null);
         _logs[log.Id] = log;
     }
 
-    // The replay and the partitions would read these headers for one log after the other. Called for many logs at once, as readers may.
-    private static void ReadHeaders(PartitionLog log)
+    // The replay and the partitions would read these headers for one log after the other. Here they are read for many logs at once, as readers may.
+    private void ReadAhead(ManyAtOnce many, Action<PartitionLog> read)
     {
-        try
+        if (_clean || !_options.Threads)
         {
-            _ = log.State.Segments is [.., { Size: > 0 } last] ? last.FindMaxTimestampMs() : 0;
-            // The partition restores its producers from these, and then finds them in the page cache.
-            _ = new LogContents(log.State).HeadersFrom(Offset.Max(log.StartOffset, log.Snapshots.KnownBelow)).Take(MaxHeadersAhead).Count();
+            return;
         }
-        catch (IOException)
+
+        many.ForEach([.. _logs.Values.Where(log => log.FenceReason is null)], log =>
         {
-            // Whoever needs the headers meets the same error, and knows what it means for the log.
+            try
+            {
+                read(log);
+            }
+            catch (IOException)
+            {
+                // Whoever needs the headers meets the same error, and knows what it means for the log.
+            }
+        });
+    }
+
+    private static void ReadHeadersOfIndexes(PartitionLog log) => _ = log.State.Segments is [.., { Size: > 0 } last] ? last.FindMaxTimestampMs() : 0;
+
+    // The partition restores its producers from these, and then finds them in the page cache.
+    private static void ReadHeadersOfProducers(PartitionLog log) =>
+        _ = new LogContents(log.State).HeadersFrom(Offset.Max(log.StartOffset, log.Snapshots.KnownBelow)).Take(MaxHeadersAhead).Count();
+
+    // No checkpoint may cover bytes that were not compared to the end of their file.
+    private void RequireConfirmed()
+    {
+        if (_logs.Values.SelectMany(log => log.State.Segments).FirstOrDefault(segment => segment.IsUnconfirmed) is { } segment)
+        {
+            throw new UnconfirmedBytesException(segment.LogPath);
         }
     }
 
@@ -318,7 +345,7 @@ internal sealed class StoreRecovery
         }
 
         using var salvage = new JournalSalvage(_files);
-        using var replay = new JournalReplay(_chunks, LogOf, _queue.Add, Settle, record => Cover(record, salvage), salvage);
+        using var replay = new JournalReplay(_chunks, LogOf, _queue.Add, Settle, RequireConfirmed, record => Cover(record, salvage), salvage);
         var said = _store.Time.GetTimestamp();
         reader.Replay(checkpoint.Generation, checkpoint.CoveredSequence, replay.Apply, (done, total) =>
         {
@@ -334,6 +361,12 @@ internal sealed class StoreRecovery
         _missing.RequireNone();
         salvage.Finish();
         _queue.SettleOnce();
+        if (_store.Failure is not null)
+        {
+            throw NotSettled();
+        }
+
+        RequireConfirmed();
         foreach (var log in _logs.Values.Where(l => l.EndOffset < l.StartOffset && !l.IsFrozen))
         {
             if (log.State.TailBytes > 0)

@@ -2,7 +2,7 @@ namespace FlyMQ.Storage.Segments;
 
 /// <summary>
 /// Knows where the start after a crash would cut a segment's file, and so which bytes must not be sent with sendfile. A socket keeps references to the page cache, even after its process is killed.
-/// The next start cuts the file back to the checkpoint, and Linux zeroes the rest of that group of pages in place. A client that reads then would get zeros in its records.
+/// The next start may cut the file back to the checkpoint, and Linux then zeroes the rest of that group of pages in place. A client that reads then would get zeros in its records.
 /// Groups of pages behind the cut only leave the cache, and keep their bytes.
 /// </summary>
 /// <remarks>Changed by the settler, and read by any thread.</remarks>

@@ -213,9 +213,24 @@ internal sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
         }
     }
 
+    /// <summary>Recovery. Reads what no checkpoint covers. The file needs a flush afterwards, as if this process had written those bytes.</summary>
+    /// <inheritdoc cref="UncoveredBytes.TryRead"/>
+    public UncoveredBytes? TryReadUncovered(string path, long from, long end, Span<byte> pages)
+    {
+        using var use = Use(toWrite: true);
+        TakeInheritedError();
+        var uncovered = UncoveredBytes.TryRead(use.File, path, from, end, pages);
+        if (uncovered is not null)
+        {
+            Volatile.Write(ref _needsFlush, true);
+        }
+
+        return uncovered;
+    }
+
     /// <summary>
-    /// Recovery, before it cuts off what no checkpoint covers. Linux reports a failed write of the process before to the next one that flushes the file. That error concerns only what is cut off, and would
-    /// end this start.
+    /// Recovery. Linux reports a failed write of the process before to the next one that flushes the file, and that would end this start. The error concerns only bytes that no checkpoint covers. Those are
+    /// compared with the journal, or cut off.
     /// </summary>
     public void TakeInheritedError()
     {
@@ -226,7 +241,7 @@ internal sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
         }
         catch (IOException)
         {
-            // The journal has those batches, and they are written again.
+            // The journal has those batches.
         }
     }
 

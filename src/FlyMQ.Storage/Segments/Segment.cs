@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using FlyMQ.Records;
 using FlyMQ.Files;
+using FlyMQ.Storage.Journal;
 
 namespace FlyMQ.Storage.Segments;
 
@@ -20,6 +21,7 @@ internal sealed class Segment
     private bool _isNew;
     private bool _unlinked;
     private bool _isInherited;
+    private UncoveredBytes? _uncovered;
 
     /// <summary>A segment that is there.</summary>
     /// <param name="files">Its folder.</param>
@@ -81,6 +83,9 @@ internal sealed class Segment
     public int Cuts => _indexes.Cuts;
 
     public string LogPath => _files.PathOf(BaseOffset, LogFileNames.Log);
+
+    /// <summary>True while the file has <see cref="UncoveredBytes"/> that the replay has not confirmed. Nobody may rely on what follows the checkpoint then.</summary>
+    public bool IsUnconfirmed => _uncovered is not null;
 
     /// <summary>The files have lost their names, or are about to.</summary>
     public bool IsUnlinked => Volatile.Read(ref _unlinked);
@@ -174,12 +179,13 @@ internal sealed class Segment
     /// <param name="bypassesCache">True if the page cache need not keep the batches.</param>
     /// <returns>True if they were written past it.</returns>
     /// <exception cref="DamagedLogException">The indexes are lost, and a damaged batch prevents new ones. Nothing was written.</exception>
+    /// <exception cref="UnconfirmedBytesException">Only during a recovery.</exception>
     public bool Append(ReadOnlySpan<SettledBatch> batches, IReadOnlyList<ReadOnlyMemory<byte>> pieces, int indexIntervalBytes, bool bypassesCache = false)
     {
         // Before the log file is written, after which its handle cannot be had for another file until it is flushed.
         LoadIndexesAsSettler();
         _indexes.RequireWhole();
-        var isDirect = _log.Write(pieces, _size, bypassesCache);
+        var isDirect = _uncovered is { } uncovered ? WriteBeyond(uncovered, pieces) : _log.Write(pieces, _size, bypassesCache);
         IsDirty = true;
         var position = _size;
         foreach (var batch in batches)
@@ -191,6 +197,14 @@ internal sealed class Segment
 
         Volatile.Write(ref _size, position);
         return isDirect;
+    }
+
+    private bool WriteBeyond(UncoveredBytes uncovered, IReadOnlyList<ReadOnlyMemory<byte>> pieces)
+    {
+        var beyond = uncovered.Compare(pieces);
+        // Before the write: if that finds no room, the next attempt writes all of these batches.
+        _uncovered = uncovered.AreConfirmed ? null : uncovered;
+        return beyond.Count > 0 && _log.Write(beyond, _size + pieces.Sum(piece => (long)piece.Length) - beyond.Sum(piece => (long)piece.Length));
     }
 
     /// <summary>Settler. Notes what a checkpoint that begins now has to bring to disk.</summary>
@@ -292,29 +306,41 @@ internal sealed class Segment
     public void CutLogFile()
     {
         using var use = _log.Use();
-        Cut(use.File.Length);
-    }
-
-    /// <summary>Recovery. The same, where the file's length is known. That it is short enough may be the work of a process that ended before it flushed it.</summary>
-    public void CutFileOf(long length)
-    {
-        _isInherited = true;
-        if (length > _size)
-        {
-            _log.TakeInheritedError();
-        }
-
-        Cut(length);
-    }
-
-    private void Cut(long length)
-    {
-        if (length > _size)
+        if (use.File.Length > _size)
         {
             _log.Truncate(_size);
         }
 
         IsDirty = true;
+    }
+
+    /// <summary>
+    /// Recovery. Takes over the file of a process that has crashed, and may have changed it without a flush. Bytes after the segment's size are kept for the replay to confirm, or else cut off.
+    /// </summary>
+    /// <param name="length">The length of the file.</param>
+    /// <param name="buffers">Memory to read those bytes with. Null cuts them off.</param>
+    public void Inherit(long length, ChunkPool? buffers)
+    {
+        (_isInherited, IsDirty) = (true, true);
+        _uncovered = length > _size && buffers is not null ? TryReadUncovered(length, buffers) : null;
+        if (length > _size && _uncovered is null)
+        {
+            _log.TakeInheritedError();
+            _log.Truncate(_size);
+        }
+    }
+
+    private UncoveredBytes? TryReadUncovered(long length, ChunkPool buffers)
+    {
+        var buffer = buffers.Rent(ChunkPool.PageSize);
+        try
+        {
+            return _log.TryReadUncovered(LogPath, _size, length, buffer.GetSpan());
+        }
+        finally
+        {
+            buffer.Release();
+        }
     }
 
     /// <summary>The position and the header of the batch that holds an offset; null after the last batch.</summary>

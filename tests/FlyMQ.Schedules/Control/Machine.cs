@@ -114,6 +114,15 @@ internal sealed class Machine(SimulatedDisk disk) : IFiles
             }
         }
 
+        public int? TryReadDirect(Span<byte> pages, long position)
+        {
+            machine.Called();
+            lock (machine._power)
+            {
+                return file.TryReadDirect(pages, position);
+            }
+        }
+
         public void Write(ReadOnlySpan<byte> source, long position)
         {
             machine.Called();

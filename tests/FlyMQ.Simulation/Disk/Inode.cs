@@ -194,6 +194,19 @@ internal sealed class FileInode : Inode
         }
     }
 
+    /// <summary>Reads clean pages from the disk. Dirty ones stay dirty, because Linux writes them only as far as the disk's own cache.</summary>
+    public int ReadPastCache(Span<byte> pages, int position)
+    {
+        Array.Resize(ref _disk, Math.Max(_disk.Length, DiskBytes));
+        var count = Math.Clamp(Length - position, 0, pages.Length);
+        for (var at = 0; at < count; at += Page)
+        {
+            (_dirty.Contains((position + at) / Page) ? _cache : _disk).AsSpan(position + at, Math.Min(Page, count - at)).CopyTo(pages[at..]);
+        }
+
+        return count;
+    }
+
     /// <summary>A direct write that failed: any of its pages is on the disk, whole or in part; the page cache never had it.</summary>
     public void FailDirect(ReadOnlySpan<byte> source, int position, Random random)
     {

@@ -496,6 +496,13 @@ internal sealed class SimulatedDisk(Random random) : IFiles
             return count;
         }
 
+        public int? TryReadDirect(Span<byte> pages, long position)
+        {
+            Check();
+            Assert.True(pages.Length % FileInode.Page == 0 && position % FileInode.Page == 0, "A direct read is not of whole pages.");
+            return _disk.OpenHandles < _disk.MaxHandles ? _inode.ReadPastCache(pages, (int)position) : null;
+        }
+
         public void Write(IReadOnlyList<ReadOnlyMemory<byte>> sources, long position)
             => Write(sources.SelectMany(s => s.ToArray()).ToArray(), position);
 

@@ -1,0 +1,68 @@
+using System.IO.Hashing;
+using FlyMQ.Files;
+using FlyMQ.Storage.Journal;
+
+namespace FlyMQ.Storage.Segments;
+
+/// <summary>
+/// The end of a segment's file that no checkpoint covers, as a start after a crash finds it on the disk. The replay compares its batches with these bytes instead of writing them again
+/// (docs/decisions/0052). Memory holds only a hash of each side. Used by one thread at a time.
+/// </summary>
+internal sealed class UncoveredBytes
+{
+    private readonly XxHash3 _replayed = new();
+    private readonly string _path;
+    private readonly ulong _hashOnDisk;
+    private long _left;
+
+    private UncoveredBytes(string path, ulong hashOnDisk, long length) => (_path, _hashOnDisk, _left) = (path, hashOnDisk, length);
+
+    /// <summary>True once the replay has come to the end of the file, and all bytes were the journal's.</summary>
+    public bool AreConfirmed => _left == 0;
+
+    /// <summary>Reads the bytes from the disk itself. After a failed flush, the page cache may show bytes that the disk will never have.</summary>
+    /// <param name="file">The segment's file.</param>
+    /// <param name="path">Its path.</param>
+    /// <param name="from">The end of what the checkpoint covers.</param>
+    /// <param name="end">The length of the file.</param>
+    /// <param name="pages">A buffer of whole, aligned pages.</param>
+    /// <returns>Null if they cannot be read that way.</returns>
+    public static UncoveredBytes? TryRead(IFile file, string path, long from, long end, Span<byte> pages)
+    {
+        // Some file systems accept O_DIRECT and use the cache all the same. Linux drops only whole groups of pages.
+        file.DropFromCache(from & -CrashCut.LargestFolioBytes, 0);
+        var hash = new XxHash3();
+        for (var position = from & -ChunkPool.PageSize; position < end; position += pages.Length)
+        {
+            var wanted = (int)Math.Min(pages.Length, end - position);
+            if (file.TryReadDirect(pages[..ChunkPool.AlignUp(wanted)], position) != wanted)
+            {
+                return null;
+            }
+
+            hash.Append(pages[(int)Math.Max(0, from - position)..wanted]);
+        }
+
+        return new UncoveredBytes(path, hash.GetCurrentHashAsUInt64(), end - from);
+    }
+
+    /// <summary>Takes the next batches of the replay. A killed process may have written only a part of its last batch.</summary>
+    /// <returns>Their bytes that lie beyond the end of the file.</returns>
+    /// <exception cref="UnconfirmedBytesException">The batches have reached the end of the file, which has other bytes.</exception>
+    public List<ReadOnlyMemory<byte>> Compare(IReadOnlyList<ReadOnlyMemory<byte>> batches)
+    {
+        List<ReadOnlyMemory<byte>> beyond = [];
+        foreach (var batch in batches)
+        {
+            var inFile = (int)Math.Min(_left, batch.Length);
+            _replayed.Append(batch.Span[..inFile]);
+            _left -= inFile;
+            if (inFile < batch.Length)
+            {
+                beyond.Add(batch[inFile..]);
+            }
+        }
+
+        return _left == 0 && _replayed.GetCurrentHashAsUInt64() != _hashOnDisk ? throw new UnconfirmedBytesException(_path) : beyond;
+    }
+}
