@@ -203,13 +203,13 @@ public sealed class LogStore : ILogStore
         var store = new LogStore(files, options, time, logger);
         try
         {
-            store.Recover(configOf, topicOf, keepsUncovered: true, recovery, cancellation);
+            store.Recover(configOf, topicOf, comparesUncovered: true, recovery, cancellation);
         }
         catch (UnconfirmedBytesException e)
         {
             store.Events.RecoversAgain(e.Path);
             store = new LogStore(files, options, time, logger);
-            store.Recover(configOf, topicOf, keepsUncovered: false, recovery, cancellation);
+            store.Recover(configOf, topicOf, comparesUncovered: false, recovery, cancellation);
         }
 
         recovery?.End(time.GetElapsedTime(began));
@@ -459,12 +459,12 @@ public sealed class LogStore : ILogStore
     /// <summary>The settler has done a piece of its work, or the thread that flushes for it: the health check looks for that.</summary>
     internal void Stepped() => Interlocked.Increment(ref _steps);
 
-    private void Recover(Func<TopicIdPartition, LogConfig> configOf, Func<TopicIdPartition, string?>? topicOf, bool keepsUncovered, RecoveryProgress? progress, CancellationToken cancellation)
+    private void Recover(Func<TopicIdPartition, LogConfig> configOf, Func<TopicIdPartition, string?>? topicOf, bool comparesUncovered, RecoveryProgress? progress, CancellationToken cancellation)
     {
         var recovery = new StoreRecovery(this, _options, _logs, _strays, _folders, Removals, _chunks, _queue, _checkpoints, _checkpointer, _startsFile, topicOf ?? (_ => null));
         try
         {
-            Journal = recovery.OpenLogs(configOf, keepsUncovered, progress, cancellation);
+            Journal = recovery.OpenLogs(configOf, comparesUncovered, progress, cancellation);
         }
         catch (Exception e) when (e is OperationCanceledException or UnconfirmedBytesException)
         {
@@ -539,7 +539,7 @@ public sealed class LogStore : ILogStore
 
         // A stray's folder holds its records, also when it could not be opened the first time.
         var (checkpoint, fence) = _strays.CheckpointIn(folder, id);
-        LogRecovery.Open(log, checkpoint, fence, clean: false);
+        LogRecovery.Open(log, checkpoint, fence, clean: false, buffers: null);
         if (log.EndOffset > Offset.Zero)
         {
             Events.LogBack(topic, id.Partition, log.StartOffset.Value, log.EndOffset.Value);

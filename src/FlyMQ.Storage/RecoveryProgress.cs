@@ -66,8 +66,8 @@ public sealed class RecoveryProgress(TimeProvider time)
 
     internal void Replayed(long bytes, long records)
     {
-        Volatile.Write(ref _replayedBytes, bytes);
-        Volatile.Write(ref _replayedRecords, records);
+        Volatile.Write(ref _replayedBytes, Math.Max(_replayedBytes, bytes));
+        Volatile.Write(ref _replayedRecords, Math.Max(_replayedRecords, records));
     }
 
     internal void End(TimeSpan took)

@@ -48,7 +48,7 @@ public sealed class RecordCountTests : IDisposable
             store.CheckpointOnce();
             log.Append(TestBatches.Batch(5), new LeaderEpoch(1));
             store.FlushOnce();
-            // Behind the checkpoint: cut off by the next start, and counted again as it is replayed.
+            // Behind the checkpoint: counted again as the next start replays it.
             store.SettleOnce();
         }
 

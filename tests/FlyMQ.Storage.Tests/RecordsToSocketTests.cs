@@ -72,7 +72,7 @@ public sealed class RecordsToSocketTests : IDisposable
         }
     }
 
-    // The answer waits in its socket while the broker is killed, and the next start cuts the segment back to the checkpoint that is on disk.
+    // The answer waits in its socket while the broker is killed, and the next start may cut the segment back to the checkpoint that is on disk.
     [Theory]
     [InlineData(false, false)]
     [InlineData(true, false)]

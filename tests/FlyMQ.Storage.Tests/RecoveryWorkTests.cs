@@ -140,6 +140,18 @@ public sealed class RecoveryWorkTests : IDisposable
         Assert.Equal(Enumerable.Range(150, 50), store.Find(First)!.RecoverProducers().Batches.Select(batch => (int)batch.BaseOffset.Value));
     }
 
+    [Fact]
+    public async Task A_start_also_reads_the_headers_of_the_batches_that_it_has_confirmed()
+    {
+        await CrashAsync(partitions: 1, checkpointed: 1, later: 50, valueBytes: 64 << 10);
+
+        var files = new CountingFiles();
+        await using var store = Open(files, new LogStoreOptions { DataDir = _folder });
+
+        Assert.InRange(files.LogReads, 50, 60);
+        Assert.Equal(Enumerable.Range(0, 51), store.Find(First)!.RecoverProducers().Batches.Select(batch => (int)batch.BaseOffset.Value));
+    }
+
     /// <summary>The second snapshot ends within an entry.</summary>
     [Theory]
     [InlineData(EncodedInlineEntries, true)]

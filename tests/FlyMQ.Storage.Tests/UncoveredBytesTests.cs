@@ -1,5 +1,7 @@
+using System.Collections.Concurrent;
 using FlyMQ.Files;
 using FlyMQ.Records;
+using FlyMQ.Storage.Recovery;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Storage.Tests;
@@ -15,8 +17,6 @@ public sealed class UncoveredBytesTests : IDisposable
     private readonly CountingFiles _files = new();
     private int _partitions = 2;
 
-    public UncoveredBytesTests() => ThreadCounters.SkipUnlessCountedIn(_folder);
-
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Theory]
@@ -31,6 +31,67 @@ public sealed class UncoveredBytesTests : IDisposable
         await AssertRecoveredAsync(expected);
 
         Assert.Equal((lacking, 0), (_files.WrittenBytes, _files.Cuts));
+    }
+
+    [Fact]
+    public async Task Bytes_that_stay_are_flushed_before_the_checkpoint_covers_them()
+    {
+        var expected = await CrashAsync(settled: Acknowledged);
+
+        await AssertRecoveredAsync(expected);
+
+        Assert.Equal((0, 0), (_files.WrittenBytes, _files.Cuts));
+        Assert.All(Enumerable.Range(0, _partitions), p => Assert.Equal(
+            ["drop", "read", "flush", "checkpoint"],
+            _files.Calls.Where(call => call.Path == SegmentsOf(p).Single() || call.Name == "checkpoint").Select(call => call.Name).SkipWhile(name => name != "drop").Distinct()));
+    }
+
+    /// <summary>That is how a file looks after a failed flush.</summary>
+    [Fact]
+    public async Task Bytes_that_only_the_page_cache_has_right_are_written_again()
+    {
+        var expected = await CrashAsync();
+        _files.IsDiskWrong = true;
+
+        await AssertRecoveredAsync(expected);
+
+        AssertAllWereWrittenAgain(expected);
+    }
+
+    [Fact]
+    public async Task A_last_page_of_zeros_is_written_again_because_a_lost_page_reads_the_same()
+    {
+        var expected = await CrashAsync(settled: Acknowledged, endsWithZeros: true);
+
+        await AssertRecoveredAsync(expected);
+
+        AssertAllWereWrittenAgain(expected);
+    }
+
+    [Fact]
+    public async Task A_recovery_that_begins_again_has_kept_no_salvage_of_its_first_attempt()
+    {
+        await CrashAsync(settled: Acknowledged);
+        Change(file => file.Write([1, 2, 3]), at: SeekOrigin.End);
+        File.WriteAllBytes(SegmentsOf(0).Single(), []);
+
+        await using var store = Open(_files, LogConfig.Default, threads: false);
+
+        // The second attempt would need room for a second copy.
+        Assert.Equal(["cut", "salvage"], _files.Calls.Select(call => call.Name).Where(name => name is "cut" or "salvage"));
+    }
+
+    [Fact]
+    public async Task A_copy_of_a_folder_has_no_open_file_left_from_an_attempt_that_was_given_up()
+    {
+        await CrashAsync();
+        var copy = Directory.CreateDirectory(Path.Combine(_folder, "topics", "copy-1")).FullName;
+        Change(file => file.Write([1, 2, 3]), at: SeekOrigin.End);
+        Array.ForEach(Directory.GetFiles(Path.GetDirectoryName(SegmentsOf(1)[0])!), file => File.Copy(file, Path.Combine(copy, Path.GetFileName(file))));
+
+        await Open(_files, LogConfig.Default, threads: false).DisposeAsync();
+
+        Assert.Equal(0, _files.OpenLogs);
     }
 
     [Theory]
@@ -65,15 +126,20 @@ public sealed class UncoveredBytesTests : IDisposable
         });
 
         await AssertRecoveredAsync(expected);
+
+        AssertAllWereCutAtTheCheckpoint(expected);
     }
 
     [Fact]
     public async Task Bytes_after_the_last_batch_of_the_journal_are_cut_off()
     {
         var expected = await CrashAsync(settled: Acknowledged);
-        Change(file => file.SetLength(file.Length + 1));
+        Change(file => file.WriteByte(1), at: SeekOrigin.End);
 
         await AssertRecoveredAsync(expected);
+
+        AssertAllWereWrittenAgain(expected);
+        Assert.Equal(0, _files.OpenLogs);
     }
 
     [Fact]
@@ -94,18 +160,9 @@ public sealed class UncoveredBytesTests : IDisposable
 
         await AssertRecoveredAsync(expected);
 
-        Assert.Equal((expected.Sum(log => log[Checkpointed..].Sum(batch => batch.Length)), _partitions), (_files.WrittenBytes, _files.Cuts));
-    }
-
-    [Fact]
-    public async Task A_recovery_that_begins_again_leaves_no_file_open()
-    {
-        var expected = await CrashAsync(settled: Acknowledged);
-        Change(file => file.SetLength(file.Length + 1));
-
-        await AssertRecoveredAsync(expected);
-
-        Assert.Equal((_partitions, 0), (_files.Cuts, _files.OpenLogs));
+        AssertAllWereWrittenAgain(expected);
+        // The cache may have the only readable copy of the page in which the checkpoint ends.
+        Assert.DoesNotContain(_files.Calls, call => call.Name == "drop");
     }
 
     [Fact]
@@ -116,22 +173,25 @@ public sealed class UncoveredBytesTests : IDisposable
         var shown = Array.ConvertAll([0, 60, 0, 30, 80], done =>
         {
             progress.Report(done, 100);
-            return progress.Percent;
+            progress.Replayed(bytes: 10 * done, records: done);
+            return (progress.Percent, progress.ReplayedBytes, progress.ReplayedRecords);
         });
 
-        Assert.Equal([0, 60, 60, 60, 80], shown);
+        Assert.Equal([(0, 0, 0), (60, 600, 60), (60, 600, 60), (60, 600, 60), (80, 800, 80)], shown);
     }
 
     // Returns the batches of each log.
-    private async Task<byte[][][]> CrashAsync(int settled = Settled)
+    private async Task<byte[][][]> CrashAsync(int settled = Settled, bool endsWithZeros = false)
     {
+        Assert.SkipUnless(new DriveInfo(_folder).DriveType == DriveType.Fixed, "The temporary folder is on no disk, so it may have no direct reads.");
         await using var store = Open(OsFiles.Instance, LogConfig.Default, threads: false);
         var logs = await store.CreateAsync("orders", [.. Enumerable.Range(0, _partitions).Select(p => new TopicIdPartition(Topic, p))], LogConfig.Default);
         for (var i = 0; i < Acknowledged; i++)
         {
             foreach (var log in logs)
             {
-                log.Append(TestBatches.Batch(1, valueBytes: ValueBytes + i, fill: (byte)((log.Id.Partition * Acknowledged) + i)), new LeaderEpoch(1));
+                var fill = endsWithZeros && i == Acknowledged - 1 ? 0 : (log.Id.Partition * Acknowledged) + i;
+                log.Append(TestBatches.Batch(1, valueBytes: ValueBytes + i, fill: (byte)fill), new LeaderEpoch(1));
             }
 
             store.FlushOnce();
@@ -159,6 +219,16 @@ public sealed class UncoveredBytesTests : IDisposable
         }
     }
 
+    private void AssertAllWereWrittenAgain(byte[][][] expected)
+    {
+        AssertAllWereCutAtTheCheckpoint(expected);
+        Assert.Equal(expected.Sum(log => log[Checkpointed..].Sum(batch => batch.Length)), _files.WrittenBytes);
+    }
+
+    // A cut anywhere else could zero bytes that a socket of the killed process still refers to.
+    private void AssertAllWereCutAtTheCheckpoint(byte[][][] expected) =>
+        Assert.Equal(expected.Select(log => log[..Checkpointed].Sum(batch => (long)batch.Length)), _files.CutLengths);
+
     private static ReadOnlySpan<byte> Join(IEnumerable<byte[]> parts) => parts.Aggregate((byte[])[], (all, part) => [.. all, .. part]);
 
     private static byte[][] BatchesOf(IPartitionLog log) => [.. log.ReadAll(Offset.Zero).Select(batch => batch.Bytes)];
@@ -166,27 +236,41 @@ public sealed class UncoveredBytesTests : IDisposable
     private string[] SegmentsOf(int partition) => [.. Directory.GetFiles(Path.Combine(_folder, "topics", $"orders-{partition}"), "*.log").Order(StringComparer.Ordinal)];
 
     // The last log, so that the replay has confirmed another one before.
-    private void Change(Action<FileStream> change)
+    private void Change(Action<FileStream> change, SeekOrigin at = SeekOrigin.Begin)
     {
         using var file = File.Open(SegmentsOf(_partitions - 1).Single(), FileMode.Open);
+        file.Seek(0, at);
         change(file);
     }
 
     private LogStore Open(IFiles files, LogConfig config, bool threads) =>
         LogStore.Open(files, new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0, Threads = threads }, _ => config, TimeProvider.System, NullLogger.Instance);
 
-    /// <summary>Counts what is done to log files.</summary>
+    /// <summary>Notes what is done to log files.</summary>
     private sealed class CountingFiles : ForwardedFiles
     {
-        private int _writtenBytes, _cuts, _openLogs;
+        private int _writtenBytes, _openLogs;
 
         public bool HasDirectReads { get; set; } = true;
 
         public int WrittenBytes => _writtenBytes;
 
-        public int Cuts => _cuts;
+        /// <summary>True if direct reads find another byte than the page cache has.</summary>
+        public bool IsDiskWrong { get; set; }
+
+        public ConcurrentQueue<(string Name, string Path)> Calls { get; } = new();
+
+        public ConcurrentQueue<long> CutLengths { get; } = new();
+
+        public int Cuts => CutLengths.Count;
 
         public int OpenLogs => _openLogs;
+
+        public override void Rename(string from, string to)
+        {
+            Calls.Enqueue((Path.GetFileName(to) == StoreCheckpoint.FileName ? "checkpoint" : Path.GetExtension(to).TrimStart('.'), to));
+            base.Rename(from, to);
+        }
 
         public override IFile Open(string path, FileOpenMode mode, FileAccessHint hint = FileAccessHint.Buffered)
         {
@@ -197,12 +281,34 @@ public sealed class UncoveredBytesTests : IDisposable
             }
 
             Interlocked.Increment(ref _openLogs);
-            return new CountedFile(file, this);
+            return new CountedFile(file, path, this);
         }
 
-        private sealed class CountedFile(IFile file, CountingFiles files) : ForwardedFile(file)
+        private sealed class CountedFile(IFile file, string path, CountingFiles files) : ForwardedFile(file)
         {
-            public override int? TryReadDirect(Span<byte> pages, long position) => files.HasDirectReads ? base.TryReadDirect(pages, position) : null;
+            public override int? TryReadDirect(Span<byte> pages, long position)
+            {
+                files.Calls.Enqueue(("read", path));
+                var read = files.HasDirectReads ? base.TryReadDirect(pages, position) : null;
+                if (files.IsDiskWrong && read > 0)
+                {
+                    pages[read.Value - 1] ^= 1;
+                }
+
+                return read;
+            }
+
+            public override void DropFromCache(long position, long length)
+            {
+                files.Calls.Enqueue(("drop", path));
+                base.DropFromCache(position, length);
+            }
+
+            public override void Flush()
+            {
+                files.Calls.Enqueue(("flush", path));
+                base.Flush();
+            }
 
             public override void Write(IReadOnlyList<ReadOnlyMemory<byte>> sources, long position)
             {
@@ -212,7 +318,8 @@ public sealed class UncoveredBytesTests : IDisposable
 
             public override void Truncate(long length)
             {
-                Interlocked.Increment(ref files._cuts);
+                files.Calls.Enqueue(("cut", path));
+                files.CutLengths.Enqueue(length);
                 base.Truncate(length);
             }
 

@@ -10,7 +10,7 @@ namespace FlyMQ.Storage.Recovery;
 /// <param name="find">A log by its id; null when it was deleted since.</param>
 /// <param name="queue">Tells that a log has something to settle.</param>
 /// <param name="settle">Moves all of that into segments, as far as the disk has room. Throws when too much is left, which ends the replay.</param>
-/// <param name="requireConfirmed">Throws if a segment has <see cref="UncoveredBytes"/> left.</param>
+/// <param name="requireConfirmed">Throws if a segment has bytes that the replay has not confirmed yet.</param>
 /// <param name="checkpoint">Says on disk that everything up to a record is in segments. Throws when it cannot.</param>
 /// <param name="salvage">Keeps the batches of damaged logs.</param>
 internal sealed class JournalReplay(

@@ -17,7 +17,7 @@ internal static class LogRecovery
     /// <param name="fence">The reason, from the checkpoint, why the log is out of service for good; null when it is not.</param>
     /// <param name="clean">The store was closed cleanly, and the checkpoint knows the log.</param>
     /// <param name="buffers">Memory to read the <see cref="UncoveredBytes"/> with, if a replay follows that can confirm them. Null cuts them off.</param>
-    public static void Open(PartitionLog log, LogCheckpoint checkpoint, string? fence, bool clean, ChunkPool? buffers = null)
+    public static void Open(PartitionLog log, LogCheckpoint checkpoint, string? fence, bool clean, ChunkPool? buffers)
     {
         var paths = log.Files;
         var files = paths.Files;

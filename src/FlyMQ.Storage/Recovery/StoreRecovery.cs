@@ -43,7 +43,7 @@ internal sealed class StoreRecovery
     private readonly ConcurrentDictionary<TopicIdPartition, RaisedStart> _uncoveredStarts = [];
     private bool _clean;
     private bool _isFirst;
-    private bool _keepsUncovered;
+    private bool _comparesUncovered;
     private bool _holdsTooMuch;
     private long _replayed;
 
@@ -81,15 +81,15 @@ internal sealed class StoreRecovery
 
     /// <summary>Opens the logs and replays the journal over them.</summary>
     /// <param name="configOf">Returns the configuration of a log.</param>
-    /// <param name="keepsUncovered">True if the replay compares the <see cref="UncoveredBytes"/> of segments. Otherwise they are cut off and written again.</param>
+    /// <param name="comparesUncovered">True if the replay compares the <see cref="UncoveredBytes"/> of segments. Otherwise they are cut off and written again.</param>
     /// <param name="progress">Told how far the replay is.</param>
     /// <param name="cancellation">Gives the recovery up.</param>
     /// <returns>The journal, to which nothing may be appended before <see cref="End"/>.</returns>
     /// <exception cref="OperationCanceledException">The files are as a crash would leave them.</exception>
     /// <exception cref="UnconfirmedBytesException">The files are as a crash would leave them.</exception>
-    public Journal.Journal OpenLogs(Func<TopicIdPartition, LogConfig> configOf, bool keepsUncovered, RecoveryProgress? progress, CancellationToken cancellation)
+    public Journal.Journal OpenLogs(Func<TopicIdPartition, LogConfig> configOf, bool comparesUncovered, RecoveryProgress? progress, CancellationToken cancellation)
     {
-        _keepsUncovered = keepsUncovered;
+        _comparesUncovered = comparesUncovered;
         _files.CreateFolder(_topicsPath);
         _files.CreateFolder(_journalPath);
         // The process that ended may have failed to sync these folders. Without a sync now, files that this start sees could disappear later.
@@ -119,7 +119,7 @@ internal sealed class StoreRecovery
             _checkpointer.Add(log);
         }
 
-        ReadAhead(many, ReadHeadersOfIndexes);
+        ReadAhead(many, ReadHeadersForIndexes);
         try
         {
             Replay(reader, checkpoint, progress, cancellation);
@@ -132,7 +132,8 @@ internal sealed class StoreRecovery
             throw NoRoom(e);
         }
 
-        ReadAhead(many, ReadHeadersOfProducers);
+        // After the replay, because confirmed batches are not in the page cache.
+        ReadAhead(many, ReadHeadersForProducers);
         return new Journal.Journal(_files, _journalPath, _options, _chunks, _store.Events, _store.Time, reader.NextGeneration(_clean, _options.NewSecret()), reader.LastSequence);
     }
 
@@ -237,11 +238,16 @@ internal sealed class StoreRecovery
             _uncoveredStarts[log.Id] = start;
         }
 
-        LogRecovery.Open(log, raised, fence, _clean && known, _keepsUncovered ? _chunks : null);
+        LogRecovery.Open(log, raised, fence, _clean && known, _comparesUncovered ? _chunks : null);
+        if (_logs.TryGetValue(log.Id, out var replaced))
+        {
+            replaced.Settled.CloseFiles();
+        }
+
         _logs[log.Id] = log;
     }
 
-    // The replay and the partitions would read these headers for one log after the other. Here they are read for many logs at once, as readers may.
+    // The replay and the partitions would read batch headers for one log after the other. Here they are read for many logs at once, as readers may.
     private void ReadAhead(ManyAtOnce many, Action<PartitionLog> read)
     {
         if (_clean || !_options.Threads)
@@ -262,10 +268,10 @@ internal sealed class StoreRecovery
         });
     }
 
-    private static void ReadHeadersOfIndexes(PartitionLog log) => _ = log.State.Segments is [.., { Size: > 0 } last] ? last.FindMaxTimestampMs() : 0;
+    private static void ReadHeadersForIndexes(PartitionLog log) => _ = log.State.Segments is [.., { Size: > 0 } last] ? last.FindMaxTimestampMs() : 0;
 
     // The partition restores its producers from these, and then finds them in the page cache.
-    private static void ReadHeadersOfProducers(PartitionLog log) =>
+    private static void ReadHeadersForProducers(PartitionLog log) =>
         _ = new LogContents(log.State).HeadersFrom(Offset.Max(log.StartOffset, log.Snapshots.KnownBelow)).Take(MaxHeadersAhead).Count();
 
     // No checkpoint may cover bytes that were not compared to the end of their file.
@@ -359,14 +365,10 @@ internal sealed class StoreRecovery
             }
         });
         _missing.RequireNone();
-        salvage.Finish();
-        _queue.SettleOnce();
-        if (_store.Failure is not null)
-        {
-            throw NotSettled();
-        }
-
+        SettleOrFail();
         RequireConfirmed();
+        // Not earlier: a recovery that begins again would need room for a second copy.
+        salvage.Finish();
         foreach (var log in _logs.Values.Where(l => l.EndOffset < l.StartOffset && !l.IsFrozen))
         {
             if (log.State.TailBytes > 0)
@@ -381,15 +383,19 @@ internal sealed class StoreRecovery
         _replayed = replay.Records;
     }
 
-    // Batches that find no room on the disk stay in memory. The last process held no more than this allows, but another program may have taken the room of what this start has cut off.
-    private void Settle()
+    private void SettleOrFail()
     {
         _queue.SettleOnce();
         if (_store.Failure is not null)
         {
             throw NotSettled();
         }
+    }
 
+    // Batches that find no room on the disk stay in memory. The last process held no more than this allows, but another program may take the room of what a start cuts off or deletes.
+    private void Settle()
+    {
+        SettleOrFail();
         _holdsTooMuch = _queue.IsStalled && _chunks.BytesOut - UnsettledOfInternalLogs() > MaxUnsettledOfTails * _options.TailMemoryBytes;
         if (_holdsTooMuch)
         {

@@ -32,6 +32,7 @@ internal sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
     private bool _isInSync;
     private bool _isKept;
     private string? _lost;
+    private UncoveredBytes? _uncovered;
 
     /// <summary>The file's place in <see cref="OpenLogFiles"/>, which alone changes it.</summary>
     public int Place { get; set; }
@@ -41,6 +42,9 @@ internal sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
 
     /// <summary>True if <see cref="KeepIfRoom"/> has kept the file open.</summary>
     public bool IsKept => Volatile.Read(ref _isKept);
+
+    /// <summary>True while the file has <see cref="UncoveredBytes"/> that the replay has not confirmed. Nobody may rely on what follows the checkpoint then.</summary>
+    public bool IsUnconfirmed => _uncovered is not null;
 
     /// <summary>The open file, which stays so until the use is disposed.</summary>
     /// <exception cref="IOException"/>
@@ -58,8 +62,20 @@ internal sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
     /// <param name="position">The end of the segment.</param>
     /// <param name="bypassesCache">True if the page cache need not keep the bytes. A large piece is written past it, a small one leaves it once it is on the disk.</param>
     /// <returns>True if the piece was written past the page cache.</returns>
+    /// <exception cref="UnconfirmedBytesException">Only during a recovery.</exception>
     public bool Write(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position, bool bypassesCache = false)
     {
+        if (_uncovered is { } uncovered)
+        {
+            (pieces, position) = (uncovered.ConfirmAndTakeRest(pieces), uncovered.End);
+            // The comparison ends before the write. If that finds no room, its retry writes these batches whole.
+            _uncovered = uncovered.IsAtEnd ? null : uncovered;
+            if (pieces.Count == 0)
+            {
+                return false;
+            }
+        }
+
         var end = position;
         for (var i = 0; i < pieces.Count; i++)
         {
@@ -213,35 +229,49 @@ internal sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
         }
     }
 
-    /// <summary>Recovery. Reads what no checkpoint covers. The file needs a flush afterwards, as if this process had written those bytes.</summary>
-    /// <inheritdoc cref="UncoveredBytes.TryRead"/>
-    public UncoveredBytes? TryReadUncovered(string path, long from, long end, Span<byte> pages)
+    /// <summary>Recovery. Keeps the <see cref="UncoveredBytes"/> for the next writes to confirm, or else cuts them off.</summary>
+    /// <param name="path">The file's path.</param>
+    /// <param name="from">The end of what the checkpoint covers.</param>
+    /// <param name="end">The length of the file.</param>
+    /// <param name="buffers">Memory to read them with. Null cuts them off.</param>
+    public void KeepOrCutUncovered(string path, long from, long end, ChunkPool? buffers)
     {
         using var use = Use(toWrite: true);
-        TakeInheritedError();
-        var uncovered = UncoveredBytes.TryRead(use.File, path, from, end, pages);
-        if (uncovered is not null)
+        TakeInheritedError(use.File);
+        // The pool gives a whole chunk.
+        if (buffers?.Rent(ChunkPool.PageSize) is { } buffer)
         {
-            Volatile.Write(ref _needsFlush, true);
+            try
+            {
+                _uncovered = UncoveredBytes.TryRead(use.File, path, from, end, buffer.GetSpan());
+            }
+            finally
+            {
+                buffer.Release();
+            }
         }
 
-        return uncovered;
+        if (_uncovered is null)
+        {
+            // The read may have made Linux write dirty pages.
+            TakeInheritedError(use.File);
+            use.File.Truncate(from);
+        }
+
+        // Kept bytes need it too. This way a checkpoint of many logs flushes them together.
+        Volatile.Write(ref _needsFlush, true);
     }
 
-    /// <summary>
-    /// Recovery. Linux reports a failed write of the process before to the next one that flushes the file, and that would end this start. The error concerns only bytes that no checkpoint covers. Those are
-    /// compared with the journal, or cut off.
-    /// </summary>
-    public void TakeInheritedError()
+    // Linux reports a failed write of the process before to the next one that flushes the file, and that would end this start.
+    private static void TakeInheritedError(IFile file)
     {
-        using var use = Use(toWrite: true);
         try
         {
-            use.File.AwaitWriteBack(0, 0);
+            file.AwaitWriteBack(0, 0);
         }
         catch (IOException)
         {
-            // The journal has those batches.
+            // The error concerns only bytes that no checkpoint covers, and the journal has those.
         }
     }
 

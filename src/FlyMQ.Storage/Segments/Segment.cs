@@ -21,7 +21,6 @@ internal sealed class Segment
     private bool _isNew;
     private bool _unlinked;
     private bool _isInherited;
-    private UncoveredBytes? _uncovered;
 
     /// <summary>A segment that is there.</summary>
     /// <param name="files">Its folder.</param>
@@ -84,8 +83,8 @@ internal sealed class Segment
 
     public string LogPath => _files.PathOf(BaseOffset, LogFileNames.Log);
 
-    /// <summary>True while the file has <see cref="UncoveredBytes"/> that the replay has not confirmed. Nobody may rely on what follows the checkpoint then.</summary>
-    public bool IsUnconfirmed => _uncovered is not null;
+    /// <inheritdoc cref="LogFile.IsUnconfirmed"/>
+    public bool IsUnconfirmed => _log.IsUnconfirmed;
 
     /// <summary>The files have lost their names, or are about to.</summary>
     public bool IsUnlinked => Volatile.Read(ref _unlinked);
@@ -185,7 +184,7 @@ internal sealed class Segment
         // Before the log file is written, after which its handle cannot be had for another file until it is flushed.
         LoadIndexesAsSettler();
         _indexes.RequireWhole();
-        var isDirect = _uncovered is { } uncovered ? WriteBeyond(uncovered, pieces) : _log.Write(pieces, _size, bypassesCache);
+        var isDirect = _log.Write(pieces, _size, bypassesCache);
         IsDirty = true;
         var position = _size;
         foreach (var batch in batches)
@@ -197,14 +196,6 @@ internal sealed class Segment
 
         Volatile.Write(ref _size, position);
         return isDirect;
-    }
-
-    private bool WriteBeyond(UncoveredBytes uncovered, IReadOnlyList<ReadOnlyMemory<byte>> pieces)
-    {
-        var beyond = uncovered.Compare(pieces);
-        // Before the write: if that finds no room, the next attempt writes all of these batches.
-        _uncovered = uncovered.AreConfirmed ? null : uncovered;
-        return beyond.Count > 0 && _log.Write(beyond, _size + pieces.Sum(piece => (long)piece.Length) - beyond.Sum(piece => (long)piece.Length));
     }
 
     /// <summary>Settler. Notes what a checkpoint that begins now has to bring to disk.</summary>
@@ -314,32 +305,15 @@ internal sealed class Segment
         IsDirty = true;
     }
 
-    /// <summary>
-    /// Recovery. Takes over the file of a process that has crashed, and may have changed it without a flush. Bytes after the segment's size are kept for the replay to confirm, or else cut off.
-    /// </summary>
+    /// <summary>Recovery. Takes over the file after a crash. The last process may have changed it without a flush.</summary>
     /// <param name="length">The length of the file.</param>
-    /// <param name="buffers">Memory to read those bytes with. Null cuts them off.</param>
+    /// <param name="buffers">Memory to read the <see cref="UncoveredBytes"/> with. Null cuts them off.</param>
     public void Inherit(long length, ChunkPool? buffers)
     {
         (_isInherited, IsDirty) = (true, true);
-        _uncovered = length > _size && buffers is not null ? TryReadUncovered(length, buffers) : null;
-        if (length > _size && _uncovered is null)
+        if (length > _size)
         {
-            _log.TakeInheritedError();
-            _log.Truncate(_size);
-        }
-    }
-
-    private UncoveredBytes? TryReadUncovered(long length, ChunkPool buffers)
-    {
-        var buffer = buffers.Rent(ChunkPool.PageSize);
-        try
-        {
-            return _log.TryReadUncovered(LogPath, _size, length, buffer.GetSpan());
-        }
-        finally
-        {
-            buffer.Release();
+            _log.KeepOrCutUncovered(LogPath, _size, length, buffers);
         }
     }
 

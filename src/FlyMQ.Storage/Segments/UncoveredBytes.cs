@@ -15,10 +15,13 @@ internal sealed class UncoveredBytes
     private readonly ulong _hashOnDisk;
     private long _left;
 
-    private UncoveredBytes(string path, ulong hashOnDisk, long length) => (_path, _hashOnDisk, _left) = (path, hashOnDisk, length);
+    private UncoveredBytes(string path, ulong hashOnDisk, long from, long end) => (_path, _hashOnDisk, _left, End) = (path, hashOnDisk, end - from, end);
 
-    /// <summary>True once the replay has come to the end of the file, and all bytes were the journal's.</summary>
-    public bool AreConfirmed => _left == 0;
+    /// <summary>The length of the file.</summary>
+    public long End { get; }
+
+    /// <summary>True once the replay has come to the end of the file.</summary>
+    public bool IsAtEnd => _left == 0;
 
     /// <summary>Reads the bytes from the disk itself. After a failed flush, the page cache may show bytes that the disk will never have.</summary>
     /// <param name="file">The segment's file.</param>
@@ -26,13 +29,21 @@ internal sealed class UncoveredBytes
     /// <param name="from">The end of what the checkpoint covers.</param>
     /// <param name="end">The length of the file.</param>
     /// <param name="pages">A buffer of whole, aligned pages.</param>
-    /// <returns>Null if they cannot be read that way.</returns>
+    /// <returns>Null if a read cannot show that the disk has them.</returns>
     public static UncoveredBytes? TryRead(IFile file, string path, long from, long end, Span<byte> pages)
     {
+        // The first page also has covered bytes. If a failed write has left it unreadable, only its copy in the cache can mend it.
+        var firstPage = from & -ChunkPool.PageSize;
+        if (file.TryReadDirect(pages[..ChunkPool.PageSize], firstPage) is null)
+        {
+            return null;
+        }
+
         // Some file systems accept O_DIRECT and use the cache all the same. Linux drops only whole groups of pages.
         file.DropFromCache(from & -CrashCut.LargestFolioBytes, 0);
         var hash = new XxHash3();
-        for (var position = from & -ChunkPool.PageSize; position < end; position += pages.Length)
+        ReadOnlySpan<byte> read = [];
+        for (var position = firstPage; position < end; position += pages.Length)
         {
             var wanted = (int)Math.Min(pages.Length, end - position);
             if (file.TryReadDirect(pages[..ChunkPool.AlignUp(wanted)], position) != wanted)
@@ -40,16 +51,19 @@ internal sealed class UncoveredBytes
                 return null;
             }
 
-            hash.Append(pages[(int)Math.Max(0, from - position)..wanted]);
+            read = pages[(int)Math.Max(0, from - position)..wanted];
+            hash.Append(read);
         }
 
-        return new UncoveredBytes(path, hash.GetCurrentHashAsUInt64(), end - from);
+        // A lost page reads as zeros too. If it is the last one, the file is shorter on the disk, and no flush would change that.
+        var inLastPage = (int)(end - Math.Max(from, (end - 1) & -ChunkPool.PageSize));
+        return read[^inLastPage..].ContainsAnyExcept((byte)0) ? new UncoveredBytes(path, hash.GetCurrentHashAsUInt64(), from, end) : null;
     }
 
     /// <summary>Takes the next batches of the replay. A killed process may have written only a part of its last batch.</summary>
     /// <returns>Their bytes that lie beyond the end of the file.</returns>
     /// <exception cref="UnconfirmedBytesException">The batches have reached the end of the file, which has other bytes.</exception>
-    public List<ReadOnlyMemory<byte>> Compare(IReadOnlyList<ReadOnlyMemory<byte>> batches)
+    public List<ReadOnlyMemory<byte>> ConfirmAndTakeRest(IReadOnlyList<ReadOnlyMemory<byte>> batches)
     {
         List<ReadOnlyMemory<byte>> beyond = [];
         foreach (var batch in batches)
@@ -63,6 +77,6 @@ internal sealed class UncoveredBytes
             }
         }
 
-        return _left == 0 && _replayed.GetCurrentHashAsUInt64() != _hashOnDisk ? throw new UnconfirmedBytesException(_path) : beyond;
+        return IsAtEnd && _replayed.GetCurrentHashAsUInt64() != _hashOnDisk ? throw new UnconfirmedBytesException(_path) : beyond;
     }
 }
