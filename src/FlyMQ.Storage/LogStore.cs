@@ -18,7 +18,6 @@ namespace FlyMQ.Storage;
 public sealed class LogStore : ILogStore
 {
     private const string TopicsFolder = "topics";
-    private const int CreatedTogether = 8;
 
     private readonly LogStoreOptions _options;
     private readonly ConcurrentDictionary<TopicIdPartition, PartitionLog> _logs = new();
@@ -30,6 +29,7 @@ public sealed class LogStore : ILogStore
     private readonly SettleQueue _queue;
     private readonly Checkpointer _checkpointer;
     private readonly Checkpoints _checkpoints;
+    private readonly LogCatalog _catalog;
     private readonly StartsFile _startsFile;
     private readonly RoomMaker _roomMaker;
     private readonly Settler _settler;
@@ -58,6 +58,7 @@ public sealed class LogStore : ILogStore
         _folders = new LogFolders(Files, TopicsPath, Events);
         Removals = new FileRemovals(Files, Events, time, () => NeedsRoomSoon, options.Threads ? OnOwnThreadAsync : null);
         _checkpointer = new Checkpointer(Files, options, _logs, Events, Stepped);
+        _catalog = new LogCatalog(this, _logs, _folders, _strays, _checkpointer, options.DataDir);
         _queue = new SettleQueue(this, _logs, _checkpointer);
         _startsFile = new StartsFile(Files, options.DataDir);
         _roomMaker = new RoomMaker(this, _logs, _queue, _checkpointer, _startsFile, options.Sync);
@@ -225,58 +226,15 @@ public sealed class LogStore : ILogStore
 
     public IPartitionLog? Find(TopicIdPartition id) => _logs.GetValueOrDefault(id);
 
-    public async ValueTask<IPartitionLog> CreateAsync(TopicIdPartition id, string topic, LogConfig config)
-    {
-        await FreeNamesAsync(topic, [id]).ConfigureAwait(false);
-        return Create(id, topic, config);
-    }
+    public ValueTask<IPartitionLog> CreateAsync(TopicIdPartition id, string topic, LogConfig config) => _catalog.CreateAsync(id, topic, config);
 
-    public async ValueTask<IReadOnlyList<IPartitionLog>> CreateAsync(string topic, IReadOnlyList<TopicIdPartition> ids, LogConfig config)
-    {
-        await FreeNamesAsync(topic, ids).ConfigureAwait(false);
-        var logs = new List<IPartitionLog>(ids.Count);
-        await OnOwnThreadAsync(() =>
-        {
-            var missing = ids.Where(id => !_logs.ContainsKey(id) && !_strays.Has(topic, id)).ToList();
-            _space.WithRoomFor(config.MayUseReserve ? 0 : missing.Count, () =>
-            {
-                // The flushes of a single log are quicker than one of the whole file system, which others write to.
-                var made = ids.Count >= CreatedTogether ? _folders.MakeTogether(topic, missing) : [];
-                logs.AddRange(ids.Select(id => Create(id, topic, config, hasNewFolder: made.Contains(id))));
-            });
-        }).ConfigureAwait(false);
-        return logs;
-    }
+    public ValueTask<IReadOnlyList<IPartitionLog>> CreateAsync(string topic, IReadOnlyList<TopicIdPartition> ids, LogConfig config) => _catalog.CreateAsync(topic, ids, config);
 
-    public async ValueTask SetAsideAsync(IReadOnlyCollection<TopicIdPartition> ids) => await OnSettlerAsync(() => SetAsideNow(ids)).ConfigureAwait(false);
+    public async ValueTask SetAsideAsync(IReadOnlyCollection<TopicIdPartition> ids) => await OnSettlerAsync(() => _catalog.SetAside(ids)).ConfigureAwait(false);
 
     public ValueTask DeleteAsync(TopicIdPartition id) => DeleteAsync([id]);
 
-    public async ValueTask DeleteAsync(IReadOnlyCollection<TopicIdPartition> ids)
-    {
-        var leaving = new List<PartitionLog>(ids.Count);
-        foreach (var id in ids)
-        {
-            if (_logs.TryRemove(id, out var log))
-            {
-                log.Leave("The partition was deleted.");
-                leaving.Add(log);
-            }
-        }
-
-        if (leaving.Count == 0)
-        {
-            return;
-        }
-
-        List<string> gone = [];
-        await OnSettlerAsync(() =>
-        {
-            leaving.ForEach(_checkpointer.Forget);
-            gone = _folders.RenameDeleted(leaving);
-        }).ConfigureAwait(false);
-        await RemoveAsync(gone).ConfigureAwait(false);
-    }
+    public ValueTask DeleteAsync(IReadOnlyCollection<TopicIdPartition> ids) => _catalog.DeleteAsync(ids);
 
     public ValueTask WaitForRoomAsync(CancellationToken cancellation)
     {
@@ -352,22 +310,7 @@ public sealed class LogStore : ILogStore
     public void CloseIdleFilesOnce() => _settler.CloseIdleFilesOnce();
 
     /// <summary>Another of the settler's steps: deletes the folders of deleted logs that could not be deleted at first.</summary>
-    public void DeleteLeftFoldersOnce()
-    {
-        if (!_folders.HasLeft)
-        {
-            return;
-        }
-
-        try
-        {
-            _ = RemoveAsync(_folders.DeleteLeft());
-        }
-        catch (IOException)
-        {
-            // The next turn tries again, and so does the next deletion.
-        }
-    }
+    public void DeleteLeftFoldersOnce() => _catalog.DeleteLeftFolders();
 
     /// <summary>Settles everything, flushes it, says so on disk, and frees the journal files that are no longer needed.</summary>
     public void CheckpointOnce() => TryCheckpoint();
@@ -484,101 +427,7 @@ public sealed class LogStore : ILogStore
         }
 
         _space.LookOnce();
-        _ = RemoveAsync(recovery.Deleted);
-    }
-
-    // A full disk may have kept the folder of a deleted log where it was. There may be room now.
-    private async ValueTask FreeNamesAsync(string topic, IReadOnlyList<TopicIdPartition> ids)
-    {
-        if (_folders.StuckFolderOf(topic, ids) is null)
-        {
-            return;
-        }
-
-        await OnSettlerAsync(DeleteLeftFoldersOnce).ConfigureAwait(false);
-        if (_folders.StuckFolderOf(topic, ids) is { } folder)
-        {
-            throw new IOException($"{folder} belongs to a deleted topic and cannot be deleted yet.");
-        }
-    }
-
-    private PartitionLog Create(TopicIdPartition id, string topic, LogConfig config, bool hasNewFolder = false)
-    {
-        if (_logs.TryGetValue(id, out var there))
-        {
-            return there;
-        }
-
-        if (Failure is { } failure)
-        {
-            throw new IOException(failure);
-        }
-
-        var folder = _folders.PathOf(topic, id.Partition);
-        var log = new PartitionLog(this, id, topic, folder, config);
-        if (!hasNewFolder)
-        {
-            _folders.RemoveUnfinished(folder);
-            if (!Files.FolderExists(folder) && !_strays.TryBringBack(topic, id, folder))
-            {
-                _folders.Make(folder, id.TopicId);
-                hasNewFolder = true;
-            }
-        }
-
-        if (hasNewFolder)
-        {
-            _logs[id] = log;
-            return log;
-        }
-
-        if (PartitionMetadataFile.Read(Files, folder) != id.TopicId)
-        {
-            throw new IOException($"{folder} exists and belongs to another topic.");
-        }
-
-        // A stray's folder holds its records, also when it could not be opened the first time.
-        var (checkpoint, fence) = _strays.CheckpointIn(folder, id);
-        LogRecovery.Open(log, checkpoint, fence, clean: false, buffers: null);
-        if (log.EndOffset > Offset.Zero)
-        {
-            Events.LogBack(topic, id.Partition, log.StartOffset.Value, log.EndOffset.Value);
-        }
-
-        _logs[id] = log;
-        // The next checkpoint is to know it. The settler passes over logs that are not in the store, so it may have missed it once.
-        QueueToSettle(log);
-        QueueToCount(log);
-        return log;
-    }
-
-    // Removing large files takes long. Producers may wait for the settler, and new topics for the deletion of others.
-    private Task RemoveAsync(List<string> folders) =>
-        Removals.TryAdd(folders) ? Task.CompletedTask : OnOwnThreadAsync(() => folders.ForEach(Removals.Remove));
-
-    private void SetAsideNow(IReadOnlyCollection<TopicIdPartition> ids)
-    {
-        // A log that is set aside takes nothing of the journal along: its files hold everything.
-        if (!TryCheckpoint())
-        {
-            throw new IOException(Failure ?? $"There is no room in {_options.DataDir} to settle the journal: {SpaceWatch.Describe(Files, _options.DataDir)}.");
-        }
-
-        foreach (var id in ids)
-        {
-            if (!_logs.TryGetValue(id, out var log))
-            {
-                continue;
-            }
-
-            _strays.SetAside(log, _checkpointer.Of(id));
-            _logs.TryRemove(id, out _);
-            _checkpointer.Forget(log);
-            var folder = _strays.PathOf(log.Topic, id);
-            log.Leave("The cluster's metadata does not know the partition.");
-            log.Settled.Forget(folder);
-            Events.LogSetAside(log.Topic, id.Partition, id.TopicId, folder);
-        }
+        _ = _catalog.RemoveAsync(recovery.Deleted);
     }
 
     private void CloseCleanly()
