@@ -389,6 +389,37 @@ public class FullDiskTests
         Assert.InRange(progress.ReplayedBytes, 1 << 20, Batches / 2 << 20);
     }
 
+    /// <summary>The first log's batch finds no room, and the settler would keep all later batches in memory although their segment has them.</summary>
+    [Fact]
+    public async Task A_start_without_room_cuts_off_what_it_cannot_confirm()
+    {
+        var ids = Enumerable.Range(0, 2).Select(partition => new TopicIdPartition(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), partition)).ToList();
+        var store = Open(minFreeBytes: 0);
+        List<byte[]> written = [];
+        foreach (var (id, batches) in ids.Zip([1, 60]))
+        {
+            var log = await store.CreateAsync(id, "orders", LogConfig.Default);
+            for (var i = 0; i < batches; i++)
+            {
+                Assert.Equal(LogFault.None, Append(store, log, valueBytes: 300_000, fill: (byte)(i + 1)));
+                store.SettleOnce();
+            }
+
+            written.Add(BytesOf(log));
+        }
+
+        _disk.Kill();
+        using (var first = _disk.Open(_disk.Paths.Single(path => path.Contains("orders-0", StringComparison.Ordinal) && path.EndsWith(".log", StringComparison.Ordinal)), FileOpenMode.Existing, FileAccessHint.Buffered))
+        {
+            first.Truncate(0);
+        }
+
+        _disk.Capacity = _disk.UsedBytes;
+        store = Open(minFreeBytes: 0);
+
+        Assert.All(ids, id => Assert.True(written[id.Partition].AsSpan().SequenceEqual(BytesOf(store.Find(id)!))));
+    }
+
     /// <summary>Each shard of the groups may add a MiB to tails that are full. A start that had no room to settle refused to hold so much.</summary>
     [Fact]
     public async Task A_start_without_room_holds_what_groups_have_added_to_full_tails()
@@ -413,18 +444,6 @@ public class FullDiskTests
         _disk.Capacity = 0;
         store = Open(minFreeBytes: 0, configOf: ConfigOf);
         Assert.All(ids, id => Assert.True(written[id.Partition].AsSpan().SequenceEqual(BytesOf(store.Find(id)!))));
-
-        static byte[] BytesOf(IPartitionLog log)
-        {
-            var bytes = new ArrayBufferWriter<byte>();
-            for (var offset = Offset.Zero; offset < log.EndOffset; offset += 1)
-            {
-                using var records = log.Read(offset, log.EndOffset, 1, atLeastOneBatch: true).Records!;
-                records.CopyTo(bytes);
-            }
-
-            return bytes.WrittenSpan.ToArray();
-        }
     }
 
     [Theory, InlineData(true), InlineData(false)]
@@ -503,10 +522,24 @@ public class FullDiskTests
         await store.DisposeAsync();
     }
 
-    private static LogFault Append(LogStore store, IPartitionLog log, bool flush = true, int valueBytes = 1000, bool? diskWasFull = null)
+    private static byte[] BytesOf(IPartitionLog log)
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        for (var offset = Offset.Zero; offset < log.EndOffset; offset += 1)
+        {
+            using var records = log.Read(offset, log.EndOffset, 1, atLeastOneBatch: true).Records!;
+            records.CopyTo(bytes);
+        }
+
+        return bytes.WrittenSpan.ToArray();
+    }
+
+    private static LogFault Append(LogStore store, IPartitionLog log, bool flush = true, int valueBytes = 1000, bool? diskWasFull = null, byte fill = 0)
     {
         using var builder = new RecordBatchBuilder();
-        builder.Append(1, null, new byte[valueBytes]);
+        var value = new byte[valueBytes];
+        value.AsSpan().Fill(fill);
+        builder.Append(1, null, value);
         var bytes = builder.Build();
         RecordBatchHeader.TryRead(bytes, out var header);
         var fault = log.Append(new ReadOnlySequence<byte>(bytes), header, log.EndOffset, new LeaderEpoch(1), diskWasFull).Fault;
