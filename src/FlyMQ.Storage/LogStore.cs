@@ -204,13 +204,13 @@ public sealed class LogStore : ILogStore
         var store = new LogStore(files, options, time, logger);
         try
         {
-            store.Recover(configOf, topicOf, comparesUncovered: true, recovery, cancellation);
+            store.Recover(configOf, topicOf, comparesUncovered: true, began, recovery, cancellation);
         }
         catch (UnconfirmedBytesException e)
         {
             store.Events.RecoversAgain(e.Path);
             store = new LogStore(files, options, time, logger);
-            store.Recover(configOf, topicOf, comparesUncovered: false, recovery, cancellation);
+            store.Recover(configOf, topicOf, comparesUncovered: false, began, recovery, cancellation);
         }
 
         recovery?.End(time.GetElapsedTime(began));
@@ -402,7 +402,8 @@ public sealed class LogStore : ILogStore
     /// <summary>The settler has done a piece of its work, or the thread that flushes for it: the health check looks for that.</summary>
     internal void Stepped() => Interlocked.Increment(ref _steps);
 
-    private void Recover(Func<TopicIdPartition, LogConfig> configOf, Func<TopicIdPartition, string?>? topicOf, bool comparesUncovered, RecoveryProgress? progress, CancellationToken cancellation)
+    private void Recover(
+        Func<TopicIdPartition, LogConfig> configOf, Func<TopicIdPartition, string?>? topicOf, bool comparesUncovered, long began, RecoveryProgress? progress, CancellationToken cancellation)
     {
         var recovery = new StoreRecovery(this, _options, _logs, _strays, _folders, Removals, _chunks, _queue, _checkpoints, _checkpointer, _startsFile, topicOf ?? (_ => null));
         try
@@ -418,7 +419,7 @@ public sealed class LogStore : ILogStore
 
         Journal.Failed = reason => Fail(new IOException(reason), reason);
         Journal.HalfFull = _settler.WakeOnce;
-        recovery.End();
+        recovery.End(began);
         _checkpoints.MayDropSegments = true;
         _roomMaker.Restore(recovery.UncoveredStarts);
         if (Failure is { } failure)

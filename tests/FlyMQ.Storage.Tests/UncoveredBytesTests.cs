@@ -2,7 +2,9 @@ using System.Collections.Concurrent;
 using FlyMQ.Files;
 using FlyMQ.Records;
 using FlyMQ.Storage.Recovery;
-using Microsoft.Extensions.Logging.Abstractions;
+using FlyMQ.Tests;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Time.Testing;
 
 namespace FlyMQ.Storage.Tests;
 
@@ -15,6 +17,8 @@ public sealed class UncoveredBytesTests : IDisposable
 
     private readonly string _folder = Directory.CreateTempSubdirectory("flymq-uncovered-").FullName;
     private readonly CountingFiles _files = new();
+    private readonly LoggedLines _lines = new(LogLevel.Information);
+    private TimeProvider _time = TimeProvider.System;
     private int _partitions = 2;
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
@@ -41,9 +45,38 @@ public sealed class UncoveredBytesTests : IDisposable
         await AssertRecoveredAsync(expected);
 
         Assert.Equal((0, 0), (_files.WrittenBytes, _files.Cuts));
-        Assert.All(Enumerable.Range(0, _partitions), p => Assert.Equal(
-            ["drop", "read", "flush", "checkpoint"],
-            _files.Calls.Where(call => call.Path == SegmentsOf(p).Single() || call.Name == "checkpoint").Select(call => call.Name).SkipWhile(name => name != "drop").Distinct()));
+        Assert.All(Enumerable.Range(0, _partitions), p => Assert.Equal(["drop", "read", "flush", "checkpoint"], CallsFromDrop(p)));
+    }
+
+    [Fact]
+    public async Task Bytes_that_stay_in_many_files_are_flushed_together()
+    {
+        _partitions = 20;
+        var expected = await CrashAsync(settled: Acknowledged);
+
+        await AssertRecoveredAsync(expected);
+
+        Assert.All(Enumerable.Range(0, _partitions), p => Assert.Equal(["drop", "read", "confirm", "checkpoint"], CallsFromDrop(p)));
+    }
+
+    [Fact]
+    public async Task A_recovery_that_begins_again_names_the_file_and_counts_the_time_of_both_attempts()
+    {
+        await CrashAsync(settled: Acknowledged);
+        Change(file => file.WriteByte(1), at: SeekOrigin.End);
+        var time = new FakeTimeProvider();
+        // Only the first attempt drops pages, once for each file.
+        (_time, _files.Dropping) = (time, () => time.Advance(TimeSpan.FromMilliseconds(350)));
+
+        await using var store = Open(_files, LogConfig.Default, threads: false);
+
+        Assert.Equal(
+            [
+                "The last run did not end cleanly: replaying the journal over 2 logs.",
+                $"The journal does not confirm the end of {SegmentsOf(1).Single()}. The recovery begins again, and writes everything after the last checkpoint anew.",
+                "Recovered 2 logs with 18 journal records in 700 ms.",
+            ],
+            _lines.Where(line => !line.StartsWith("Replayed ", StringComparison.Ordinal)));
     }
 
     /// <summary>That is how a file looks after a failed flush.</summary>
@@ -229,6 +262,9 @@ public sealed class UncoveredBytesTests : IDisposable
     private void AssertAllWereCutAtTheCheckpoint(byte[][][] expected) =>
         Assert.Equal(expected.Select(log => log[..Checkpointed].Sum(batch => (long)batch.Length)), _files.CutLengths);
 
+    private IEnumerable<string> CallsFromDrop(int partition) =>
+        _files.Calls.Where(call => call.Path == SegmentsOf(partition).Single() || call.Name == "checkpoint").Select(call => call.Name).SkipWhile(name => name != "drop").Distinct();
+
     private static ReadOnlySpan<byte> Join(IEnumerable<byte[]> parts) => parts.Aggregate((byte[])[], (all, part) => [.. all, .. part]);
 
     private static byte[][] BatchesOf(IPartitionLog log) => [.. log.ReadAll(Offset.Zero).Select(batch => batch.Bytes)];
@@ -244,7 +280,7 @@ public sealed class UncoveredBytesTests : IDisposable
     }
 
     private LogStore Open(IFiles files, LogConfig config, bool threads) =>
-        LogStore.Open(files, new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0, Threads = threads }, _ => config, TimeProvider.System, NullLogger.Instance);
+        LogStore.Open(files, new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0, Threads = threads }, _ => config, _time, _lines);
 
     /// <summary>Notes what is done to log files.</summary>
     private sealed class CountingFiles : ForwardedFiles
@@ -257,6 +293,9 @@ public sealed class UncoveredBytesTests : IDisposable
 
         /// <summary>True if direct reads find another byte than the page cache has.</summary>
         public bool IsDiskWrong { get; set; }
+
+        /// <summary>Called before pages of a file are dropped from the cache.</summary>
+        public Action? Dropping { get; set; }
 
         public ConcurrentQueue<(string Name, string Path)> Calls { get; } = new();
 
@@ -301,6 +340,7 @@ public sealed class UncoveredBytesTests : IDisposable
             public override void DropFromCache(long position, long length)
             {
                 files.Calls.Enqueue(("drop", path));
+                files.Dropping?.Invoke();
                 base.DropFromCache(position, length);
             }
 
@@ -308,6 +348,12 @@ public sealed class UncoveredBytesTests : IDisposable
             {
                 files.Calls.Enqueue(("flush", path));
                 base.Flush();
+            }
+
+            public override void ConfirmSync(string synced)
+            {
+                files.Calls.Enqueue(("confirm", path));
+                base.ConfirmSync(synced);
             }
 
             public override void Write(IReadOnlyList<ReadOnlyMemory<byte>> sources, long position)

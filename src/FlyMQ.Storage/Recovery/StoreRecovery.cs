@@ -37,7 +37,6 @@ internal sealed class StoreRecovery
     private readonly string _topicsPath;
     private readonly string _journalPath;
     private readonly string _marker;
-    private readonly long _started;
     private readonly Func<TopicIdPartition, string?> _topicOf;
     private readonly MissingLogs _missing;
     private readonly ConcurrentDictionary<TopicIdPartition, RaisedStart> _uncoveredStarts = [];
@@ -70,7 +69,6 @@ internal sealed class StoreRecovery
         _topicsPath = store.TopicsPath;
         _journalPath = Path.Combine(options.DataDir, "journal");
         _marker = Path.Combine(options.DataDir, StoreCheckpoint.CleanShutdown);
-        _started = store.Time.GetTimestamp();
     }
 
     /// <summary>The folders of deleted logs that are still there. There may be tens of thousands, and clients need not wait for their removal.</summary>
@@ -138,8 +136,9 @@ internal sealed class StoreRecovery
     }
 
     /// <summary>Writes a checkpoint of everything that was replayed. If there is no room for that, the journal is held until the settler has written one.</summary>
+    /// <param name="began">The timestamp at which the first attempt began.</param>
     /// <exception cref="IOException">The store has failed, or the data folder is new and has no room for its first checkpoint.</exception>
-    public void End()
+    public void End(long began)
     {
         if (_clean)
         {
@@ -164,7 +163,7 @@ internal sealed class StoreRecovery
         _uncoveredStarts.Clear();
         if (_logs.Count > 0)
         {
-            _store.Events.Recovered(_logs.Count, _replayed, (long)_store.Time.GetElapsedTime(_started).TotalMilliseconds);
+            _store.Events.Recovered(_logs.Count, _replayed, (long)_store.Time.GetElapsedTime(began).TotalMilliseconds);
         }
     }
 
@@ -345,7 +344,8 @@ internal sealed class StoreRecovery
 
     private void Replay(JournalReader reader, StoreCheckpoint checkpoint, RecoveryProgress? progress, CancellationToken cancellation)
     {
-        if (!_clean && (_logs.Count > 0 || !_isFirst))
+        // An attempt that does not compare is the second one, and has a line of its own.
+        if (!_clean && _comparesUncovered && (_logs.Count > 0 || !_isFirst))
         {
             _store.Events.Recovering(_logs.Count);
         }
