@@ -136,6 +136,12 @@ internal sealed class BrokerHost : IRunningBroker
             // Also when clients would not go: what they were told is on disk, and the next start is quicker for it.
             await _logs.CloseCleanlyAsync(CancellationToken.None);
         }
+
+        if (_logs.Failure is { } failure)
+        {
+            // The exit code tells the operator that the segments alone do not have all records.
+            throw new IOException(failure);
+        }
     }
 
     public async ValueTask DisposeAsync()

@@ -40,7 +40,7 @@ public sealed class FlushFailures
         await ExpectStoreFailedAsync(broker);
         await producer.VerifyAsync(broker);
 
-        await broker.StopAsync();
+        await ExpectUncleanStopAsync(broker);
         // With interval an acknowledgement does not wait for the disk: what came last before the failure may be gone with it.
         await ExpectAllIsWellAfterAStartAsync(broker, producer, sync == "commit" ? int.MaxValue : 20);
     }
@@ -59,7 +59,7 @@ public sealed class FlushFailures
             await ExpectStoreFailedAsync(broker);
         }
 
-        await broker.StopAsync();
+        await ExpectUncleanStopAsync(broker);
         await ExpectAllIsWellAfterAStartAsync(broker, producer);
     }
 
@@ -138,6 +138,12 @@ public sealed class FlushFailures
         // The folder itself can be written, and the metadata log is another.
         Assert.Equal("healthy", (string?)checks["storage"]!["status"]);
         Assert.Equal("healthy", (string?)checks["metadata"]!["status"]);
+    }
+
+    private static async Task ExpectUncleanStopAsync(BrokerProcess broker)
+    {
+        Assert.Equal(1, await broker.StopAsync());
+        Assert.Matches("The broker could not stop cleanly, and the next start recovers: .*Input/output error", broker.LogTail);
     }
 
     private static async Task ExpectAllIsWellAfterAStartAsync(BrokerProcess broker, WordProducer before, int maxBefore = int.MaxValue)
