@@ -45,7 +45,7 @@ public sealed class UncoveredBytesTests : IDisposable
         await AssertRecoveredAsync(expected);
 
         Assert.Equal((0, 0), (_files.WrittenBytes, _files.Cuts));
-        Assert.All(Enumerable.Range(0, _partitions), p => Assert.Equal(["drop", "read", "flush", "checkpoint"], CallsFromDrop(p)));
+        Assert.All(Enumerable.Range(0, _partitions), p => Assert.Equal(["drop", "read", "rewrite", "flush", "checkpoint"], CallsFromDrop(p)));
     }
 
     [Fact]
@@ -56,7 +56,7 @@ public sealed class UncoveredBytesTests : IDisposable
 
         await AssertRecoveredAsync(expected);
 
-        Assert.All(Enumerable.Range(0, _partitions), p => Assert.Equal(["drop", "read", "confirm", "checkpoint"], CallsFromDrop(p)));
+        Assert.All(Enumerable.Range(0, _partitions), p => Assert.Equal(["drop", "read", "rewrite", "confirm", "checkpoint"], CallsFromDrop(p)));
     }
 
     [Fact]
@@ -84,7 +84,7 @@ public sealed class UncoveredBytesTests : IDisposable
     public async Task Bytes_that_only_the_page_cache_has_right_are_written_again()
     {
         var expected = await CrashAsync();
-        _files.IsDiskWrong = true;
+        _files.WrongOnDisk = expected[0][..Settled].Sum(batch => batch.Length) - 2;
 
         await AssertRecoveredAsync(expected);
 
@@ -92,9 +92,33 @@ public sealed class UncoveredBytesTests : IDisposable
     }
 
     [Fact]
-    public async Task A_last_page_of_zeros_is_written_again_because_a_lost_page_reads_the_same()
+    public async Task A_last_page_of_zeros_stays()
     {
         var expected = await CrashAsync(settled: Acknowledged, endsWithZeros: true);
+
+        await AssertRecoveredAsync(expected);
+
+        Assert.Equal((0, 0), (_files.WrittenBytes, _files.Cuts));
+    }
+
+    /// <summary>The page in which the checkpoint ends was written again for later batches, and that write has failed.</summary>
+    [Fact]
+    public async Task Covered_bytes_that_only_the_page_cache_has_right_stay_in_it()
+    {
+        var expected = await CrashAsync();
+        _files.WrongOnDisk = expected[0][..Checkpointed].Sum(batch => batch.Length) - 1;
+
+        await AssertRecoveredAsync(expected);
+
+        AssertAllWereWrittenAgain(expected);
+        Assert.DoesNotContain(_files.Calls, call => call.Name == "drop");
+    }
+
+    [Fact]
+    public async Task Bytes_are_written_again_if_the_last_one_finds_no_room()
+    {
+        var expected = await CrashAsync();
+        _files.HasRoomToRewrite = false;
 
         await AssertRecoveredAsync(expected);
 
@@ -289,10 +313,14 @@ public sealed class UncoveredBytesTests : IDisposable
 
         public bool HasDirectReads { get; set; } = true;
 
+        /// <summary>The bytes of batches.</summary>
         public int WrittenBytes => _writtenBytes;
 
-        /// <summary>True if direct reads find another byte than the page cache has.</summary>
-        public bool IsDiskWrong { get; set; }
+        /// <summary>The position in each file at which direct reads find another byte than the page cache has.</summary>
+        public long WrongOnDisk { get; set; } = -1;
+
+        /// <summary>False on a full file system that never overwrites in place.</summary>
+        public bool HasRoomToRewrite { get; set; } = true;
 
         /// <summary>Called before pages of a file are dropped from the cache.</summary>
         public Action? Dropping { get; set; }
@@ -329,9 +357,9 @@ public sealed class UncoveredBytesTests : IDisposable
             {
                 files.Calls.Enqueue(("read", path));
                 var read = files.HasDirectReads ? base.TryReadDirect(pages, position) : null;
-                if (files.IsDiskWrong && read > 0)
+                if (files.WrongOnDisk >= position && files.WrongOnDisk < position + read)
                 {
-                    pages[read.Value - 1] ^= 1;
+                    pages[(int)(files.WrongOnDisk - position)] ^= 1;
                 }
 
                 return read;
@@ -354,6 +382,12 @@ public sealed class UncoveredBytesTests : IDisposable
             {
                 files.Calls.Enqueue(("confirm", path));
                 base.ConfirmSync(synced);
+            }
+
+            public override void Write(ReadOnlySpan<byte> source, long position)
+            {
+                files.Calls.Enqueue(("rewrite", path));
+                base.Write(files.HasRoomToRewrite ? source : throw new StorageFullException($"No room in {path}."), position);
             }
 
             public override void Write(IReadOnlyList<ReadOnlyMemory<byte>> sources, long position)

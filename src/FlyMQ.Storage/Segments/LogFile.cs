@@ -243,7 +243,7 @@ internal sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
         {
             try
             {
-                _uncovered = UncoveredBytes.TryRead(use.File, path, from, end, buffer.GetSpan());
+                _uncovered = UncoveredBytes.TryKeep(use.File, path, from, end, buffer.GetSpan());
             }
             finally
             {
@@ -258,7 +258,7 @@ internal sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
             use.File.Truncate(from);
         }
 
-        // Kept bytes need it too. This way a checkpoint of many logs flushes them together.
+        // Also for kept bytes, whose last page was written again.
         Volatile.Write(ref _needsFlush, true);
     }
 

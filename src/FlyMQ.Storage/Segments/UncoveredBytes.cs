@@ -23,41 +23,26 @@ internal sealed class UncoveredBytes
     /// <summary>True once the replay has come to the end of the file.</summary>
     public bool IsAtEnd => _left == 0;
 
-    /// <summary>Reads the bytes from the disk itself. After a failed flush, the page cache may show bytes that the disk will never have.</summary>
+    /// <summary>
+    /// Reads the bytes from the disk itself. After a failed flush, the page cache may show bytes that the disk will never have. The next flush of the file makes its length durable.
+    /// </summary>
     /// <param name="file">The segment's file.</param>
     /// <param name="path">Its path.</param>
     /// <param name="from">The end of what the checkpoint covers.</param>
     /// <param name="end">The length of the file.</param>
     /// <param name="pages">A buffer of whole, aligned pages.</param>
-    /// <returns>Null if a read cannot show that the disk has them.</returns>
-    public static UncoveredBytes? TryRead(IFile file, string path, long from, long end, Span<byte> pages)
+    /// <returns>Null if the bytes cannot be kept. The caller cuts them off.</returns>
+    public static UncoveredBytes? TryKeep(IFile file, string path, long from, long end, Span<byte> pages)
     {
-        // The first page also has covered bytes. If a failed write has left it unreadable, only its copy in the cache can mend it.
-        var firstPage = from & -ChunkPool.PageSize;
-        if (file.TryReadDirect(pages[..ChunkPool.PageSize], firstPage) is null)
+        try
         {
+            return DiskHasCoveredPart(file, from, pages) && TryHash(file, from, end, pages) is { } hash && TryRewriteLastByte(file, end) ? new UncoveredBytes(path, hash, from, end) : null;
+        }
+        catch (IOException)
+        {
+            // The journal has these bytes. If the error lasts, the cut or the replay reports it.
             return null;
         }
-
-        // Some file systems accept O_DIRECT and use the cache all the same. Linux drops only whole groups of pages.
-        file.DropFromCache(from & -CrashCut.LargestFolioBytes, 0);
-        var hash = new XxHash3();
-        ReadOnlySpan<byte> read = [];
-        for (var position = firstPage; position < end; position += pages.Length)
-        {
-            var wanted = (int)Math.Min(pages.Length, end - position);
-            if (file.TryReadDirect(pages[..ChunkPool.AlignUp(wanted)], position) != wanted)
-            {
-                return null;
-            }
-
-            read = pages[(int)Math.Max(0, from - position)..wanted];
-            hash.Append(read);
-        }
-
-        // A lost page reads as zeros too. If it is the last one, the file is shorter on the disk, and no flush would change that.
-        var inLastPage = (int)(end - Math.Max(from, (end - 1) & -ChunkPool.PageSize));
-        return read[^inLastPage..].ContainsAnyExcept((byte)0) ? new UncoveredBytes(path, hash.GetCurrentHashAsUInt64(), from, end) : null;
     }
 
     /// <summary>Takes the next batches of the replay. A killed process may have written only a part of its last batch.</summary>
@@ -78,5 +63,46 @@ internal sealed class UncoveredBytes
         }
 
         return IsAtEnd && _replayed.GetCurrentHashAsUInt64() != _hashOnDisk ? throw new UnconfirmedBytesException(_path) : beyond;
+    }
+
+    // The first page also has covered bytes. If a failed write has damaged them, only their copy in the cache can mend the page.
+    private static bool DiskHasCoveredPart(IFile file, long from, Span<byte> pages)
+    {
+        var firstPage = from & -ChunkPool.PageSize;
+        Span<byte> cached = stackalloc byte[(int)(from - firstPage)];
+        return file.TryReadDirect(pages[..ChunkPool.PageSize], firstPage) > cached.Length && file.Read(cached, firstPage) == cached.Length && pages.StartsWith(cached);
+    }
+
+    private static ulong? TryHash(IFile file, long from, long end, Span<byte> pages)
+    {
+        // Some file systems accept O_DIRECT and use the cache all the same. Linux drops only whole groups of pages.
+        file.DropFromCache(from & -CrashCut.LargestFolioBytes, 0);
+        var hash = new XxHash3();
+        for (var position = from & -ChunkPool.PageSize; position < end; position += pages.Length)
+        {
+            var wanted = (int)Math.Min(pages.Length, end - position);
+            if (file.TryReadDirect(pages[..ChunkPool.AlignUp(wanted)], position) != wanted)
+            {
+                return null;
+            }
+
+            hash.Append(pages[(int)Math.Max(0, from - position)..wanted]);
+        }
+
+        return hash.GetCurrentHashAsUInt64();
+    }
+
+    // After a failed write the file may be shorter on the disk, although all its bytes can be read. A flush raises that length only if it has the last page to write.
+    private static bool TryRewriteLastByte(IFile file, long end)
+    {
+        // The byte comes from the cache, because a socket of the killed process may still refer to that page.
+        Span<byte> last = stackalloc byte[1];
+        if (file.Read(last, end - 1) != last.Length)
+        {
+            return false;
+        }
+
+        file.Write(last, end - 1);
+        return true;
     }
 }

@@ -132,8 +132,8 @@ internal sealed class FileInode : Inode
             Persist(page, Page);
         }
 
+        NoteLength(_dirty, Length);
         _dirty.Clear();
-        _diskLength = Length;
     }
 
     /// <summary>A flush promises what was written before it began. What comes meanwhile needs another one.</summary>
@@ -157,19 +157,20 @@ internal sealed class FileInode : Inode
         }
 
         pages.ForEach(page => Persist(page, Page));
-        _diskLength = Math.Min(length, Length);
+        NoteLength(pages, Math.Min(length, Length));
     }
 
-    /// <summary>Linux marks pages clean even if it could not write them, so the next flush does not try again.</summary>
+    /// <summary>
+    /// Linux marks pages clean even if it could not write them, so the next flush does not try again. A page that the file had before may get its new bytes although the write is reported as failed.
+    /// XFS does not raise the length then.
+    /// </summary>
     public void FailFlush(Random random)
     {
-        foreach (var page in _dirty.Where(_ => random.Next(2) == 0).ToList())
-        {
-            Persist(page, Page);
-        }
-
+        var written = _dirty.Where(_ => random.Next(2) == 0).ToList();
+        written.ForEach(page => Persist(page, Page));
         _dirty.Clear();
-        _diskLength = Math.Max(_diskLength, random.Next(2) == 0 ? Length : 0);
+        var newPagesEnd = EndOf(written.Where(page => page * Page >= _diskLength));
+        _diskLength = Math.Max(_diskLength, random.Next(2) == 0 ? Length : Math.Min(Length, newPagesEnd));
     }
 
     /// <summary>The clean pages of a range are read from the disk again. That shows what a failed flush has lost.</summary>
@@ -263,6 +264,11 @@ internal sealed class FileInode : Inode
         _cache = [.. _disk];
         Length = _diskLength = length;
     }
+
+    private static int EndOf(IEnumerable<int> pages) => (pages.DefaultIfEmpty(-1).Max() + 1) * Page;
+
+    // The length on the disk grows only with a page that is written. So a flush does not mend what a failed one has left.
+    private void NoteLength(IEnumerable<int> written, int length) => _diskLength = Math.Min(length, Math.Max(_diskLength, EndOf(written)));
 
     private void Persist(int page, int bytes)
     {

@@ -405,7 +405,7 @@ public class FullDiskTests
                 store.SettleOnce();
             }
 
-            written.Add(BytesOf(log));
+            written.Add(SmallStore.BytesOf(log));
         }
 
         _disk.Kill();
@@ -417,7 +417,7 @@ public class FullDiskTests
         _disk.Capacity = _disk.UsedBytes;
         store = Open(minFreeBytes: 0);
 
-        Assert.All(ids, id => Assert.True(written[id.Partition].AsSpan().SequenceEqual(BytesOf(store.Find(id)!))));
+        Assert.All(ids, id => Assert.True(written[id.Partition].AsSpan().SequenceEqual(SmallStore.BytesOf(store.Find(id)!))));
     }
 
     /// <summary>Each shard of the groups may add a MiB to tails that are full. A start that had no room to settle refused to hold so much.</summary>
@@ -437,13 +437,13 @@ public class FullDiskTests
                 Assert.Equal(LogFault.None, Append(store, log, valueBytes: ValueBytes));
             }
 
-            written.Add(BytesOf(log));
+            written.Add(SmallStore.BytesOf(log));
         }
 
         _disk.Kill();
         _disk.Capacity = 0;
         store = Open(minFreeBytes: 0, configOf: ConfigOf);
-        Assert.All(ids, id => Assert.True(written[id.Partition].AsSpan().SequenceEqual(BytesOf(store.Find(id)!))));
+        Assert.All(ids, id => Assert.True(written[id.Partition].AsSpan().SequenceEqual(SmallStore.BytesOf(store.Find(id)!))));
     }
 
     [Theory, InlineData(true), InlineData(false)]
@@ -520,18 +520,6 @@ public class FullDiskTests
         Assert.StartsWith("/data/journal/", Assert.Single(_disk.Opened), StringComparison.Ordinal);
         Assert.Equal(minFreeBytes, _disk.FreeBytes("/data"));
         await store.DisposeAsync();
-    }
-
-    private static byte[] BytesOf(IPartitionLog log)
-    {
-        var bytes = new ArrayBufferWriter<byte>();
-        for (var offset = Offset.Zero; offset < log.EndOffset; offset += 1)
-        {
-            using var records = log.Read(offset, log.EndOffset, 1, atLeastOneBatch: true).Records!;
-            records.CopyTo(bytes);
-        }
-
-        return bytes.WrittenSpan.ToArray();
     }
 
     private static LogFault Append(LogStore store, IPartitionLog log, bool flush = true, int valueBytes = 1000, bool? diskWasFull = null, byte fill = 0)

@@ -1,16 +1,13 @@
-using System.Buffers;
 using FlyMQ.Records;
 using FlyMQ.Simulation.Disk;
 using FlyMQ.Storage;
-using Microsoft.Extensions.Logging.Abstractions;
+using static FlyMQ.Simulation.Storage.SmallStore;
 
 namespace FlyMQ.Simulation.Storage;
 
 /// <summary>The power goes while the journal writes a round. Nobody was told of its records, so the next start must not take what is left of it for damage.</summary>
 public class TornFlushTests
 {
-    private static readonly TopicIdPartition Orders = new(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), 0);
-
     [Fact]
     public async Task A_round_that_begins_a_journal_file_may_be_torn_after_a_checkpoint_has_covered_the_file_before()
     {
@@ -46,17 +43,4 @@ public class TornFlushTests
             Assert.True(found.FenceReason is null && found.EndOffset >= new Offset(3), $"seed {seed}: the log ends at {found.EndOffset}. {found.FenceReason}");
         }
     }
-
-    private static void Append(IPartitionLog log, int bytes)
-    {
-        using var builder = new RecordBatchBuilder();
-        builder.Append(1000, null, Enumerable.Repeat((byte)1, bytes).ToArray());
-        var batch = builder.Build();
-        RecordBatchHeader.TryRead(batch, out var header);
-        Assert.Equal(LogFault.None, log.Append(new ReadOnlySequence<byte>(batch), header, log.EndOffset, new LeaderEpoch(1)).Fault);
-    }
-
-    private static LogStore Open(SimulatedDisk disk) => LogStore.Open(
-        disk, new LogStoreOptions { DataDir = "/data", NewSecret = disk.NewSecret, Threads = false, MinFreeBytes = 0, JournalFileBytes = 24 << 10, JournalBytes = 256 << 10, ChunkBytes = 8 << 10 }, _ => LogConfig.Default,
-        TimeProvider.System, NullLogger.Instance);
 }
