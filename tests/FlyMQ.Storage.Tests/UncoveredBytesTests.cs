@@ -56,7 +56,7 @@ public sealed class UncoveredBytesTests : IDisposable
 
         await AssertRecoveredAsync(expected);
 
-        Assert.All(Enumerable.Range(0, _partitions), p => Assert.Equal(["drop", "read", "rewrite", "confirm", "checkpoint"], CallsFromDrop(p)));
+        Assert.All(Enumerable.Range(0, _partitions), p => Assert.Equal(["drop", "read", "rewrite", "confirm-sync", "checkpoint"], CallsFromDrop(p)));
     }
 
     [Fact]
@@ -84,7 +84,7 @@ public sealed class UncoveredBytesTests : IDisposable
     public async Task Bytes_that_only_the_page_cache_has_right_are_written_again()
     {
         var expected = await CrashAsync();
-        _files.WrongOnDisk = expected[0][..Settled].Sum(batch => batch.Length) - 2;
+        _files.WrongOnDisk = PositionOf(Settled, expected[0]) - 1;
 
         await AssertRecoveredAsync(expected);
 
@@ -103,10 +103,10 @@ public sealed class UncoveredBytesTests : IDisposable
 
     /// <summary>The page in which the checkpoint ends was written again for later batches, and that write has failed.</summary>
     [Fact]
-    public async Task Covered_bytes_that_only_the_page_cache_has_right_stay_in_it()
+    public async Task A_first_page_that_only_the_page_cache_has_right_is_not_dropped()
     {
         var expected = await CrashAsync();
-        _files.WrongOnDisk = expected[0][..Checkpointed].Sum(batch => batch.Length) - 1;
+        _files.WrongOnDisk = PositionOf(Checkpointed, expected[0]) - 1;
 
         await AssertRecoveredAsync(expected);
 
@@ -115,7 +115,7 @@ public sealed class UncoveredBytesTests : IDisposable
     }
 
     [Fact]
-    public async Task Bytes_are_written_again_if_the_last_one_finds_no_room()
+    public async Task A_file_whose_last_byte_cannot_be_rewritten_is_cut_and_written_again()
     {
         var expected = await CrashAsync();
         _files.HasRoomToRewrite = false;
@@ -284,10 +284,12 @@ public sealed class UncoveredBytesTests : IDisposable
 
     // A cut anywhere else could zero bytes that a socket of the killed process still refers to.
     private void AssertAllWereCutAtTheCheckpoint(byte[][][] expected) =>
-        Assert.Equal(expected.Select(log => log[..Checkpointed].Sum(batch => (long)batch.Length)), _files.CutLengths);
+        Assert.Equal(expected.Select(log => PositionOf(Checkpointed, log)), _files.CutLengths);
 
     private IEnumerable<string> CallsFromDrop(int partition) =>
         _files.Calls.Where(call => call.Path == SegmentsOf(partition).Single() || call.Name == "checkpoint").Select(call => call.Name).SkipWhile(name => name != "drop").Distinct();
+
+    private static long PositionOf(int batch, byte[][] log) => log[..batch].Sum(bytes => (long)bytes.Length);
 
     private static ReadOnlySpan<byte> Join(IEnumerable<byte[]> parts) => parts.Aggregate((byte[])[], (all, part) => [.. all, .. part]);
 
@@ -380,12 +382,13 @@ public sealed class UncoveredBytesTests : IDisposable
 
             public override void ConfirmSync(string synced)
             {
-                files.Calls.Enqueue(("confirm", path));
+                files.Calls.Enqueue(("confirm-sync", path));
                 base.ConfirmSync(synced);
             }
 
             public override void Write(ReadOnlySpan<byte> source, long position)
             {
+                Assert.Equal((1, Length - 1), (source.Length, position));
                 files.Calls.Enqueue(("rewrite", path));
                 base.Write(files.HasRoomToRewrite ? source : throw new StorageFullException($"No room in {path}."), position);
             }

@@ -139,7 +139,7 @@ internal sealed class BrokerHost : IRunningBroker
 
         if (_logs.Failure is { } failure)
         {
-            // The exit code tells the operator that the segments alone do not have all records.
+            // The process then ends with exit code 1. The operator must know that some records are only in the journal.
             throw new IOException(failure);
         }
     }

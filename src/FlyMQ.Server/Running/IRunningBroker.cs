@@ -32,6 +32,7 @@ public interface IRunningBroker : IAsyncDisposable
     /// Takes no more connections, answers the requests in flight, closes the logs and leaves the marker of a clean shutdown.
     /// Cancellation abandons the wait; the next start then recovers as after a crash.
     /// </summary>
+    /// <exception cref="IOException">The storage has failed, now or earlier. There is no marker, and the next start recovers.</exception>
     Task StopAsync(CancellationToken cancellation);
 }
 

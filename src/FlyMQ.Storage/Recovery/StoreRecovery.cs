@@ -344,7 +344,7 @@ internal sealed class StoreRecovery
 
     private void Replay(JournalReader reader, StoreCheckpoint checkpoint, RecoveryProgress? progress, CancellationToken cancellation)
     {
-        // An attempt that does not compare is the second one, and has a line of its own.
+        // Only the first attempt compares. The second one has logged a line of its own.
         if (!_clean && _comparesUncovered && (_logs.Count > 0 || !_isFirst))
         {
             _store.Events.Recovering(_logs.Count);

@@ -258,7 +258,7 @@ internal sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
             use.File.Truncate(from);
         }
 
-        // Also for kept bytes, whose last page was written again.
+        // A cut file needs a flush. So does a kept one, whose last byte was written again.
         Volatile.Write(ref _needsFlush, true);
     }
 

@@ -24,7 +24,8 @@ internal sealed class UncoveredBytes
     public bool IsAtEnd => _left == 0;
 
     /// <summary>
-    /// Reads the bytes from the disk itself. After a failed flush, the page cache may show bytes that the disk will never have. The next flush of the file makes its length durable.
+    /// Reads the bytes from the disk itself, because after a failed flush the page cache may show bytes that the disk will never have.
+    /// It also writes the last byte again, so that the next flush makes the file's length durable.
     /// </summary>
     /// <param name="file">The segment's file.</param>
     /// <param name="path">Its path.</param>
@@ -36,7 +37,7 @@ internal sealed class UncoveredBytes
     {
         try
         {
-            return DiskHasCoveredPart(file, from, pages) && TryHash(file, from, end, pages) is { } hash && TryRewriteLastByte(file, end) ? new UncoveredBytes(path, hash, from, end) : null;
+            return FirstPageMatchesCache(file, from, pages) && TryHash(file, from, end, pages) is { } hash && TryRewriteLastByte(file, end) ? new UncoveredBytes(path, hash, from, end) : null;
         }
         catch (IOException)
         {
@@ -66,7 +67,7 @@ internal sealed class UncoveredBytes
     }
 
     // The first page also has covered bytes. If a failed write has damaged them, only their copy in the cache can mend the page.
-    private static bool DiskHasCoveredPart(IFile file, long from, Span<byte> pages)
+    private static bool FirstPageMatchesCache(IFile file, long from, Span<byte> pages)
     {
         var firstPage = from & -ChunkPool.PageSize;
         Span<byte> cached = stackalloc byte[(int)(from - firstPage)];
@@ -95,7 +96,7 @@ internal sealed class UncoveredBytes
     // After a failed write the file may be shorter on the disk, although all its bytes can be read. A flush raises that length only if it has the last page to write.
     private static bool TryRewriteLastByte(IFile file, long end)
     {
-        // The byte comes from the cache, because a socket of the killed process may still refer to that page.
+        // A socket of the killed process may still refer to the cached page, so the write must not change it.
         Span<byte> last = stackalloc byte[1];
         if (file.Read(last, end - 1) != last.Length)
         {

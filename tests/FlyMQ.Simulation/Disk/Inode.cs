@@ -132,7 +132,7 @@ internal sealed class FileInode : Inode
             Persist(page, Page);
         }
 
-        NoteLength(_dirty, Length);
+        PersistLength(_dirty, Length);
         _dirty.Clear();
     }
 
@@ -157,7 +157,7 @@ internal sealed class FileInode : Inode
         }
 
         pages.ForEach(page => Persist(page, Page));
-        NoteLength(pages, Math.Min(length, Length));
+        PersistLength(pages, Math.Min(length, Length));
     }
 
     /// <summary>
@@ -268,7 +268,7 @@ internal sealed class FileInode : Inode
     private static int EndOf(IEnumerable<int> pages) => (pages.DefaultIfEmpty(-1).Max() + 1) * Page;
 
     // The length on the disk grows only with a page that is written. So a flush does not mend what a failed one has left.
-    private void NoteLength(IEnumerable<int> written, int length) => _diskLength = Math.Min(length, Math.Max(_diskLength, EndOf(written)));
+    private void PersistLength(IEnumerable<int> written, int length) => _diskLength = Math.Min(length, Math.Max(_diskLength, EndOf(written)));
 
     private void Persist(int page, int bytes)
     {

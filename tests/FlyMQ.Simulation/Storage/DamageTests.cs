@@ -1,4 +1,3 @@
-using System.Buffers;
 using FlyMQ.Records;
 using FlyMQ.Simulation.Disk;
 using FlyMQ.Storage;
@@ -10,7 +9,7 @@ namespace FlyMQ.Simulation.Storage;
 /// <summary>One byte of any file that was on disk changes while the broker is down. Acknowledged records may then be out of reach, but never silently gone.</summary>
 public class DamageTests
 {
-    private static readonly TopicIdPartition Orders = new(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), 0);
+    private static readonly TopicIdPartition Orders = SmallStore.Orders;
 
     [Fact]
     public void A_changed_byte_never_makes_acknowledged_records_disappear_without_a_word()
@@ -93,11 +92,7 @@ public class DamageTests
 
     private static void Append(LogStore store, IPartitionLog log, int bytes)
     {
-        using var builder = new RecordBatchBuilder();
-        builder.Append(1, null, new byte[bytes]);
-        var batch = builder.Build();
-        RecordBatchHeader.TryRead(batch, out var header);
-        Assert.Equal(LogFault.None, log.Append(new ReadOnlySequence<byte>(batch), header, log.EndOffset, new LeaderEpoch(1)).Fault);
+        SmallStore.Append(log, bytes, fill: 0);
         store.FlushOnce();
     }
 

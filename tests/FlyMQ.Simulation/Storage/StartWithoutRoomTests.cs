@@ -13,7 +13,7 @@ namespace FlyMQ.Simulation.Storage;
 public class StartWithoutRoomTests
 {
     private const int Batches = 10;
-    private static readonly TopicIdPartition Orders = new(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), 0), Clicks = Orders with { Partition = 1 };
+    private static readonly TopicIdPartition Orders = SmallStore.Orders, Clicks = Orders with { Partition = 1 };
 
     // Two batches in each segment.
     private static readonly LogConfig Config = LogConfig.Default with { SegmentBytes = 50_000 };
