@@ -116,7 +116,18 @@ internal sealed class OsFile(string path, SafeFileHandle handle) : IFile
         }
     }
 
-    public void Truncate(long length) => RandomAccess.SetLength(handle, length);
+    public void Truncate(long length)
+    {
+        try
+        {
+            RandomAccess.SetLength(handle, length);
+        }
+        catch (IOException e) when (IsFull(e))
+        {
+            // A cut zeroes the rest of its block, which needs a new one if another file shares it.
+            throw new StorageFullException($"No room to cut {path}.", e);
+        }
+    }
 
     public FilePlace PlaceOf(string path)
     {

@@ -125,6 +125,20 @@ public sealed class UncoveredBytesTests : IDisposable
         AssertAllWereWrittenAgain(expected);
     }
 
+    /// <summary>On XFS, a file that shares its blocks with a backup needs room even for a cut.</summary>
+    [Fact]
+    public async Task A_start_that_finds_no_room_for_a_cut_says_so_and_loses_nothing()
+    {
+        var expected = await CrashAsync();
+        (_files.HasRoomToRewrite, _files.HasRoomToCut) = (false, false);
+
+        var refusal = Assert.Throws<StorageFullException>(() => Open(_files, LogConfig.Default, threads: false));
+
+        Assert.StartsWith($"There is no room in {_folder} to recover", refusal.Message, StringComparison.Ordinal);
+        (_files.HasRoomToRewrite, _files.HasRoomToCut) = (true, true);
+        await AssertRecoveredAsync(expected);
+    }
+
     [Fact]
     public async Task A_recovery_that_begins_again_has_kept_no_salvage_of_its_first_attempt()
     {
@@ -324,6 +338,8 @@ public sealed class UncoveredBytesTests : IDisposable
         /// <summary>False on a full file system that never overwrites in place.</summary>
         public bool HasRoomToRewrite { get; set; } = true;
 
+        public bool HasRoomToCut { get; set; } = true;
+
         /// <summary>Called before pages of a file are dropped from the cache.</summary>
         public Action? Dropping { get; set; }
 
@@ -403,7 +419,7 @@ public sealed class UncoveredBytesTests : IDisposable
             {
                 files.Calls.Enqueue(("cut", path));
                 files.CutLengths.Enqueue(length);
-                base.Truncate(length);
+                base.Truncate(files.HasRoomToCut ? length : throw new StorageFullException($"No room in {path}."));
             }
 
             public override void Dispose()

@@ -109,24 +109,24 @@ internal sealed class StoreRecovery
         reader.RequireContinuation(checkpoint.Generation, checkpoint.CoveredSequence);
         var starts = _startsFile.Recover(isCovered: _clean);
         var many = new ManyAtOnce(_store.OnOwnThreadAsync, _options.OpenLogFiles, cancellation);
-        FindLogs(checkpoint, starts, configOf, many);
-        // Later checkpoints repeat the line of a damaged log, so it has to have the raised start.
-        _checkpointer.Restore(checkpoint with { Logs = checkpoint.Logs.ToDictionary(l => l.Key, l => starts.GetValueOrDefault(l.Key).Over(l.Value)) });
-        foreach (var log in _clean ? [] : _logs.Values)
-        {
-            _checkpointer.Add(log);
-        }
-
-        ReadAhead(many, ReadHeadersForIndexes);
         try
         {
+            FindLogs(checkpoint, starts, configOf, many);
+            // Later checkpoints repeat the line of a damaged log, so it has to have the raised start.
+            _checkpointer.Restore(checkpoint with { Logs = checkpoint.Logs.ToDictionary(l => l.Key, l => starts.GetValueOrDefault(l.Key).Over(l.Value)) });
+            foreach (var log in _clean ? [] : _logs.Values)
+            {
+                _checkpointer.Add(log);
+            }
+
+            ReadAhead(many, ReadHeadersForIndexes);
             Replay(reader, checkpoint, progress, cancellation);
         }
         catch (StorageFullException e)
         {
             // Cutting off the uncovered bytes may make the room.
             RequireConfirmed();
-            // The error of a salvage names only its file.
+            // The error of a cut or a salvage names only its file.
             throw NoRoom(e);
         }
 
