@@ -1,0 +1,43 @@
+using System.Buffers;
+using System.Collections.Immutable;
+
+namespace FlyMQ.Metadata.Nodes;
+
+/// <summary>
+/// Requests between the nodes of one cluster. Both ends of a connection have proved that they know the cluster's
+/// secret. No limit for clients applies here.
+/// </summary>
+public interface INodeNetwork
+{
+    /// <summary>The ids of the other nodes.</summary>
+    ImmutableArray<int> Peers { get; }
+
+    /// <summary>A connection of the caller's own, so that its requests never queue behind those of others.</summary>
+    INodeConnection Connect(int nodeId);
+
+    /// <summary>Answers one kind of request from now on. Until then such a request fails at its sender.</summary>
+    void Serve(NodeApi api, NodeHandler handler);
+}
+
+/// <summary>Answers one request. A connection has one request at a time. An exception closes the connection.</summary>
+/// <param name="request">The whole request, valid until the handler ends.</param>
+/// <param name="answer">Sent when the handler has ended.</param>
+public delegate ValueTask NodeHandler(INodePeer peer, ReadOnlyMemory<byte> request, IBufferWriter<byte> answer);
+
+/// <summary>The sending end of a connection, as a handler sees it. One instance lives as long as the connection.</summary>
+public interface INodePeer
+{
+    int NodeId { get; }
+
+    /// <summary>Cancelled as soon as the connection closes, also while a handler runs.</summary>
+    CancellationToken Closed { get; }
+}
+
+/// <summary>Sends requests to one node, one at a time. It connects when needed, and resolves the host's name each time.</summary>
+public interface INodeConnection : IDisposable
+{
+    /// <summary>A failure or a cancellation closes the socket, and the next request opens a new one.</summary>
+    /// <returns>The answer, valid until the next request.</returns>
+    /// <exception cref="IOException">The node was not reached, or did not answer. It may have acted on the request.</exception>
+    ValueTask<ReadOnlyMemory<byte>> AskAsync(NodeApi api, ReadOnlyMemory<byte> request, CancellationToken cancellation);
+}

@@ -1,0 +1,20 @@
+namespace FlyMQ.Metadata.Nodes;
+
+/// <summary>The requests that nodes send each other. No client listener accepts them. Numbers are never reused.</summary>
+public enum NodeApi : short
+{
+    // 0 to 19 belong to the connection itself and to the metadata quorum.
+    Hello = 0,
+
+    /// <summary>A broker tells the controller that it lives.</summary>
+    BrokerHeartbeat = 20,
+
+    /// <summary>A follower asks a leader for the records of all partitions that it follows there.</summary>
+    ReplicaFetch = 21,
+
+    /// <summary>A coordinator tells a leader where its groups stand in the leader's partitions.</summary>
+    GroupPositions = 22,
+
+    /// <summary>A node reads another node's audit trail.</summary>
+    AuditQuery = 23,
+}
