@@ -1,4 +1,5 @@
 # One FlyMQ broker, durable, for clients inside the cluster: flymq.default.svc.cluster.local:9092.
+# docs/install.md says how to build the image.
 # Change the image, the namespace in FLYMQ_ADVERTISED_LISTENERS, the resources and the size of the volume.
 apiVersion: v1
 kind: Service

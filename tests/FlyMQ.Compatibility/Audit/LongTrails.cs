@@ -78,7 +78,7 @@ public sealed class LongTrails : IAsyncLifetime
         }
     }
 
-    /// <summary>Prints how long curl takes, for docs/benchmarks.md.</summary>
+    /// <summary>Prints how long curl takes.</summary>
     private async Task<ProgramRun> TimedAsync(string what, string path)
     {
         var clock = Stopwatch.StartNew();

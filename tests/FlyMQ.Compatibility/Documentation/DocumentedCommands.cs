@@ -19,13 +19,13 @@ public sealed class DocumentedCommands
 
     [Fact]
     public Task Every_command_of_the_observability_page_does_what_the_page_says() => RunPageAsync(
-        "docs/observability.md", ["curl", "jq", "kcat", "prometheus", "promtool", "pgrep", "dotnet-counters"], ["./run.sh", "flymq_consumer_group_lag"]);
+        "docs/monitoring.md", ["curl", "jq", "kcat", "prometheus", "promtool", "pgrep", "dotnet-counters"], ["./run.sh", "flymq_consumer_group_lag"]);
 
     [Fact]
     public async Task Every_command_of_the_security_page_does_what_the_page_says()
     {
         var runClass = Path.Combine(SuiteEnvironment.RequireKafkaPeer(), "run-class.sh");
-        await RunPageAsync("docs/security.md", ["openssl", "kcat"], ["./run.sh --config", "kafka-acls.sh", "flymq-cli audit verify"], async folder =>
+        await RunPageAsync("docs/security.md", ["openssl", "curl", "kcat"], ["./run.sh --config", "kafka-acls.sh", "flymq-cli audit verify"], async folder =>
         {
             foreach (var (name, tool) in KafkaScripts)
             {

@@ -1,7 +1,7 @@
 namespace FlyMQ.Compatibility.GameDay;
 
 /// <summary>Something that happens to one broker.</summary>
-/// <param name="Happens">The words of the table in <c>docs/observability.md</c>.</param>
+/// <param name="Happens">The words of the table in <c>README.md</c> beside this file.</param>
 /// <param name="Play">Does it, beside the clients that it needs, until the game ends.</param>
 internal sealed record Situation(string Happens, Func<Stage, Task> Play)
 {

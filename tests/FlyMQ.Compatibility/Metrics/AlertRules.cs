@@ -85,11 +85,11 @@ public sealed class AlertRules
     [Fact]
     public void The_documentation_lists_every_alert_and_no_other()
     {
-        var documentation = File.ReadAllText(Path.Combine(SuiteEnvironment.RepositoryRoot, "docs/observability.md"));
-        var listed = documentation.Split('\n').Where(line => line.StartsWith("| `FlyMQ", StringComparison.Ordinal)).Select(line => line.Split('|')[1..3].Select(cell => cell.Trim().Trim('`')));
+        var documentation = File.ReadAllText(Path.Combine(SuiteEnvironment.RepositoryRoot, "docs/runbooks.md"));
+        var listed = documentation.Split("\n### ").Skip(1).Select(runbook => runbook.Split('.')[0].Split("\n\n"));
         Assert.Equal(
             RuleFiles.AlertTexts.Select(alert => $"{alert.Name} {alert.Severity}").Order(StringComparer.Ordinal),
-            listed.Select(cells => string.Join(' ', cells)).Order(StringComparer.Ordinal));
+            listed.Select(words => $"{words[0]} {words[1].ToLowerInvariant()}").Order(StringComparer.Ordinal));
     }
 
     // The tests of all alerts would keep promtool busy for much longer.

@@ -96,8 +96,8 @@ public sealed class DashboardFile
     public void It_shows_all_of_the_guides_metrics_and_all_beyond_and_no_others()
     {
         var guide = GuideTable.Parse(System.IO.File.ReadAllText(Path.Combine(SuiteEnvironment.RepositoryRoot, "tests/FlyMQ.Compatibility/Metrics/guide-metrics.md"))).Select(row => row.Name);
-        var documentation = System.IO.File.ReadAllLines(Path.Combine(SuiteEnvironment.RepositoryRoot, "docs/observability.md"));
-        var metrics = guide.Union(documentation.Where(line => line.StartsWith("| `flymq_", StringComparison.Ordinal)).Select(line => line.Split('`')[1])).ToList();
+        var documentation = System.IO.File.ReadAllLines(Path.Combine(SuiteEnvironment.RepositoryRoot, "docs/metrics.md"));
+        var metrics = guide.Union(documentation.Where(line => line.StartsWith("| `flymq_", StringComparison.Ordinal)).Select(line => line.Split('`', '{')[1])).ToList();
         Assert.True(metrics.Count > 80, "the documentation's tables are not found");
         var shown = RuleFiles.MetricsIn(string.Join('\n', File.Queries.Select(q => q.Expression)));
         string[] Samples(string metric) => [metric, $"{metric}_bucket", $"{metric}_sum", $"{metric}_count"];

@@ -205,7 +205,7 @@ public sealed class EveryMetric
     private static void CheckContract(Scrape scrape)
     {
         var table = File.ReadAllText(Path.Combine(SuiteEnvironment.RepositoryRoot, "tests/FlyMQ.Compatibility/Metrics/guide-metrics.md"));
-        var documented = GuideTable.NamesIn(File.ReadAllText(Path.Combine(SuiteEnvironment.RepositoryRoot, "docs/observability.md")));
+        var documented = GuideTable.NamesIn(File.ReadAllText(Path.Combine(SuiteEnvironment.RepositoryRoot, "docs/metrics.md")));
         Assert.Equal(29, GuideTable.Parse(table).Count);
         Assert.Empty(GuideTable.Differences(GuideTable.Parse(table), scrape.Rows(), documented));
         // A contract that any page would meet is none.

@@ -17,7 +17,7 @@ internal sealed class ClientTable
     public void Add(string client, Feature feature, TestResult result) =>
         _results.AddOrUpdate((client, feature), result, (_, before) => Worse(before, result));
 
-    /// <param name="before">The page as it is: a client that cannot run on this machine keeps its marks.</param>
+    /// <param name="before">The page as it is: a client that cannot run on this machine keeps its marks, and the sections below the table stay.</param>
     public string ToMarkdown(string before)
     {
         var kept = new MarksBefore(before);
@@ -33,7 +33,12 @@ internal sealed class ClientTable
             text.Append($"| {FeatureNames.Of(feature)} |").AppendJoin('|', clients.Select(client => $" {(HasRun(client) ? Mark(client, feature) : kept.Of(client, feature))} ")).AppendLine("|");
         }
 
-        text.AppendLine().AppendLine("The versions behind the columns: " + string.Join(", ", ClientColumns.Versions) + ".").AppendLine().Append(SideBySide.KnownDifferences.ToMarkdown());
+        text.AppendLine().AppendLine("The versions behind the columns: " + string.Join(", ", ClientColumns.Versions) + ".").AppendLine();
+        if (before.IndexOf("\n## ", StringComparison.Ordinal) is >= 0 and var sections)
+        {
+            text.Append(before.AsSpan(sections + 1));
+        }
+
         return text.ToString();
     }
 

@@ -22,20 +22,24 @@ public sealed class ClientTableTests
         Assert.Equal("✗", marks.Of(ClientColumns.Kcat, Feature.Acks));
     }
 
+    [Fact]
+    public void A_new_table_leaves_the_rest_of_the_clients_page_as_it_is()
+    {
+        var page = File.ReadAllText(Path.Combine(SuiteEnvironment.RepositoryRoot, "docs/clients.md"));
+        Assert.Contains("\n## Differences from Apache Kafka\n", page, StringComparison.Ordinal);
+        Assert.Equal(page, new ClientTable().ToMarkdown(page));
+    }
+
     /// <summary>With <c>FLYMQ_WRITE_DOCS=1</c> it writes the list there.</summary>
     [Fact]
-    public void The_clients_page_lists_every_known_difference_from_Apache_Kafka()
+    public void The_page_beside_the_comparison_lists_every_known_difference_from_Apache_Kafka()
     {
-        var path = Path.Combine(SuiteEnvironment.RepositoryRoot, "docs/clients.md");
-        var page = File.ReadAllText(path);
-        var at = page.IndexOf(KnownDifferences.Heading, StringComparison.Ordinal);
+        var path = Path.Combine(SuiteEnvironment.RepositoryRoot, "tests/FlyMQ.Compatibility/SideBySide/README.md");
         if (Environment.GetEnvironmentVariable("FLYMQ_WRITE_DOCS") == "1")
         {
-            page = $"{(at < 0 ? page.TrimEnd() + "\n\n" : page[..at])}{KnownDifferences.ToMarkdown()}";
-            File.WriteAllText(path, page);
-            at = page.IndexOf(KnownDifferences.Heading, StringComparison.Ordinal);
+            File.WriteAllText(path, KnownDifferences.ToMarkdown());
         }
 
-        Assert.Equal(KnownDifferences.ToMarkdown(), at < 0 ? "" : page[at..]);
+        Assert.Equal(KnownDifferences.ToMarkdown(), File.ReadAllText(path));
     }
 }

@@ -2,10 +2,10 @@ using System.Text;
 
 namespace FlyMQ.Compatibility.SideBySide;
 
-/// <summary>Every difference between the answers of FlyMQ and of Apache Kafka, with its reason. docs/clients.md shows the list.</summary>
+/// <summary>Every difference between the answers of FlyMQ and of Apache Kafka, with its reason. README.md beside this file shows the list.</summary>
 internal static class KnownDifferences
 {
-    public const string Heading = "## Differences from Apache Kafka";
+    private const string Heading = "# Differences from Apache Kafka";
 
     private const string Missing = "UnsupportedVersionException", Absent = Transcript.Nothing;
 
@@ -53,7 +53,7 @@ internal static class KnownDifferences
         new(
             ["describeUserScramCredentials:", "describeUserScramCredentials: [admin]*"], "*",
             "There is a user `admin` from the first start.",
-            "So somebody can log in to add the others ([security.md](security.md))."),
+            "So somebody can log in to add the others ([security.md](../../../docs/security.md))."),
         new(
             ["describeConfigs of BROKER: [ssl.client.auth]"], "'none' * read-only *",
             "`ssl.client.auth` cannot be changed while the broker runs.",
@@ -73,7 +73,7 @@ internal static class KnownDifferences
         new(
             ["describeConfigs of BROKER: [*"], Absent,
             "`kafka-configs --describe --all` on a broker shows fewer keys.",
-            "Many of Kafka's keys steer parts that FlyMQ does not have. FlyMQ's own are in its configuration file ([configuration.md](configuration.md))."),
+            "Many of Kafka's keys steer parts that FlyMQ does not have. FlyMQ's own are in its configuration file ([configuration.md](../../../docs/configuration.md))."),
         new(
             [
                 "describeConfigs of BROKER: [advertised.listeners]", "describeConfigs of BROKER: [group.coordinator.rebalance.protocols]",
@@ -223,8 +223,8 @@ internal static class KnownDifferences
         "A produce that names a partition twice appends and answers both batches. Kafka appends one of them.",
         "A produce with `acks=1` waits for the flush like one with `acks=all`, and can time out like it. Kafka answers once the operating system has the records. `storage.sync=interval` does that here.",
         "A batch may have 64 times `max.message.bytes` when it is decompressed (at least 64 MiB, at most 256 MiB). One snappy block may have 128 MiB. A larger one gets MESSAGE_TOO_LARGE. Kafka takes up to 2 GiB.",
-        "When one address sends many produces to thousands of partitions at once, each may get only one second and 32 MiB of [unusual decompression](internals/partitions.md). Its other batches get REQUEST_TIMED_OUT. With `acks=0` they are lost, and the connection is closed. Kafka takes them all.",
-        "A broker with less than 4 GiB of memory accepts smaller requests and fewer partitions than Kafka ([the limits](configuration.md#memory)).",
+        "When one address sends many produces to thousands of partitions at once, each may get only one second and 32 MiB of [unusual decompression](../../../docs/internals/partitions.md). Its other batches get REQUEST_TIMED_OUT. With `acks=0` they are lost, and the connection is closed. Kafka takes them all.",
+        "A broker with less than 4 GiB of memory accepts smaller requests and fewer partitions than Kafka ([the limits](../../../docs/limits.md)).",
         "Committed offsets have a limit, `offsets.memory_bytes`. With 512 MiB of memory, the default holds about 10,000 groups of one partition, or 2,500 groups of 50. With 8 GiB it holds 16 times as many. Above it, the consumers of a new group get COORDINATOR_NOT_AVAILABLE and wait to join, as they do above `groups.member_memory_bytes`. With 512 MiB, that holds about 2,500 groups of one member. With `auto.offset.reset=latest` they miss the records that are produced while they wait. A first commit to a partition gets that error too: from a member above 1.5 times the limit, from a consumer that assigns its partitions itself at once. After a restart such a consumer begins where `auto.offset.reset` says, and may skip records. Kafka has no such limit.",
         "DescribeGroups shows the new client id of a static member that has come back. Kafka keeps the old one.",
         "A group without members and offsets is forgotten at a restart. Kafka shows it as `Empty` for a while.",
@@ -245,20 +245,20 @@ internal static class KnownDifferences
         "LeaveGroup of a member that has only been given its id starts no rebalance, and a group may choose another member as its leader.",
         "While a group rebalances, OffsetDelete goes by the subscriptions that the members have now. Kafka goes by those of the last generation.",
         "An OffsetCommit whose partitions are all refused creates no group. Kafka creates an empty one.",
-        "The member ids that are given out and not used yet [have a limit](configuration.md#memory). With 512 MiB of memory it is about 250 in each of 50 partitions of `__consumer_offsets`, or 60 in each of 200. Beyond it the oldest id is forgotten. Kafka has no such limit.",
+        "The member ids that are given out and not used yet [have a limit](../../../docs/limits.md). With 512 MiB of memory it is about 250 in each of 50 partitions of `__consumer_offsets`, or 60 in each of 200. Beyond it the oldest id is forgotten. Kafka has no such limit.",
         "A search by time is refused when the broker has no time or memory for it. It gets OFFSET_NOT_AVAILABLE, which librdkafka reports and does not retry. Below version 5 of ListOffsets, the connection is closed instead. Kafka has no such limit.",
         "OffsetFetch waits until earlier commits are on disk. If that takes five seconds, it gets COORDINATOR_LOAD_IN_PROGRESS. Kafka does not wait. In versions 2 and 3, each partition gets that error too.",
         "While many large answers to OffsetFetch and DescribeGroups are being built, a further one gets COORDINATOR_LOAD_IN_PROGRESS. Consumers and the Java admin client ask again. The admin clients of kafka-python and kafkajs throw when they fetch offsets. Kafka has no such limit.",
         "`min.compaction.lag.ms` may be greater than `max.compaction.lag.ms`. Kafka refuses that. Neither key has an effect yet.",
         "FlyMQ expires offsets that nobody reads in two cases where Kafka keeps them. One is a topic that a static member was not assigned and no longer subscribes to. The other is a member whose subscription is cut off after the list of topics.",
         "FlyMQ keeps offsets longer in two cases. A commit to an empty group renews them. The offsets of a static member's assigned topics stay if it rejoins with different topics.",
-        "A topic's compression level gets three seconds for one batch, and a slow level is [skipped for large amounts](internals/partitions.md). Then the broker uses a quicker level. It also does so if the result is too large. A batch that fits at no level gets MESSAGE_TOO_LARGE, or REQUEST_TIMED_OUT if the broker had no time for one of them. A batch that never fits in time is retried until its producer gives up. Kafka takes as long as the level needs. gzip level 1 works as level 2.",
+        "A topic's compression level gets three seconds for one batch, and a slow level is [skipped for large amounts](../../../docs/internals/partitions.md). Then the broker uses a quicker level. It also does so if the result is too large. A batch that fits at no level gets MESSAGE_TOO_LARGE, or REQUEST_TIMED_OUT if the broker had no time for one of them. A batch that never fits in time is retried until its producer gives up. Kafka takes as long as the level needs. gzip level 1 works as level 2.",
         "If all timestamps of a log are below −1, the search for the greatest finds the first record, with the timestamp −1. Kafka finds no record.",
         "A member whose metadata fits no record of its group is refused when it joins (GROUP_MAX_SIZE_REACHED). Kafka lets it join, and then fails the leader's SyncGroup.",
         "The session timeout replaces a negative rebalance timeout. Kafka takes it for 0, and removes the member at once.",
         "A static member that returns with another session timeout has that timeout from its join on. In Kafka it applies from the first heartbeat.",
         "While a group's assignments cannot be stored, an absent static member expires with its session. Kafka renews that session at each rebalance.",
-        "The number of idempotent producers [has a bound](internals/partitions.md#idempotence). Kafka has none.",
+        "The number of idempotent producers [has a bound](../../../docs/internals/partitions.md#idempotence). Kafka has none.",
         "kafkajs 2.2.4 can lose and repeat records of an idempotent producer when a connection closes, at Kafka too. FlyMQ also closes the connection of a producer beyond that bound. Await each `send`, and give each record a key or a partition.",
         "kafkajs 2.2.4 also loses records of an idempotent producer after a request that was stored only in part, at Kafka too. A disk that fills suddenly can cause that. Create a new producer after a failed `send`.",
         "Partitions whose logs are still being created have LEADER_NOT_AVAILABLE in the metadata. A kafkajs client that uses such a topic may then pause its sends to other topics too, and fails them after about 12 s.",

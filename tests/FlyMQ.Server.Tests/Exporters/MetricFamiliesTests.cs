@@ -43,7 +43,7 @@ public sealed class MetricFamiliesTests
     [Fact]
     public void Every_metric_is_documented_and_every_documented_metric_is_declared()
     {
-        var documented = GuideTable.NamesIn(File.ReadAllText(Path.Combine(Repository.Root, "docs/observability.md")));
+        var documented = GuideTable.NamesIn(File.ReadAllText(Path.Combine(Repository.Root, "docs/metrics.md")));
         // Wherever a section declares them.
         var declared = typeof(MetricFamily).Assembly.GetTypes()
             .SelectMany(t => t.GetFields(BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Static | BindingFlags.DeclaredOnly))
