@@ -1,10 +1,11 @@
 using System.Collections;
 using FlyMQ.Broker;
+using FlyMQ.Hosting.Composition;
+using FlyMQ.Hosting.Options;
+using FlyMQ.Observability.Health;
+using FlyMQ.Observability.Process;
 using FlyMQ.Server.Commands;
-using FlyMQ.Server.Composition;
-using FlyMQ.Server.Health;
 using FlyMQ.Server.Logging;
-using FlyMQ.Server.Options;
 using FlyMQ.Server.Running;
 
 var memoryBytes = MemoryLimit.OfProcess();

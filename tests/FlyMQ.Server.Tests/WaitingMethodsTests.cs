@@ -1,8 +1,11 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using FlyMQ.Admin.Api;
 using FlyMQ.Broker;
+using FlyMQ.Hosting.Options;
 using FlyMQ.Metadata;
-using FlyMQ.Server.Options;
+using FlyMQ.Observability.Health;
+using FlyMQ.Server.Running;
 
 namespace FlyMQ.Server.Tests;
 
@@ -18,7 +21,7 @@ public sealed class WaitingMethodsTests
     [Fact]
     public void No_request_keeps_an_image_of_the_metadata_while_it_waits()
     {
-        string[] keeping = [.. KeepersIn(typeof(WorkLimits).Assembly).Concat(KeepersIn(typeof(StateLimits).Assembly)).Except(Alone)];
+        string[] keeping = [.. new[] { typeof(WorkLimits), typeof(HealthMonitor), typeof(AdminApi), typeof(StateLimits), typeof(BrokerProcess) }.SelectMany(t => KeepersIn(t.Assembly)).Except(Alone)];
 
         Assert.True(keeping.Length == 0, $"These methods keep an image across an await:\n{string.Join('\n', keeping)}");
     }

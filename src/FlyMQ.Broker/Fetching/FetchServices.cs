@@ -1,4 +1,4 @@
-using FlyMQ.Broker.Coordinators;
+using FlyMQ.Broker.Consumption;
 using FlyMQ.Broker.Topics;
 
 namespace FlyMQ.Broker.Fetching;

@@ -1,5 +1,5 @@
 using System.Net;
-using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Protocol;
 
 namespace FlyMQ.Broker.Fetching;

@@ -1,9 +1,12 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
-using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Dispatch;
-using FlyMQ.Broker.Quotas;
+using FlyMQ.Broker.Limits;
+using FlyMQ.Broker.Network.Tls;
+using FlyMQ.Broker.Requests;
+using FlyMQ.Broker.Requests.Authorization;
+using FlyMQ.Broker.Requests.Quotas;
 using FlyMQ.Security;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;

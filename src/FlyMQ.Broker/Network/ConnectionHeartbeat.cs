@@ -1,3 +1,4 @@
+using FlyMQ.Broker.Limits;
 using Microsoft.AspNetCore.Connections;
 
 namespace FlyMQ.Broker.Network;

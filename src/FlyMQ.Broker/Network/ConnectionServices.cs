@@ -1,4 +1,6 @@
 using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Limits;
+using FlyMQ.Broker.Requests;
 
 namespace FlyMQ.Broker.Network;
 

@@ -1,4 +1,5 @@
 using System.Net;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Security.Users;
 using Microsoft.AspNetCore.Connections;
 

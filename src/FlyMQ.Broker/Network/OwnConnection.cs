@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Requests;
 
 namespace FlyMQ.Broker.Network;
 

@@ -1,7 +1,8 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using FlyMQ.Broker.Dispatch;
-using FlyMQ.Broker.Guarding;
+using FlyMQ.Broker.Limits;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Protocol;
 
 namespace FlyMQ.Broker.Network;
@@ -282,9 +283,28 @@ internal sealed class RequestStarter(ClientConnection connection, PipeReader inp
 
             if (!turn.IsTurnedAway)
             {
-                return await turn.EndAsync(dispatched).ConfigureAwait(false);
+                return await EndAsync(turn, dispatched).ConfigureAwait(false);
             }
         }
+    }
+
+    /// <summary>Gives up the turn as soon as it can, and waits for the handler while the request is counted.</summary>
+    /// <returns>The request. Its handler may still wait, if its objects are not counted here.</returns>
+    private static async ValueTask<Dispatched> EndAsync(RequestTurn turn, Dispatched dispatched)
+    {
+        if (turn.WaitingHandlers is not { } waitingHandlers || dispatched.Started.IsCompleted || dispatched.Context!.MemoryBytes <= turn.FreeBytes)
+        {
+            return dispatched;
+        }
+
+        var starting = dispatched.Started.AsTask();
+        for (var released = waitingHandlers.NextRelease; !starting.IsCompleted && !turn.TryEnd(dispatched.Context.MemoryBytes); released = waitingHandlers.NextRelease)
+        {
+            await Task.WhenAny(starting, released).ConfigureAwait(false);
+        }
+
+        await ((Task)starting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return dispatched with { Started = new ValueTask<StartedRequest>(starting) };
     }
 
     private Dispatched? Drop(in ReadOnlySequence<byte> frame, RequestMemory.Share? share)

@@ -1,8 +1,9 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using FlyMQ.Broker.Dispatch;
-using FlyMQ.Broker.Fetching;
 using FlyMQ.Broker.Guarding;
+using FlyMQ.Broker.Limits;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Data;

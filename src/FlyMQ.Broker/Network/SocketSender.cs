@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Threading.Tasks.Sources;
+using FlyMQ.Broker.Limits;
 
 namespace FlyMQ.Broker.Network;
 

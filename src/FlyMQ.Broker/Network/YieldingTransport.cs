@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
+using FlyMQ.Broker.Network.Tls;
 
 namespace FlyMQ.Broker.Network;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Files;
 using FlyMQ.Records;
 using FlyMQ.Storage;

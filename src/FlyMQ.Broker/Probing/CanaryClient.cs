@@ -1,5 +1,5 @@
 using System.Buffers;
-using System.Buffers.Binary;
+using FlyMQ.Client;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Data;
@@ -15,17 +15,19 @@ internal sealed class CanaryClient(Stream stream, CancellationToken cancellation
     private const string ClientId = "flymq-canary";
     private const int MaxAnswerBytes = 64 << 10, FetchBytes = 1;
 
+    private readonly KafkaConnection _connection = new(stream, ClientId, MaxAnswerBytes);
+
     /// <summary>Produces one record with acks=all, fetches it and compares the bytes.</summary>
     public async Task WriteAndReadAsync(TopicIdPartition partition, long nowMs, int timeoutMs)
     {
         using var builder = new RecordBatchBuilder();
         var batch = builder.Append(nowMs, null, Guid.NewGuid().ToByteArray()).Build();
-        var produced = (await AskAsync(new ProduceRequest
+        var produced = (await _connection.AskAsync(new ProduceRequest
         {
             Acks = -1,
             TimeoutMs = timeoutMs,
             TopicData = [new() { TopicId = partition.TopicId, PartitionData = [new() { Index = partition.Partition, Records = new ReadOnlySequence<byte>(batch) }] }],
-        }).ConfigureAwait(false)).Responses[0].PartitionResponses[0];
+        }, cancellation).ConfigureAwait(false)).Responses[0].PartitionResponses[0];
         if (produced.ErrorCode != ErrorCode.None)
         {
             throw new IOException($"The produce was answered with {produced.ErrorCode.KafkaName()}. {produced.ErrorMessage}".TrimEnd());
@@ -46,35 +48,8 @@ internal sealed class CanaryClient(Stream stream, CancellationToken cancellation
     }
 
     /// <summary>Asks for the one batch at an offset, without a wait.</summary>
-    public Task<FetchResponse> FetchAsync(TopicIdPartition partition, Offset offset) => AskAsync(new FetchRequest
+    public Task<FetchResponse> FetchAsync(TopicIdPartition partition, Offset offset) => _connection.AskAsync(new FetchRequest
     {
         Topics = [new() { TopicId = partition.TopicId, Partitions = [new() { Partition = partition.Partition, FetchOffset = offset.Value, PartitionMaxBytes = FetchBytes }] }],
-    });
-
-    private async Task<TResponse> AskAsync<TRequest, TResponse>(IRequestMessage<TRequest, TResponse> request)
-        where TRequest : class, IRequestMessage<TRequest, TResponse>
-        where TResponse : class, IResponseMessage<TResponse>
-    {
-        var version = TRequest.Api.StableVersions.Max;
-        var frame = new ArrayBufferWriter<byte>();
-        Frame.WriteRequest(frame, version, correlationId: 0, ClientId, request);
-        try
-        {
-            await stream.WriteAsync(frame.WrittenMemory, cancellation).ConfigureAwait(false);
-            var size = BinaryPrimitives.ReadInt32BigEndian(await ReadAsync(Frame.SizePrefix).ConfigureAwait(false));
-            var answer = size is > 0 and <= MaxAnswerBytes ? await ReadAsync(size).ConfigureAwait(false) : throw new IOException($"The answer to {TRequest.Api.Name} announces {size} bytes.");
-            return Frame.ReadResponse<TResponse>(new ReadOnlySequence<byte>(answer), version, out _);
-        }
-        catch (Exception e) when (e is OperationCanceledException or EndOfStreamException)
-        {
-            throw new IOException($"{TRequest.Api.Name} got no answer.", e);
-        }
-    }
-
-    private async Task<byte[]> ReadAsync(int count)
-    {
-        var bytes = new byte[count];
-        await stream.ReadExactlyAsync(bytes, cancellation).ConfigureAwait(false);
-        return bytes;
-    }
+    }, cancellation);
 }

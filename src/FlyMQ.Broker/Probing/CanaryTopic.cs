@@ -1,3 +1,4 @@
+using FlyMQ.Broker.Topics;
 using FlyMQ.Partitions;
 using FlyMQ.Records;
 using FlyMQ.Storage;
@@ -10,9 +11,6 @@ namespace FlyMQ.Broker.Probing;
 /// </summary>
 internal sealed class CanaryTopic(ILogStore logs, int segmentBytes, TimeProvider time, ILogger logger)
 {
-    /// <summary>No topic of a client can have this name.</summary>
-    public const string Name = "@canary";
-
     // Its records have no part in the disk's reserve, and are refused when those of clients are.
     private readonly LogConfig _config = new() { SegmentBytes = segmentBytes, RetentionBytes = 0 };
 
@@ -29,7 +27,7 @@ internal sealed class CanaryTopic(ILogStore logs, int segmentBytes, TimeProvider
     /// <exception cref="IOException">The log cannot be created or read.</exception>
     public async ValueTask<Partition> OpenAsync()
     {
-        var log = Partition?.Log ?? logs.Logs.FirstOrDefault(l => l.Topic == Name);
+        var log = Partition?.Log ?? logs.Logs.FirstOrDefault(l => l.Topic == TopicNames.Canary);
         if (log is { FenceReason: not null } && logs.Failure is null)
         {
             Close();
@@ -40,7 +38,7 @@ internal sealed class CanaryTopic(ILogStore logs, int segmentBytes, TimeProvider
         if (Partition is null)
         {
             // Only its folder may take the reserve. Otherwise a disk with room for produces, but for no new log, would make the broker unready.
-            log ??= (await logs.CreateAsync(Name, [new TopicIdPartition(_nextId, 0)], _config with { MayUseReserve = true }).ConfigureAwait(false))[0];
+            log ??= (await logs.CreateAsync(TopicNames.Canary, [new TopicIdPartition(_nextId, 0)], _config with { MayUseReserve = true }).ConfigureAwait(false))[0];
             // The journal may still have records of this log when its successor is created.
             _nextId = Guid.NewGuid();
             log.Config = _config;

@@ -1,5 +1,5 @@
 using System.Net;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Security.Users;
 
 namespace FlyMQ.Broker.Producing;

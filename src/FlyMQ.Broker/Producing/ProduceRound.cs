@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Net;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Guarding;
-using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Tracing;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Partitions;
@@ -332,7 +332,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         var copiedBytes = CopiesOfBatch * Math.Max(batchBytes, partition.Rules.Compression is null ? 0 : services.Limits.RewrittenBytes);
         for (var attempt = 1; ; attempt++)
         {
-            var place = await services.Heavy.WaitToDecompressAsync(context.Client, copiedBytes, CancellationOf(request, context)).ConfigureAwait(false);
+            var place = await services.Heavy.WaitToDecompressAsync(context.Client.Network, copiedBytes, CancellationOf(request, context)).ConfigureAwait(false);
             if (MayAppend(attempt))
             {
                 return place;

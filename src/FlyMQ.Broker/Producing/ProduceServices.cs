@@ -1,5 +1,5 @@
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Guarding;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Broker.Tracing;
 using FlyMQ.Storage;

@@ -1,6 +1,5 @@
 using System.Runtime.ExceptionServices;
 using System.Threading.Channels;
-using FlyMQ.Broker.Probing;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Partitions;
@@ -416,7 +415,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     // Before the image is followed, for a topic of the image may need the name of such a log's folder.
     private async Task LeaveUnknownLogsAsync(ClusterImage image)
     {
-        var unknown = _logs.Logs.Where(log => image.PartitionOrNull(log.Id) is null && log.Topic != CanaryTopic.Name).ToLookup(log => image.Deleted.Contains(log.Id.TopicId));
+        var unknown = _logs.Logs.Where(log => image.PartitionOrNull(log.Id) is null && log.Topic != TopicNames.Canary).ToLookup(log => image.Deleted.Contains(log.Id.TopicId));
         foreach (var log in unknown[true].DistinctBy(log => log.Id.TopicId))
         {
             _events.DeletionFinished(log.Topic, log.Id.TopicId);

@@ -11,6 +11,9 @@ internal static class TopicNames
     /// <summary>The name of the metadata log in DescribeQuorum. No topic may have it.</summary>
     public const string ClusterMetadata = "__cluster_metadata";
 
+    /// <summary>The canary's topic. No topic of a client can have this name.</summary>
+    public const string Canary = "@canary";
+
     public static bool IsValid(string name) => Problem(name) is null;
 
     /// <summary>The reason why no topic can have this name, in a sentence; null when one can.</summary>

@@ -1,5 +1,7 @@
 using System.Buffers;
 using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Limits;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Records;
 
 namespace FlyMQ.Broker.Tracing;

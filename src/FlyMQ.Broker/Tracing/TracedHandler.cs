@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Protocol.Messages;
 
 namespace FlyMQ.Broker.Tracing;

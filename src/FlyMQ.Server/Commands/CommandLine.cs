@@ -1,5 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
+using FlyMQ.Hosting.Options;
+using FlyMQ.Observability.Process;
 using FlyMQ.Server.Options;
 
 namespace FlyMQ.Server.Commands;

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
-using FlyMQ.Server.Options;
+using FlyMQ.Hosting.Options;
 
 namespace FlyMQ.Server.Commands;
 

@@ -1,4 +1,6 @@
-using FlyMQ.Server.Commands;
+using FlyMQ.Hosting.Options;
+using FlyMQ.Hosting.Running;
+using FlyMQ.Observability.Process;
 using FlyMQ.Server.Options;
 
 namespace FlyMQ.Server.Running;

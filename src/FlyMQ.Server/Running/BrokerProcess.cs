@@ -1,5 +1,8 @@
+using FlyMQ.Hosting.Options;
+using FlyMQ.Hosting.Running;
+using FlyMQ.Observability.Health;
+using FlyMQ.Observability.Process;
 using FlyMQ.Server.Commands;
-using FlyMQ.Server.Health;
 using FlyMQ.Server.Options;
 using FlyMQ.Files;
 using Microsoft.Extensions.Logging;
@@ -34,7 +37,7 @@ internal sealed class BrokerProcess(BrokerOptions options, IReadOnlyList<string>
             _events.Configuration(warning);
         }
 
-        var handles = FileHandles.Raise(_events);
+        var handles = FileHandles.Raise(_events.FileHandles, _events.FewFileHandles);
         using var abandon = new CancellationTokenSource();
         try
         {

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using FlyMQ.Hosting.Options;
 using FlyMQ.Server.Options;
 
 namespace FlyMQ.Server.Running;

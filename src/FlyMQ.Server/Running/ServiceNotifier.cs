@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Text;
+using FlyMQ.Hosting.Running;
 
 namespace FlyMQ.Server.Running;
 

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using FlyMQ.Broker.Coordinators;
+using FlyMQ.Broker.Consumption;
 
 namespace FlyMQ.Broker.Tests.Attribution;
 

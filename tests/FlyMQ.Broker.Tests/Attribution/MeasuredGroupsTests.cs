@@ -1,4 +1,4 @@
-using FlyMQ.Broker.Coordinators;
+using FlyMQ.Broker.Consumption;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Partitions;
 using FlyMQ.Records;

@@ -1,4 +1,5 @@
-using FlyMQ.Broker.Coordinators;
+using FlyMQ.Broker.Consumption;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Partitions;
 using FlyMQ.Records;

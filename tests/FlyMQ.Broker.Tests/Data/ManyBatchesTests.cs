@@ -1,6 +1,6 @@
 using System.Net;
 using FlyMQ.Broker.Dispatch;
-using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Producing;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Topics;
@@ -94,7 +94,7 @@ public sealed class ManyBatchesTests : IClassFixture<ProduceWorkTests.StoredBrok
     public async Task A_request_in_scarce_room_waits_for_no_heavy_work(int zeros, ErrorCode error)
     {
         var costly = Compressed(zeros);
-        using var onlyPlace = await _services.Heavy.WaitToDecompressAsync(new ClientInfo(2, "clients", new IPEndPoint(IPAddress.Any, 4242)), 0, CancellationToken.None);
+        using var onlyPlace = await _services.Heavy.WaitToDecompressAsync(new ClientInfo(2, "clients", new IPEndPoint(IPAddress.Any, 4242)).Network, 0, CancellationToken.None);
 
         Assert.Equal(error, Assert.Single(await ProduceAsync(batches: 1, IPAddress.Loopback, costly, ScarceRoom())).Error);
     }

@@ -3,7 +3,9 @@ using System.Net;
 using FlyMQ.Broker.Apis.Data;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Guarding;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Producing;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Tests.Guarding;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Topics;
@@ -106,12 +108,12 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         var batch = Zeros(2 << 20);
 
         var other = new ClientInfo(2, "clients", new IPEndPoint(IPAddress.Loopback, 4242));
-        var taken = await heavy.WaitToSearchAsync(other, bytes: 0, CancellationToken.None);
+        var taken = await heavy.WaitToSearchAsync(other.Network, bytes: 0, CancellationToken.None);
         var sending = SendAsync();
         // The tails fill while the batch waits for its place.
         logs.Room = new TaskCompletionSource();
         taken.Dispose();
-        (await heavy.WaitToSearchAsync(other, bytes: 0, CancellationToken.None).AsTask().WaitAsync(TimeSpan.FromSeconds(10))).Dispose();
+        (await heavy.WaitToSearchAsync(other.Network, bytes: 0, CancellationToken.None).AsTask().WaitAsync(TimeSpan.FromSeconds(10))).Dispose();
         Assert.False(sending.IsCompleted, "A later batch of its producer could be appended before it.");
         logs.Room.SetResult();
         Assert.Equal((ErrorCode.None, 1), (await sending.WaitAsync(TimeSpan.FromSeconds(10)), scene.Log.EndOffset.Value));
@@ -160,7 +162,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         {
             Appending = () =>
             {
-                other ??= heavy.WaitToReadMetricsAsync(client, CancellationToken.None).AsTask();
+                other ??= heavy.WaitToReadMetricsAsync(client.Network, CancellationToken.None).AsTask();
                 time.Advance(TimeSpan.FromMilliseconds(appendMs));
                 logs.Room = tailsFill ? room : logs.Room;
             },
@@ -210,7 +212,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         all.Add(scene.Partition);
         var (client, heavy) = (new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), new HeavyWork(places: 1));
         var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, heavy, TimeProvider.System, Tracing: null));
-        using (await heavy.WaitToDecompressAsync(client, copiedBytes: 0, CancellationToken.None))
+        using (await heavy.WaitToDecompressAsync(client.Network, copiedBytes: 0, CancellationToken.None))
         {
             Assert.Equal(ErrorCode.None, await SendAsync(20 << 20, tookTurn: true).WaitAsync(TimeSpan.FromSeconds(10)));
             Assert.Equal(ErrorCode.RequestTimedOut, await SendAsync(40 << 20, tookTurn: true).WaitAsync(TimeSpan.FromSeconds(10)));
@@ -379,7 +381,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
         all.Add(scene.Partition);
         var (client, heavy) = (new ClientInfo(1, "clients", new IPEndPoint(IPAddress.Loopback, 4242)), new HeavyWork(places: 1));
         var handler = new ProduceHandler(new ProduceServices(new PartitionLookup(all, broker.Metadata), broker.Logs, heavy, TimeProvider.System, Tracing: null));
-        var running = await heavy.WaitToDecompressAsync(client, copiedBytes: 0, CancellationToken.None);
+        var running = await heavy.WaitToDecompressAsync(client.Network, copiedBytes: 0, CancellationToken.None);
 
         var waiting = Enumerable.Range(0, 100).Select(_ => SendAsync(1 << 20)).ToList();
         Assert.All(waiting, w => Assert.False(w.IsCompleted));

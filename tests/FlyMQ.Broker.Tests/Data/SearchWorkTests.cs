@@ -2,6 +2,7 @@ using System.Net;
 using FlyMQ.Broker.Apis.Data;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Guarding;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Tests.Security;
 using FlyMQ.Partitions;
 using FlyMQ.Partitions.Tests;
@@ -62,7 +63,7 @@ public sealed class SearchWorkTests
         all.Add(scene.Partition);
         using var log = new WarningLog(NullLogger.Instance);
         var heavy = new HeavyWork(places: 1) { Guard = new MemoryGuard(long.MaxValue, process: null, TimeProvider.System, log) };
-        var (place, turn) = (await heavy.WaitToSearchAsync(Client(1), bytes: 0, CancellationToken.None), new MemoryStream());
+        var (place, turn) = (await heavy.WaitToSearchAsync(Client(1).Network, bytes: 0, CancellationToken.None), new MemoryStream());
         var request = new ListOffsetsRequest { Topics = [new() { Name = scene.Log.Topic, Partitions = [new() { PartitionIndex = scene.Log.Id.Partition, CurrentLeaderEpoch = -1, Timestamp = 0 }] }] };
         var context = new RequestContext(Client(1), 7, "client", CancellationToken.None) { Bytes = 1000, Turn = new RequestTurn(turn, new MemoryBudget(freeBytes, takesLargerAlone: false)) };
 
@@ -79,9 +80,9 @@ public sealed class SearchWorkTests
     public async Task A_search_waits_for_one_decompression_and_not_for_those_of_all_clients()
     {
         var heavy = new HeavyWork(places: 1);
-        var running = await heavy.WaitToDecompressAsync(Client(1), copiedBytes: 0, CancellationToken.None);
-        var decompressions = Enumerable.Range(0, 10).Select(_ => heavy.WaitToDecompressAsync(Client(1), copiedBytes: 0, CancellationToken.None).AsTask()).ToList();
-        var search = heavy.WaitToSearchAsync(Client(1), bytes: 0, CancellationToken.None).AsTask();
+        var running = await heavy.WaitToDecompressAsync(Client(1).Network, copiedBytes: 0, CancellationToken.None);
+        var decompressions = Enumerable.Range(0, 10).Select(_ => heavy.WaitToDecompressAsync(Client(1).Network, copiedBytes: 0, CancellationToken.None).AsTask()).ToList();
+        var search = heavy.WaitToSearchAsync(Client(1).Network, bytes: 0, CancellationToken.None).AsTask();
         Assert.False(search.IsCompleted);
         running.Dispose();
         (await search.WaitAsync(TimeSpan.FromSeconds(10))).Dispose();
@@ -115,7 +116,7 @@ public sealed class SearchWorkTests
         var heavy = new HeavyWork(places: 1);
         Task<HeavyWork.Place>? other = null;
         var first = (MemoryLog)all.All.Single(partition => partition.Id.Partition == 0).Log;
-        first.Searching += () => other = heavy.WaitToReadMetricsAsync(Client(2), CancellationToken.None).AsTask();
+        first.Searching += () => other = heavy.WaitToReadMetricsAsync(Client(2).Network, CancellationToken.None).AsTask();
         var request = new ListOffsetsRequest
         {
             Topics = [new() { Name = first.Topic, Partitions = [.. Enumerable.Range(0, 20).Select(i => new ListOffsetsRequest.ListOffsetsPartition { PartitionIndex = i, CurrentLeaderEpoch = -1 })] }],
@@ -137,21 +138,21 @@ public sealed class SearchWorkTests
     public async Task A_search_waits_for_one_of_each_other_address_and_not_for_all_connections_of_one()
     {
         var heavy = new HeavyWork(places: 1);
-        var running = await heavy.WaitToSearchAsync(Client(1), bytes: 0, CancellationToken.None);
+        var running = await heavy.WaitToSearchAsync(Client(1).Network, bytes: 0, CancellationToken.None);
         using var gone = new CancellationTokenSource();
         var searched = new List<int>();
         Task[] searches = [.. ((int[])[1, 1, 1, 2, 2, 3]).Select(SearchAsync)];
-        var abandoned = heavy.WaitToSearchAsync(Client(4), bytes: 0, gone.Token).AsTask();
+        var abandoned = heavy.WaitToSearchAsync(Client(4).Network, bytes: 0, gone.Token).AsTask();
         await gone.CancelAsync();
         running.Dispose();
         await Task.WhenAll(searches).WaitAsync(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken);
         Assert.Equal([1, 2, 3, 1, 2, 1], searched);
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => abandoned);
-        (await heavy.WaitToSearchAsync(Client(1), bytes: 0, CancellationToken.None)).Dispose();
+        (await heavy.WaitToSearchAsync(Client(1).Network, bytes: 0, CancellationToken.None)).Dispose();
 
         async Task SearchAsync(int address)
         {
-            using var place = await heavy.WaitToSearchAsync(Client(address), bytes: 0, CancellationToken.None);
+            using var place = await heavy.WaitToSearchAsync(Client(address).Network, bytes: 0, CancellationToken.None);
             searched.Add(address);
         }
     }

@@ -2,6 +2,8 @@ using FlyMQ.Broker.Authorization;
 using System.Buffers;
 using System.Net;
 using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Requests;
+using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Groups;

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Limits;
 
 namespace FlyMQ.Broker.Tests.Dispatch;
 

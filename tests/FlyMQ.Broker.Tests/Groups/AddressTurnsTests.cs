@@ -324,7 +324,7 @@ public sealed class AddressTurnsTests
             },
             _ => false,
             From(Honest));
-        Assert.InRange((await Task.WhenAll(hostile)).Count(error => error == ErrorCode.None) * 60_000L, ShardBacklogMemory.MaxLimit / 2, ShardBacklogMemory.MaxLimit);
+        Assert.InRange((await Task.WhenAll(hostile)).Count(error => error == ErrorCode.None) * 60_000L, WorkLimits.MaxGroupBacklogBytes / 2, WorkLimits.MaxGroupBacklogBytes);
         Assert.All(await Task.WhenAll(honest), error => Assert.Equal(ErrorCode.None, error));
         Assert.Equal(ErrorCode.None, await Beat(Hostile, 60_000));
 

@@ -85,7 +85,7 @@ public class ShardRunnerTests
     [InlineData(65536, 16, 16)]
     [InlineData(65536, 1, 2)]
     public void No_more_shards_load_at_a_time_than_the_memory_allows(long mebibytes, int cores, int expected) =>
-        Assert.Equal(expected, new WorkLimits(mebibytes << 20, cores).LoadingShards(new CoordinatorOptions { OffsetMemoryBytes = 64 << 20, MemberMemoryBytes = 32 << 20 }));
+        Assert.Equal(expected, GroupCoordinator.LoadingShards(new WorkLimits(mebibytes << 20, cores), new CoordinatorOptions { OffsetMemoryBytes = 64 << 20, MemberMemoryBytes = 32 << 20 }));
 
     /// <summary>Each tombstone repeats the group's id. The deletion of fifty such groups put 350 MB into the tails at once.</summary>
     [Fact]
@@ -905,8 +905,8 @@ public class ShardRunnerTests
             answers.Clear();
             await scene.AskAsync(null, (_, _, _) =>
             {
-                _ = PostAsync(2 * ShardBacklogMemory.MaxLimit);
-                _ = PostAsync(ShardBacklogMemory.MaxLimit / 10);
+                _ = PostAsync(2 * WorkLimits.MaxGroupBacklogBytes);
+                _ = PostAsync(WorkLimits.MaxGroupBacklogBytes / 10);
                 // A heartbeat.
                 _ = PostAsync(0);
                 return ErrorCode.None;

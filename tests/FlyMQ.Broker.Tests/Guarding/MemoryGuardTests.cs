@@ -1,6 +1,7 @@
 using System.Net;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Guarding;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -252,9 +253,9 @@ public sealed class MemoryGuardTests : IDisposable
         _process.NeededMb = 1100;
         var heavy = new HeavyWork(places: 1) { Guard = _guard, OpenedBytes = 100 * Mebi };
         var client = new ClientInfo(1, "clients", new System.Net.IPEndPoint(System.Net.IPAddress.Loopback, 1));
-        var large = heavy.WaitToDecompressAsync(client, copiedBytes: 200 * Mebi, CancellationToken.None).AsTask();
+        var large = heavy.WaitToDecompressAsync(client.Network, copiedBytes: 200 * Mebi, CancellationToken.None).AsTask();
 
-        var small = await heavy.WaitToDecompressAsync(client, copiedBytes: 0, CancellationToken.None).AsTask().WaitAsync(TimeSpan.FromSeconds(15));
+        var small = await heavy.WaitToDecompressAsync(client.Network, copiedBytes: 0, CancellationToken.None).AsTask().WaitAsync(TimeSpan.FromSeconds(15));
 
         // Now the large one has its memory, and waits for the place.
         _process.NeededMb = 900;

@@ -1,4 +1,4 @@
-using FlyMQ.Broker.Lag;
+using FlyMQ.Broker.Consumption;
 
 namespace FlyMQ.Broker.Tests.Lag;
 

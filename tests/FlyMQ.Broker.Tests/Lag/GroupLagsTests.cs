@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Collections.Immutable;
-using FlyMQ.Broker.Coordinators;
+using FlyMQ.Broker.Consumption;
 using FlyMQ.Broker.Lag;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Coordination.Groups;

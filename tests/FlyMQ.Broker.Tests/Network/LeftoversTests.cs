@@ -1,4 +1,4 @@
-using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Limits;
 
 namespace FlyMQ.Broker.Tests.Network;
 

@@ -1,4 +1,4 @@
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Limits;
 
 namespace FlyMQ.Broker.Tests.Network;
 

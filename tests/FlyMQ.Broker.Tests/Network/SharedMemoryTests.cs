@@ -1,6 +1,6 @@
 using System.Net;
 using FlyMQ.Broker.Dispatch;
-using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Limits;
 
 namespace FlyMQ.Broker.Tests.Network;
 

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Network;
 
 namespace FlyMQ.Broker.Tests.Network;

@@ -1,3 +1,4 @@
+using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Network;
 using Microsoft.Extensions.Time.Testing;
 

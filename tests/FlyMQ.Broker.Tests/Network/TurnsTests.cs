@@ -1,6 +1,6 @@
 using System.Net;
 using FlyMQ.Broker.Dispatch;
-using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Protocol;
 
 namespace FlyMQ.Broker.Tests.Network;

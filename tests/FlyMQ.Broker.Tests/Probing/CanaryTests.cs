@@ -2,11 +2,15 @@ using System.Net;
 using System.Net.Sockets;
 using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Probing;
+using FlyMQ.Broker.Requests;
+using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Broker.Tests.Auditing;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Tests.Security;
+using FlyMQ.Broker.Topics;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Cluster;
 using FlyMQ.Protocol.Messages.Data;
@@ -34,7 +38,7 @@ public sealed class CanaryTests
 
         await using var client = await broker.ConnectAsync();
         Assert.Empty((await client.AskAsync(new MetadataRequest { Topics = null })).Topics);
-        Assert.Equal(ErrorCode.UnknownTopicOrPartition, (await client.ProduceAsync(CanaryTopic.Name, Batches.Of("a"))).ErrorCode);
+        Assert.Equal(ErrorCode.UnknownTopicOrPartition, (await client.ProduceAsync(TopicNames.Canary, Batches.Of("a"))).ErrorCode);
         var byId = Words.Fetch("", 0);
         byId.Topics[0].TopicId = broker.Log!.Id.TopicId;
         Assert.Equal(ErrorCode.UnknownTopicId, (await client.FetchAsync(byId, 13)).ErrorCode);
@@ -173,7 +177,7 @@ public sealed class CanaryTests
 
         public CanaryFacts Facts => Broker.Canary!;
 
-        public IPartitionLog? Log => Logs.Logs.SingleOrDefault(l => l.Topic == CanaryTopic.Name);
+        public IPartitionLog? Log => Logs.Logs.SingleOrDefault(l => l.Topic == TopicNames.Canary);
 
         public static async Task<Watched> StartAsync(Func<BrokerParts, BrokerParts>? change = null)
         {

@@ -1,6 +1,7 @@
 using System.Net;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Quotas;
+using FlyMQ.Broker.Requests.Quotas;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Quotas;
 using FlyMQ.Protocol;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using FlyMQ.Broker.Quotas;
+using FlyMQ.Broker.Requests.Quotas;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Quotas;

@@ -1,8 +1,8 @@
 using System.IO.Pipelines;
 using System.Net;
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Guarding;
-using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Limits;
+using FlyMQ.Broker.Network.Tls;
 using FlyMQ.Broker.Tests.Guarding;
 using FlyMQ.Broker.Tests.Running;
 using Microsoft.Extensions.Logging.Abstractions;

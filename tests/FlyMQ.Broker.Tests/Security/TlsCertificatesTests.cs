@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Network.Tls;
 using FlyMQ.Security.Certificates;
 using FlyMQ.Tests;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Network.Tls;
 using Microsoft.AspNetCore.Connections;
 
 namespace FlyMQ.Broker.Tests.Security;

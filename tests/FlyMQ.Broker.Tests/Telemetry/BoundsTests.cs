@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Telemetry;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Telemetry;
@@ -59,7 +60,7 @@ public sealed class BoundsTests
         var series = SeriesOf(bench);
         bench.Time.Advance(TimeSpan.FromSeconds(1));
         Task<ErrorCode> waiting;
-        using (await heavy.WaitToReadMetricsAsync(TelemetryBench.From("other").Client, TestContext.Current.CancellationToken))
+        using (await heavy.WaitToReadMetricsAsync(TelemetryBench.From("other").Client.Network, TestContext.Current.CancellationToken))
         {
             waiting = bench.PushAsync(id, subscription, data);
             await bench.AskAsync();
@@ -128,7 +129,7 @@ public sealed class BoundsTests
         var hadPlace = false;
         bench.Passing = () =>
         {
-            search = heavy.WaitToSearchAsync(TelemetryBench.From("other").Client, bytes: 0, CancellationToken.None).AsTask();
+            search = heavy.WaitToSearchAsync(TelemetryBench.From("other").Client.Network, bytes: 0, CancellationToken.None).AsTask();
             hadPlace = !search.IsCompleted;
         };
         await bench.TellAsync(Otlp.MetricsData(Otlp.Total("m", 1)));
@@ -192,7 +193,7 @@ public sealed class BoundsTests
         bench.Time.Advance(TimeSpan.FromSeconds(1));
         Task<GetTelemetrySubscriptionsResponse> asking;
         Task<ErrorCode> pushing;
-        using (await heavy.WaitToSearchAsync(TelemetryBench.From("other").Client, bytes: 0, CancellationToken.None))
+        using (await heavy.WaitToSearchAsync(TelemetryBench.From("other").Client.Network, bytes: 0, CancellationToken.None))
         {
             (asking, pushing) = (bench.AskAsync(), bench.PushAsync(Guid.NewGuid(), 0, []));
             var again = bench.AskAsync(known);

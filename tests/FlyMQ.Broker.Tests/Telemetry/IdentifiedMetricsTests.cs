@@ -1,5 +1,5 @@
+using FlyMQ.Broker.ClientMetrics.Otlp;
 using FlyMQ.Broker.Telemetry;
-using FlyMQ.Broker.Telemetry.Otlp;
 
 namespace FlyMQ.Broker.Tests.Telemetry;
 

@@ -1,6 +1,7 @@
 using System.Text;
+using FlyMQ.Broker.ClientMetrics;
+using FlyMQ.Broker.ClientMetrics.Otlp;
 using FlyMQ.Broker.Telemetry;
-using FlyMQ.Broker.Telemetry.Otlp;
 using FlyMQ.Records;
 using FlyMQ.Tests;
 

@@ -232,7 +232,7 @@ public sealed class PushTests
         var asked = _bench.Ask();
         await _bench.PushAsync(asked.ClientInstanceId, asked.SubscriptionId, Compressed(Sent25, CompressionType.Gzip), CompressionType.Gzip);
         var identity = Assert.Single(_bench.Telemetry.Clients()).Identity;
-        Assert.Equal(Broker.Telemetry.Otlp.IdentifiedMetrics.Write(Sent25, identity, 7, 1 << 20), Assert.Single(_bench.Passed));
+        Assert.Equal(Broker.ClientMetrics.Otlp.IdentifiedMetrics.Write(Sent25, identity, 7, 1 << 20), Assert.Single(_bench.Passed));
     }
 
     [Fact]

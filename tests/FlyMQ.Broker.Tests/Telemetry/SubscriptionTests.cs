@@ -1,3 +1,4 @@
+using FlyMQ.Broker.ClientMetrics;
 using FlyMQ.Broker.Telemetry;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
@@ -177,7 +178,7 @@ public sealed class SubscriptionTests
         // Made with Kafka's Uuid and Java's CRC32C.
         Assert.Equal(
             expected,
-            new Broker.Telemetry.WantedMetrics(Metadata.Configs.ConfigValues.List(metrics), intervalMs).SubscriptionIdOf(Guid.Parse("01020304-0506-0708-090a-0b0c0d0e0f10")));
+            new Broker.ClientMetrics.WantedMetrics(Metadata.Configs.ConfigValues.List(metrics), intervalMs).SubscriptionIdOf(Guid.Parse("01020304-0506-0708-090a-0b0c0d0e0f10")));
 
     [Fact]
     public void Changes_of_other_resources_do_not_make_clients_ask_again()

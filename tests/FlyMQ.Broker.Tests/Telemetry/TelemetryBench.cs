@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
 using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Telemetry;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;

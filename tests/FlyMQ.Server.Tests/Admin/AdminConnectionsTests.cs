@@ -2,8 +2,8 @@ using System.Collections;
 using System.Net;
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using FlyMQ.Admin.Api;
 using FlyMQ.Broker.Administration;
-using FlyMQ.Server.Admin;
 
 namespace FlyMQ.Server.Tests.Admin;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using FlyMQ.Server.Admin;
+using FlyMQ.Admin.Api;
 using FlyMQ.Server.Options;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,3 +1,4 @@
+using FlyMQ.Hosting.Options;
 using FlyMQ.Server.Commands;
 using FlyMQ.Server.Options;
 

@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
 using System.Text;
-using FlyMQ.Server.Exporters.Prometheus;
+using FlyMQ.Observability.Metrics;
+using FlyMQ.Observability.Prometheus;
 using FlyMQ.Storage;
 
 namespace FlyMQ.Server.Tests.Exporters;

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
-using FlyMQ.Server.Exporters.Otlp;
+using FlyMQ.Hosting.Options;
+using FlyMQ.Observability.Otlp;
 using FlyMQ.Server.Options;
 
 namespace FlyMQ.Server.Tests.Exporters;
@@ -84,9 +85,8 @@ public sealed class ClientMetricsForwarderTests
         Assert.InRange(large.DroppedFull, 20 - 5, 20 - 4);
     }
 
-    private static OtlpConnection To(string address) => new(
-        new OptionValues(new Dictionary<OptionKey, object?> { [ClientMetricsKeys.Forward.Endpoint] = OtlpEndpoint.TryParse(address, out var endpoint) ? endpoint : null }),
-        ClientMetricsKeys.Forward);
+    private static OtlpConnection To(string address) => ClientMetricsKeys.Forward.Read(
+        new OptionValues(new Dictionary<OptionKey, object?> { [ClientMetricsKeys.Forward.Endpoint] = OtlpEndpoint.TryParse(address, out var endpoint) ? endpoint : null }));
 
     private static async Task UntilAsync(Func<bool> condition)
     {

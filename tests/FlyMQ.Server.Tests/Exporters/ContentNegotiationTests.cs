@@ -1,4 +1,4 @@
-using FlyMQ.Server.Exporters.Prometheus;
+using FlyMQ.Observability.Prometheus;
 using FlyMQ.Tests;
 using Microsoft.Extensions.Primitives;
 

@@ -1,10 +1,11 @@
 using System.IO.Pipelines;
 using System.Text;
 using FlyMQ.Metadata;
+using FlyMQ.Observability.Health;
+using FlyMQ.Observability.Metrics;
+using FlyMQ.Observability.Metrics.Sections;
+using FlyMQ.Observability.Prometheus;
 using FlyMQ.Partitions;
-using FlyMQ.Server.Exporters.Prometheus;
-using FlyMQ.Server.Exporters.Prometheus.Sections;
-using FlyMQ.Server.Health;
 using static FlyMQ.Server.Tests.Health.Facts;
 
 namespace FlyMQ.Server.Tests.Exporters;

@@ -1,6 +1,7 @@
 using System.Reflection;
+using FlyMQ.Admin.Api;
 using FlyMQ.Compatibility.Metrics;
-using FlyMQ.Server.Exporters.Prometheus;
+using FlyMQ.Observability.Metrics;
 
 namespace FlyMQ.Server.Tests.Exporters;
 
@@ -45,7 +46,7 @@ public sealed class MetricFamiliesTests
     {
         var documented = GuideTable.NamesIn(File.ReadAllText(Path.Combine(Repository.Root, "docs/metrics.md")));
         // Wherever a section declares them.
-        var declared = typeof(MetricFamily).Assembly.GetTypes()
+        var declared = typeof(MetricFamily).Assembly.GetTypes().Concat(typeof(AdminSection).Assembly.GetTypes())
             .SelectMany(t => t.GetFields(BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Static | BindingFlags.DeclaredOnly))
             .Where(f => f.FieldType == typeof(MetricFamily)).Select(f => ((MetricFamily)f.GetValue(null)!).Name).ToList();
         Assert.Equal(declared.Order(StringComparer.Ordinal), documented.Order(StringComparer.Ordinal));

@@ -2,7 +2,8 @@ using System.IO.Compression;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using FlyMQ.Server.Exporters.Prometheus;
+using FlyMQ.Observability.Metrics;
+using FlyMQ.Observability.Prometheus;
 using FlyMQ.Server.Options;
 using Microsoft.Extensions.Logging.Abstractions;
 

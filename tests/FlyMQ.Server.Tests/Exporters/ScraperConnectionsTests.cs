@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
-using FlyMQ.Server.Exporters.Prometheus;
+using FlyMQ.Observability.Metrics;
+using FlyMQ.Observability.Prometheus;
 
 namespace FlyMQ.Server.Tests.Exporters;
 

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text.Json.Nodes;
-using FlyMQ.Server.Health;
+using FlyMQ.Observability.Health;
 using FlyMQ.Server.Options;
 using FlyMQ.Storage;
 using FlyMQ.Files;

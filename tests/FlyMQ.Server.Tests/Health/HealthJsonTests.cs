@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using FlyMQ.Server.Health;
+using FlyMQ.Observability.Health;
 using static FlyMQ.Server.Tests.Health.Facts;
 
 namespace FlyMQ.Server.Tests.Health;

@@ -1,4 +1,5 @@
-using FlyMQ.Server.Exporters.Prometheus.Sections;
+using FlyMQ.Observability.Health;
+using FlyMQ.Observability.Metrics.Sections;
 using FlyMQ.Server.Health;
 using FlyMQ.Server.Options;
 using static FlyMQ.Server.Tests.Health.Facts;

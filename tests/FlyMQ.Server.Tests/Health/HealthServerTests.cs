@@ -4,7 +4,7 @@ using System.Net.Sockets;
 using System.Text;
 using System.Text.Json.Nodes;
 using FlyMQ.Broker.Dispatch;
-using FlyMQ.Server.Health;
+using FlyMQ.Observability.Health;
 using FlyMQ.Server.Options;
 using Microsoft.Extensions.Logging.Abstractions;
 using static FlyMQ.Server.Tests.Health.Facts;

@@ -1,6 +1,6 @@
 using System.Text;
 using CsCheck;
-using FlyMQ.Server.Health;
+using FlyMQ.Observability.Health;
 
 namespace FlyMQ.Server.Tests.Health;
 

@@ -1,4 +1,4 @@
-using FlyMQ.Server.Health;
+using FlyMQ.Observability.Health;
 
 namespace FlyMQ.Server.Tests.Health;
 

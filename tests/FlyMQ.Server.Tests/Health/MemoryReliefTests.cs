@@ -1,4 +1,4 @@
-using FlyMQ.Server.Health;
+using FlyMQ.Observability.Health;
 using static FlyMQ.Server.Tests.Health.Facts;
 
 namespace FlyMQ.Server.Tests.Health;

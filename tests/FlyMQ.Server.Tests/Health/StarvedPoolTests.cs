@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using FlyMQ.Server.Health;
+using FlyMQ.Observability.Health;
 using FlyMQ.Server.Options;
 using FlyMQ.Files;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,6 +1,6 @@
 using System.Text;
 using CsCheck;
-using FlyMQ.Server.Options;
+using FlyMQ.Hosting.Options;
 using static FlyMQ.Server.Tests.Options.Loading;
 
 namespace FlyMQ.Server.Tests.Options;

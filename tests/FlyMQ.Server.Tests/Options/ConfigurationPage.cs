@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
 using FlyMQ.Broker;
+using FlyMQ.Hosting.Options;
 using FlyMQ.Partitions;
-using FlyMQ.Server.Options;
 
 namespace FlyMQ.Server.Tests.Options;
 

@@ -1,4 +1,4 @@
-using FlyMQ.Server.Options;
+using FlyMQ.Hosting.Options;
 
 namespace FlyMQ.Server.Tests.Options;
 

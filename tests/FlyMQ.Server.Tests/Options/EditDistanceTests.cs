@@ -1,5 +1,5 @@
 using CsCheck;
-using FlyMQ.Server.Options;
+using FlyMQ.Hosting.Options;
 
 namespace FlyMQ.Server.Tests.Options;
 

@@ -1,5 +1,5 @@
+using FlyMQ.Hosting.Options;
 using FlyMQ.Metadata.Configs;
-using FlyMQ.Server.Options;
 using static FlyMQ.Server.Tests.Options.Loading;
 
 namespace FlyMQ.Server.Tests.Options;

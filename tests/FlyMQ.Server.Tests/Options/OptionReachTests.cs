@@ -1,8 +1,9 @@
+using FlyMQ.Hosting.Options;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
+using FlyMQ.Observability.Health;
 using FlyMQ.Security;
 using FlyMQ.Security.Acls;
-using FlyMQ.Server.Health;
 using FlyMQ.Server.Options;
 using static FlyMQ.Server.Tests.Options.Loading;
 

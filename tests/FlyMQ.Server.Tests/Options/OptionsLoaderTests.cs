@@ -1,3 +1,4 @@
+using FlyMQ.Hosting.Options;
 using FlyMQ.Server.Options;
 using FlyMQ.Storage;
 using Microsoft.Extensions.Logging;

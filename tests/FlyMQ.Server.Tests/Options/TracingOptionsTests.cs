@@ -1,3 +1,4 @@
+using FlyMQ.Hosting.Options;
 using FlyMQ.Server.Options;
 
 namespace FlyMQ.Server.Tests.Options;

@@ -1,7 +1,7 @@
 using System.Text;
+using FlyMQ.Hosting.Running;
 using FlyMQ.Metadata;
 using FlyMQ.Security.Users;
-using FlyMQ.Server.Running;
 using static FlyMQ.Server.Tests.Options.Loading;
 
 namespace FlyMQ.Server.Tests.Running;

@@ -1,6 +1,6 @@
 using FlyMQ.Broker.Logging;
-using FlyMQ.Server.Composition;
-using FlyMQ.Server.Health;
+using FlyMQ.Hosting.Composition;
+using FlyMQ.Observability.Health;
 using FlyMQ.Server.Running;
 using FlyMQ.Server.Tests.Options;
 using Microsoft.Extensions.Logging;

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using FlyMQ.Hosting.Running;
 using FlyMQ.Server.Logging;
 using FlyMQ.Server.Options;
 using FlyMQ.Server.Running;

@@ -1,9 +1,10 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
+using FlyMQ.Hosting.Running;
+using FlyMQ.Observability.Process;
 using FlyMQ.Server.Logging;
 using FlyMQ.Server.Options;
-using FlyMQ.Server.Running;
 
 namespace FlyMQ.Server.Tests.Running;
 
@@ -26,7 +27,8 @@ public sealed partial class FileHandlesTests
         using var output = new MemoryStream();
         using (var logs = new BrokerLogs(output, new LoggingOptions(), terminal: false, TimeProvider.System))
         {
-            Assert.Equal(hard, FileHandles.Raise(new ServerEvents(logs.CreateLogger("FlyMQ.Server"))));
+            var events = new ServerEvents(logs.CreateLogger("FlyMQ.Server"));
+            Assert.Equal(hard, FileHandles.Raise(events.FileHandles, events.FewFileHandles));
         }
 
         Assert.Equal((hard, hard), Limits());

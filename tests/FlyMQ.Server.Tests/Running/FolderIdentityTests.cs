@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using FlyMQ.Hosting.Running;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Protocol;

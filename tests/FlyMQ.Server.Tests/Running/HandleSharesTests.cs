@@ -1,4 +1,4 @@
-using FlyMQ.Server.Running;
+using FlyMQ.Hosting.Running;
 
 namespace FlyMQ.Server.Tests.Running;
 

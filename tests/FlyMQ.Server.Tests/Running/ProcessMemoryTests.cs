@@ -1,4 +1,4 @@
-using FlyMQ.Server.Running;
+using FlyMQ.Observability.Process;
 
 namespace FlyMQ.Server.Tests.Running;
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using FlyMQ.Hosting.Running;
 using FlyMQ.Server.Running;
 
 namespace FlyMQ.Server.Tests.Running;

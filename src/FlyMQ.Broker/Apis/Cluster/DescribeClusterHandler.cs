@@ -1,5 +1,6 @@
 using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Protocol;

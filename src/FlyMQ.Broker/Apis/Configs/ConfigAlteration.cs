@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using FlyMQ.Broker.Auditing;
 using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;

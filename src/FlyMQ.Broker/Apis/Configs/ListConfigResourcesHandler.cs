@@ -1,6 +1,7 @@
 using System.Globalization;
 using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Protocol;

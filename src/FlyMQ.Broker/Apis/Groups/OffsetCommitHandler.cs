@@ -2,6 +2,7 @@ using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Broker.Tracing;
 using FlyMQ.Coordination.Offsets;
 using FlyMQ.Metadata;

@@ -1,6 +1,6 @@
 using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Dispatch;
-using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Security;
 

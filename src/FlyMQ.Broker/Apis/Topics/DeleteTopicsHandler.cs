@@ -1,7 +1,9 @@
 using FlyMQ.Broker.Auditing;
 using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Dispatch;
-using FlyMQ.Broker.Quotas;
+using FlyMQ.Broker.Requests;
+using FlyMQ.Broker.Requests.Authorization;
+using FlyMQ.Broker.Requests.Quotas;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;

@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
-using FlyMQ.Server.Exporters.Meters;
-using FlyMQ.Server.Exporters.Prometheus;
+using FlyMQ.Observability.Meters;
+using FlyMQ.Observability.Metrics;
 using FlyMQ.Storage;
 using Microsoft.Extensions.Logging;
 

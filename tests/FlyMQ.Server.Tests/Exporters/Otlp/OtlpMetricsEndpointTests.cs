@@ -1,5 +1,5 @@
 using System.Net;
-using FlyMQ.Server.Exporters.Otlp.Metrics;
+using FlyMQ.Observability.Otlp.Metrics;
 using FlyMQ.Server.Options;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;

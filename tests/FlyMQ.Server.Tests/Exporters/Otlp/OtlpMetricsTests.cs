@@ -1,4 +1,4 @@
-using FlyMQ.Server.Exporters.Otlp.Metrics;
+using FlyMQ.Observability.Otlp.Metrics;
 using FlyMQ.Server.Options;
 
 namespace FlyMQ.Server.Tests.Exporters.Otlp;

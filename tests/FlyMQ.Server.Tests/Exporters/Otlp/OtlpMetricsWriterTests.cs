@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using FlyMQ.Compatibility.Metrics;
-using FlyMQ.Server.Exporters.Otlp.Metrics;
-using FlyMQ.Server.Exporters.Prometheus;
+using FlyMQ.Observability.Metrics;
+using FlyMQ.Observability.Otlp.Metrics;
 using FlyMQ.Storage;
 
 namespace FlyMQ.Server.Tests.Exporters.Otlp;

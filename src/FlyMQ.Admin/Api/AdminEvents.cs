@@ -1,0 +1,28 @@
+using Microsoft.Extensions.Logging;
+
+namespace FlyMQ.Admin.Api;
+
+/// <summary>Log lines of the admin API (ids 7600–7699).</summary>
+internal sealed partial class AdminEvents(ILogger logger)
+{
+    [LoggerMessage(7600, LogLevel.Information, "Admin API at {Address}")]
+    public partial void Listening(string address);
+
+    [LoggerMessage(7601, LogLevel.Warning, "The admin API is not served: {Address} (admin.listen) cannot be bound: {Reason}")]
+    public partial void NotListening(string address, string reason);
+
+    [LoggerMessage(7602, LogLevel.Warning, "Passwords of the admin API can be read on the network, because other machines reach {Address} without TLS (admin.tls)")]
+    public partial void Readable(string address);
+
+    [LoggerMessage(7603, LogLevel.Warning, "A connection to the admin API could not be accepted: {Reason}")]
+    public partial void CannotAccept(string reason);
+
+    [LoggerMessage(7604, LogLevel.Error, "The admin API could not start. The next connection tries again.")]
+    public partial void NotStarted(Exception exception);
+
+    [LoggerMessage(7605, LogLevel.Error, "The admin API could not answer {Request}.")]
+    public partial void Failed(Exception exception, string request);
+
+    [LoggerMessage(7606, LogLevel.Warning, "The admin API could not read the audit trail: {Reason}")]
+    public partial void TrailNotRead(string reason);
+}

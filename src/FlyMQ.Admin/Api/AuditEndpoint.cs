@@ -1,0 +1,147 @@
+using System.Globalization;
+using FlyMQ.Files;
+using FlyMQ.Metadata.Acls;
+using FlyMQ.Security.Audit.Reading;
+using Microsoft.AspNetCore.Http;
+
+namespace FlyMQ.Admin.Api;
+
+/// <summary>Events of the audit trail: <c>/api/v1/audit/events</c> has pages of them, <c>/api/v1/audit/export</c> all that match.</summary>
+internal abstract class AuditEndpoint(IFiles files, string? folder, TrailReaders readers) : IAdminEndpoint
+{
+    public static HttpProblem NoTrail { get; } = new(StatusCodes.Status404NotFound, "This broker keeps no audit trail (audit.enabled).");
+
+    public abstract string Path { get; }
+
+    /// <summary>
+    /// The trail has the addresses of all clients, and whatever somebody typed as a user's name. So the right to describe the cluster, which guests have, is not enough. DescribeConfigs also
+    /// shows the broker's configuration, and allows no change.
+    /// </summary>
+    public AclOperation RequiredOperation => AclOperation.DescribeConfigs;
+
+    protected IFiles Files => files;
+
+    /// <summary>The folder of the trail. Only where there is one.</summary>
+    protected string Folder => folder!;
+
+    /// <summary>Parameters beside those that choose events.</summary>
+    protected abstract IReadOnlyList<string> OwnParameters { get; }
+
+    public Task<HttpProblem?> AnswerAsync(HttpContext context, AdminConnection connection)
+    {
+        if (folder is null)
+        {
+            return Task.FromResult<HttpProblem?>(NoTrail);
+        }
+
+        var values = new Dictionary<string, string>();
+        var query = new AuditQuery();
+        foreach (var (name, texts) in context.Request.Query)
+        {
+            var parameter = AuditParameter.All.FirstOrDefault(p => p.Name == name);
+            if (parameter is null && !OwnParameters.Contains(name))
+            {
+                return Refuse($"There is no parameter {name}. Accepted: {string.Join(", ", AuditParameter.All.Select(p => p.Name).Concat(OwnParameters))}");
+            }
+
+            if (texts is not [{ } text])
+            {
+                return Refuse($"{name} can be given only once.");
+            }
+
+            // As in the template of a URL whose places were not filled in.
+            if (text.Length == 0)
+            {
+                continue;
+            }
+
+            values[name] = text;
+            if (parameter is not null)
+            {
+                if (parameter.AddTo(query, text) is not { } more)
+                {
+                    return Refuse(parameter.Name, text, parameter.Accepted);
+                }
+
+                query = more;
+            }
+        }
+
+        return AnswerAsync(context, connection, query, values);
+    }
+
+    protected abstract Task<HttpProblem?> AnswerAsync(HttpContext context, AdminConnection connection, AuditQuery query, IReadOnlyDictionary<string, string> values);
+
+    protected static Task<HttpProblem?> Refuse(string name, string value, string accepted) => Refuse($"{name}={value} is not accepted. Accepted: {accepted}");
+
+    /// <param name="write">Reads the trail and writes the answer. It calls the first argument now and then.</param>
+    protected async Task<HttpProblem?> SendAsync(HttpContext context, AdminConnection connection, string contentType, Action<Action, Stream> write)
+    {
+        context.Response.ContentType = contentType;
+        if (!HttpMethods.IsHead(context.Request.Method))
+        {
+            var body = context.Response.Body;
+            await readers.RunAsync(turn => write(turn.Pass, new SentBody(body, turn, connection)), context.RequestAborted).ConfigureAwait(false);
+        }
+
+        return null;
+    }
+
+    private static Task<HttpProblem?> Refuse(string detail) => Task.FromResult<HttpProblem?>(new HttpProblem(StatusCodes.Status400BadRequest, detail));
+}
+
+/// <summary>A page of events as JSON, with the cursor of the next one.</summary>
+internal sealed class AuditEventsEndpoint(IFiles files, string? folder, TrailReaders readers) : AuditEndpoint(files, folder, readers)
+{
+    private const int UsualLimit = 100;
+
+    public override string Path => "/api/v1/audit/events";
+
+    protected override IReadOnlyList<string> OwnParameters { get; } = ["limit", "cursor", "order"];
+
+    protected override Task<HttpProblem?> AnswerAsync(HttpContext context, AdminConnection connection, AuditQuery query, IReadOnlyDictionary<string, string> values)
+    {
+        var limit = UsualLimit;
+        if (values.TryGetValue("limit", out var limitText) && (!int.TryParse(limitText, NumberStyles.None, CultureInfo.InvariantCulture, out limit) || limit is < 1 or > AuditReader.MaxPerPage))
+        {
+            return Refuse("limit", limitText, $"1 to {AuditReader.MaxPerPage}. /api/v1/audit/export has all events at once.");
+        }
+
+        long? cursor = null;
+        if (values.TryGetValue("cursor", out var cursorText))
+        {
+            if (!long.TryParse(cursorText, NumberStyles.None, CultureInfo.InvariantCulture, out var number))
+            {
+                return Refuse("cursor", cursorText, "\"next\" of the page before");
+            }
+
+            cursor = number;
+        }
+
+        var order = values.GetValueOrDefault("order", "desc");
+        return order is not ("asc" or "desc")
+            ? Refuse("order", order, "desc (the newest first), asc (the oldest first)")
+            : SendAsync(context, connection, "application/json", (pause, body) => AuditReader.Page(Files, Folder, query, limit, cursor, order == "asc", pause).Write(body));
+    }
+}
+
+/// <summary>All events that match, archives included, the oldest first. They are sent while they are read.</summary>
+internal sealed class AuditExportEndpoint(IFiles files, string? folder, TrailReaders readers) : AuditEndpoint(files, folder, readers)
+{
+    public override string Path => "/api/v1/audit/export";
+
+    protected override IReadOnlyList<string> OwnParameters { get; } = ["format"];
+
+    protected override Task<HttpProblem?> AnswerAsync(HttpContext context, AdminConnection connection, AuditQuery query, IReadOnlyDictionary<string, string> values)
+    {
+        var name = values.GetValueOrDefault("format", AuditFormat.Json.Name);
+        if (AuditFormats.Find(name) is not { } format)
+        {
+            return Refuse("format", name, string.Join(", ", AuditFormats.Names));
+        }
+
+        context.Response.Headers.ContentDisposition = $"attachment; filename=\"audit.{name}\"";
+        var type = format switch { AuditFormat.Csv => "text/csv; charset=utf-8", AuditFormat.JsonLines => "application/jsonl", _ => "application/json" };
+        return SendAsync(context, connection, type, (pause, body) => AuditExport.Write(AuditReader.All(Files, Folder, query, pause), format, body));
+    }
+}

@@ -1,0 +1,29 @@
+using System.Globalization;
+using FlyMQ.Metadata.Acls;
+using FlyMQ.Security.Audit;
+using Microsoft.AspNetCore.Http;
+
+namespace FlyMQ.Admin.Api;
+
+/// <summary>The number and hash of the trail's last line, as the broker remembers them. A verification that knows this line finds any cut before it.</summary>
+/// <param name="trail">Null when the broker keeps none.</param>
+internal sealed class AuditHeadEndpoint(AuditTrail? trail) : IAdminEndpoint
+{
+    public string Path => "/api/v1/audit/head";
+
+    /// <inheritdoc cref="AuditEndpoint.RequiredOperation"/>
+    public AclOperation RequiredOperation => AclOperation.DescribeConfigs;
+
+    public async Task<HttpProblem?> AnswerAsync(HttpContext context, AdminConnection connection)
+    {
+        if (trail is null)
+        {
+            return AuditEndpoint.NoTrail;
+        }
+
+        var head = trail.Head;
+        context.Response.ContentType = "application/json";
+        await context.Response.WriteAsync(string.Create(CultureInfo.InvariantCulture, $"{{\"seq\":{head.Seq},\"hash\":\"{head.Hash}\"}}\n"), context.RequestAborted).ConfigureAwait(false);
+        return null;
+    }
+}

@@ -1,6 +1,0 @@
-using FlyMQ.Broker.Dispatch;
-
-namespace FlyMQ.Broker.Guarding;
-
-/// <summary>A claim has not found its memory in time. That closes the connection, unless a handler answers with an error instead.</summary>
-internal sealed class NoMemoryException(string reason) : CloseConnectionException(reason);

@@ -1,0 +1,182 @@
+using System.Net;
+using System.Net.Security;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using FlyMQ.Security.Certificates;
+
+namespace FlyMQ.Broker.Network.Tls;
+
+/// <summary>
+/// The certificates that listeners with TLS use. The files are read again when their contents change. While the new ones cannot be used, the old ones stay. Safe to use from any thread.
+/// </summary>
+internal sealed class TlsCertificates : IDisposable
+{
+    /// <summary>The most characters of a name in the log. A stranger chooses the names of a certificate.</summary>
+    private const int MaxNameCharacters = 256;
+
+    private readonly TlsOptions _options;
+    private readonly NetworkEvents _events;
+    private readonly TimeProvider _time;
+    private readonly ITimer _timer;
+    private volatile Loaded _now;
+    private byte[]? _refused;
+
+    /// <exception cref="InvalidDataException">A file cannot be read or used; the message names it.</exception>
+    public TlsCertificates(TlsOptions options, NetworkEvents events, TimeProvider time)
+    {
+        (_options, _events, _time) = (options, events, time);
+        CertificateCompression.TurnOff();
+        _now = Load(Contents());
+        _timer = time.CreateTimer(_ => Reload(), null, options.ReloadInterval, options.ReloadInterval);
+    }
+
+    /// <summary>When the first certificate of the broker's chain expires.</summary>
+    public DateTimeOffset Expiry => _now.Expiry;
+
+    public PrincipalRules PrincipalRules => _options.PrincipalRules;
+
+    /// <summary>Whether a listener asks its clients for certificates.</summary>
+    public bool AsksClients(bool hasSasl) => !hasSasl && _options.ClientCertificates != ClientCertificates.None;
+
+    /// <param name="hasSasl">Whether clients of the listener show who they are by a password, and not by a certificate.</param>
+    /// <param name="tryKeep">Grants the memory that a valid client's certificates take beyond the usual. Without it the client is refused.</param>
+    public SslServerAuthenticationOptions ForClient(IPEndPoint remote, bool hasSasl, Func<long, bool> tryKeep)
+    {
+        var now = _now;
+        return !AsksClients(hasSasl)
+            ? new SslServerAuthenticationOptions { ServerCertificateContext = now.Context }
+            : new SslServerAuthenticationOptions
+            {
+                ServerCertificateContext = now.Context,
+                ClientCertificateRequired = true,
+                // A resumed session does not show the certificate again.
+                AllowTlsResume = false,
+                CertificateChainPolicy = now.Authorities.Policy,
+                RemoteCertificateValidationCallback = (_, shown, chain, errors) => Accepts(remote, now.Authorities, shown, chain, errors, tryKeep),
+            };
+    }
+
+    /// <summary>For HTTP/1.1. Kestrel writes the protocols of a listener into its options, so these are not shared with the other listeners.</summary>
+    public SslServerAuthenticationOptions ForHttp => _now.ForHttp;
+
+    public void Dispose() => _timer.Dispose();
+
+    private bool Accepts(IPEndPoint remote, ClientAuthorities authorities, X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors, Func<long, bool> tryKeep)
+    {
+        if (shown is null)
+        {
+            if (_options.ClientCertificates == ClientCertificates.Requested)
+            {
+                return true;
+            }
+
+            _events.Refused(remote, "the client has shown no certificate (security.tls.client_auth).");
+            return false;
+        }
+
+        var faults = errors == SslPolicyErrors.RemoteCertificateChainErrors ? authorities.FaultsOf(chain!) : (X509ChainStatusFlags?)null;
+        var reason = errors == SslPolicyErrors.None || faults == X509ChainStatusFlags.NoError
+            ? WeakCertificates.WeaknessOf([.. chain!.ChainElements.Select(element => element.Certificate)])
+            : faults?.ToString() ?? errors.ToString();
+        reason ??= KeepOrRefuse((X509Certificate2)shown, chain!, tryKeep);
+        if (reason is null)
+        {
+            return true;
+        }
+
+        static string Cut(string name) => name[..Math.Min(name.Length, MaxNameCharacters)];
+        _events.ClientCertificateRefused(remote, Cut(shown.Subject), Cut(shown.Issuer), reason);
+        // TLS leaves what it has shown us to the finalizer. A stranger's certificate may hold many MiB of OpenSSL until then.
+        foreach (var certificate in chain?.ChainElements.Select(element => element.Certificate).Concat(chain.ChainPolicy.ExtraStore) ?? [])
+        {
+            certificate.Dispose();
+        }
+
+        shown.Dispose();
+        return false;
+    }
+
+    /// <returns>Null if the connection can keep the client's certificates, or else the reason why not.</returns>
+    private static string? KeepOrRefuse(X509Certificate2 shown, X509Chain chain, Func<long, bool> tryKeep)
+    {
+        // The extra store has all that the client has sent, whether the chain needs it or not.
+        var weight = chain.ChainPolicy.ExtraStore.Append(shown).DistinctBy(certificate => certificate.Handle).Sum(CertificateWeight.Of);
+        return weight > CertificateWeight.Max ? "the CRL distribution points in the client's certificates are malformed, or would take too much memory"
+            : tryKeep(CertificateWeight.ExtraMemoryOf(weight)) ? null
+            : "the client's certificates are large, and connections have too little memory left (network.connection_memory_bytes)";
+    }
+
+    private void Reload()
+    {
+        byte[]? contents = null;
+        try
+        {
+            contents = Contents();
+            if (!contents.AsSpan().SequenceEqual(_now.Contents) && !contents.AsSpan().SequenceEqual(_refused))
+            {
+                _now = Load(contents);
+                _refused = null;
+                _events.CertificatesLoaded(_options.CertificateFile!, _now.Expiry);
+            }
+        }
+        catch (InvalidDataException e)
+        {
+            // Whoever renews the files may not be done yet.
+            _refused = contents;
+            _events.CertificatesRefused(e.Message, _now.Expiry);
+        }
+    }
+
+    /// <summary>A hash over all files: a new certificate may be as long and as old as the one before.</summary>
+    private byte[] Contents()
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        foreach (var path in new[] { _options.CertificateFile, _options.KeyFile, _options.ClientAuthoritiesFile })
+        {
+            if (path is not null)
+            {
+                hash.AppendData(Read(path, () => File.ReadAllBytes(path)));
+            }
+        }
+
+        return hash.GetHashAndReset();
+    }
+
+    private Loaded Load(byte[] contents)
+    {
+        var chain = Read(_options.CertificateFile!, () => Certificates(_options.CertificateFile!));
+        var certificate = Read(_options.KeyFile!, () => _options.KeyPassword is { } password
+            ? X509Certificate2.CreateFromEncryptedPemFile(_options.CertificateFile!, password, _options.KeyFile)
+            : X509Certificate2.CreateFromPemFile(_options.CertificateFile!, _options.KeyFile));
+        var context = Read(_options.CertificateFile!, () => SslStreamCertificateContext.Create(certificate, chain, offline: true));
+        var authorities = _options.ClientAuthoritiesFile is { } path ? Read(path, () => Certificates(path)) : null;
+        return new Loaded(
+            contents,
+            chain.Min(c => new DateTimeOffset(c.NotAfter)),
+            new SslServerAuthenticationOptions { ServerCertificateContext = context, ApplicationProtocols = [SslApplicationProtocol.Http11] },
+            context,
+            new ClientAuthorities(authorities, _time));
+    }
+
+    private static X509Certificate2Collection Certificates(string path)
+    {
+        var certificates = new X509Certificate2Collection();
+        certificates.ImportFromPemFile(path);
+        return certificates.Count > 0 ? certificates : throw new CryptographicException("there is no certificate in it");
+    }
+
+    private static T Read<T>(string path, Func<T> read)
+    {
+        try
+        {
+            return read();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException or NotSupportedException)
+        {
+            throw new InvalidDataException($"{path} cannot be used for TLS: {e.Message}", e);
+        }
+    }
+
+    private sealed record Loaded(
+        byte[] Contents, DateTimeOffset Expiry, SslServerAuthenticationOptions ForHttp, SslStreamCertificateContext Context, ClientAuthorities Authorities);
+}

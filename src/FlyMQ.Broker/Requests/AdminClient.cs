@@ -1,0 +1,105 @@
+using System.Net;
+using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Requests.Authorization;
+using FlyMQ.Metadata.Acls;
+using FlyMQ.Security;
+using FlyMQ.Security.Sasl;
+using FlyMQ.Security.Users;
+
+namespace FlyMQ.Broker.Administration;
+
+/// <summary>
+/// The client of one HTTP connection. It logs in as one of the broker's users, and the rules and the audit trail treat it like a client of Kafka's protocol. Used by one request at a time.
+/// </summary>
+public sealed class AdminClient
+{
+    private const string Mechanism = "BASIC";
+
+    /// <summary>Connections of Kafka's protocol are numbered from 1.</summary>
+    private const long NoNumber = 0;
+
+    /// <summary>The users whose logins are remembered. A proxy with more of them logs all out and begins again.</summary>
+    private const int MaxUsers = 100;
+
+    private readonly AccessControl _accessControl;
+    private readonly Authenticator _authenticator;
+    private readonly ClientInfo _client;
+    private readonly Dictionary<string, Login> _logins = [];
+    private volatile bool _hasFailed;
+
+    internal AdminClient(AccessControl accessControl, Authenticator authenticator, string listener, IPEndPoint remote)
+    {
+        (_accessControl, _authenticator) = (accessControl, authenticator);
+        _client = new ClientInfo(NoNumber, listener, remote);
+    }
+
+    /// <summary>Whether a request of this connection has shown the right password.</summary>
+    public bool IsLoggedIn => _logins.Count > 0;
+
+    /// <summary>Whether a login of this connection has failed. It is set before the delay of the answer, and any thread may read it.</summary>
+    public bool HasFailed => _hasFailed;
+
+    /// <summary>
+    /// Checks the name and password of a request. Every request brings them. The trail has one login of each user of the connection, whatever fails in between, so that nobody can fill it with
+    /// them. A failure is answered a little later.
+    /// </summary>
+    /// <param name="software">The name that the client gives itself.</param>
+    public async ValueTask<PasswordAnswer> LogInAsync(string user, ReadOnlyMemory<byte> password, string? software, CancellationToken cancellation)
+    {
+        _client.ClientId = software;
+        PasswordAnswer answer;
+        try
+        {
+            answer = await _authenticator.CheckAsync(_client.Address, user, password, cancellation).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            _authenticator.Failed(LoginOf(user), Authenticator.Abandoned);
+            throw;
+        }
+
+        if (!answer.IsRight)
+        {
+            _client.Principal = Principal.Anonymous;
+            _hasFailed = true;
+            _authenticator.Failed(LoginOf(user), answer.Wait > TimeSpan.Zero ? "Too many failed logins" : "Authentication failed: Invalid username or password");
+            await Task.Delay(SaslSession.FailureDelay, _authenticator.Time, cancellation).ConfigureAwait(false);
+            return answer;
+        }
+
+        // A proxy may send the requests of several users over one connection.
+        _client.Principal = Principal.User(user);
+        if (!_logins.ContainsKey(user))
+        {
+            if (_logins.Count == MaxUsers)
+            {
+                LogOut();
+            }
+
+            _authenticator.Succeeded(_logins[user] = LoginOf(user), isRenewal: false);
+        }
+
+        return answer;
+    }
+
+    /// <summary>Asks for a right on the cluster, and tells the audit trail.</summary>
+    /// <param name="endpoint">Method and path of the request.</param>
+    public bool IsAllowed(AclOperation operation, string endpoint)
+    {
+        var context = new RequestContext(_client, Version: 0, _client.ClientId, CancellationToken.None) { AccessControl = _accessControl, Endpoint = endpoint };
+        return context.IsAllowed(operation, Resource.Cluster);
+    }
+
+    /// <summary>Call when the connection has ended.</summary>
+    public void LogOut()
+    {
+        foreach (var login in _logins.Values)
+        {
+            _authenticator.LoggedOut(login);
+        }
+
+        _logins.Clear();
+    }
+
+    private Login LoginOf(string user) => new(NoNumber, _client.Listener, _client.Remote, Mechanism, user, _client.ClientId);
+}

@@ -1,0 +1,368 @@
+using System.Collections.Immutable;
+using System.Net;
+using FlyMQ.Admin.Api;
+using FlyMQ.Broker;
+using FlyMQ.Broker.Guarding;
+using FlyMQ.Broker.Logging;
+using FlyMQ.Broker.Network;
+using FlyMQ.Hosting.Running;
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Configs;
+using FlyMQ.Metadata.Raft;
+using FlyMQ.Observability.Health;
+using FlyMQ.Observability.Meters;
+using FlyMQ.Observability.Metrics;
+using FlyMQ.Observability.Metrics.Sections;
+using FlyMQ.Observability.Otlp;
+using FlyMQ.Observability.Otlp.Metrics;
+using FlyMQ.Observability.Process;
+using FlyMQ.Observability.Prometheus;
+using FlyMQ.Records;
+using FlyMQ.Security;
+using FlyMQ.Security.Acls;
+using FlyMQ.Security.Audit;
+using FlyMQ.Security.Bearer;
+using FlyMQ.Security.Sasl;
+using FlyMQ.Server.Health;
+using FlyMQ.Server.Options;
+using FlyMQ.Server.Running;
+using FlyMQ.Storage;
+using FlyMQ.Files;
+using FlyMQ.Storage.Journal;
+using Microsoft.Extensions.Logging;
+
+namespace FlyMQ.Hosting.Composition;
+
+/// <summary>Puts a broker together: metadata quorum, log store, then what serves clients. The only place that knows all layers.</summary>
+internal sealed class BrokerHost : IRunningBroker
+{
+    /// <summary>How long the end of the process waits for those who send things, together; each has a bound of its own within it.</summary>
+    private static readonly TimeSpan ExportersBound = TimeSpan.FromSeconds(3);
+
+    /// <summary>The time that the last signed line of the audit trail gets to reach the metadata log.</summary>
+    private static readonly TimeSpan AuditHeadBound = TimeSpan.FromSeconds(1);
+
+    private readonly Action<string> _failed;
+    private readonly IFiles _files;
+    private int _nodeId;
+    private readonly AdminCounts _adminCounts = new();
+    private IReadOnlyList<string> _anonymous = [];
+    private RaftMetadataQuorum _metadata = null!;
+    private AuditTrail? _audit;
+    private bool _hasNewAdmin;
+    private AuditHeads? _auditHeads;
+    private MemoryGuard? _guard;
+    private LogStore _logs = null!;
+    private KafkaBroker _broker = null!;
+    private MetricsListener? _metrics;
+    private volatile MetricsPage? _page;
+    private ClientMetricsForwarder? _clientMetrics;
+    private OtlpMetrics? _otlpMetrics;
+    private BrokerMeter? _meter;
+    private OtlpTracing? _tracing;
+    private AdminListener? _admin;
+
+    private BrokerHost(Action<string> failed, IFiles files) => (_failed, _files) = (failed, files);
+
+    public IReadOnlyList<BoundListener> Listeners { get; private set; } = [];
+
+    public string? NewAdminPassword { get; private set; }
+
+    public int? AdminPort => _admin?.Bound?.Port;
+
+    public Task<int?> MetricsPort => _metrics?.BoundPortAsync() ?? Task.FromResult<int?>(null);
+
+    /// <summary>Starts a broker on the system's clock and files.</summary>
+    public static Task<IRunningBroker> StartAsync(
+        BrokerOptions options, ILoggerFactory loggers, LogLevels levels, BrokerWatch watch, Action<string> failed, CancellationToken cancellation)
+        => StartAsync(options, loggers, levels, watch, failed, TimeProvider.System, OsFiles.Instance, cancellation);
+
+    /// <summary>Starts a broker on the caller's clock and files.</summary>
+    public static async Task<IRunningBroker> StartAsync(
+        BrokerOptions options, ILoggerFactory loggers, LogLevels levels, BrokerWatch watch, Action<string> failed, TimeProvider time, IFiles files, CancellationToken cancellation)
+    {
+        var host = new BrokerHost(failed, files);
+        try
+        {
+            await host.RunAsync(options, loggers, levels, watch, time, cancellation);
+            return host;
+        }
+        catch (Exception e) when (e is JournalDamagedException or StorageFullException or InvalidDataException or InvalidOperationException)
+        {
+            await host.DisposeAsync();
+            throw new StartException(e.Message, e);
+        }
+        catch
+        {
+            await host.DisposeAsync();
+            throw;
+        }
+    }
+
+    public ServingFacts Look()
+    {
+        var limits = _broker.NetworkLimits;
+        return new ServingFacts
+        {
+            StoreFailure = _logs.Failure,
+            StorageFull = _logs.IsFull || _logs.LacksRoom,
+            StorageLacksRoom = _logs.LacksRoom,
+            FencedLogs = _logs.FencedLogs,
+            GroupShards = _broker.GroupShards,
+            FailedGroupShards = _broker.FailedGroupShards,
+            NearlyFullGroupMemory = _broker.NearlyFullGroupMemory,
+            RefusedForMemory = _guard!.HasRefused,
+            Canary = _broker.Canary,
+            Storage = _logs.Progress,
+            Metadata = _metadata.Progress,
+            LeaderId = _metadata.LeaderId,
+            Fenced = _metadata.Image.BrokerOrNull(_nodeId)?.Fenced ?? true,
+            Connections = _broker.ActiveConnections,
+            ConnectionLimit = limits.EffectiveMaxConnections,
+            IsConnectionLimitOfFiles = limits.IsBoundByHandles,
+            ConnectionsLackMemory = _broker.ConnectionsLackMemory,
+            CanAdmitNewAddress = _broker.CanAdmitNewAddress,
+            Anonymous = _anonymous,
+        };
+    }
+
+    public void GiveBackMemory()
+    {
+        // The guard asks during recovery too.
+        _broker?.GiveBackMemory();
+        _logs?.GiveBackMemory();
+    }
+
+    public IReadOnlyList<Broker.Dispatch.SlowRequest> SlowestRequests() => _broker.SlowRequests.Slowest();
+
+    public async Task StopAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            await _broker.StopAsync(cancellation);
+        }
+        finally
+        {
+            // Also when clients would not go: what they were told is on disk, and the next start is quicker for it.
+            await _logs.CloseCleanlyAsync(CancellationToken.None);
+        }
+
+        if (_logs.Failure is { } failure)
+        {
+            // The process then ends with exit code 1. The operator must know that some records are only in the journal.
+            throw new IOException(failure);
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        // These first, for they look at all the others.
+        if (_admin is not null)
+        {
+            await _admin.DisposeAsync();
+        }
+
+        if (_metrics is not null)
+        {
+            await _metrics.DisposeAsync();
+        }
+
+        // None waits for another, for the process does not wait long for all of them. Before the broker, which the last metrics are read from and whose end may hang.
+        await Task.WhenAny(Task.WhenAll(EndAsync(_otlpMetrics), EndAsync(_clientMetrics), EndAsync(_tracing)), Task.Delay(ExportersBound));
+        _meter?.Dispose();
+        _guard?.Dispose();
+        if (_broker is not null)
+        {
+            await _broker.DisposeAsync();
+        }
+
+        if (_audit is not null)
+        {
+            await _audit.DisposeAsync();
+            // The metadata log may have stopped before.
+            await Task.WhenAny(_auditHeads!.FinishAsync(), Task.Delay(AuditHeadBound));
+        }
+
+        if (_logs is not null)
+        {
+            await _logs.DisposeAsync();
+        }
+
+        if (_metadata is not null)
+        {
+            await _metadata.DisposeAsync();
+        }
+    }
+
+    private static Task EndAsync(IAsyncDisposable? exporter) => exporter is null ? Task.CompletedTask : exporter.DisposeAsync().AsTask();
+
+    private async Task RunAsync(
+        BrokerOptions options, ILoggerFactory loggers, LogLevels levels, BrokerWatch watch, TimeProvider time, CancellationToken cancellation)
+    {
+        _nodeId = options.Node.Id;
+        _anonymous = [.. options.Listeners.Where(l => l.IsAnonymous).Select(l => l.Name)];
+        var startedAt = time.GetTimestamp();
+        var exports = new MetricExportCounts();
+        StartExporters(options, exports, time, loggers);
+        await StartMetadataAsync(options, time, loggers, cancellation);
+
+        var configs = new ConfigResolver(_nodeId, options.KafkaBrokerConfigs);
+        IReadOnlyList<IMetricsSection> ofStart = [new ProcessSection(time, startedAt), new RecoverySection(watch.Recovery), new HealthSection(watch)];
+        if (options.Metrics.Enabled)
+        {
+            // The page is there before recovery, which may take minutes. The broker's own metrics follow once there is one.
+            _page = new MetricsPage(broker: null, _metadata, ofStart);
+            _metrics = new MetricsListener(options.Metrics.Listen, async (writer, aborted) =>
+            {
+                using var claim = await (_guard ?? MemoryGuard.None).ClaimOrGoOnAsync(Math.Min(options.Metrics.MaxBytes, options.MemoryBytes / 16), waited: TimeSpan.Zero, aborted);
+                await _page.WriteAsync(writer, aborted);
+            }, loggers);
+        }
+
+        if (options.Audit.Enabled)
+        {
+            _auditHeads = new AuditHeads(_metadata, _nodeId, new AuditHeadEvents(loggers.CreateLogger("FlyMQ.Audit")));
+            var audit = options.State.Limit(options.Audit) with { SparedDisk = (options.DataDir, new DiskReserve(options.Storage.MinFreeBytes).AuditTrail) };
+            _audit = AuditTrail.Start(_files, audit, _nodeId, time, loggers.CreateLogger("FlyMQ.Audit"), _auditHeads.Known, _auditHeads.Keep);
+            if (_hasNewAdmin)
+            {
+                _audit.Record(new AuditEvent(AuditType.UserCreate, AuditOrigin.Broker, Principal.User(AdminUser.Name).ToString(), "Create"));
+            }
+        }
+
+        // An image that lacks the last deletions would expect logs that are gone.
+        await _metadata.ReadBarrierAsync(cancellation);
+        if (_metadata.Image.PartitionCount > _metadata.Limits.Partitions + ImageLimits.ReservedPartitions)
+        {
+            new ServerEvents(loggers.CreateLogger("FlyMQ.Server")).TooManyPartitions(_metadata.Image.PartitionCount, options.MemoryBytes, _metadata.Limits.Partitions);
+        }
+
+        var handles = HandleShares.Of(FileHandles.Limit());
+        _guard = new MemoryGuard(Math.Min(options.MemoryBytes, MemoryLimit.ByHeap()), ProcessMemory.CanMeasure ? new ProcessMemory(GiveBackMemory) : null, time, loggers.CreateLogger("FlyMQ.Memory"));
+        _guard.Start();
+        var storage = options.State.Limit(options.Storage) with { OpenLogFiles = handles.LogFiles, LimitNow = _guard.LimitNow };
+        _logs = LogStore.Open(
+            _files, storage, id => Broker.Topics.TopicConfigMapping.OfFoundLog(configs, _metadata.Image, id), time,
+            loggers.CreateLogger("FlyMQ.Storage"), watch.Recovery, TopicOf, cancellation);
+        _broker = new KafkaBroker(PartsOf(options, configs, handles, time, loggers, levels));
+        _page = new MetricsPage(_broker, _metadata, Sections(options, ofStart, time, exports), options.Metrics.MaxSeries, options.Metrics.MaxBytes);
+        // It listens before clients of Kafka's protocol are served, so that whoever waits for the broker finds the API, too.
+        _admin = options.Admin.Enabled ? AdminOf(options, time, loggers) : null;
+        await _broker.StartAsync(cancellation);
+        _admin?.Open();
+
+        // The meter and the OTLP export show the same page: its sections are written again for each of them.
+        _meter = new BrokerMeter(_page.Families, new MeterReading(_page.WriteAsync, time, new MeterEvents(loggers.CreateLogger("FlyMQ.Metrics"))));
+        _otlpMetrics?.Start(_page.WriteAsync);
+        Listeners =
+        [
+            .. options.Listeners.Select((l, i) => new BoundListener(l.Name, _broker.Bound[i], new DnsEndPoint(_broker.Endpoints[i].Host, _broker.Endpoints[i].Port))),
+        ];
+    }
+
+    private AdminListener AdminOf(BrokerOptions options, TimeProvider time, ILoggerFactory loggers)
+    {
+        var (folder, readers) = (options.Audit.Enabled ? options.Audit.Folder : null, new TrailReaders(_audit));
+        var api = new AdminApi(
+            remote => _broker.NewAdminClient(AdminKeys.Section.Name, remote),
+            [new AuditEventsEndpoint(_files, folder, readers), new AuditExportEndpoint(_files, folder, readers), new AuditHeadEndpoint(_audit)], _adminCounts, time, loggers);
+        return new AdminListener(options.Admin.Listen, api, options.Admin.Tls ? _broker.UseAdminTls : null, loggers);
+    }
+
+    // Exporters read certificates from files. A wrong file must stop the start before clients connect.
+    private void StartExporters(BrokerOptions options, MetricExportCounts exports, TimeProvider time, ILoggerFactory loggers)
+    {
+        _tracing = options.Tracing.Enabled ? new OtlpTracing(options.Tracing, _nodeId, loggers, time, (ulong)Random.Shared.NextInt64()) : null;
+        _otlpMetrics = options.OtlpMetrics.Enabled
+            ? new OtlpMetrics(options.OtlpMetrics, BrokerResource.Of(options.Tracing, _nodeId), exports, time, loggers)
+            : null;
+        _clientMetrics = options.ClientMetrics.Forward is { } forward ? new ClientMetricsForwarder(forward, loggers) : null;
+    }
+
+    /// <summary>Starts the metadata quorum. On the first start of a data folder it founds the cluster.</summary>
+    private async Task StartMetadataAsync(BrokerOptions options, TimeProvider time, ILoggerFactory loggers, CancellationToken cancellation)
+    {
+        var identity = FolderIdentity.Check(_files, options.DataDir, _nodeId);
+        _metadata = await RaftMetadataQuorum.StartAsync(
+            options.Metadata with { Limits = options.State.Image }, time, loggers, (reason, error) => _failed($"{reason}: {error.GetBaseException().Message}"), cancellation);
+        identity.Require(_metadata.Image);
+        var admin = _metadata.Image.ClusterId == Guid.Empty ? AdminUser.Create(options.DataDir, options.AdminPassword) : null;
+        await identity.FoundAsync(_metadata, cancellation, admin?.User);
+        NewAdminPassword = admin?.NewPassword;
+        _hasNewAdmin = admin is not null;
+    }
+
+    private BrokerParts PartsOf(
+        BrokerOptions options, ConfigResolver configs, HandleShares handles, TimeProvider time, ILoggerFactory loggers, LogLevels levels) => new()
+    {
+        NodeId = _nodeId,
+        Rack = options.Node.Rack,
+        DataDir = options.DataDir,
+        Listeners = [.. options.Listeners.Select(l => l.Binding)],
+        Advertised = options.Listeners.ToDictionary(l => l.Name, l => (l.Advertised.Host, l.Advertised.Port)),
+        Metadata = _metadata,
+        Logs = _logs,
+        Configs = configs,
+        Authorizer = options.Authorization is { } authorization ? new Authorizer(authorization, () => _metadata.Image) : null,
+        Network = options.Network with { HandlesForConnections = handles.Connections },
+        Work = new WorkLimits(options.MemoryBytes, Environment.ProcessorCount),
+        Guard = _guard!,
+        Quotas = options.Quotas,
+        Sasl = options.Sasl,
+        Tls = options.Tls,
+        Bearer = options.Sasl.Mechanisms.Contains(SaslOptions.Bearer) ? TokensOf(options.OAuth, time, loggers) : null,
+        Fetch = options.Fetch,
+        Topics = options.Topics,
+        Groups = options.State.Limit(options.Groups),
+        Producers = options.State.Limit(options.Producers),
+        Measuring = options.State.Limit(options.Metrics.Limits),
+        Telemetry = options.ClientMetrics.Limits,
+        ClientMetrics = _clientMetrics,
+        Tracing = _tracing?.Requests,
+        Canary = options.Health.Canary,
+        Authentication = _audit is null ? null : new AuditedLogins(_audit),
+        Audit = _audit ?? (IAuditTrail)NoAuditTrail.Instance,
+        Time = time,
+        Loggers = loggers,
+        LogLevels = levels,
+        Failed = _failed,
+    };
+
+    private static BearerTokens TokensOf(BearerOptions options, TimeProvider time, ILoggerFactory loggers)
+    {
+        var events = new ServerEvents(loggers.CreateLogger("FlyMQ.Server"));
+        return new BearerTokens(options, IssuerKeySource.Of(options.Keys!), reason => events.IssuerKeysNotRead(options.Keys!, reason), time);
+    }
+
+    private IReadOnlyList<IMetricsSection> Sections(BrokerOptions options, IReadOnlyList<IMetricsSection> ofStart, TimeProvider time, MetricExportCounts exports) =>
+    [
+        .. ofStart,
+        new ServerSection(_broker, _logs),
+        new NetworkSection(_broker),
+        new CanarySection(_broker),
+        new SecuritySection(_broker),
+        new QuotasSection(_broker),
+        new MessagesSection(),
+        new TopicsSection(),
+        new UnattributedSection(),
+        new GroupsSection(_broker),
+        new LagSection(_broker),
+        new GroupStatesSection(time),
+        new ClusterSection(_metadata),
+        new StorageSection(_logs),
+        new RequestsSection(_broker),
+        new ClientsSection(_broker),
+        new JournalSection(_logs, options.DataDir),
+        new PartitionsSection(_nodeId, _broker.Partitions),
+        new ClientMetricsSection(_broker.Telemetry, _clientMetrics),
+        .. _audit is null ? [] : new IMetricsSection[] { new AuditSection(_audit) },
+        .. options.Admin.Enabled ? [new AdminSection(_adminCounts)] : Array.Empty<IMetricsSection>(),
+        .. _tracing is null ? [] : new IMetricsSection[] { new TracesSection(_tracing) },
+        .. options.OtlpMetrics.Enabled ? [new MetricExportsSection(exports)] : Array.Empty<IMetricsSection>(),
+        // The last one, for it tells how much there was before it.
+        new RolledUpSection(),
+    ];
+
+    private string? TopicOf(TopicIdPartition id) =>
+        _metadata.Image.TopicOrNull(id.TopicId) is { } topic && topic.PartitionOrNull(id.Partition)?.Replicas.Contains(_nodeId) == true ? topic.Name : null;
+}

@@ -1,0 +1,172 @@
+using System.Globalization;
+using FlyMQ.Security;
+using FlyMQ.Security.Sasl;
+using FlyMQ.Server.Options;
+
+namespace FlyMQ.Hosting.Options;
+
+/// <summary>Rules between keys, such as a minimum that must not exceed its maximum. Pure.</summary>
+internal static class OptionRules
+{
+    public static void Check(OptionValues values, Func<OptionKey, string> sourceOf, List<ConfigProblem> problems)
+    {
+        void Refuse(OptionKey key, string value, string what) => problems.Add(new ConfigProblem(key.Name, value, sourceOf(key), what));
+
+        CheckListeners(values, Refuse);
+        CheckPorts(values, Refuse);
+        CheckReach(values, Refuse);
+        CheckNumbers(values, Refuse);
+        CheckClientCertificate(values.Get(TracingKeys.Enabled), TracingKeys.Connection, values, Refuse);
+        CheckClientCertificate(values.Get(OtlpMetricsKeys.Enabled), OtlpMetricsKeys.Connection, values, Refuse);
+        CheckClientCertificate(values.Get(ClientMetricsKeys.Forward.Endpoint) is not null, ClientMetricsKeys.Forward, values, Refuse);
+    }
+
+    private delegate void Refusal(OptionKey key, string value, string what);
+
+    private static void CheckListeners(OptionValues values, Refusal refuse)
+    {
+        var listeners = values.Get(BrokerKeys.Listeners);
+        var advertised = values.Get(BrokerKeys.Advertised);
+        var names = string.Join(", ", listeners.Keys);
+        if (listeners.Count == 0)
+        {
+            refuse(BrokerKeys.Listeners, "", $"at least one listener; accepted: {BrokerKeys.Listeners.Accepted}");
+            return;
+        }
+
+        foreach (var (name, address) in advertised)
+        {
+            if (!listeners.ContainsKey(name))
+            {
+                refuse(BrokerKeys.Advertised, $"{name}={address}", $"there is no such listener; accepted: {names}");
+            }
+        }
+
+        foreach (var (name, protocol) in values.Get(SecurityKeys.Protocols))
+        {
+            if (!listeners.ContainsKey(name))
+            {
+                refuse(SecurityKeys.Protocols, $"{name}={protocol.Text}", $"there is no such listener; accepted: {names}");
+            }
+        }
+
+        if (values.Get(SecurityKeys.Protocols).FirstOrDefault(p => p.Value.IsEncrypted) is { Key: { } encrypted } && (values.Get(TlsKeys.CertificateFile) is null || values.Get(TlsKeys.KeyFile) is null))
+        {
+            refuse(SecurityKeys.Protocols, $"{encrypted}={values.Get(SecurityKeys.Protocols)[encrypted].Text}", $"needs a certificate; accepted: with {TlsKeys.CertificateFile.Name} and {TlsKeys.KeyFile.Name}");
+        }
+
+        if (values.Get(AdminKeys.Tls) && (values.Get(TlsKeys.CertificateFile) is null || values.Get(TlsKeys.KeyFile) is null))
+        {
+            refuse(AdminKeys.Tls, "true", $"needs a certificate; accepted: with {TlsKeys.CertificateFile.Name} and {TlsKeys.KeyFile.Name}");
+        }
+
+        if (values.Get(SecurityKeys.SaslMechanisms).Contains(SaslOptions.Bearer, StringComparer.Ordinal) && OAuthKeys.Read(values) is not { Keys: not null, Issuer: not null, Audience: not null })
+        {
+            refuse(
+                SecurityKeys.SaslMechanisms, values.Text(SecurityKeys.SaslMechanisms),
+                $"{SaslOptions.Bearer} needs to know whose tokens are good; accepted: with {OAuthKeys.Keys.Name}, {OAuthKeys.Issuer.Name} and {OAuthKeys.Audience.Name}");
+        }
+
+        foreach (var (name, address) in listeners)
+        {
+            if (address.IsEveryAddress && !advertised.ContainsKey(name))
+            {
+                refuse(
+                    BrokerKeys.Listeners, $"{name}={address}",
+                    $"binds every address, which clients cannot be told to connect to; accepted with an address for it in {BrokerKeys.Advertised.Name}");
+            }
+        }
+
+        if (values.Get(BrokerKeys.InterBroker) is { } own && !listeners.ContainsKey(own))
+        {
+            refuse(BrokerKeys.InterBroker, own, $"there is no such listener; accepted: {names}");
+        }
+    }
+
+    private static void CheckPorts(OptionValues values, Refusal refuse)
+    {
+        var taken = new Dictionary<int, string>();
+        void Take(OptionKey key, string what, ListenAddress address)
+        {
+            if (address.Port != 0 && !taken.TryAdd(address.Port, what))
+            {
+                refuse(
+                    key, address.ToString(),
+                    string.Create(CultureInfo.InvariantCulture, $"{what} and {taken[address.Port]} are both on port {address.Port}; accepted: a port for each"));
+            }
+        }
+
+        foreach (var (name, address) in values.Get(BrokerKeys.Listeners))
+        {
+            Take(BrokerKeys.Listeners, $"the listener {name}", address);
+        }
+
+        Take(MetadataKeys.Listen, MetadataKeys.Listen.Name, values.Get(MetadataKeys.Listen));
+        if (values.Get(MetricsKeys.Enabled))
+        {
+            Take(MetricsKeys.Listen, MetricsKeys.Listen.Name, values.Get(MetricsKeys.Listen));
+        }
+
+        if (values.Get(HealthKeys.Enabled))
+        {
+            Take(HealthKeys.Listen, HealthKeys.Listen.Name, values.Get(HealthKeys.Listen));
+        }
+
+        if (values.Get(AdminKeys.Enabled))
+        {
+            Take(AdminKeys.Listen, AdminKeys.Listen.Name, values.Get(AdminKeys.Listen));
+        }
+    }
+
+    private static void CheckReach(OptionValues values, Refusal refuse)
+    {
+        if (values.Get(SecurityKeys.AllowAnonymous))
+        {
+            return;
+        }
+
+        var how = $"other machines would reach it without authentication; accepted: a loopback address, or {SecurityKeys.AllowAnonymous.Name}=true";
+        foreach (var listener in ListenerOptions.Of(values).Where(l => l.IsAnonymous))
+        {
+            refuse(BrokerKeys.Listeners, $"{listener.Name}={listener.Address}", $"{how}, or SASL for it in {SecurityKeys.Protocols.Name}, or SSL and {TlsKeys.ClientAuth.Name}=required");
+        }
+
+        if (!values.Get(MetadataKeys.Listen).IsLoopback)
+        {
+            refuse(MetadataKeys.Listen, values.Get(MetadataKeys.Listen).ToString(), how);
+        }
+
+        if (values.Get(MetricsKeys.Enabled) && !values.Get(MetricsKeys.Listen).IsLoopback)
+        {
+            refuse(MetricsKeys.Listen, values.Get(MetricsKeys.Listen).ToString(), how);
+        }
+    }
+
+    private static void CheckClientCertificate(bool isUsed, OtlpKeys keys, OptionValues values, Refusal refuse)
+    {
+        var (certificate, key) = (values.Get(keys.ClientCertificate), values.Get(keys.ClientKey));
+        if (isUsed && (certificate is null) != (key is null))
+        {
+            var (given, missing) = certificate is null ? (keys.ClientKey, keys.ClientCertificate) : (keys.ClientCertificate, keys.ClientKey);
+            refuse(given, values.Text(given), $"is of no use alone; accepted: with {missing.Name}");
+        }
+    }
+
+    private static void CheckNumbers(OptionValues values, Refusal refuse)
+    {
+        void Min<T>(OptionKey<T> key, T min, string because)
+            where T : IComparable<T>
+        {
+            if (values.Get(key).CompareTo(min) < 0)
+            {
+                refuse(key, values.Text(key), $"accepted: {min} or more ({because})");
+            }
+        }
+
+        Min(MetadataKeys.ElectionTimeoutMaxMs, values.Get(MetadataKeys.ElectionTimeoutMinMs) + 1, $"more than {MetadataKeys.ElectionTimeoutMinMs.Name}");
+        Min(MetadataKeys.ElectionTimeoutMinMs, values.Get(MetadataKeys.RequestTimeoutMs), MetadataKeys.RequestTimeoutMs.Name);
+        Min(NetworkKeys.RequestMemoryBytes, values.Get(NetworkKeys.SocketRequestMaxBytes), NetworkKeys.SocketRequestMaxBytes.Name);
+        Min(StorageKeys.JournalBytes, 2L * values.Get(StorageKeys.JournalFileBytes), $"two files of {StorageKeys.JournalFileBytes.Name}");
+        Min(GroupKeys.MaxSessionTimeoutMs, values.Get(GroupKeys.MinSessionTimeoutMs), GroupKeys.MinSessionTimeoutMs.Name);
+    }
+}

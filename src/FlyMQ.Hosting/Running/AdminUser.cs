@@ -1,0 +1,55 @@
+using System.Security.Cryptography;
+using System.Text;
+using FlyMQ.Files;
+using FlyMQ.Metadata;
+using FlyMQ.Security.Users;
+using FlyMQ.Server.Running;
+
+namespace FlyMQ.Hosting.Running;
+
+/// <summary>The first user, who is there from the first start of a cluster. The password comes from the configuration, or is made here and kept in a file that only the broker's user can read.</summary>
+/// <param name="NewPassword">The password that was made; null when it comes from the configuration.</param>
+internal sealed record AdminUser(UserImage User, string? NewPassword)
+{
+    public const string Name = "admin", FileName = "admin-password";
+
+    private const int PasswordLength = 24;
+
+    // Without those that look like others.
+    private const string Letters = "ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz23456789";
+
+    /// <param name="configured">Null or empty to make one.</param>
+    /// <exception cref="StartException">The file cannot be written.</exception>
+    public static AdminUser Create(string folder, string? configured)
+    {
+        if (!string.IsNullOrEmpty(configured))
+        {
+            return new AdminUser(UserOf(configured), null);
+        }
+
+        var path = Path.Combine(folder, FileName);
+        try
+        {
+            // It is there already if an earlier start ended before the cluster was founded.
+            var password = File.Exists(path) ? File.ReadAllText(path).Trim() : "";
+            if (password.Length == 0)
+            {
+                password = RandomNumberGenerator.GetString(Letters, PasswordLength);
+                AtomicFile.WritePrivate(OsFiles.Instance, path, Encoding.ASCII.GetBytes(password + "\n"));
+            }
+
+            return new AdminUser(UserOf(password), password);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new StartException($"The password of the user {Name} cannot be kept in {path}: {e.Message}", e);
+        }
+    }
+
+    private static UserImage UserOf(string password) => new(Name, [.. Enum.GetValues<ScramMechanism>().Select(mechanism =>
+    {
+        var salt = ScramHash.NewSalt(RandomNumberGenerator.GetBytes(ScramHash.SaltSeedBytes));
+        var salted = ScramHash.SaltedPassword(mechanism, Encoding.UTF8.GetBytes(password), salt, ScramHash.FewestIterations);
+        return ScramHash.Credential(mechanism, salted, salt, ScramHash.FewestIterations);
+    })]);
+}

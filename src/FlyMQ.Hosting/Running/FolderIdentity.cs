@@ -1,0 +1,139 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Commands;
+using FlyMQ.Protocol;
+using FlyMQ.Files;
+using FlyMQ.Server.Running;
+
+namespace FlyMQ.Hosting.Running;
+
+/// <summary>
+/// The node and the cluster that a data folder belongs to, in Kafka's <c>meta.properties</c>. Under another node id the data could not be
+/// read, and the cluster would list a broker that does not exist.
+/// </summary>
+internal sealed class FolderIdentity
+{
+    public const string FileName = "meta.properties";
+    private const string ClusterKey = "cluster.id", NodeKey = "node.id", DirectoryKey = "directory.id";
+
+    private readonly IFiles _files;
+    private readonly string _folder;
+    private readonly int _nodeId;
+    private readonly Guid? _clusterId;
+    private readonly bool _hasTopics;
+
+    private FolderIdentity(IFiles files, string folder, int nodeId, Guid? clusterId, bool hasTopics)
+    {
+        _files = files;
+        _folder = folder;
+        _nodeId = nodeId;
+        _clusterId = clusterId;
+        _hasTopics = hasTopics;
+    }
+
+    /// <summary>Before anything in the folder is changed.</summary>
+    /// <exception cref="StartException">The folder is another node's, or lacks what its topics need.</exception>
+    public static FolderIdentity Check(IFiles files, string folder, int nodeId)
+    {
+        var known = Read(files, folder);
+        if (known.TryGetValue(NodeKey, out var owner) && owner != nodeId.ToString(CultureInfo.InvariantCulture))
+        {
+            throw new StartException(
+                $"The data folder {folder} belongs to node {owner} ({FileName}), and node.id is {nodeId}. Start it with node.id {owner}, or choose another folder with --data_dir.");
+        }
+
+        // Earlier versions wrote an id of zeros when the cluster could not be founded.
+        Guid? clusterId = known.TryGetValue(ClusterKey, out var text) && KafkaUuid.TryParse(text, out var id) && id != Guid.Empty ? id : null;
+        var identity = new FolderIdentity(files, folder, nodeId, clusterId, HasTopics(files, folder));
+        var metadata = Path.Combine(folder, "metadata", "log");
+        if (!files.FolderExists(metadata) || files.List(metadata).Count == 0)
+        {
+            identity.RequireNoTopics();
+        }
+
+        return identity;
+    }
+
+    /// <summary>Once the metadata is loaded, and before the cluster is founded or told of this broker.</summary>
+    /// <exception cref="StartException">The metadata is another cluster's, or does not know this node, or there is none.</exception>
+    public void Require(ClusterImage image)
+    {
+        if (image.ClusterId == Guid.Empty && image.Brokers.IsEmpty)
+        {
+            RequireNoTopics();
+            return;
+        }
+
+        if (_clusterId is { } clusterId && clusterId != image.ClusterId)
+        {
+            throw new StartException(
+                $"The data folder {_folder} belongs to cluster {KafkaUuid.ToText(clusterId)} ({FileName}), and its metadata folder to cluster {image.ClusterIdText}. Restore both from one backup.");
+        }
+
+        if (_clusterId is null && !image.Brokers.IsEmpty && image.BrokerOrNull(_nodeId) is null)
+        {
+            throw new StartException(
+                $"The data folder {_folder} belongs to node {string.Join(" or ", image.Brokers.Keys)}, and node.id is {_nodeId}. Start it with that id, or choose another folder with --data_dir.");
+        }
+    }
+
+    /// <summary>
+    /// Founds the cluster if there is none yet: the one that the folder has belonged to, or a new one. Then writes the folder's file if it has none. Both are durable when it returns.
+    /// </summary>
+    /// <param name="admin">The first user of a new cluster.</param>
+    /// <exception cref="StartException">The metadata log did not take the cluster's id and features.</exception>
+    public async Task FoundAsync(IMetadataQuorum metadata, CancellationToken cancellation, UserImage? admin = null)
+    {
+        var founding = new InitializeCluster(Guid.NewGuid(), _clusterId ?? Guid.NewGuid(), ClusterFeatures.Levels)
+        {
+            Secret = [.. RandomNumberGenerator.GetBytes(32)], Users = admin is null ? [] : [admin],
+        };
+        var result = await metadata.ProposeAsync(founding, cancellation);
+        var image = metadata.Image;
+        // A cluster that exists starts on a full disk too: only a running broker can delete topics.
+        if (!result.IsOk && (image.ClusterId == Guid.Empty || result.Error != ErrorCode.KafkaStorageError))
+        {
+            throw new StartException($"The cluster's id and features cannot be written to {Path.Combine(_folder, "metadata")}: {result.Message}");
+        }
+
+        if (_clusterId is null)
+        {
+            Keep(image);
+        }
+    }
+
+    private void Keep(ClusterImage image)
+    {
+        var text = string.Create(
+            CultureInfo.InvariantCulture,
+            $"version=1\n{ClusterKey}={image.ClusterIdText}\n{NodeKey}={_nodeId}\n{DirectoryKey}={KafkaUuid.ToText(Guid.NewGuid())}\n");
+        AtomicFile.Write(_files, Path.Combine(_folder, FileName), Encoding.ASCII.GetBytes(text));
+    }
+
+    private void RequireNoTopics()
+    {
+        if (_hasTopics)
+        {
+            throw new StartException(
+                $"The data folder {_folder} has topics and no metadata: {Path.Combine(_folder, "metadata")} is missing or empty. Restore it from the backup that the topics are from. Nothing was changed.");
+        }
+    }
+
+    private static bool HasTopics(IFiles files, string folder)
+    {
+        var topics = Path.Combine(folder, "topics");
+        return files.FolderExists(topics) && files.List(topics).Any(e => e.IsFolder);
+    }
+
+    private static Dictionary<string, string> Read(IFiles files, string folder)
+    {
+        var path = Path.Combine(folder, FileName);
+        return files.FileExists(path)
+            ? Encoding.ASCII.GetString(AtomicFile.Read(files, path)).Split('\n')
+                .Select(line => line.Split('=', 2)).Where(pair => pair.Length == 2 && !pair[0].StartsWith('#'))
+                .GroupBy(pair => pair[0].Trim(), StringComparer.Ordinal).ToDictionary(g => g.Key, g => g.Last()[1].Trim(), StringComparer.Ordinal)
+            : [];
+    }
+}

@@ -1,0 +1,8 @@
+namespace FlyMQ.Observability.Health;
+
+internal sealed class ConnectionsCheck(Problem? problem, int open, int limit) : HealthCheck(problem)
+{
+    public int Open => open;
+
+    public int Limit => limit;
+}

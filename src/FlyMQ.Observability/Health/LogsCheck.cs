@@ -1,0 +1,7 @@
+namespace FlyMQ.Observability.Health;
+
+internal sealed class LogsCheck(Problem? problem, int fenced) : HealthCheck(problem)
+{
+    /// <summary>Partition logs that take no more writes.</summary>
+    public int Fenced => fenced;
+}

@@ -1,0 +1,28 @@
+using FlyMQ.Broker.Lag;
+using FlyMQ.Coordination.Groups;
+using FlyMQ.Metadata;
+
+namespace FlyMQ.Observability.Metrics;
+
+/// <summary>The topics and groups of one scrape, taken at its beginning, so that every family shows the same ones.</summary>
+/// <param name="Groups">By id. Those of a shard that is being loaded are missing.</param>
+internal sealed record ScrapeView(TopicSnapshot Topics, IReadOnlyList<GroupFigures> Groups)
+{
+    /// <summary>How far the groups are behind, in the same order.</summary>
+    public LagSnapshot Lags { get; init; } = LagSnapshot.Empty;
+
+    /// <summary>The shared counters of all groups beyond <c>observability.metrics.max_groups</c>, shown as <c>&lt;other&gt;</c>.</summary>
+    public GroupCounters OtherGroups { get; init; } = new();
+
+    public ClusterImage Image => Topics.Image;
+
+    /// <summary>Groups with series of their own.</summary>
+    public IEnumerable<GroupFigures> OwnGroups => Groups.Where(g => !IsRolledUp(g));
+
+    public IEnumerable<GroupFigures> RolledUpGroups => Groups.Where(IsRolledUp);
+
+    public bool IsRolledUp(GroupFigures group) => ReferenceEquals(group.Counters, OtherGroups);
+
+    /// <summary>Counts the samples of the page against their limit.</summary>
+    public SeriesCount Series { get; init; } = new(long.MaxValue);
+}

@@ -1,0 +1,33 @@
+using static FlyMQ.Observability.Metrics.MetricFamilies;
+
+namespace FlyMQ.Observability.Metrics.Sections;
+
+/// <summary>Records, bytes and offsets of topics.</summary>
+internal sealed class TopicsSection : IMetricsSection
+{
+    public IReadOnlyList<MetricFamily> Families =>
+    [
+        TopicPartitions, TopicMessages, TopicBytes, TopicOldestOffset, TopicNewestOffset,
+    ];
+
+    public async ValueTask WriteAsync(ScrapeView scrape, IMetricSink page, CancellationToken cancellation)
+    {
+        var topics = scrape.Topics;
+        page.Begin(TopicPartitions);
+        foreach (var topic in topics.Own)
+        {
+            page.Sample(TopicPartitions, topic.Image.Partitions.Length, topic.Name);
+            await page.FlushIfMuchAsync(cancellation).ConfigureAwait(false);
+        }
+
+        if (topics.HasRolledUp)
+        {
+            page.Sample(TopicPartitions, topics.RolledUp.Sum(t => (long)t.Image.Partitions.Length), TopicSnapshot.Other);
+        }
+
+        await page.ByPartitionAsync(TopicMessages, topics, static p => p.Log.RecordCount, departed: 0, cancellation).ConfigureAwait(false);
+        await page.ByPartitionAsync(TopicBytes, topics, static p => p.Log.SizeInBytes, departed: 0, cancellation).ConfigureAwait(false);
+        await page.ByPartitionAsync(TopicOldestOffset, topics, static p => p.View.LogStartOffset.Value, departed: null, cancellation).ConfigureAwait(false);
+        await page.ByPartitionAsync(TopicNewestOffset, topics, static p => p.View.HighWatermark.Value, departed: null, cancellation).ConfigureAwait(false);
+    }
+}

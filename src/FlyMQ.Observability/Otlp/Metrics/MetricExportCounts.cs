@@ -1,0 +1,29 @@
+namespace FlyMQ.Observability.Otlp.Metrics;
+
+/// <summary>Counts exported and refused metrics since the start. The exporter writes them, scrapes read them.</summary>
+internal sealed class MetricExportCounts
+{
+    private long _points;
+    private long _rejected;
+    private long _failed;
+
+    /// <summary>Points that the endpoint has taken.</summary>
+    public long Points => Interlocked.Read(ref _points);
+
+    /// <summary>Points of requests that the endpoint has taken without them.</summary>
+    public long Rejected => Interlocked.Read(ref _rejected);
+
+    /// <summary>Exports of which the endpoint did not take all.</summary>
+    public long Failed => Interlocked.Read(ref _failed);
+
+    /// <param name="points">The number of points in a request that the endpoint accepted.</param>
+    /// <param name="rejected">How many of them were not, as the endpoint says.</param>
+    public void Sent(int points, long rejected)
+    {
+        rejected = Math.Clamp(rejected, 0, points);
+        Interlocked.Add(ref _points, points - rejected);
+        Interlocked.Add(ref _rejected, rejected);
+    }
+
+    public void Fail() => Interlocked.Increment(ref _failed);
+}

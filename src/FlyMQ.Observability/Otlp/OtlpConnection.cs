@@ -1,0 +1,54 @@
+using System.Collections.Immutable;
+
+namespace FlyMQ.Server.Options;
+
+/// <summary>How something is carried over OTLP.</summary>
+public enum OtlpProtocol
+{
+    Grpc,
+    HttpProtobuf,
+}
+
+public enum OtlpCompression
+{
+    None,
+    Gzip,
+}
+
+/// <summary>The connection to an OTLP endpoint. Traces and metrics have the same keys for it.</summary>
+public sealed record OtlpConnection
+{
+    internal const int DefaultTimeoutMs = 10_000;
+    internal const string GrpcName = "grpc", HttpProtobufName = "http/protobuf", FileForm = "a file's path";
+
+    private readonly string _path;
+
+    /// <param name="keyPrefix">The start of the names of its keys, for messages.</param>
+    /// <param name="path">The signal's standard path.</param>
+    internal OtlpConnection(string keyPrefix, string path) => (KeyPrefix, _path) = (keyPrefix, path);
+
+    public OtlpEndpoint Endpoint { get; init; } = OtlpEndpoint.Local;
+
+    public OtlpProtocol Protocol { get; init; }
+
+    public IReadOnlyDictionary<string, string> Headers { get; init; } = ImmutableDictionary<string, string>.Empty;
+
+    public OtlpCompression Compression { get; init; }
+
+    /// <summary>A file of certificates in PEM; null for those the machine trusts.</summary>
+    public string? Certificate { get; init; }
+
+    /// <summary>Files in PEM: both or none.</summary>
+    public string? ClientCertificate { get; init; }
+
+    public string? ClientKey { get; init; }
+
+    public int TimeoutMs { get; init; } = DefaultTimeoutMs;
+
+    /// <summary>The URL of the requests. With http/protobuf, an endpoint without a path gets the standard path.</summary>
+    public Uri Target => Protocol == OtlpProtocol.HttpProtobuf && !Endpoint.HasPath ? new Uri(Endpoint.Address, _path) : Endpoint.Address;
+
+    internal string KeyPrefix { get; }
+
+    internal string ProtocolName => Protocol == OtlpProtocol.Grpc ? GrpcName : HttpProtobufName;
+}
