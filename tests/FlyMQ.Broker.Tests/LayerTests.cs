@@ -85,7 +85,10 @@ public sealed partial class LayerTests
     [GeneratedRegex(@"^namespace ([\w.]+);", RegexOptions.Multiline)]
     private static partial Regex NamespaceLine();
 
-    [GeneratedRegex(@"^(?:public|internal) [a-z ]*(?:class|struct|record|interface|enum) (\w+)", RegexOptions.Multiline)]
+    [GeneratedRegex(
+        @"^(?:public|internal) [a-z ]*(?:class|struct|record|interface|enum) (\w+)",
+        RegexOptions.Multiline
+    )]
     private static partial Regex Declaration();
 
     // Comments and directives match too, and capture nothing.

@@ -10,21 +10,30 @@ internal static class OtlpMetricsKeys
     public static readonly OptionSection Section = new(
         "observability.metrics.otlp",
         "The same metrics over OTLP: [observability.md](observability.md#otlp-and-dotnet-counters). The resource is that of traces: `observability.tracing.service_name` and "
-        + "`resource_attributes`. Keys that are not set here are taken from OpenTelemetry's own variables (`OTEL_…`).");
+            + "`resource_attributes`. Keys that are not set here are taken from OpenTelemetry's own variables (`OTEL_…`)."
+    );
 
     public static readonly OptionKey<bool> Enabled = Section.Key(
-        "enabled", OptionTypes.Boolean, Default.Enabled,
-        "Whether metrics are sent. If this is not set, OTEL_EXPORTER_OTLP_ENDPOINT, OTEL_EXPORTER_OTLP_METRICS_ENDPOINT or OTEL_METRICS_EXPORTER=otlp switches it on. It does not depend on observability.metrics.enabled.");
+        "enabled",
+        OptionTypes.Boolean,
+        Default.Enabled,
+        "Whether metrics are sent. If this is not set, OTEL_EXPORTER_OTLP_ENDPOINT, OTEL_EXPORTER_OTLP_METRICS_ENDPOINT or OTEL_METRICS_EXPORTER=otlp switches it on. It does not depend on observability.metrics.enabled."
+    );
 
     public static readonly OtlpKeys Connection = new(Section, "metrics", "/v1/metrics");
 
     public static readonly OptionKey<int> IntervalMs = Section.Key(
-        "interval_ms", Whole(100, 3_600_000), Default.IntervalMs, "How often all metrics are sent. A failed export is not repeated: the next one has the current totals.");
+        "interval_ms",
+        Whole(100, 3_600_000),
+        Default.IntervalMs,
+        "How often all metrics are sent. A failed export is not repeated: the next one has the current totals."
+    );
 
-    public static OtlpMetricsOptions Read(OptionValues values) => new()
-    {
-        Enabled = values.Get(Enabled),
-        Connection = Connection.Read(values),
-        IntervalMs = values.Get(IntervalMs),
-    };
+    public static OtlpMetricsOptions Read(OptionValues values) =>
+        new()
+        {
+            Enabled = values.Get(Enabled),
+            Connection = Connection.Read(values),
+            IntervalMs = values.Get(IntervalMs),
+        };
 }
