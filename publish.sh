@@ -45,7 +45,7 @@ publish() {
   dotnet publish "src/$1" --no-restore -c Release -r "$target" -p:FlyMQNative=true -p:CppCompilerAndLinker=gcc \
     -p:DebugType=none -p:GenerateDocumentationFile=false -o "$out" -v quiet -tl:off "${@:2}"
 }
-# Compiles the broker twice. The second build begins with the methods that a trial run has called, so fewer pages of code become resident (docs/decisions/0049).
+# Compiles the broker twice. The second build begins with the methods that a trial run has called, so fewer pages of code become resident (docs/decisions/0004).
 publish_ordered_broker() {
   publish FlyMQ.Server -p:StripSymbols=false
   echo "Running flymq on loopback, to see which methods it calls"

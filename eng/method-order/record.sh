@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs a native broker, and prints the names of its methods in the order of their first calls (docs/decisions/0049).
+# Runs a native broker, and prints the names of its methods in the order of their first calls (docs/decisions/0004).
 #   eng/method-order/record.sh BINARY FLYMQ_LOAD_DLL      the binary must have its symbols
 set -euo pipefail
 binary=$1 load=$2 script_dir=$(dirname "$0")

@@ -4,7 +4,7 @@ namespace FlyMQ.Files;
 
 /// <summary>
 /// A buffer for writes past the page cache. It asks Linux for a transparent huge page. The disk then gets a MiB as one stretch of memory, and not as 256 scattered pages
-/// (docs/decisions/0041).
+/// (docs/decisions/0023).
 /// </summary>
 public sealed class HugePage : SafeHandleZeroOrMinusOneIsInvalid
 {

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace FlyMQ.Files;
 
 /// <summary>
-/// Tells Linux how urgently the calling thread needs a core when it wakes (docs/decisions/0042). The thread's share of CPU time stays the same, so no privilege is needed. A hint that Linux refuses has no
+/// Tells Linux how urgently the calling thread needs a core when it wakes (docs/decisions/0023). The thread's share of CPU time stays the same, so no privilege is needed. A hint that Linux refuses has no
 /// effect. A scheduling policy that the operator has chosen is left alone.
 /// </summary>
 public static partial class SchedulerHints

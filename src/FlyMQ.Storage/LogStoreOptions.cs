@@ -58,7 +58,7 @@ public sealed record LogStoreOptions
     /// <summary>Memory for the index entries of all segments that their files do not have yet. Past it the settler writes some to the files before a checkpoint does.</summary>
     public long IndexMemoryBytes { get; init; } = 64L << 20;
 
-    /// <summary>The bytes of a log between two index samples of a checkpoint (docs/decisions/0044).</summary>
+    /// <summary>The bytes of a log between two index samples of a checkpoint (docs/decisions/0016).</summary>
     public int IndexSampleIntervalBytes { get; init; } = 256 << 10;
 
     /// <summary>The most index samples in a checkpoint, for all logs together. Each takes about 40 bytes.</summary>

@@ -28,7 +28,7 @@ public sealed record ClientMetricsOptions
 internal static class ClientMetricsKeys
 {
     public static readonly OptionSection Section = new(
-        "observability.clients", "Clients' own metrics (KIP-714): [observability.md](observability.md#clients-own-metrics).");
+        "observability.clients", "Clients' own metrics (KIP-714): [metrics.md](metrics.md#clients-own-metrics).");
 
     private static readonly TelemetryLimits Defaults = new();
 

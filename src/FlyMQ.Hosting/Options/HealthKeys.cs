@@ -12,7 +12,7 @@ internal static class HealthKeys
 
     public static readonly OptionSection Section = new(
         "health",
-        "Health checks over HTTP: /live, /ready and /health ([observability.md](observability.md#health))."
+        "Health checks over HTTP: /live, /ready and /health ([monitoring.md](monitoring.md#health))."
     );
 
     public static readonly OptionKey<bool> Enabled = Section.Key(

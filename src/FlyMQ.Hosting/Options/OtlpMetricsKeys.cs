@@ -9,7 +9,7 @@ internal static class OtlpMetricsKeys
 
     public static readonly OptionSection Section = new(
         "observability.metrics.otlp",
-        "The same metrics over OTLP: [observability.md](observability.md#otlp-and-dotnet-counters). The resource is that of traces: `observability.tracing.service_name` and "
+        "The same metrics over OTLP: [metrics.md](metrics.md#over-otlp). The resource is that of traces: `observability.tracing.service_name` and "
             + "`resource_attributes`. Keys that are not set here are taken from OpenTelemetry's own variables (`OTEL_…`)."
     );
 

@@ -9,7 +9,7 @@ internal static class TracingKeys
 
     public static readonly OptionSection Section = new(
         "observability.tracing",
-        "Traces over OTLP: [observability.md](observability.md#traces). Keys that are not set here are taken from OpenTelemetry's own variables (`OTEL_…`)."
+        "Traces over OTLP: [tracing.md](tracing.md). Keys that are not set here are taken from OpenTelemetry's own variables (`OTEL_…`)."
     );
 
     public static readonly OptionKey<bool> Enabled = Section.Key(

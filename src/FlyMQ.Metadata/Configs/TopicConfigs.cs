@@ -76,7 +76,7 @@ public static class TopicConfigs
             "A record of a compacted topic is left alone for at least this many milliseconds.")
             { NoEffectYet = true, BrokerSynonyms = [new("log.cleaner.min.compaction.lag.ms")] },
         new ConfigKey("min.insync.replicas", Int, "1", AtLeast(1),
-            "A produce with acks=all is refused with NOT_ENOUGH_REPLICAS while fewer replicas than this are in sync.")
+            "A produce with acks=all is refused with NOT_ENOUGH_REPLICAS while fewer replicas than this, and than the partition has, are in sync. So with one replica it refuses nothing.")
             { BrokerSynonyms = [new("min.insync.replicas")] },
         new ConfigKey("preallocate", ConfigType.Boolean, "false", Any,
             "Whether a new segment's space is reserved on disk at once.") { NoEffectYet = true, BrokerSynonyms = [new("log.preallocate")] },

@@ -51,7 +51,7 @@ public sealed record ServingFacts
     /// <summary>The next connection would be refused for <c>network.connection_memory_bytes</c>.</summary>
     public bool ConnectionsLackMemory { get; init; }
 
-    /// <summary>A client from a new address would get in even at the limit (decision 0032).</summary>
+    /// <summary>A client from a new address would get in even at the limit (decision 0026).</summary>
     public bool CanAdmitNewAddress { get; init; }
 
     /// <summary>The listeners by which other machines get in without authentication.</summary>

@@ -13,7 +13,7 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
 {
     private const int BatchesWithoutProducers = 16, BatchesOfSnapshot = 1024, BytesOfSnapshot = 16 << 20;
 
-    /// <summary>The batches that all partitions together should have after their snapshots. A start after a crash reads the disk once for each (docs/decisions/0044).</summary>
+    /// <summary>The batches that all partitions together should have after their snapshots. A start after a crash reads the disk once for each (docs/decisions/0016).</summary>
     private const int BatchesOfNode = 32 << 10;
 
     /// <summary>A snapshot costs a file. So an early one needs these batches and bytes since the last one, and this multiple of its own size.</summary>

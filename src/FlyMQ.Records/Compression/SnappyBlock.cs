@@ -3,7 +3,7 @@ using System.Runtime.Intrinsics;
 
 namespace FlyMQ.Records.Compression;
 
-/// <summary>Decompresses one block of snappy. The library accepts blocks that consumers refuse, and keeps a buffer of the block's size for each thread (docs/decisions/0039).</summary>
+/// <summary>Decompresses one block of snappy. The library accepts blocks that consumers refuse, and keeps a buffer of the block's size for each thread (docs/decisions/0012).</summary>
 internal static class SnappyBlock
 {
     private const int Literal = 0, NearCopy = 1, Copy = 2;

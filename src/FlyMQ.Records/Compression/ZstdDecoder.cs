@@ -5,7 +5,7 @@ namespace FlyMQ.Records.Compression;
 
 /// <summary>
 /// The library's decompressor, held to the window that a frame declares. By itself it lets a match reach all of its buffer. Once that buffer has wrapped, a match can read bytes of other clients'
-/// batches there (docs/decisions/0039). Used by one thread at a time.
+/// batches there (docs/decisions/0012). Used by one thread at a time.
 /// </summary>
 internal sealed unsafe class ZstdDecoder : SafeHandle
 {

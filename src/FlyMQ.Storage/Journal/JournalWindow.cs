@@ -43,7 +43,7 @@ internal sealed class JournalWindow(IFile file, long length, int readAhead) : ID
         return true;
     }
 
-    /// <summary>Drops the part of the file before the window from the page cache. The replay then reuses those pages, which is cheaper than taking new ones (docs/decisions/0047).</summary>
+    /// <summary>Drops the part of the file before the window from the page cache. The replay then reuses those pages, which is cheaper than taking new ones (docs/decisions/0008).</summary>
     public void DropReadPages()
     {
         // A length of 0 would mean the whole file.

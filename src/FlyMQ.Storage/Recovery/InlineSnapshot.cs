@@ -4,7 +4,7 @@ using FlyMQ.Records;
 namespace FlyMQ.Storage.Recovery;
 
 /// <summary>
-/// A small snapshot of producers that is kept in the store's checkpoint instead of a file. Recovery is correct without it: no segment or snapshot file is deleted because of it (docs/decisions/0048).
+/// A small snapshot of producers that is kept in the store's checkpoint instead of a file. Recovery is correct without it: no segment or snapshot file is deleted because of it (docs/decisions/0016).
 /// </summary>
 /// <param name="Offset">The snapshot covers the batches below this offset.</param>
 /// <param name="Bytes">The entries. Each field is a varint of its difference from that field in the entry before, so most take one byte.</param>

@@ -6,7 +6,7 @@ namespace FlyMQ.Storage.Segments;
 
 /// <summary>
 /// The end of a segment's file that no checkpoint covers, as a start after a crash finds it on the disk. The replay compares its batches with these bytes instead of writing them again
-/// (docs/decisions/0052). Memory holds only a hash of each side. Used by one thread at a time.
+/// (docs/decisions/0008). Memory holds only a hash of each side. Used by one thread at a time.
 /// </summary>
 internal sealed class UncoveredBytes
 {

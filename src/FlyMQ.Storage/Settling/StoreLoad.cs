@@ -2,7 +2,7 @@ namespace FlyMQ.Storage.Settling;
 
 /// <summary>
 /// Tells whether the store is busy. It becomes so when the tails wake the settler early, and stays so while the journal keeps a minimum rate. The tails alone cannot tell that the load lasts,
-/// because a settler that keeps up empties them in time (docs/decisions/0046). Used by the settler alone.
+/// because a settler that keeps up empties them in time (docs/decisions/0023). Used by the settler alone.
 /// </summary>
 /// <param name="journalBytes">The bytes that the journal has written so far.</param>
 /// <param name="minBytesPerInterval">The bytes in each <see cref="Interval"/> that keep the store busy.</param>

@@ -26,13 +26,14 @@ internal static class TopicConfigDocs
 
             """.ReplaceLineEndings("\n"));
         text.Append("| key | type | default | accepted | broker key for its default | what it does |\n|---|---|---|---|---|---|\n");
-        foreach (var key in TopicConfigs.Table.Keys)
+        foreach (var key in TopicConfigs.Table.Keys.Where(key => !key.NoEffectYet))
         {
             var broker = string.Join(", ", key.BrokerSynonyms.Select(s => $"`{s.Name}`"));
-            var about = key.NoEffectYet ? $"{key.About} **No effect yet.**" : key.About;
-            text.Append($"| `{key.Name}` | {key.Type.ToString().ToLowerInvariant()} | {Code(key.Default)} | {Code(key.Rule.Accepted)} | {broker} | {about} |\n");
+            text.Append($"| `{key.Name}` | {key.Type.ToString().ToLowerInvariant()} | {Code(key.Default)} | {Code(key.Rule.Accepted)} | {broker} | {key.About} |\n");
         }
 
+        var later = TopicConfigs.Table.Keys.Where(key => key.NoEffectYet).Select(key => Code(key.Name));
+        text.Append($"\nWithout effect yet: {string.Join(", ", later)}. `remote.storage.enable` accepts only `false`, and `storage.sync` decides about flushing.\n");
         return text.ToString();
     }
 
