@@ -286,7 +286,7 @@ internal sealed class BrokerHost : IRunningBroker
         _metadata = await RaftMetadataQuorum.StartAsync(
             options.Metadata with { Limits = options.State.Image }, time, loggers, (reason, error) => _failed($"{reason}: {error.GetBaseException().Message}"), cancellation);
         identity.Require(_metadata.Image);
-        var admin = _metadata.Image.ClusterId == Guid.Empty ? AdminUser.Create(options.DataDir, options.AdminPassword) : null;
+        var admin = identity.NeedsAdmin(_metadata.Image) ? AdminUser.Create(options.DataDir, options.AdminPassword) : null;
         await identity.FoundAsync(_metadata, cancellation, admin?.User);
         NewAdminPassword = admin?.NewPassword;
         _hasNewAdmin = admin is not null;

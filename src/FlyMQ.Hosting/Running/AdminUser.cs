@@ -2,6 +2,8 @@ using System.Security.Cryptography;
 using System.Text;
 using FlyMQ.Files;
 using FlyMQ.Metadata;
+using FlyMQ.Metadata.Commands;
+using FlyMQ.Protocol;
 using FlyMQ.Security.Users;
 using FlyMQ.Server.Running;
 
@@ -43,6 +45,19 @@ internal sealed record AdminUser(UserImage User, string? NewPassword)
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new StartException($"The password of the user {Name} cannot be kept in {path}: {e.Message}", e);
+        }
+    }
+
+    /// <summary>Adds the user to a cluster that exists.</summary>
+    /// <exception cref="StartException">The metadata did not take it.</exception>
+    public static async Task AddAsync(IMetadataQuorum metadata, UserImage admin, CancellationToken cancellation)
+    {
+        var changes = admin.Credentials.Select(c => new ScramChange(admin.Name, c.Mechanism, c));
+        var result = await metadata.ProposeAsync(new AlterScramCredentials(Guid.NewGuid(), [.. changes]), cancellation);
+        var problem = result.IsOk ? result.Items.FirstOrDefault(i => i.Error != ErrorCode.None)?.Message : result.Message ?? $"{result.Error}";
+        if (problem is not null)
+        {
+            throw new StartException($"The user {Name} cannot be added to the upgraded cluster: {problem}");
         }
     }
 

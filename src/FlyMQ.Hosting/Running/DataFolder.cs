@@ -1,4 +1,5 @@
 using System.Globalization;
+using FlyMQ.Files;
 using FlyMQ.Server.Running;
 
 namespace FlyMQ.Hosting.Running;
@@ -21,10 +22,12 @@ internal sealed class DataFolder : IDisposable
 
     public string Path { get; }
 
-    /// <exception cref="StartException">It cannot be made, or another process has it.</exception>
+    /// <exception cref="StartException">It cannot be made, has a newer format, or another process has it.</exception>
     public static DataFolder Open(string path)
     {
         var full = System.IO.Path.GetFullPath(path);
+        // Before the lock file and the health probe write to it.
+        FolderIdentity.RequireKnownFormat(OsFiles.Instance, full);
         try
         {
             Directory.CreateDirectory(full);

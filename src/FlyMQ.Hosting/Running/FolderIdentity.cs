@@ -5,6 +5,7 @@ using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Protocol;
 using FlyMQ.Files;
+using FlyMQ.Observability.Process;
 using FlyMQ.Server.Running;
 
 namespace FlyMQ.Hosting.Running;
@@ -23,6 +24,8 @@ internal sealed class FolderIdentity
     private readonly int _nodeId;
     private readonly Guid? _clusterId;
     private readonly bool _hasTopics;
+    private int? _version;
+    private string? _directoryId;
 
     private FolderIdentity(IFiles files, string folder, int nodeId, Guid? clusterId, bool hasTopics)
     {
@@ -38,6 +41,7 @@ internal sealed class FolderIdentity
     public static FolderIdentity Check(IFiles files, string folder, int nodeId)
     {
         var known = Read(files, folder);
+        var version = DataFormat.Require(known, folder);
         if (known.TryGetValue(NodeKey, out var owner) && owner != nodeId.ToString(CultureInfo.InvariantCulture))
         {
             throw new StartException(
@@ -46,7 +50,10 @@ internal sealed class FolderIdentity
 
         // Earlier versions wrote an id of zeros when the cluster could not be founded.
         Guid? clusterId = known.TryGetValue(ClusterKey, out var text) && KafkaUuid.TryParse(text, out var id) && id != Guid.Empty ? id : null;
-        var identity = new FolderIdentity(files, folder, nodeId, clusterId, HasTopics(files, folder));
+        var identity = new FolderIdentity(files, folder, nodeId, clusterId, HasTopics(files, folder))
+        {
+            _version = version, _directoryId = known.GetValueOrDefault(DirectoryKey),
+        };
         var metadata = Path.Combine(folder, "metadata", "log");
         if (!files.FolderExists(metadata) || files.List(metadata).Count == 0)
         {
@@ -55,6 +62,18 @@ internal sealed class FolderIdentity
 
         return identity;
     }
+
+    /// <summary>Only reads, so it may come before the folder is locked.</summary>
+    /// <exception cref="StartException">This binary does not know the folder's format.</exception>
+    public static void RequireKnownFormat(IFiles files, string folder) => DataFormat.Require(Read(files, folder), folder);
+
+    /// <summary>
+    /// Whether this start creates the user admin: in a new cluster, and once in a cluster that was founded in format 1.
+    /// Such a cluster has no secret, unless release cb406eff has run it since. Then it differs from one whose admin
+    /// was deleted only by having no user and no file with admin's password.
+    /// </summary>
+    public bool NeedsAdmin(ClusterImage image) => image.ClusterId == Guid.Empty || (image.Users.IsEmpty
+        && (image.Secret.IsEmpty || (_version == DataFormat.Unmarked && !_files.FileExists(Path.Combine(_folder, AdminUser.FileName)))));
 
     /// <summary>Once the metadata is loaded, and before the cluster is founded or told of this broker.</summary>
     /// <exception cref="StartException">The metadata is another cluster's, or does not know this node, or there is none.</exception>
@@ -80,12 +99,18 @@ internal sealed class FolderIdentity
     }
 
     /// <summary>
-    /// Founds the cluster if there is none yet: the one that the folder has belonged to, or a new one. Then writes the folder's file if it has none. Both are durable when it returns.
+    /// Founds the cluster if there is none yet: the one that the folder has belonged to, or a new one. Then writes the folder's file if it has none, or one of an earlier format. Both are durable when it returns.
     /// </summary>
-    /// <param name="admin">The first user of a new cluster.</param>
+    /// <param name="admin">The first user, if the cluster <see cref="NeedsAdmin"/>.</param>
     /// <exception cref="StartException">The metadata log did not take the cluster's id and features.</exception>
     public async Task FoundAsync(IMetadataQuorum metadata, CancellationToken cancellation, UserImage? admin = null)
     {
+        if (admin is not null && metadata.Image.ClusterId != Guid.Empty)
+        {
+            // Before the secret and the folder's file, which tell the next start that this is done.
+            await AdminUser.AddAsync(metadata, admin, cancellation);
+        }
+
         var founding = new InitializeCluster(Guid.NewGuid(), _clusterId ?? Guid.NewGuid(), ClusterFeatures.Levels)
         {
             Secret = [.. RandomNumberGenerator.GetBytes(32)], Users = admin is null ? [] : [admin],
@@ -98,7 +123,7 @@ internal sealed class FolderIdentity
             throw new StartException($"The cluster's id and features cannot be written to {Path.Combine(_folder, "metadata")}: {result.Message}");
         }
 
-        if (_clusterId is null)
+        if (_clusterId is null || _version != DataFormat.Current)
         {
             Keep(image);
         }
@@ -108,8 +133,15 @@ internal sealed class FolderIdentity
     {
         var text = string.Create(
             CultureInfo.InvariantCulture,
-            $"version=1\n{ClusterKey}={image.ClusterIdText}\n{NodeKey}={_nodeId}\n{DirectoryKey}={KafkaUuid.ToText(Guid.NewGuid())}\n");
-        AtomicFile.Write(_files, Path.Combine(_folder, FileName), Encoding.ASCII.GetBytes(text));
+            $"{DataFormat.VersionKey}={DataFormat.Current}\n{DataFormat.WriterKey}={ProductVersion.Text}\n{ClusterKey}={image.ClusterIdText}\n{NodeKey}={_nodeId}\n{DirectoryKey}={_directoryId ?? KafkaUuid.ToText(Guid.NewGuid())}\n");
+        try
+        {
+            AtomicFile.Write(_files, Path.Combine(_folder, FileName), Encoding.ASCII.GetBytes(text));
+        }
+        catch (StorageFullException e)
+        {
+            throw new StartException($"The disk of {_folder} is full. A new or upgraded folder needs room for {FileName}.", e);
+        }
     }
 
     private void RequireNoTopics()

@@ -1,0 +1,55 @@
+using System.Globalization;
+using FlyMQ.Observability.Process;
+using FlyMQ.Server.Running;
+
+namespace FlyMQ.Hosting.Running;
+
+/// <summary>
+/// The one format version of a data folder: <c>version</c> in <c>meta.properties</c>. Format 1 has no such file.
+/// </summary>
+internal static class DataFormat
+{
+    /// <summary>
+    /// The format that this binary writes. It reads all earlier ones. Raise it with any change that an earlier release
+    /// would misread, and mark the folder before the first such byte is written.
+    /// </summary>
+    public const int Current = 2;
+
+    /// <summary>
+    /// Release cb406eff wrote <c>version=1</c>, the version of Kafka's file, into its folders of format 2.
+    /// </summary>
+    public const int Unmarked = 1;
+
+    public const string VersionKey = "version";
+    public const string WriterKey = "written.by";
+
+    /// <summary>The folder's <c>version</c>; null when it has none.</summary>
+    /// <exception cref="StartException">It is newer than <see cref="Current"/>, or no version at all.</exception>
+    public static int? Require(IReadOnlyDictionary<string, string> properties, string folder)
+    {
+        if (!properties.TryGetValue(VersionKey, out var text))
+        {
+            return null;
+        }
+
+        if (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var version) || version < 1)
+        {
+            throw new StartException(
+                $"The data folder {folder} has {VersionKey}={text} in {FolderIdentity.FileName}, which is no format "
+                    + "version. Restore that file from a backup. Nothing was changed."
+            );
+        }
+
+        if (version > Current)
+        {
+            var writer = properties.TryGetValue(WriterKey, out var release) ? $", such as FlyMQ {release}" : "";
+            throw new StartException(
+                $"The data folder {folder} has format {version} ({FolderIdentity.FileName}), and FlyMQ "
+                    + $"{ProductVersion.Text} reads formats 1 to {Current}. It needs a release that reads format "
+                    + $"{version}{writer}. Nothing was changed."
+            );
+        }
+
+        return version;
+    }
+}

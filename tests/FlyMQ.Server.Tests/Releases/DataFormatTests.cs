@@ -1,0 +1,120 @@
+using FlyMQ.Files;
+using FlyMQ.Hosting.Running;
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Commands;
+using FlyMQ.Protocol;
+using FlyMQ.Server.Running;
+
+namespace FlyMQ.Server.Tests.Releases;
+
+public sealed class DataFormatTests : IDisposable
+{
+    private const string DirectoryId = "directory.id=Zmx5bXEtZGlyZWN0b3J5IQ\n";
+
+    private readonly TempFolder _folder = new();
+    private readonly InMemoryMetadataQuorum _quorum = new(1);
+
+    private string Properties => Path.Combine(_folder.Path, FolderIdentity.FileName);
+
+    public void Dispose() => _folder.Dispose();
+
+    [Theory]
+    [InlineData("version=999\nwritten.by=7.1.0\n", "It needs a release that reads format 999, such as FlyMQ 7.1.0.")]
+    [InlineData("version=999\nnode.id=5\n", "It needs a release that reads format 999.")]
+    [InlineData("version=two\n", "has version=two in meta.properties, which is no format version")]
+    [InlineData("version=0\n", "has version=0 in meta.properties, which is no format version")]
+    public void An_unknown_format_is_refused_before_the_lock_is_written(string properties, string reason)
+    {
+        File.WriteAllText(Properties, properties);
+        var refusal = Assert.Throws<StartException>(() => DataFolder.Open(_folder.Path)).Message;
+        Assert.Contains(reason, refusal, StringComparison.Ordinal);
+        Assert.Equal(refusal, Assert.Throws<StartException>(Check).Message);
+        Assert.Equal([Properties], Directory.GetFileSystemEntries(_folder.Path));
+        Assert.Equal(properties, File.ReadAllText(Properties));
+    }
+
+    [Fact]
+    public async Task An_unmarked_folder_is_marked_and_keeps_its_ids()
+    {
+        await FoundAsync(byFormat2: true);
+        await StartAsync();
+        var marked = File.ReadAllText(Properties);
+        Assert.StartsWith($"version={DataFormat.Current}\n", marked, StringComparison.Ordinal);
+        Assert.EndsWith(
+            $"cluster.id={_quorum.Image.ClusterIdText}\nnode.id=1\n{DirectoryId}",
+            marked,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task An_upgraded_folder_gets_admin_once(bool byFormat2)
+    {
+        await FoundAsync(byFormat2);
+        var admin = await StartAsync();
+        Assert.Equal(
+            admin!.Credentials.Select(c => c.StoredKey.ToArray()),
+            _quorum.Image.Users["admin"].Credentials.Select(c => c.StoredKey.ToArray())
+        );
+        Assert.Null(await StartAsync());
+
+        var deletions = admin.Credentials.Select(c => new ScramChange("admin", c.Mechanism, null));
+        await _quorum.ProposeAsync(new AlterScramCredentials(Guid.NewGuid(), [.. deletions]));
+        await StartAsync();
+        Assert.Empty(_quorum.Image.Users);
+    }
+
+    [Fact]
+    public async Task An_admin_that_was_deleted_before_the_upgrade_and_left_its_file_stays_deleted()
+    {
+        await FoundAsync(byFormat2: true);
+        File.WriteAllText(Path.Combine(_folder.Path, AdminUser.FileName), "leaked\n");
+        await StartAsync();
+        Assert.Empty(_quorum.Image.Users);
+    }
+
+    [Fact]
+    public async Task An_admin_that_was_replaced_by_another_user_before_the_upgrade_stays_deleted()
+    {
+        await FoundAsync(byFormat2: true);
+        var root = AdminUser.Create(_folder.Path, "secret").User with { Name = "root" };
+        await AdminUser.AddAsync(_quorum, root, TestContext.Current.CancellationToken);
+        await StartAsync();
+        Assert.Equal(["root"], _quorum.Image.Users.Keys);
+    }
+
+    [Fact]
+    public async Task An_upgrade_whose_admin_is_refused_fails_and_the_next_start_completes_it()
+    {
+        await FoundAsync(byFormat2: false);
+        _quorum.Refusal = new CommandResult(ErrorCode.KafkaStorageError, "The disk is full.");
+        var refusal = await Assert.ThrowsAsync<StartException>(StartAsync);
+        Assert.Equal("The user admin cannot be added to the upgraded cluster: The disk is full.", refusal.Message);
+        _quorum.Refusal = null;
+        await StartAsync();
+        Assert.Equal(["admin"], _quorum.Image.Users.Keys);
+    }
+
+    private FolderIdentity Check() => FolderIdentity.Check(OsFiles.Instance, _folder.Path, 1);
+
+    /// <summary>A cluster without users, as format 1 left it, or as release cb406eff left it after that.</summary>
+    private async Task FoundAsync(bool byFormat2)
+    {
+        var founding = new InitializeCluster(Guid.NewGuid(), Guid.NewGuid(), ClusterFeatures.Levels);
+        await _quorum.ProposeAsync(founding with { Secret = byFormat2 ? [1, 2, 3] : [] });
+        if (byFormat2)
+        {
+            var cluster = _quorum.Image.ClusterIdText;
+            File.WriteAllText(Properties, $"version=1\ncluster.id={cluster}\nnode.id=1\n{DirectoryId}");
+        }
+    }
+
+    /// <returns>The admin, if this start created one.</returns>
+    private async Task<UserImage?> StartAsync()
+    {
+        var identity = Check();
+        var admin = identity.NeedsAdmin(_quorum.Image) ? AdminUser.Create(_folder.Path, "secret").User : null;
+        await identity.FoundAsync(_quorum, TestContext.Current.CancellationToken, admin);
+        return admin;
+    }
+}
