@@ -83,7 +83,12 @@ internal static class OptionRules
         }
     }
 
-    private static void CheckPorts(OptionValues values, Refusal refuse)
+    /// <summary>The listener or key that has the admin API's port as well; null if there is none.</summary>
+    public static string? UserOfAdminPort(OptionValues values) =>
+        CheckPorts(values, (_, _, _) => { }).GetValueOrDefault(values.Get(AdminKeys.Listen).Port) is { } user && user != AdminKeys.Listen.Name ? user : null;
+
+    /// <returns>The first user of each port.</returns>
+    private static Dictionary<int, string> CheckPorts(OptionValues values, Refusal refuse)
     {
         var taken = new Dictionary<int, string>();
         void Take(OptionKey key, string what, ListenAddress address)
@@ -116,6 +121,8 @@ internal static class OptionRules
         {
             Take(AdminKeys.Listen, AdminKeys.Listen.Name, values.Get(AdminKeys.Listen));
         }
+
+        return taken;
     }
 
     private static void CheckReach(OptionValues values, Refusal refuse)

@@ -58,6 +58,18 @@ internal static class OptionsLoader
             warnings.Add($"{setting.Key.Name} ({setting.Source}) has no effect yet.");
         }
 
+        foreach (var setting in holds.Values.Where(s => s.Key.Successor is not null))
+        {
+            warnings.Add($"{setting.Key.Name} ({setting.Source}) is now called {setting.Key.Successor}. Both names work.");
+        }
+
+        // A configuration from before there was an admin API may use its port for something else.
+        if (!holds.ContainsKey(AdminKeys.Enabled) && !holds.ContainsKey(AdminKeys.Listen) && OptionRules.UserOfAdminPort(new OptionValues(values)) is { } user)
+        {
+            Take(new OptionSetting(AdminKeys.Enabled, "false", $"default while {user} has its port"));
+            warnings.Add($"The admin API is off, because {user} has its port {AdminKeys.Listen.Default.Port}. Give it another one with {AdminKeys.Listen}.");
+        }
+
         var typed = new OptionValues(values);
         OptionRules.Check(typed, key => holds.GetValueOrDefault(key)?.Source ?? "default", problems);
 
@@ -79,6 +91,10 @@ internal static class OptionsLoader
             if (setting.Key.TryRead(setting.Text, out var value))
             {
                 values[setting.Key] = value;
+                if (setting.Key.Successor is { } successor)
+                {
+                    Take(setting with { Key = successor });
+                }
             }
             else
             {

@@ -31,6 +31,8 @@ internal static class SecurityKeys
         "allow_anonymous", OptionTypes.Boolean, false,
         "Lets a listener without authentication bind an address that other machines can reach. Everybody who reaches it can read, write and delete everything.");
 
+    public static readonly OptionKey<bool> AllowPlaintextBeyondLoopback = Section.Renamed("allow_plaintext_beyond_loopback", OptionTypes.Boolean, AllowAnonymous);
+
     public static readonly OptionKey<string?> AdminPassword = Section.Key(
         "admin_password", OptionalText("any text", _ => true), null,
         "The password of the user admin, whom the first start creates. FLYMQ_ADMIN_PASSWORD sets it, too. Without one the broker makes a password, shows it once and keeps it in the file admin-password of the data folder.", secret: true);

@@ -28,7 +28,7 @@ internal static class TopicKeys
         .. from key in TopicConfigs.Table.Keys
            where key.BrokerSynonyms.Count > 0
            select Section.Key(
-               key.Name.Replace('.', '_'), Topic(key with { Rule = key.BrokerSynonyms[0].Rule ?? key.Rule }), key.Default ?? "", key.Documentation, key.BrokerSynonyms[0].Name, dynamic: true, notThereYet: key.NoEffectYet),
+               key.Name.Replace('.', '_'), Topic(key), key.Default ?? "", key.Documentation, key.BrokerSynonyms[0].Name, dynamic: true, notThereYet: key.NoEffectYet),
     ];
 
     /// <summary>The settings of topics that are created: those of this section, and those of <c>__consumer_offsets</c>.</summary>

@@ -55,7 +55,7 @@ public sealed class ListenerRulesTests
     {
         Accepted(null, ("admin.listen", "*:8080"));
         Assert.Contains("security.tls.certificate_file", Problem(null, ("admin.tls", "true")), StringComparison.Ordinal);
-        Assert.Contains("admin.listen and the listener clients are both on port 8080", Problem(null, ("listeners", "clients=localhost:8080")), StringComparison.Ordinal);
+        Assert.Contains("admin.listen and the listener clients are both on port 8080", Problem(null, ("listeners", "clients=localhost:8080"), ("admin.enabled", "true")), StringComparison.Ordinal);
     }
 
     [Theory]

@@ -90,7 +90,7 @@ public sealed class OptionsLoaderTests
             {
               "storage": { "snyc": "commit", "sync_interval_ms": "100" },
               "stoarge": { "sync": "none" },
-              "topics": { "num_partitions": 0, "retention_ms": 0 }
+              "topics": { "num_partitions": 0, "retention_ms": -2 }
             }
             """;
         var loaded = Load(file, [("FLYMQ_NODE_ID", "-1")], ("logging.level", "loud"), ("log.retention.ms", "5"));
@@ -100,9 +100,9 @@ public sealed class OptionsLoaderTests
                 "storage.snyc = \"commit\" (flymq.json:2:16): unknown key; the nearest known key is storage.sync (accepted: commit, interval, none)",
                 "storage.sync_interval_ms = \"100\" (flymq.json:2:34): must be a JSON number; accepted: a whole number, 1 to 3600000",
                 "stoarge (flymq.json:3:3): unknown section; the nearest known one is storage",
-                "log.retention.ms = \"5\" (flag --log.retention.ms): unknown key; the nearest known key is topics.retention_ms (accepted: -1 or [1,...])",
+                "log.retention.ms = \"5\" (flag --log.retention.ms): unknown key; the nearest known key is topics.retention_ms (accepted: [-1,...])",
                 "topics.num_partitions = \"0\" (flymq.json:4:15): not accepted; accepted: a whole number, 1 to 100000",
-                "topics.retention_ms = \"0\" (flymq.json:4:36): not accepted; accepted: -1 or [1,...]",
+                "topics.retention_ms = \"-2\" (flymq.json:4:36): not accepted; accepted: [-1,...]",
                 "node.id = \"-1\" (environment FLYMQ_NODE_ID): not accepted; accepted: a whole number, 0 or more",
                 "logging.level = \"loud\" (flag --logging.level): not accepted; accepted: trace, debug, info, warning, error, critical, none",
             ],
@@ -111,7 +111,7 @@ public sealed class OptionsLoaderTests
 
     [Fact]
     public void A_retention_time_below_minus_one_is_refused() => Assert.Equal(
-        "topics.retention_ms = \"-2\" (flymq.json:1:15): not accepted; accepted: -1 or [1,...]", Assert.Single(Load("""{ "topics": { "retention_ms": -2 } }""", []).Problems).ToString());
+        "topics.retention_ms = \"-2\" (flymq.json:1:15): not accepted; accepted: [-1,...]", Assert.Single(Load("""{ "topics": { "retention_ms": -2 } }""", []).Problems).ToString());
 
     [Fact]
     public void A_wrong_value_is_a_problem_even_where_a_stronger_source_overrules_it()
