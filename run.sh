@@ -25,10 +25,14 @@ sources() { find "$root"/src "$root"/Directory.* "$root/global.json" \( -name bi
 # The stamp holds the names of the files that were built, so that one taken away is noticed, and is as old as the build's beginning.
 names=$(sources | sort | cksum)
 if [ ! -x "$binary" ] || [ "$(cat "$stamp" 2> /dev/null)" != "$names" ] || [ -n "$(sources -newer "$stamp" | head -n 1)" ]; then
-  echo "run.sh: building FlyMQ…" >&2
+  echo "run.sh: building FlyMQ. The first time takes a minute or two." >&2
   began=$(mktemp)
   trap 'rm -f "$began"' EXIT
-  (cd "$root" && dotnet build src/FlyMQ.Server -c Release -v quiet -tl:off && dotnet build src/FlyMQ.Cli -c Release -v quiet -tl:off) >&2
+  # A line for each project that is done. The analyzers and the audit of packages are left to test.sh.
+  for program in FlyMQ.Server FlyMQ.Cli; do
+    (cd "$root" && dotnet msbuild "src/$program" -restore -m -nr:false -p:Configuration=Release -p:RunAnalyzers=false -p:NuGetAudit=false -v:minimal -tl:off) \
+      | sed -uE 's|^  (FlyMQ[A-Za-z.]*) -> .*|  built \1|; /^  (Restored |All projects are up-to-date|[0-9]+ of [0-9]+ projects are up-to-date)/d' >&2
+  done
   # Beside the broker, where its banner looks for it.
   ln -sfn "$root/src/FlyMQ.Cli/bin/Release/net10.0/flymq-cli" "$(dirname "$binary")/flymq-cli"
   echo "$names" > "$stamp"

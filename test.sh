@@ -1,19 +1,72 @@
 #!/usr/bin/env bash
 # Builds FlyMQ and runs its tests; ends with one line "N passed, N failed" over all of them.
-#   ./test.sh           everything; installs the clients it needs (Debian packages, as root or with sudo; npm packages)
-#   ./test.sh fast      the inner loop: no real clients, no child processes, and no test from tests/slow-tests.txt
-#   ./test.sh times     the same with the slow tests, and writes that list
-#   ./test.sh clients   only the real clients, and writes docs/clients.md
+#   ./test.sh                the suite of CI; installs the clients it needs (Debian packages, as root or with sudo; npm packages)
+#   ./test.sh long [PART]    the rest: tests with the trait "long", and those with "scaled" at their full size
+#   ./test.sh only PATTERN   the tests with PATTERN in their Namespace.Class.Method, long ones too
+#   ./test.sh fast           the inner loop: no real clients, no child processes, and no test from tests/slow-tests.txt
+#   ./test.sh times          the same with the slow tests, and writes that list
+#   ./test.sh clients        all of tests/FlyMQ.Compatibility, and writes docs/clients.md
 #   ./test.sh soak SECONDS [--seed N]   a load that knows what must come out, while the broker is killed and restarted; --help tells the rest
+# Logs and the time of each test stay in artifacts/tests/.
 set -uo pipefail
 cd "$(dirname "$0")"
-mode=${1:-all}
-case $mode in all | fast | times | clients | soak) ;; *) echo "usage: ./test.sh [fast|times|clients|soak SECONDS]" >&2; exit 2 ;; esac
+mode=${1:-default} wanted=${2:-}
+case $mode:$# in
+  default:0 | long:[12] | only:2 | fast:1 | times:1 | clients:1 | soak:*) ;;
+  *) echo "usage: ./test.sh [long [PART] | only PATTERN | fast | times | clients | soak SECONDS]" >&2; exit 2 ;;
+esac
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 if [ "$mode" = soak ]; then
   dotnet build tests/FlyMQ.Verification -c Release -v quiet -tl:off || exit 1
   exec tests/FlyMQ.Verification/bin/Release/net10.0/FlyMQ.Verification "$@"
 fi
+
+# Prints the lines that match $2 in the sources of the test project $1. Further arguments are for grep.
+source_lines() { grep -rhP --include='*.cs' --exclude-dir=bin --exclude-dir=obj "${@:3}" -e "$2" "tests/$1"; }
+parts_of() { source_lines "$1" 'Trait\("(long|scaled)", *"\K[^"]+' -o | sort -u; }
+# Whether each word of the pattern is in the name of a namespace, class or method of the project $1. That is known before a build.
+may_match() {
+  local names word words
+  names=$(source_lines "$1" '(namespace|class|public (async )?(void|Task|ValueTask)) \K[\w.]+' -o)
+  IFS='.+*' read -ra words <<< "$wanted"
+  for word in "${words[@]}"; do grep -qiF -e "$word" <<< "$names" || return 1; done
+}
+no_match() { echo "No test has \"$wanted\" in its Namespace.Class.Method." >&2; exit 1; }
+
+# The real clients come last and have the machine to themselves, for they are told by what time does to them.
+projects=()
+for project in tests/*/*.csproj; do
+  name=$(basename "$project" .csproj)
+  [ "$name" != FlyMQ.Compatibility ] && source_lines "$name" '\[(Fact|Theory)' -q && projects+=("$name")
+done
+projects+=(FlyMQ.Compatibility)
+# Keeps the projects for which the function $1 succeeds.
+keep() {
+  local name kept=()
+  for name in "${projects[@]}"; do "$1" "$name" && kept+=("$name"); done
+  projects=("${kept[@]}")
+}
+is_in_process() { [ "$1" != FlyMQ.Compatibility ]; }
+has_part() { grep -qxF -e "$wanted" <<< "$(parts_of "$1")"; }
+
+filters=(-trait- 'long=*') limit=15m
+case $mode in
+  fast | times) keep is_in_process; filters+=(-trait- needs=processes) ;;
+  clients) projects=(FlyMQ.Compatibility) filters=() limit=90m; export FLYMQ_CLIENTS_TABLE="$PWD/docs/clients.md" ;;
+  long)
+    filters=(-trait "long=${wanted:-*}" -trait "scaled=${wanted:-*}") limit=90m
+    export FLYMQ_LONG=1
+    parts=$(for name in "${projects[@]}"; do parts_of "$name"; done | sort -u | paste -sd ' ')
+    [ -z "$wanted" ] || keep has_part
+    [ ${#projects[@]} -gt 0 ] || { echo "There is no part \"$wanted\". The parts are: $parts" >&2; exit 2; }
+    ;;
+  only)
+    wanted=${wanted#\*} && wanted=${wanted%\*}
+    filters=(-method "*$wanted*") limit=90m
+    keep may_match
+    [ -n "$wanted" ] && [ ${#projects[@]} -gt 0 ] || no_match
+    ;;
+esac
 
 # program:package, or a file that the package brings.
 needs=(kcat:kcat openssl:openssl curl:curl jq:jq rsyslogd:rsyslog ip:iproute2 pgrep:procps strace:strace node:nodejs npm:npm javac:default-jdk-headless /usr/lib/python3/dist-packages/kafka:python3-kafka promtool:prometheus
@@ -51,41 +104,50 @@ install_tools() {
   command -v dotnet-counters > /dev/null || dotnet tool install dotnet-counters --version 10.0.750501 --tool-path artifacts/tools > /dev/null \
     || echo "Could not install dotnet-counters. The tests that need it are skipped." >&2
 }
-in_process_only() { [ "$mode" = fast ] || [ "$mode" = times ]; }
-in_process_only || { install_clients; install_tools; }
+if [ "${projects[-1]}" = FlyMQ.Compatibility ]; then install_clients; install_tools; fi
 
 # Not "dotnet build": each call of it leaves two empty folders in /tmp (SDK 10.0.401).
-dotnet msbuild FlyMQ.slnx -restore -p:Configuration=Release -v:quiet -tl:off || { echo "0 passed, 1 failed"; exit 1; }
+build() { dotnet msbuild "$1" -restore -p:Configuration=Release -v:quiet -tl:off || { echo "0 passed, 1 failed"; exit 1; }; }
+began=$SECONDS
+if [ -z "$wanted" ]; then build FlyMQ.slnx; else for name in "${projects[@]}"; do build "tests/$name"; done; fi
+echo "== Built in $((SECONDS - began)) s"
 
-results=$(mktemp -d) logs=artifacts/test-logs slow=tests/slow-tests.txt
-rm -rf "$logs"
+binary_of() { echo "tests/$1/bin/Release/net10.0/$1"; }
+# A program that cannot list its tests stays, so that its run fails.
+has_tests() {
+  local methods
+  methods=$("$(binary_of "$1")" -noColor -list methods "${filters[@]}") || return 0
+  [[ $methods == *FlyMQ.* ]]
+}
+if [ "$mode" = long ] || [ "$mode" = only ]; then keep has_tests; fi
+[ ${#projects[@]} -gt 0 ] || no_match
+
+results=$(mktemp -d) logs=artifacts/tests/$mode slow=tests/slow-tests.txt
+rm -rf "$logs" && mkdir -p "$logs"
 trap 'rm -rf "$results"' EXIT
 # Tests kill thousands of processes, and .NET leaves three files behind for each. Some run as another user.
 export TMPDIR=$results/tmp
 chmod 711 "$results" && mkdir -m 1777 "$TMPDIR"
 # Runs the tests of the project $1. $2 is the name of the run, if the project runs twice.
 run() {
-  local name=${2:-$1} binary="tests/$1/bin/Release/net10.0/$1" options=() limit=15m
-  [ "$name" = FlyMQ.Compatibility ] && limit=70m
-  in_process_only && options=(-trait- needs=processes)
+  local name=${2:-$1} options=("${filters[@]}") TIMEFORMAT='%0R s, of the processors %0U + %0S s'
+  local log=$logs/$name.log
   [ "$mode" = fast ] && for method in $(grep "^$name\." $slow); do options+=(-method- "$method"); done
-  [ "$mode" = times ] && options+=(-xml "$results/$name.xml")
   # A test that hangs is named in the log, and ends its project's run.
-  timeout --foreground "$limit" "$binary" -noColor -diagnostics -longRunning 300 "${options[@]}" > "$results/$name.log" 2>&1
+  { time timeout --foreground "$limit" "$(binary_of "$1")" -noColor -diagnostics -longRunning 300 -result-xml "$logs/$name.xml" "${options[@]}" > "$log" 2>&1; } 2> "$logs/$name.time"
   local status=$?
   # A run that ended without a summary (a crash) counts as one failure.
-  grep -E '^ +[^ ]+ +Total: [0-9]+' "$results/$name.log" > "$results/$name.sum" || echo "$name Total: 1, Errors: 1, Failed: 0, Skipped: 0, Not Run: 0" > "$results/$name.sum"
+  grep -E '^ +[^ ]+ +Total: [0-9]+' "$log" > "$results/$name.sum" || echo "$name Total: 1, Errors: 1, Failed: 0, Skipped: 0, Not Run: 0" > "$results/$name.sum"
   # xUnit's summary leaves out an exception that no thread caught. Only the exit code tells of it.
   [ $status -eq 0 ] || sed -i 's/Errors: 0, Failed: 0/Errors: 1, Failed: 0/' "$results/$name.sum"
   echo "== $name: $(sed -E 's/^ +//' "$results/$name.sum")"
-  grep -F 'Client left behind:' "$results/$name.log"
+  grep -F 'Client left behind:' "$log"
   grep -qE 'Errors: 0, Failed: 0' "$results/$name.sum" && return
-  mkdir -p "$logs" && cp "$results/$name.log" "$logs/"
   # A crash leaves no [FAIL] line. The end of the log tells of it.
-  failures 200 "$results/$name.log" | grep '' || tail -n 100 "$results/$name.log"
-  { echo "== Failed in $name, with exit code $status (the whole log: $logs/$name.log)"
-    [ $status -ne 124 ] || { echo "    Stopped after $limit. These tests had run for minutes:"; long_running "$results/$name.log"; }
-    failures 8 "$results/$name.log"; } | cut -c 1-400 | head -n 40 >> "$results/failed"
+  failures 200 "$log" | grep '' || tail -n 100 "$log"
+  { echo "== Failed in $name, with exit code $status (the whole log: $log)"
+    [ $status -ne 124 ] || { echo "    Stopped after $limit. These tests had run for minutes:"; long_running "$log"; }
+    failures 8 "$log"; } | cut -c 1-400 | head -n 40 >> "$results/failed"
 }
 # Prints the first $1 lines of each failure in the log $2. xUnit indents what belongs to a test by six spaces and more.
 failures() {
@@ -97,27 +159,26 @@ failures() {
 long_running() {
   tac "$1" | awk -F "'" '/\[Long Running Test\]/ && !seen[$2]++' | head -n 8
 }
-# Prints the test methods whose cases took $1 seconds or more together, from xUnit's reports.
+# Prints the seconds that the cases of each test method took together, from xUnit's reports, the slowest first.
+method_times() {
+  grep -sahoE '<test [^>]*>' "$logs"/*.xml | sed -E 's/.* time="([^"]*)".* type="([^"]*)" method="([^"]*)".*/\2.\3 \1/' \
+    | LC_ALL=C awk '{ took[$1] += $2 } END { for (method in took) printf "%.3f %s\n", took[method], method }' | LC_ALL=C sort -rn
+}
 slow_methods() {
   echo "# Generated by ./test.sh times. These tests took $1 s or more, and only ./test.sh fast leaves them out."
-  grep -ahoE '<test [^>]*>' "$results"/*.xml | sed -E 's/.* time="([^"]*)".* type="([^"]*)" method="([^"]*)".*/\2.\3 \1/' \
-    | LC_ALL=C awk -v limit="$1" '{ took[$1] += $2 } END { for (method in took) if (took[method] >= limit) print method }' | LC_ALL=C sort
+  LC_ALL=C awk -v limit="$1" '$1 >= limit { print $2 }' "$logs/times.txt" | LC_ALL=C sort
 }
 
-# The quick projects first; the real clients have the machine to themselves, for they are told by what time does to them.
-for project in tests/*/; do
-  name=$(basename "$project")
-  [ -x "$project/bin/Release/net10.0/$name" ] && grep -qrE '\[(Fact|Theory|Scenario)' --include='*.cs' "$project" || continue
-  if [ "$name" = FlyMQ.Compatibility ]; then in_process_only && continue; else [ "$mode" = clients ] && continue; fi
-  if [ "$name" = FlyMQ.Compatibility ]; then last=$name; continue; fi
-  run "$name"
-done
+for name in "${projects[@]}"; do run "$name"; done
 # The release binary is compiled for processors without AVX2, and the codecs' libraries take other paths there.
-[ "$mode" = all ] && DOTNET_EnableAVX2=0 run FlyMQ.Records.Tests FlyMQ.Records.Tests-without-AVX2
-[ "$mode" = clients ] && export FLYMQ_CLIENTS_TABLE="$PWD/docs/clients.md"
-[ -n "${last:-}" ] && run "$last"
+if [ "$mode" = long ] && [ -z "$wanted" ]; then
+  filters=()
+  DOTNET_EnableAVX2=0 run FlyMQ.Records.Tests FlyMQ.Records.Tests-without-AVX2
+fi
+method_times > "$logs/times.txt"
 [ "$mode" = times ] && [ ! -e "$results/failed" ] && slow_methods 0.1 > $slow
-[ "$mode" = fast ] && echo "Left out: real clients, child processes, and the $(grep -vc '^#' $slow) test methods in $slow."
+[ "$mode" = default ] && echo "Left out: what ./test.sh long runs. The time of each test is in $logs/times.txt."
+[ "$mode" = fast ] && echo "Left out: long tests, real clients, child processes, and the $(grep -vc '^#' $slow) test methods in $slow."
 
 # Failures come once more at the end, for a CI system may keep only the last lines.
 [ ! -e "$results/failed" ] || cat "$results/failed"

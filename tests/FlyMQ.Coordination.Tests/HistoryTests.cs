@@ -12,7 +12,8 @@ namespace FlyMQ.Coordination.Tests;
 public class HistoryTests
 {
     [Fact]
-    public void Log_holds_everything_the_shard_knows_and_everybody_is_answered() => Gen.Int.Sample(seed => new History(seed).Go(), iter: 500);
+    [Trait("scaled", "simulation")]
+    public void Log_holds_everything_the_shard_knows_and_everybody_is_answered() => Gen.Int.Sample(seed => new History(seed).Go(), iter: TestSize.Of(50, 500));
 
     private sealed class History
     {

@@ -11,7 +11,8 @@ public class IdempotenceModelTests
     private static readonly ProducerOptions Options = new() { Expiration = TimeSpan.FromMinutes(10) };
 
     [Fact]
-    public void Every_batch_is_judged_as_the_model_judges_it() => Gen.Int.Sample(seed => new Run(seed, fillsDisk: seed % 2 == 0).Go(), iter: 1000);
+    [Trait("scaled", "simulation")]
+    public void Every_batch_is_judged_as_the_model_judges_it() => Gen.Int.Sample(seed => new Run(seed, fillsDisk: seed % 2 == 0).Go(), iter: TestSize.Of(100, 1000));
 
     [Theory]
     [InlineData(-1040829261)]

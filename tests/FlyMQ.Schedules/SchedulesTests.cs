@@ -8,7 +8,8 @@ namespace FlyMQ.Schedules;
 public class SchedulesTests(ITestOutputHelper output)
 {
     [Theory, InlineData(SyncMode.Commit), InlineData(SyncMode.Interval), InlineData(SyncMode.None)]
-    public void Clients_were_told_the_truth_in_every_order_of_threads(SyncMode sync) => Orders.Run(100, PartitionScenario.With(sync), output);
+    [Trait("scaled", "simulation")]
+    public void Clients_were_told_the_truth_in_every_order_of_threads(SyncMode sync) => Orders.Run(TestSize.Of(5, 100), PartitionScenario.With(sync), output);
 
     /// <summary>The seed made a reader find an index entry of a batch that the settler was adding, and take the log for damaged.</summary>
     [Fact]
@@ -22,15 +23,18 @@ public class SchedulesTests(ITestOutputHelper output)
     [InlineData("LogState.Gate")]
     [InlineData("Partition._gate")]
     [InlineData("Journal._lock")]
+    [Trait("long", "simulation")]
     public void Locks_that_are_taken_away_are_missed(string missing) => Orders.Find(300, PartitionScenario.With(SyncMode.Commit, missingLock: missing), output);
 
     [Theory]
     [InlineData(nameof(Plant.AcknowledgesBeforeTheFlush))]
     [InlineData(nameof(Plant.LooksTwice))]
     [InlineData(nameof(Plant.FreesMemoryOfReaders))]
+    [Trait("long", "simulation")]
     public void Faults_that_are_put_in_on_purpose_are_found(string plant) => Orders.Find(300, PartitionScenario.With(SyncMode.Commit, Enum.Parse<Plant>(plant)), output);
 
     [Fact]
+    [Trait("long", "simulation")]
     public void A_seed_gives_the_same_order_each_time()
     {
         foreach (var scenario in new[] { PartitionScenario.With(SyncMode.Interval), CoordinatorScenario.With() })
@@ -40,11 +44,13 @@ public class SchedulesTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Clients_of_a_coordinator_were_told_the_truth_in_every_order_of_threads() => Orders.Run(100, CoordinatorScenario.With(), output);
+    [Trait("scaled", "simulation")]
+    public void Clients_of_a_coordinator_were_told_the_truth_in_every_order_of_threads() => Orders.Run(TestSize.Of(5, 100), CoordinatorScenario.With(), output);
 
     [Theory]
     [InlineData(nameof(RunnerFault.AnswersBeforeTheFlush))]
     [InlineData(nameof(RunnerFault.DoesNotAwaitTheOwnerBefore))]
     [InlineData(nameof(RunnerFault.EndsWithAnException))]
+    [Trait("long", "simulation")]
     public void Faults_of_a_coordinator_that_are_put_in_on_purpose_are_found(string fault) => Orders.Find(300, CoordinatorScenario.With(Enum.Parse<RunnerFault>(fault)), output);
 }

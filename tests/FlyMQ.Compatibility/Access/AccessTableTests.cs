@@ -8,6 +8,7 @@ namespace FlyMQ.Compatibility.Access;
 /// Every API with no right, with the rights that it needs, with each of them missing and with each denied. FlyMQ and Apache Kafka with its StandardAuthorizer are asked the
 /// same, and have to answer the same errors.
 /// </summary>
+[Trait("long", "kafka")]
 public sealed class AccessTableTests
 {
     private const string WithoutRow = "APIs without a row";

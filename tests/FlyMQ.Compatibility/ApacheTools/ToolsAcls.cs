@@ -4,6 +4,7 @@ using FlyMQ.Compatibility.Results;
 namespace FlyMQ.Compatibility.ApacheTools;
 
 /// <summary>kafka-acls with an authorizer.</summary>
+[Trait("long", "clients")]
 public sealed class ToolsAcls(ToolProcess tools) : ToolTest(tools)
 {
     private const string Anonymous = "User:ANONYMOUS";

@@ -35,6 +35,7 @@ public sealed class ToolsAdmin(ToolProcess tools) : ToolTest(tools)
 
     [Fact]
     [Covers(Feature.CreateTopics)]
+    [Trait("long", "clients")]
     public async Task Topics_that_cannot_be_created_are_refused_with_the_reason()
     {
         var topic = await NewTopicAsync();
@@ -70,6 +71,7 @@ public sealed class ToolsAdmin(ToolProcess tools) : ToolTest(tools)
     }
 
     [Fact]
+    [Trait("long", "clients")]
     public async Task Users_get_passwords_are_shown_without_them_and_removed()
     {
         var user = Unique("user");
@@ -87,6 +89,7 @@ public sealed class ToolsAdmin(ToolProcess tools) : ToolTest(tools)
 
     [Fact]
     [Covers(Feature.AlterTopics)]
+    [Trait("long", "clients")]
     public async Task A_config_out_of_range_is_refused()
     {
         var topic = await NewTopicAsync();
@@ -100,6 +103,7 @@ public sealed class ToolsAdmin(ToolProcess tools) : ToolTest(tools)
 
     [Fact]
     [Covers(Feature.ClusterInfo)]
+    [Trait("long", "clients")]
     public async Task Broker_configs_are_set_shown_and_taken_back()
     {
         string[] entity = ["--entity-type", "brokers", "--entity-name", "1"];
@@ -118,6 +122,7 @@ public sealed class ToolsAdmin(ToolProcess tools) : ToolTest(tools)
 
     [Fact]
     [Covers(Feature.ClusterInfo)]
+    [Trait("long", "clients")]
     public async Task The_cluster_tells_its_id_its_versions_and_its_quorum()
     {
         Assert.Matches("Cluster ID: [A-Za-z0-9_-]{22}", (await Tools.RunAsync(Tool.Cluster, ["cluster-id", "--bootstrap-server", Broker.Address])).Succeeded().Output);
@@ -132,6 +137,7 @@ public sealed class ToolsAdmin(ToolProcess tools) : ToolTest(tools)
 
     [Fact]
     [Covers(Feature.ClusterInfo)]
+    [Trait("long", "clients")]
     public async Task Elections_and_reassignments_find_nothing_to_do()
     {
         var topic = await NewTopicAsync();
@@ -144,6 +150,7 @@ public sealed class ToolsAdmin(ToolProcess tools) : ToolTest(tools)
 
     [Fact]
     [Covers(Feature.ClusterInfo)]
+    [Trait("long", "clients")]
     public async Task A_verified_reassignment_deletes_the_throttles_that_nobody_set()
     {
         var topic = await NewTopicAsync();
@@ -163,6 +170,7 @@ public sealed class ToolsAdmin(ToolProcess tools) : ToolTest(tools)
 
     [Fact]
     [Covers(Feature.ClusterInfo)]
+    [Trait("long", "clients")]
     public async Task Log_levels_are_changed_and_shown_while_the_broker_runs()
     {
         string[] entity = ["--entity-type", "broker-loggers", "--entity-name", "1"];
@@ -175,11 +183,13 @@ public sealed class ToolsAdmin(ToolProcess tools) : ToolTest(tools)
 
     [Fact]
     [Covers(Feature.ClusterInfo)]
+    [Trait("long", "clients")]
     public async Task The_clusters_feature_level_is_that_of_Kafka_4_4() =>
         Assert.Matches(@"Feature: metadata\.version\s.*FinalizedVersionLevel: 4\.4", (await RunAsync(Tool.Features, "describe")).Succeeded().Output);
 
     [Fact]
     [Covers(Feature.OffsetsForTimes)]
+    [Trait("long", "clients")]
     public async Task Offsets_are_found_by_place_and_by_time()
     {
         var topic = await NewTopicAsync(2);
@@ -196,6 +206,7 @@ public sealed class ToolsAdmin(ToolProcess tools) : ToolTest(tools)
 
     [Fact]
     [Covers(Feature.DeleteRecords)]
+    [Trait("long", "clients")]
     public async Task Records_are_deleted_from_the_beginning()
     {
         var topic = await NewTopicAsync();
@@ -213,6 +224,7 @@ public sealed class ToolsAdmin(ToolProcess tools) : ToolTest(tools)
 
     [Fact]
     [Covers(Feature.LogDirs)]
+    [Trait("long", "clients")]
     public async Task Log_folders_tell_the_size_of_each_partition()
     {
         var topic = await NewTopicAsync(2);

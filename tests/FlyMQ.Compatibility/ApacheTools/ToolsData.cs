@@ -14,6 +14,7 @@ public sealed class ToolsData(ToolProcess tools) : ToolTest(tools)
     [InlineData(Codec.Lz4)]
     [InlineData(Codec.Zstd)]
     [Covers(Feature.Codecs, Feature.Acks)]
+    [Trait("long", "clients")]
     public async Task Records_of_the_console_producer_are_shown_by_the_console_consumer(Codec codec)
     {
         var topic = await NewTopicAsync();
@@ -49,6 +50,7 @@ public sealed class ToolsData(ToolProcess tools) : ToolTest(tools)
 
     [Fact]
     [Covers(Feature.PerfTools)]
+    [Trait("long", "clients")]
     public async Task The_performance_tools_run_to_their_end()
     {
         var topic = await NewTopicAsync(3);
@@ -65,6 +67,7 @@ public sealed class ToolsData(ToolProcess tools) : ToolTest(tools)
 
     [Fact]
     [Covers(Feature.PerfTools, Feature.ManyRecords)]
+    [Trait("long", "clients")]
     public async Task The_verifiable_tools_agree_on_what_was_acknowledged()
     {
         const int count = 100_000;

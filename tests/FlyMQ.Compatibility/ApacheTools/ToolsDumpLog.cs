@@ -6,6 +6,7 @@ using FlyMQ.Compatibility.Scenarios;
 namespace FlyMQ.Compatibility.ApacheTools;
 
 /// <summary>FlyMQ's files on disk, read by Apache Kafka's own tool.</summary>
+[Trait("long", "clients")]
 public sealed class ToolsDumpLog(ToolProcess tools) : ToolTest(tools)
 {
     internal override Task<BrokerProcess> OpenBrokerAsync() => BrokerProcess.StartAsync();

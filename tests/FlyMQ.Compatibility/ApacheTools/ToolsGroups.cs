@@ -25,6 +25,7 @@ public sealed class ToolsGroups(ToolProcess tools) : ToolTest(tools)
 
     [Fact]
     [Covers(Feature.GroupAdmin, Feature.GroupSharing)]
+    [Trait("long", "clients")]
     public async Task A_living_group_shows_its_members_and_cannot_be_deleted()
     {
         KcatProgram.Require();
@@ -42,6 +43,7 @@ public sealed class ToolsGroups(ToolProcess tools) : ToolTest(tools)
 
     [Fact]
     [Covers(Feature.ResetOffsets)]
+    [Trait("long", "clients")]
     public async Task Offsets_are_reset_to_places_times_and_by_shifts()
     {
         var (topic, group) = await NewGroupAsync(read: 5);
@@ -57,6 +59,7 @@ public sealed class ToolsGroups(ToolProcess tools) : ToolTest(tools)
 
     [Fact]
     [Covers(Feature.GroupAdmin)]
+    [Trait("long", "clients")]
     public async Task Committed_offsets_are_deleted_for_one_topic()
     {
         var (topic, group) = await NewGroupAsync(read: 2);

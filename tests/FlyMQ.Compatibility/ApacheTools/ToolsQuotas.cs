@@ -5,6 +5,7 @@ using FlyMQ.Compatibility.Results;
 namespace FlyMQ.Compatibility.ApacheTools;
 
 /// <summary>kafka-configs sets quotas, and the performance tools keep to them.</summary>
+[Trait("long", "clients")]
 public sealed class ToolsQuotas(ToolProcess tools) : ToolTest(tools)
 {
     private const int Windows = 3, BytesPerSecond = 250_000, Records = 2500, RecordBytes = 1000;

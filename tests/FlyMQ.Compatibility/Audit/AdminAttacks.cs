@@ -8,6 +8,7 @@ using FlyMQ.Compatibility.Scenarios;
 namespace FlyMQ.Compatibility.Audit;
 
 /// <summary>What strangers can do to the admin API. An administrator gets an answer all the same, and messages flow on. PasswordFloods has the guessing of passwords.</summary>
+[Trait("long", "hostile")]
 public sealed class AdminAttacks : IAsyncLifetime
 {
     private BrokerProcess _broker = null!;

@@ -4,6 +4,7 @@ using FlyMQ.Compatibility.Processes;
 namespace FlyMQ.Compatibility.Audit;
 
 /// <summary><c>flymq-cli</c> on a machine that has no broker's files.</summary>
+[Trait("long", "observability")]
 public sealed class AskingCli : IAsyncLifetime
 {
     private readonly DirectoryInfo _home = Directory.CreateTempSubdirectory("flymq-home-");

@@ -9,6 +9,7 @@ using FlyMQ.Compatibility.Scenarios;
 namespace FlyMQ.Compatibility.Audit;
 
 /// <summary>A real broker whose audit trail is on a small disk of its own. The test fills that disk, and frees it again.</summary>
+[Trait("long", "faults")]
 public sealed class FullAuditDisk
 {
     /// <summary>The first flag of a broker is its data folder.</summary>

@@ -6,6 +6,7 @@ using FlyMQ.Compatibility.Processes;
 namespace FlyMQ.Compatibility.Audit;
 
 /// <summary>A broker with 100,000 events in its audit trail.</summary>
+[Trait("long", "observability")]
 public sealed class LongTrails : IAsyncLifetime
 {
     private const int Events = 100_000, PerPage = 1000;

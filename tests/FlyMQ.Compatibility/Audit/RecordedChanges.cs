@@ -71,6 +71,7 @@ public sealed class RecordedChanges
     }
 
     [Fact]
+    [Trait("long", "kills")]
     public async Task Every_acknowledged_change_is_in_the_trail_after_each_kill()
     {
         SuiteEnvironment.OnlyFlyMQ();

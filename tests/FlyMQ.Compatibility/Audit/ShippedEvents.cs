@@ -8,6 +8,7 @@ using FlyMQ.Compatibility.Processes;
 namespace FlyMQ.Compatibility.Audit;
 
 /// <summary>The examples that send the audit trail to other systems, each with the real program and a server that this test plays.</summary>
+[Trait("long", "observability")]
 public sealed class ShippedEvents : IDisposable
 {
     private const string Line = """{"id":"019ca960-bc53-71c8-8000-0c0000000001","timestamp":"2026-03-01T12:30:15.123456Z","type":"topic.create"}""";

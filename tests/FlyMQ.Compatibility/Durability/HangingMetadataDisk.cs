@@ -4,6 +4,7 @@ using FlyMQ.Compatibility.Wire;
 
 namespace FlyMQ.Compatibility.Durability;
 
+[Trait("long", "faults")]
 public sealed class HangingMetadataDisk
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);

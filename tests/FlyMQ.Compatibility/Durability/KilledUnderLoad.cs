@@ -9,15 +9,19 @@ using FlyMQ.Compatibility.Scenarios;
 namespace FlyMQ.Compatibility.Durability;
 
 /// <summary>The real process is killed under load from a real client: what was acknowledged is there afterwards, each record once, and so are committed offsets.</summary>
+[Trait("scaled", "kills")]
 public sealed class KilledUnderLoad
 {
     private const int Partitions = 8, Kills = 5;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
+    public static TheoryData<bool, bool, string> Setups =>
+        new(TestSize.Rows(1, (true, false, "commit"), (false, true, "commit"), (false, true, "interval"), (true, false, "none")));
+
     /// <param name="idempotent">The producer.</param>
     /// <param name="smallJournal">Of two files, each of which is used again many times: the kill comes close to a checkpoint.</param>
     /// <param name="sync">The mode: a killed process loses nothing in any of them, for what it has written outlives it.</param>
-    [Theory, InlineData(true, false, "commit"), InlineData(false, true, "commit"), InlineData(false, true, "interval"), InlineData(true, false, "none")]
+    [Theory, MemberData(nameof(Setups))]
     public async Task Every_acknowledged_record_is_read_back_after_each_kill(bool idempotent, bool smallJournal, string sync)
     {
         Librdkafka.EnsureLoaded();

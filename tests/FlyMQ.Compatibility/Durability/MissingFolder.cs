@@ -3,6 +3,7 @@ using FlyMQ.Compatibility.Health;
 
 namespace FlyMQ.Compatibility.Durability;
 
+[Trait("long", "faults")]
 public sealed class MissingFolder
 {
     [Fact]

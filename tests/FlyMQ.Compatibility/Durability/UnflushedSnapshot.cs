@@ -5,6 +5,7 @@ using FlyMQ.Compatibility.Wire;
 
 namespace FlyMQ.Compatibility.Durability;
 
+[Trait("long", "faults")]
 public sealed class UnflushedSnapshot
 {
     [Fact]

@@ -25,6 +25,7 @@ public sealed class GameDayTests : IAsyncDisposable
     private Task _playing = Task.CompletedTask;
 
     [Fact]
+    [Trait("long", "gameday")]
     public async Task Each_harm_wakes_somebody_with_its_own_alert_and_nothing_harmless_does()
     {
         SuiteEnvironment.OnlyFlyMQ();

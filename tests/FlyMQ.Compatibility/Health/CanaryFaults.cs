@@ -5,6 +5,7 @@ using FlyMQ.Compatibility.Scenarios;
 namespace FlyMQ.Compatibility.Health;
 
 /// <summary>The canary of a real broker: in a fault that no other check sees, under load, and over restarts.</summary>
+[Trait("long", "faults")]
 public sealed class CanaryFaults
 {
     private const string Gauge = "flymq_canary_seconds";

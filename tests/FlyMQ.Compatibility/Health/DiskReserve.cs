@@ -8,6 +8,7 @@ using static FlyMQ.Compatibility.Wire.RawRequests;
 namespace FlyMQ.Compatibility.Health;
 
 /// <summary>A broker whose disk has only its reserve left. The broker must not use that up by itself, because it cannot start without room.</summary>
+[Trait("long", "faults")]
 public sealed class DiskReserve
 {
     private const string Topic = "orders";

@@ -5,6 +5,7 @@ using FlyMQ.Compatibility.Wire;
 
 namespace FlyMQ.Compatibility.Health;
 
+[Trait("long", "faults")]
 public sealed class FailedSends
 {
     // Otherwise the broker would go on appending the client's records, and never answer.

@@ -8,6 +8,7 @@ namespace FlyMQ.Compatibility.Health;
 /// A disk that fails a flush, file by file: what cannot be made durable is not acknowledged, the health endpoint says which part it is, and a restart on a disk that
 /// works has everything that was acknowledged.
 /// </summary>
+[Trait("long", "faults")]
 public sealed class FlushFailures
 {
     private const string InputOutput = "EIO";

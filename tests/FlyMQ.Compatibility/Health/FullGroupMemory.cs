@@ -4,6 +4,7 @@ using FlyMQ.Compatibility.Wire;
 namespace FlyMQ.Compatibility.Health;
 
 /// <summary>Groups with random names fill the memory for offsets. Their clients retry without a word, so only the broker can tell.</summary>
+[Trait("long", "limits")]
 public sealed class FullGroupMemory
 {
     private const short OffsetCommit = 8, FindCoordinator = 10, DeleteGroups = 42, CoordinatorNotAvailable = 15;

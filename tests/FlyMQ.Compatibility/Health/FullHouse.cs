@@ -6,6 +6,7 @@ using FlyMQ.Compatibility.Wire;
 namespace FlyMQ.Compatibility.Health;
 
 /// <summary>A broker that takes no further connection, for each of its limits.</summary>
+[Trait("long", "limits")]
 public sealed class FullHouse
 {
     private const string OpenFiles = "ulimit -n";

@@ -36,6 +36,7 @@ public sealed partial class HealthFaults
     }
 
     [Fact]
+    [Trait("long", "faults")]
     public async Task A_broker_that_recovers_much_says_how_far_it_is_from_its_first_moment_and_is_alive()
     {
         SuiteEnvironment.OnlyFlyMQ();
@@ -98,6 +99,7 @@ public sealed partial class HealthFaults
     }
 
     [Fact]
+    [Trait("long", "faults")]
     public async Task A_full_disk_is_unhealthy_and_ready_and_no_reason_to_restart_until_there_is_room_again()
     {
         SuiteEnvironment.OnlyFlyMQ();
@@ -131,6 +133,7 @@ public sealed partial class HealthFaults
     }
 
     [Fact]
+    [Trait("long", "faults")]
     public async Task A_probe_that_cannot_be_written_is_unhealthy_and_ready_and_no_reason_to_restart()
     {
         SuiteEnvironment.OnlyFlyMQ();
@@ -157,6 +160,7 @@ public sealed partial class HealthFaults
     }
 
     [Fact]
+    [Trait("long", "faults")]
     public async Task Memory_that_is_high_is_told_of_while_it_is_and_given_back_when_the_load_is_gone()
     {
         SuiteEnvironment.OnlyFlyMQ();

@@ -12,6 +12,7 @@ namespace FlyMQ.Compatibility.Health;
 /// A broker whose data folder is a file system of its own, in memory and small, which it fills. Mounted in a mount namespace that the broker alone is in, so that
 /// nothing of it is left on the machine whatever happens.
 /// </summary>
+[Trait("long", "faults")]
 public sealed class SmallDisk
 {
     private const int DiskMb = 128, MinFreeMb = 24, BallastMb = 64;

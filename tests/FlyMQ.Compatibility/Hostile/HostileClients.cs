@@ -13,6 +13,7 @@ namespace FlyMQ.Compatibility.Hostile;
 /// <remarks>Runs alone: other tests would slow the healthy client down as well.</remarks>
 [CollectionDefinition(nameof(HostileClients), DisableParallelization = true)]
 [Collection(nameof(HostileClients))]
+[Trait("long", "hostile")]
 public sealed class HostileClients(HostileBroker brokers) : IClassFixture<HostileBroker>
 {
     // Generous, for a loaded machine must not fail the suite: faults that the table has found cost seconds. The figures are printed, to be compared by hand.

@@ -57,6 +57,7 @@ public sealed class KcatData : KcatTest
 
     [Fact]
     [Covers(Feature.ManyRecords)]
+    [Trait("long", "clients")]
     public async Task A_hundred_thousand_records_come_back_once_and_in_order()
     {
         const int count = 100_000;
@@ -104,6 +105,7 @@ public sealed class KcatData : KcatTest
 
     [Fact]
     [Covers(Feature.LargeRecords)]
+    [Trait("long", "clients")]
     public async Task Four_megabytes_pass_when_topic_and_client_allow_them()
     {
         var topic = await NewTopicAsync();
@@ -177,6 +179,7 @@ public sealed class KcatData : KcatTest
 
     [Fact]
     [Covers(Feature.TransactionsRefused)]
+    [Trait("long", "clients")]
     public async Task A_transactional_producer_fails_at_once()
     {
         Brokers.SuiteEnvironment.OnlyFlyMQ();

@@ -10,6 +10,7 @@ public sealed class KcatGroup : KcatTest
 
     [Fact]
     [Covers(Feature.GroupSharing, Feature.MemberDies)]
+    [Trait("long", "clients")]
     public async Task Three_members_share_a_topic_until_one_dies()
     {
         var topic = await NewTopicAsync(Partitions);
@@ -32,6 +33,7 @@ public sealed class KcatGroup : KcatTest
     /// <summary>kcat writes each field by itself, so a kill usually ends its output in the middle of a line.</summary>
     [Fact]
     [Covers(Feature.MemberDies)]
+    [Trait("long", "clients")]
     public async Task A_member_that_is_killed_while_it_reads_has_only_whole_records()
     {
         var topic = await NewTopicAsync(partitions: 1);
@@ -51,6 +53,7 @@ public sealed class KcatGroup : KcatTest
 
     [Fact]
     [Covers(Feature.CooperativeGroups)]
+    [Trait("long", "clients")]
     public async Task Members_with_the_cooperative_assignor_share_a_topic()
     {
         var topic = await NewTopicAsync(Partitions);

@@ -4,6 +4,7 @@ using FlyMQ.Compatibility.Results;
 namespace FlyMQ.Compatibility.Kcat;
 
 /// <summary>Over a broker of its own that is stopped and started again.</summary>
+[Trait("long", "clients")]
 public sealed class KcatRestart : KcatTest
 {
     internal override Task<BrokerProcess> OpenBrokerAsync() => BrokerProcess.StartAsync();

@@ -5,6 +5,7 @@ using FlyMQ.Compatibility.Wire;
 namespace FlyMQ.Compatibility.Limits;
 
 /// <summary>At its highest level zstd takes 17 MiB of native memory for a batch of a megabyte. The C library must not keep them for the thread that compressed.</summary>
+[Trait("long", "limits")]
 public sealed class CodecMemory
 {
     private const string Topic = "slow";

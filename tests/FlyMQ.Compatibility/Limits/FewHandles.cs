@@ -8,6 +8,7 @@ using FlyMQ.Compatibility.Clients;
 namespace FlyMQ.Compatibility.Limits;
 
 /// <summary>More partitions than the process may open files: the broker works, stops and starts all the same, after a kill too.</summary>
+[Trait("long", "limits")]
 public sealed class FewHandles
 {
     private const int Handles = 1500, Topics = 1000, Partitions = 2, Meanwhile = 50;

@@ -5,6 +5,7 @@ using FlyMQ.Compatibility.Scenarios;
 namespace FlyMQ.Compatibility.Limits;
 
 /// <summary>In a container the broker is process 1, and the system drops the signals for which it has no handler.</summary>
+[Trait("long", "limits")]
 public sealed class FirstProcess
 {
     [Fact]

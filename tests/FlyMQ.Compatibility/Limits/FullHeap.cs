@@ -6,6 +6,7 @@ using FlyMQ.Compatibility.Wire;
 namespace FlyMQ.Compatibility.Limits;
 
 /// <summary>The operator has allowed connections more memory than the heap has. That stands for any fault that fills the heap.</summary>
+[Trait("long", "limits")]
 public sealed class FullHeap
 {
     private const string LastWords = "The heap is full, so the broker ends.";

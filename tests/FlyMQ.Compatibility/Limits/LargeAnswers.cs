@@ -5,6 +5,7 @@ using FlyMQ.Compatibility.Wire;
 namespace FlyMQ.Compatibility.Limits;
 
 /// <summary>Requests of a few bytes that ask for all partitions, as clients do when they all connect at once.</summary>
+[Trait("long", "limits")]
 public sealed class LargeAnswers
 {
     private const int Partitions = 2000, Clients = 10, Requests = 150;

@@ -5,6 +5,7 @@ using FlyMQ.Compatibility.Wire;
 namespace FlyMQ.Compatibility.Limits;
 
 /// <summary>One request that deletes half a million keys which no broker knows. Kafka accepts it.</summary>
+[Trait("long", "limits")]
 public sealed class LargeRequests
 {
     private const int Keys = 500_000;

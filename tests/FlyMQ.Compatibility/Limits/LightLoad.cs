@@ -4,6 +4,7 @@ using FlyMQ.Compatibility.Metrics;
 namespace FlyMQ.Compatibility.Limits;
 
 /// <summary>The memory of a broker that does little but answer its monitoring.</summary>
+[Trait("long", "limits")]
 public sealed class LightLoad
 {
     private const string Allocated = "flymq_runtime_allocated_bytes_total", Collections = "flymq_runtime_gc_collections_total";

@@ -12,6 +12,7 @@ namespace FlyMQ.Compatibility.Limits;
 /// 20,000 frames that are broken or strange, from a seed (<c>FLYMQ_SEED</c>): each is answered or ends its own connection, a client beside them works all along, and
 /// memory stays under its bound.
 /// </summary>
+[Trait("long", "hostile")]
 public sealed class MalformedFrames
 {
     private const int Count = 20_000, Workers = 8;

@@ -11,6 +11,7 @@ using static FlyMQ.Compatibility.Wire.RawRequests;
 namespace FlyMQ.Compatibility.Limits;
 
 /// <summary>A broker with its default configuration in 512 MiB. Tests cannot make a container, so the broker gets the heap limit that the runtime chooses in one.</summary>
+[Trait("long", "limits")]
 public sealed class SmallContainer
 {
     private const string Topic = "large";

@@ -7,6 +7,7 @@ using FlyMQ.Compatibility.Clients;
 namespace FlyMQ.Compatibility.Limits;
 
 /// <summary>A thousand topics on one node: created, written to, there again after a restart. Times and memory are told, not judged.</summary>
+[Trait("long", "limits")]
 public sealed class ThousandTopics
 {
     private const int Topics = 1000;

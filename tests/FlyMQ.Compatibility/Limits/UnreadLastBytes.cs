@@ -13,6 +13,7 @@ namespace FlyMQ.Compatibility.Limits;
 /// A client ends its connection with a last request or by closing its side, and reads nothing. The broker stopped counting the connection, and kept its socket for the last bytes. One address filled
 /// the heap that way, and took all file handles. With fewer bytes the broker closed the socket, and the system kept them. The tests ask for both amounts.
 /// </summary>
+[Trait("long", "hostile")]
 public sealed class UnreadLastBytes
 {
     private const int Tcp = 6, MaxSegment = 2, SocketLevel = 1, AttachFilter = 26;

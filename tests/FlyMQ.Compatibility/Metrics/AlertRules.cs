@@ -15,6 +15,7 @@ public sealed class AlertRules
     }
 
     [Fact]
+    [Trait("long", "observability")]
     public async Task Every_alert_fires_when_it_should_and_not_otherwise()
     {
         var promtool = Programs.Require("promtool");
@@ -29,6 +30,7 @@ public sealed class AlertRules
     [InlineData("FlyMQProduceStopped", "flymq_messages_produced_steady:bool", "flymq_messages_produced_active:bool")]
     [InlineData("FlyMQRetentionRisk", "arrival_lag_seconds{job=\"flymq\"} > 2 * 60", "arrival_lag_seconds{job=\"flymq\"} > 0")]
     [InlineData("FlyMQCertificateExpires", "- time() < 14 * 86400", "- time() < 90 * 86400")]
+    [Trait("long", "observability")]
     public async Task The_alerts_tests_notice_an_alert_that_is_wrong(string alert, string right, string wrong)
     {
         var promtool = Programs.Require("promtool");

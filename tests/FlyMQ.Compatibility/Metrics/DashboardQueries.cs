@@ -10,6 +10,7 @@ namespace FlyMQ.Compatibility.Metrics;
 /// The real broker under load from a real client, a real Prometheus that asks it every second, and every query of the dashboard and of the rules: each finds
 /// something, and what it finds are numbers.
 /// </summary>
+[Trait("long", "observability")]
 public sealed partial class DashboardQueries
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60), Shown = TimeSpan.FromSeconds(5);

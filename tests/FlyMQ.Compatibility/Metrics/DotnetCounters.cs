@@ -16,6 +16,7 @@ namespace FlyMQ.Compatibility.Metrics;
 /// The session that <c>dotnet-counters</c> opens with a process: the runtime's event pipe and its provider <c>System.Diagnostics.Metrics</c>, here by the library that the
 /// tool is made of.
 /// </summary>
+[Trait("long", "observability")]
 public sealed class DotnetCounters
 {
     private const long TimeSeriesValues = 0x2;

@@ -8,6 +8,7 @@ using FlyMQ.Compatibility.Wire;
 namespace FlyMQ.Compatibility.Metrics;
 
 /// <summary>Real clients whose records have known times: what a group is behind by, in seconds, follows from them and the clock.</summary>
+[Trait("long", "observability")]
 public sealed class LagInTime
 {
     private const int Records = 12;

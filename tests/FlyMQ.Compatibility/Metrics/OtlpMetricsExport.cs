@@ -11,6 +11,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 namespace FlyMQ.Compatibility.Metrics;
 
 /// <summary>The real process sends its metrics over OTLP to a receiver of the test: what arrives is what the page shows.</summary>
+[Trait("long", "observability")]
 public sealed class OtlpMetricsExport
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);

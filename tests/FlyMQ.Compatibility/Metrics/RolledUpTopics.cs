@@ -7,6 +7,7 @@ using FlyMQ.Compatibility.Scenarios;
 namespace FlyMQ.Compatibility.Metrics;
 
 /// <summary>Above <c>observability.metrics.max_topics</c> what comes later is told as one topic, so that a page stays bounded whatever clients create.</summary>
+[Trait("long", "observability")]
 public sealed class RolledUpTopics
 {
     private static readonly (string, string) Other = ("topic", "<other>");

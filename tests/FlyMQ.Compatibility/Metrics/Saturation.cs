@@ -4,6 +4,7 @@ using FlyMQ.Compatibility.Wire;
 namespace FlyMQ.Compatibility.Metrics;
 
 /// <summary>Metrics of the real process, its limits, its partitions and its start, compared with the load and with the operating system's figures.</summary>
+[Trait("long", "observability")]
 public sealed class Saturation
 {
     private const string Topic = "watched";

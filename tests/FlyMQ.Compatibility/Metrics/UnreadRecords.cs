@@ -7,6 +7,7 @@ using FlyMQ.Compatibility.Scenarios;
 namespace FlyMQ.Compatibility.Metrics;
 
 /// <summary>Real groups that leave records unread: where they have no offset, where records are deleted, and where their offset is beyond the end.</summary>
+[Trait("long", "observability")]
 public sealed class UnreadRecords
 {
     private const string Topic = "orders", Lag = "flymq_consumer_group_lag";

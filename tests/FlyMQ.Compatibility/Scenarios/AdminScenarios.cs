@@ -25,6 +25,7 @@ public abstract class AdminScenarios : ClientScenarios
 
     [Fact]
     [Covers(Feature.CreateTopics)]
+    [Trait("long", "clients")]
     public async Task Partitions_are_added()
     {
         var topic = await NewTopicAsync();
@@ -38,6 +39,7 @@ public abstract class AdminScenarios : ClientScenarios
 
     [Fact]
     [Covers(Feature.AlterTopics, Feature.DescribeTopics)]
+    [Trait("long", "clients")]
     public async Task Configs_are_altered_and_described()
     {
         var topic = await NewTopicAsync();
@@ -54,6 +56,7 @@ public abstract class AdminScenarios : ClientScenarios
 
     [Fact]
     [Covers(Feature.CreateTopics)]
+    [Trait("long", "clients")]
     public async Task Topics_that_cannot_be_created_are_refused_with_the_reason()
     {
         var topic = await NewTopicAsync();

@@ -10,6 +10,7 @@ public abstract class AdvancedGroupScenarios : ClientScenarios
 
     [Fact]
     [Covers(Feature.CooperativeGroups)]
+    [Trait("long", "clients")]
     public async Task Cooperative_members_keep_what_they_own_while_others_come()
     {
         var topic = await NewTopicAsync(Partitions);
@@ -34,6 +35,7 @@ public abstract class AdvancedGroupScenarios : ClientScenarios
 
     [Fact]
     [Covers(Feature.StaticMembers)]
+    [Trait("long", "clients")]
     public async Task A_static_member_that_comes_back_in_time_disturbs_nobody()
     {
         var topic = await NewTopicAsync(Partitions);

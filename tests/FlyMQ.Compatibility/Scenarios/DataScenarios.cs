@@ -61,6 +61,7 @@ public abstract class DataScenarios : ClientScenarios
 
     [Fact]
     [Covers(Feature.ManyRecords)]
+    [Trait("long", "clients")]
     public async Task A_hundred_thousand_records_come_back_once_and_in_order()
     {
         const int count = 100_000;
@@ -82,6 +83,7 @@ public abstract class DataScenarios : ClientScenarios
 
     [Fact]
     [Covers(Feature.LargeRecords)]
+    [Trait("long", "clients")]
     public async Task A_record_of_900_000_bytes_passes_at_defaults()
     {
         var topic = await NewTopicAsync();
@@ -94,6 +96,7 @@ public abstract class DataScenarios : ClientScenarios
 
     [Fact]
     [Covers(Feature.LargeRecords)]
+    [Trait("long", "clients")]
     public async Task Four_megabytes_pass_when_topic_and_client_allow_them()
     {
         var topic = await NewTopicAsync(configs: new Dictionary<string, string> { ["max.message.bytes"] = $"{5 * Megabyte}" });
@@ -106,6 +109,7 @@ public abstract class DataScenarios : ClientScenarios
 
     [Fact]
     [Covers(Feature.TooLargeRecords)]
+    [Trait("long", "clients")]
     public async Task A_record_above_the_topics_limit_is_refused_and_the_connection_lives()
     {
         var topic = await NewTopicAsync();
@@ -121,6 +125,7 @@ public abstract class DataScenarios : ClientScenarios
 
     [Fact]
     [Covers(Feature.OffsetsForTimes)]
+    [Trait("long", "clients")]
     public async Task Offsets_are_found_by_time()
     {
         var topic = await NewTopicAsync();
@@ -141,6 +146,7 @@ public abstract class DataScenarios : ClientScenarios
 
     [Fact]
     [Covers(Feature.RecreatedTopics)]
+    [Trait("long", "clients")]
     public async Task A_recreated_topic_shows_nothing_of_the_old_one()
     {
         var topic = await NewTopicAsync();

@@ -11,6 +11,7 @@ public abstract class GroupScenarios : ClientScenarios
 
     [Fact]
     [Covers(Feature.GroupSharing, Feature.MemberDies)]
+    [Trait("long", "clients")]
     public async Task Two_members_share_a_topic_until_one_dies()
     {
         var topic = await NewTopicAsync(Partitions);

@@ -22,6 +22,7 @@ public abstract class RestartScenarios : ClientScenarios
 
     [Fact]
     [Covers(Feature.Restart)]
+    [Trait("long", "clients")]
     public async Task A_group_resumes_behind_its_commit_after_a_restart_of_the_broker()
     {
         var topic = await NewTopicAsync(partitions: 3, new Dictionary<string, string> { ["retention.ms"] = "86400000" });

@@ -6,6 +6,7 @@ using FlyMQ.Compatibility.Wire;
 namespace FlyMQ.Compatibility.Security;
 
 /// <summary>Handshakes on the admin port counted as memory of Kafka's connections. No Kafka client could take their places, so strangers could keep all of those out.</summary>
+[Trait("long", "hostile")]
 public sealed class AdminHandshakes
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;

@@ -5,6 +5,7 @@ using FlyMQ.Compatibility.Wire;
 namespace FlyMQ.Compatibility.Security;
 
 /// <summary>TLS encrypts nothing after a record that it could not decrypt. The answers that were left then failed, and the broker logged that as an error of its own.</summary>
+[Trait("long", "hostile")]
 public sealed class DamagedTlsRecords(EncryptedBroker broker) : IClassFixture<EncryptedBroker>
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;

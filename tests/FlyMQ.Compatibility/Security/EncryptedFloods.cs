@@ -9,6 +9,7 @@ using FlyMQ.Compatibility.Wire;
 namespace FlyMQ.Compatibility.Security;
 
 /// <summary>A client encrypts a million records of TLS, each with one byte, and then sends them at once. It kept the thread of its socket until the last one, and other clients of that thread waited.</summary>
+[Trait("long", "hostile")]
 public sealed class EncryptedFloods(EncryptedBroker broker) : IClassFixture<EncryptedBroker>
 {
     private const int Records = 1_000_000, Tries = 3;

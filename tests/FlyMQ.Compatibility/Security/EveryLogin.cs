@@ -8,6 +8,7 @@ using FlyMQ.Compatibility.Processes;
 namespace FlyMQ.Compatibility.Security;
 
 /// <summary>Every client logs in over TLS in every way that it has, and creates a topic. The audit trail then shows whom the broker took it for.</summary>
+[Trait("long", "clients")]
 public sealed class EveryLogin(EncryptedBroker broker, ToolProcess tools) : IClassFixture<EncryptedBroker>, IClassFixture<ToolProcess>
 {
     private const string Token = "OAUTHBEARER", Certificate = "certificate";

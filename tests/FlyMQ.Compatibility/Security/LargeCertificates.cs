@@ -7,6 +7,7 @@ using FlyMQ.Compatibility.Processes;
 namespace FlyMQ.Compatibility.Security;
 
 /// <summary>A stranger's certificate of 20 KB made OpenSSL take 450 MiB, and the system killed the broker.</summary>
+[Trait("long", "hostile")]
 public sealed class LargeCertificates
 {
     private const string DistributionPoints = "2.5.29.31";

@@ -7,6 +7,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace FlyMQ.Compatibility.Security;
 
 /// <summary>Anybody can show a certificate that .NET cannot read. Each such client left a stack trace in the log.</summary>
+[Trait("long", "hostile")]
 public sealed class MalformedCertificates(EncryptedBroker broker) : IClassFixture<EncryptedBroker>
 {
     private const string CertificatePolicies = "2.5.29.32";

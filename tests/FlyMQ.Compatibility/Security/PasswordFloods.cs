@@ -14,6 +14,7 @@ namespace FlyMQ.Compatibility.Security;
 /// Eight addresses guess the admin's password, up to 1,600 times a second. Meanwhile a client writes and reads records, and the admin logs in again and again. A busy machine guesses more
 /// slowly, so the rate is printed and not checked: <c>-showLiveOutput</c> shows it.
 /// </summary>
+[Trait("long", "hostile")]
 public sealed class PasswordFloods
 {
     private const int Guessers = 160, Addresses = 8, Guesses = 6000, Logins = 30;

@@ -59,6 +59,7 @@ public sealed class PasswordLogins(GuardedBroker broker, ToolProcess tools) : IC
     }
 
     [Theory, MemberData(nameof(Logins))]
+    [Trait("long", "clients")]
     public async Task ApacheTools(string mechanism, bool isRight)
     {
         JavaHelper.Require();
@@ -77,6 +78,7 @@ public sealed class PasswordLogins(GuardedBroker broker, ToolProcess tools) : IC
     }
 
     [Theory, MemberData(nameof(Logins))]
+    [Trait("long", "clients")]
     public async Task KafkaJs(string mechanism, bool isRight)
     {
         KafkaJsHelper.Require();
@@ -86,6 +88,7 @@ public sealed class PasswordLogins(GuardedBroker broker, ToolProcess tools) : IC
     }
 
     [Theory, MemberData(nameof(Logins))]
+    [Trait("long", "clients")]
     public async Task KafkaPython(string mechanism, bool isRight)
     {
         KafkaPythonHelper.Require();

@@ -4,6 +4,7 @@ using FlyMQ.Compatibility.Processes;
 namespace FlyMQ.Compatibility.Security;
 
 /// <summary>A client that begins with a key share that the broker does not know is asked for a second hello. With a certificate it could never connect.</summary>
+[Trait("long", "hostile")]
 public sealed class SecondHellos
 {
     [Theory, InlineData(true), InlineData(false)]

@@ -7,6 +7,7 @@ using FlyMQ.Compatibility.Wire;
 namespace FlyMQ.Compatibility.Security;
 
 /// <summary>Thousands of clients of one address log in at once, on a broker with the heap of a container of 512 MiB.</summary>
+[Trait("long", "hostile")]
 public sealed class TokenFloods : IAsyncLifetime
 {
     private const short SaslHandshake = 17, SaslAuthenticate = 36;

@@ -7,6 +7,7 @@ using FlyMQ.Compatibility.Processes;
 namespace FlyMQ.Compatibility.Security;
 
 /// <summary>Every client that has OAUTHBEARER logs in with a token, and is refused with one that somebody else has signed.</summary>
+[Trait("long", "clients")]
 public sealed class TokenLogins(TokenLogins.Issuer issuer) : IClassFixture<TokenLogins.Issuer>
 {
     [Theory, InlineData(true), InlineData(false)]

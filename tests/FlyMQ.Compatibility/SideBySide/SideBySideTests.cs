@@ -7,6 +7,7 @@ namespace FlyMQ.Compatibility.SideBySide;
 /// One Java program asks FlyMQ and Apache Kafka the same: every method of Admin, Producer and Consumer, in the ordinary way and in odd ones, and
 /// requests that no client sends. Whatever they answer differently has to be on the list that README.md beside this file shows.
 /// </summary>
+[Trait("long", "kafka")]
 public sealed class SideBySideTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(8);

@@ -12,6 +12,7 @@ namespace FlyMQ.Compatibility.Telemetry;
 /// (KIP-714), and nothing else does.
 /// </summary>
 [Client(ClientColumns.JavaClient)]
+[Trait("long", "clients")]
 public sealed class JavaClientTelemetry : ClientTest
 {
     private const string Total = "flymq_client_metric_total", Value = "flymq_client_metric_value";

@@ -11,6 +11,7 @@ namespace FlyMQ.Compatibility.Telemetry;
 
 /// <summary>The real process and librdkafka, which tells its metrics unless it is told not to: they stand on the page with the values of its own statistics (KIP-714).</summary>
 [Client(ClientColumns.Confluent)]
+[Trait("long", "clients")]
 public sealed class LibrdkafkaTelemetry : ClientTest
 {
     private const string Connections = "org.apache.kafka.producer.connection.creation.total", Assigned = "org.apache.kafka.consumer.coordinator.assigned.partitions";

@@ -51,6 +51,7 @@ public sealed class ClientsTrace
     }
 
     [Fact]
+    [Trait("long", "observability")]
     public async Task One_sampled_record_among_a_hundred_leads_from_its_producer_through_the_broker_to_its_consumer()
     {
         SuiteEnvironment.OnlyFlyMQ();
@@ -77,6 +78,7 @@ public sealed class ClientsTrace
     }
 
     [Fact]
+    [Trait("long", "observability")]
     public async Task A_compressed_batch_is_decided_by_rate_and_opened_for_its_parent_and_links()
     {
         SuiteEnvironment.OnlyFlyMQ();
@@ -155,6 +157,7 @@ public sealed class ClientsTrace
     }
 
     [Fact]
+    [Trait("long", "observability")]
     public async Task A_latency_leads_to_its_trace()
     {
         SuiteEnvironment.OnlyFlyMQ();
@@ -192,6 +195,7 @@ public sealed class ClientsTrace
     }
 
     [Fact]
+    [Trait("long", "observability")]
     public async Task A_request_that_fails_says_so_in_Kafkas_words()
     {
         SuiteEnvironment.OnlyFlyMQ();

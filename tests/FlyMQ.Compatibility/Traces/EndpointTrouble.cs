@@ -7,6 +7,7 @@ using FlyMQ.Compatibility.Scenarios;
 namespace FlyMQ.Compatibility.Traces;
 
 /// <summary>An endpoint that is not there, or does not answer, costs spans and a log line, never a client.</summary>
+[Trait("long", "observability")]
 public sealed class EndpointTrouble
 {
     [Fact]

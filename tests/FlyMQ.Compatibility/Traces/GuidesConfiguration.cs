@@ -61,6 +61,7 @@ public sealed class GuidesConfiguration
     // An endpoint there switches it on; and where ours says so, nothing there switches it off.
     [InlineData("OTEL_PROPAGATORS=none")]
     [InlineData("OTEL_SDK_DISABLED=true", "enabled", "true")]
+    [Trait("long", "observability")]
     public async Task The_variables_of_OpenTelemetry_are_enough_and_no_stronger_than_our_keys(string variable, string? key = null, string? value = null)
     {
         SuiteEnvironment.OnlyFlyMQ();

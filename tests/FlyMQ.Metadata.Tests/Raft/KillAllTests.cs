@@ -6,6 +6,7 @@ namespace FlyMQ.Metadata.Tests.Raft;
 /// All nodes die at once and only the followers come back. Stock DotNext 6.12.0 loses entries then, <see cref="Metadata.Raft.DurableLog"/> keeps them.
 /// With FLYMQ_TEST_STOCK_LOG=1 the test runs against the stock log, and fails; docs/internals/metadata.md has the figures.
 /// </summary>
+[Trait("scaled", "kills")]
 public sealed class KillAllTests
 {
     private const int Rounds = 5;
@@ -18,7 +19,7 @@ public sealed class KillAllTests
     {
         var lost = 0;
         var acknowledged = 0;
-        for (var round = 0; round < Rounds; round++)
+        for (var round = 0; round < TestSize.Of(1, Rounds); round++)
         {
             using var folder = new TempFolder();
             int[] ports = [FreePort.Next().Port, FreePort.Next().Port, FreePort.Next().Port];

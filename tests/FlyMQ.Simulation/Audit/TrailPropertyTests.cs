@@ -13,11 +13,13 @@ public class TrailPropertyTests
     private const int Steps = 60;
 
     [Fact]
-    public Task Acknowledged_events_are_in_an_unbroken_chain() => Seeds.RunAsync(300, (seed, story) => new Run(new Random(seed), story).Go());
+    [Trait("scaled", "simulation")]
+    public Task Acknowledged_events_are_in_an_unbroken_chain() => Seeds.RunAsync(TestSize.Of(20, 300), (seed, story) => new Run(new Random(seed), story).Go());
 
     /// <summary>The disk kept sectors of both attempts, and the verification took the mixed line for a forgery.</summary>
     [Fact]
-    public Task A_power_loss_during_the_retry_of_a_failed_write_leaves_an_unbroken_chain() => Seeds.RunAsync(100, (seed, story) => new Run(new Random(seed), story).LosePowerInRetry());
+    [Trait("scaled", "simulation")]
+    public Task A_power_loss_during_the_retry_of_a_failed_write_leaves_an_unbroken_chain() => Seeds.RunAsync(TestSize.Of(20, 100), (seed, story) => new Run(new Random(seed), story).LosePowerInRetry());
 
     /// <summary>Each attempt left a file, and the broker tries every second.</summary>
     /// <param name="full">A part of the name of the file whose writes find no room.</param>

@@ -8,10 +8,11 @@ public class LogPropertyTests(ITestOutputHelper output)
     private const int Steps = 250;
 
     [Theory, InlineData(SyncMode.Commit, 600), InlineData(SyncMode.Interval, 200), InlineData(SyncMode.None, 200)]
+    [Trait("scaled", "simulation")]
     public async Task Nothing_acknowledged_is_lost_and_nothing_appears(SyncMode sync, int seeds)
     {
         int acknowledged = 0, powerLosses = 0, deletions = 0, starts = 0;
-        var count = await Seeds.RunAsync(seeds, (seed, story) =>
+        var count = await Seeds.RunAsync(TestSize.Of(20, seeds), (seed, story) =>
         {
             var run = new LogRun(seed, story, sync);
             run.Go(Steps);

@@ -5,6 +5,7 @@ namespace FlyMQ.Verification.Tests;
 
 /// <summary>The soak as people run it, in a process of its own, and ended before its time.</summary>
 [Trait("needs", "processes")]
+[Trait("long", "kills")]
 public sealed class InterruptTests : IDisposable
 {
     private readonly string _temporary = Directory.CreateTempSubdirectory("flymq-interrupt-").FullName;

@@ -12,11 +12,15 @@ public sealed class VerifyingLoadTests
         Duration = TimeSpan.FromSeconds(8), Seed = Random.Shared.Next(1_000_000), Topics = 60, Producers = 6, Groups = 3, LongestLife = TimeSpan.FromSeconds(4), Binary = BrokerBinary.Path,
     };
 
-    [Theory, InlineData("commit"), InlineData("interval"), InlineData("none")]
+    public static TheoryData<string> SyncModes => new(TestSize.Rows(1, "commit", "interval", "none"));
+
+    [Theory, MemberData(nameof(SyncModes))]
+    [Trait("scaled", "kills")]
     public Task Every_record_is_in_its_place_after_kills_and_restarts(string sync) => VerifyAsync(Options with { SyncModes = [sync] });
 
     /// <summary>The load itself must be able to fail: here the broker cannot know that it has lost anything.</summary>
     [Fact]
+    [Trait("long", "kills")]
     public async Task Broker_that_is_given_an_older_copy_of_its_data_is_found_out()
     {
         var data = "";
