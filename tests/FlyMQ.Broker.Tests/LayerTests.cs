@@ -24,7 +24,7 @@ public sealed partial class LayerTests
     [InlineData("using FlyMQ.Broker.Network;", "", "Limits/Low.cs uses FlyMQ.Broker.Network")]
     [InlineData("using FlyMQ.Broker.Dispatch;", "High high;", "Limits/Low.cs names High of Requests")]
     [InlineData("using FlyMQ.Broker.Dispatch;", "// High", null)]
-    public void An_upward_reference_is_found(string directive, string body, string expected)
+    public void An_upward_reference_is_found(string directive, string body, string? expected)
     {
         Source[] sources =
         [
