@@ -1,0 +1,50 @@
+namespace FlyMQ.Server.Tests.Releases;
+
+/// <summary>Each <c>tests/releases/COMMIT/dotnet.txt</c> has a line for a type, then one for each member.</summary>
+public sealed class PublicApiTests
+{
+    private const string Indent = "  ";
+
+    private static readonly string Releases = Path.Combine(Repository.Root, "tests", "releases");
+
+    [Fact]
+    public void The_public_types_and_members_of_each_release_are_still_there()
+    {
+        // make.py sets both, to add a release.
+        if (
+            Environment.GetEnvironmentVariable("RELEASE_BINARIES") is { } binaries
+            && Environment.GetEnvironmentVariable("RELEASE_LIST") is { } target
+        )
+        {
+            var lines = PublicApi.Of(binaries).SelectMany(t => t.Value.Select(m => Indent + m).Prepend(t.Key));
+            File.WriteAllLines(target, lines);
+        }
+
+        var today = PublicApi.Of(AppContext.BaseDirectory);
+        var lists = Directory.GetFiles(Releases, "dotnet.txt", SearchOption.AllDirectories);
+        Assert.Contains(("FlyMQ.Server.Options.BrokerOptions", "System.String DataDir"), lists.SelectMany(Read));
+
+        var gone = lists.SelectMany(list => GoneOf(list, today)).Distinct().ToList();
+        Assert.True(gone.Count == 0, $"Released, and gone:\n{string.Join('\n', gone)}");
+    }
+
+    private static IEnumerable<string> GoneOf(string list, SortedDictionary<string, SortedSet<string>> today)
+    {
+        var lost = Path.Combine(Path.GetDirectoryName(list)!, "dotnet-lost.txt");
+        return Read(list)
+            .Where(e => !today.TryGetValue(e.Type, out var members) || (e.Member is { } m && !members.Contains(m)))
+            .Select(e => today.ContainsKey(e.Type) ? $"{e.Type}: {e.Member}" : e.Type)
+            .Except(File.Exists(lost) ? File.ReadLines(lost) : []);
+    }
+
+    private static IEnumerable<(string Type, string? Member)> Read(string list)
+    {
+        var type = "";
+        foreach (var line in File.ReadLines(list))
+        {
+            var isMember = line.StartsWith(Indent, StringComparison.Ordinal);
+            type = isMember ? type : line;
+            yield return (type, isMember ? line[Indent.Length..] : null);
+        }
+    }
+}

@@ -1,0 +1,56 @@
+using System.Diagnostics;
+
+namespace FlyMQ.Server.Tests.Releases;
+
+/// <summary>Holds the real programs to the data folders and lists in <c>tests/releases</c>.</summary>
+[Trait("needs", "processes")]
+public sealed class ReleaseTests
+{
+    private static readonly string Releases = Path.Combine(Repository.Root, "tests", "releases");
+
+    public static TheoryData<string> Folders =>
+        [
+            .. Directory
+                .EnumerateFiles(Releases, "*.tar.xz", SearchOption.AllDirectories)
+                .Select(path => Path.GetRelativePath(Releases, path)),
+        ];
+
+    [Theory, MemberData(nameof(Folders))]
+    public Task A_data_folder_of_a_release_opens_whole(string archive) => CheckAsync(archive);
+
+    [Fact]
+    public Task What_the_releases_offered_still_works() => CheckAsync("surface");
+
+    private static async Task CheckAsync(string what)
+    {
+        var output = Path.GetRelativePath(
+            Path.Combine(Repository.Root, "tests", "FlyMQ.Server.Tests"),
+            AppContext.BaseDirectory
+        );
+        var cli = Path.Combine(Repository.Root, "src", "FlyMQ.Cli", output, "flymq-cli");
+        var program = Path.Combine(AppContext.BaseDirectory, "flymq");
+        var start = new ProcessStartInfo("python3", ["-B", Path.Combine(Releases, "check.py"), program, cli, what])
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        // It would turn the script's assertions off.
+        start.Environment.Remove("PYTHONOPTIMIZE");
+        using var process = Process.Start(start)!;
+        try
+        {
+            var cancellation = TestContext.Current.CancellationToken;
+            var texts = await Task.WhenAll(
+                process.StandardError.ReadToEndAsync(cancellation),
+                process.StandardOutput.ReadToEndAsync(cancellation)
+            );
+            await process.WaitForExitAsync(cancellation);
+            Assert.True(process.ExitCode == 0, string.Concat(texts));
+            Assert.Equal($"{what} holds\n", texts[1]);
+        }
+        finally
+        {
+            process.Kill(entireProcessTree: true);
+        }
+    }
+}

@@ -1,0 +1,91 @@
+#!/usr/bin/env python3
+"""Builds a commit and writes what later builds are held to into tests/releases/COMMIT/.
+
+clean.tar.xz, killed.tar.xz   a data folder after SIGTERM and one after SIGKILL, each with what its broker showed
+surface.txt                   keys, variables, commands, flags, routes, metrics, alerts and API versions
+dotnet.txt                    public .NET types and members
+"""
+
+import argparse
+import json
+import os
+import subprocess
+import tarfile
+import tempfile
+from pathlib import Path
+
+import content
+import surface
+from broker import Broker
+
+HERE = Path(__file__).resolve().parent
+ROOT = HERE.parent.parent
+OUTPUT = "bin/Release/net10.0"
+TESTS = "tests/FlyMQ.Server.Tests"
+
+
+def build(project: Path) -> None:
+    flags = ["-restore", "-p:Configuration=Release", "-p:RunAnalyzers=false", "-v:quiet", "-tl:off"]
+    subprocess.run(["dotnet", "msbuild", project, *flags], cwd=project, check=True)
+
+
+def without_owner(member: tarfile.TarInfo) -> tarfile.TarInfo:
+    member.uid, member.gid, member.uname, member.gname = 0, 0, "", ""
+    return member
+
+
+def write_fixture(program: Path, archive: Path, killed: bool, scratch: Path) -> None:
+    folder = scratch / "data"
+    with Broker(program, folder, {"metadata.snapshot_every_commands": "3"}) as broker, broker.client() as client:
+        producer = content.fill_early(client)
+        broker.stop()
+    with Broker(program, folder) as broker, broker.client() as client:
+        content.fill_late(client, producer)
+        lines = content.describe(broker)
+        trail = content.audit_trail(broker) if "audit.enabled" in broker.keys else []
+        if not killed:
+            broker.stop()
+    assert "snapshot loaded" in broker.log.read_text(), "the metadata has no snapshot"
+    expected = scratch / "expected.json"
+    expected.write_text(json.dumps({"producer": producer, "content": lines, "audit": trail}, indent=1))
+    with tarfile.open(archive, "w:xz") as tar:
+        for path in (expected, folder):
+            tar.add(path, path.name, filter=without_owner)
+
+
+def write_release(source: Path, target: Path, scratch: Path) -> None:
+    program, cli = source / "src/FlyMQ.Server" / OUTPUT / "flymq", source / "src/FlyMQ.Cli" / OUTPUT / "flymq-cli"
+    target.mkdir(exist_ok=True)
+    for end in ("clean", "killed"):
+        (scratch / end).mkdir()
+        write_fixture(program, target / f"{end}.tar.xz", end == "killed", scratch / end)
+    documented = surface.documented_keys(source)
+    entries = surface.offered(program, cli, source, documented, scratch)
+    assert documented <= entries, f"in the manual, and not accepted: {sorted(documented - entries)}"
+    entries -= {f"declared-metric {entry.split()[1]}" for entry in entries if entry.startswith("metric ")}
+    (target / "surface.txt").write_text("".join(f"{entry}\n" for entry in sorted(entries)))
+    variables = os.environ | {"RELEASE_BINARIES": str(program.parent), "RELEASE_LIST": str(target / "dotnet.txt")}
+    lister = ROOT / TESTS / OUTPUT / "FlyMQ.Server.Tests"
+    subprocess.run([lister, "-class", "*.PublicApiTests"], env=variables, check=True)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("commit")
+    parser.add_argument("--built", type=Path, help="a built copy of that commit; then nothing is built")
+    arguments = parser.parse_args()
+    with tempfile.TemporaryDirectory(prefix="flymq-release-") as temporary:
+        scratch = Path(temporary)
+        source = (arguments.built or scratch / "source").resolve()
+        if not arguments.built:
+            source.mkdir()
+            files = subprocess.run(["git", "archive", arguments.commit], cwd=ROOT, stdout=subprocess.PIPE, check=True)
+            subprocess.run(["tar", "-x", "-C", source], input=files.stdout, check=True)
+            for project in (source / "src/FlyMQ.Server", source / "src/FlyMQ.Cli", ROOT / TESTS):
+                if project.exists():
+                    build(project)
+        write_release(source, HERE / arguments.commit.replace("/", "-"), scratch)
+
+
+if __name__ == "__main__":
+    main()
