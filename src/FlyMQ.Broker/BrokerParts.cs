@@ -1,3 +1,4 @@
+using FlyMQ.Broker.Cluster;
 using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Fetching;
 using FlyMQ.Broker.Guarding;
@@ -10,6 +11,7 @@ using FlyMQ.Broker.Topics;
 using FlyMQ.Broker.Tracing;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
+using FlyMQ.Metadata.Nodes;
 using FlyMQ.Partitions;
 using FlyMQ.Security.Bearer;
 using FlyMQ.Security.Acls;
@@ -36,6 +38,12 @@ public sealed record BrokerParts
 
     public required IMetadataQuorum Metadata { get; init; }
 
+    /// <summary>The connections to the other nodes of the cluster; null on a single node.</summary>
+    public INodeNetwork? Nodes { get; init; }
+
+    /// <summary>Names the data folder. It is durable, and new when the folder was wiped.</summary>
+    public Guid DirectoryId { get; init; }
+
     public required ILogStore Logs { get; init; }
 
     public required ConfigResolver Configs { get; init; }
@@ -60,6 +68,11 @@ public sealed record BrokerParts
 
     /// <summary>The time that clients' quotas look back on.</summary>
     public QuotaWindows Quotas { get; init; } = new();
+
+    public ReplicationOptions Replication { get; init; } = new();
+
+    /// <inheritdoc cref="Metadata.Commands.RegisterBroker.MayHaveLostRecords"/>
+    public bool MayHaveLostRecords { get; init; }
 
     public required FetchLimits Fetch { get; init; }
 

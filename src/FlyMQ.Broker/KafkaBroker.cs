@@ -10,6 +10,7 @@ using FlyMQ.Broker.Apis.Telemetry;
 using FlyMQ.Broker.Apis.Topics;
 using FlyMQ.Broker.Apis.Transactions;
 using FlyMQ.Broker.Auditing;
+using FlyMQ.Broker.Cluster;
 using FlyMQ.Broker.Consumption;
 using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Dispatch;
@@ -20,6 +21,7 @@ using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Probing;
 using FlyMQ.Broker.Producing;
 using FlyMQ.Broker.Quotas;
+using FlyMQ.Broker.Replication;
 using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Broker.Requests.Quotas;
@@ -30,6 +32,7 @@ using FlyMQ.Coordination.Groups;
 using FlyMQ.Files;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
+using FlyMQ.Metadata.Nodes;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
@@ -55,6 +58,9 @@ public sealed class KafkaBroker : IAsyncDisposable
     private readonly BrokerParts _parts;
     private readonly PartitionSet _partitions;
     private readonly Registration _registration;
+
+    // Null on a single node.
+    private readonly BrokerLifecycle? _cluster;
     private readonly LocalPartitions _local;
     private readonly GroupCoordinator _groups;
     private readonly Arrivals _arrivals;
@@ -89,12 +95,13 @@ public sealed class KafkaBroker : IAsyncDisposable
         _lost = new LostRecords(_partitions, _groups.Metrics, _groups.FiguresAsync, () => parts.Metadata.Image, parts.Time, lagEvents);
         _local.LeadershipChanged += _groups.OnLeadershipChanged;
         _local.TopicDeleted += _groups.OnTopicDeleted;
+        _cluster = parts.Nodes is { } nodes ? NewLifecycle(parts, nodes) : null;
         Telemetry = new ClientTelemetry(parts.Metadata, parts.Telemetry, parts.NodeId, parts.ClientMetrics, _heavy, parts.Time, Guid.NewGuid, parts.Loggers);
         _memory = new ConnectionMemory(parts.Network, parts.Work, parts.Guard);
         var lookup = new PartitionLookup(_partitions, parts.Metadata);
         _producing = new ProduceServices(lookup, parts.Logs, _heavy, parts.Time, parts.Tracing)
         {
-            Codecs = new CodecWork(parts.Time, parts.Work), Limits = parts.Work, Guard = parts.Guard, Threads = _memory.Requests.Turns.Wide,
+            NodeId = parts.NodeId, Codecs = new CodecWork(parts.Time, parts.Work), Limits = parts.Work, Guard = parts.Guard, Threads = _memory.Requests.Turns.Wide,
         };
         _fetching = new FetchServices(lookup, _groups.Metrics.Owners, parts.Fetch, new WaitingPartitions(_memory), parts.Time);
         _sessions = new FetchSessions(parts.Fetch.MaxSessions, parts.Time, Random.Shared) { MaxPartitions = parts.Work.SessionPartitions };
@@ -232,7 +239,13 @@ public sealed class KafkaBroker : IAsyncDisposable
             }),
         ];
         var isNew = _parts.Metadata.Image.BrokerOrNull(_parts.NodeId) is null;
-        await _registration.StartAsync(new RegisterBroker(Guid.NewGuid(), _parts.NodeId, Guid.NewGuid(), [.. Endpoints], _parts.Rack, StartFenced: false), cancellation).ConfigureAwait(false);
+        var registration = new RegisterBroker(Guid.NewGuid(), _parts.NodeId, Guid.NewGuid(), [.. Endpoints], _parts.Rack, StartFenced: _cluster is not null)
+        {
+            DirectoryId = _parts.DirectoryId,
+            MinInSyncReplicas = _parts.Configs.TopicConfig(ClusterImage.Empty, topic: null).MinInsyncReplicas,
+            MayHaveLostRecords = _parts.MayHaveLostRecords,
+        };
+        await (_cluster?.RegisterAsync(registration, cancellation) ?? _registration.StartAsync(registration, cancellation)).ConfigureAwait(false);
         if (isNew)
         {
             await _parts.Audit.RecordOnDiskAsync(new AuditEvent(AuditType.ClusterJoin, AuditOrigin.Broker, $"Broker:{_parts.NodeId}", "Register")).ConfigureAwait(false);
@@ -242,14 +255,16 @@ public sealed class KafkaBroker : IAsyncDisposable
         await _local.StartAsync(cancellation).ConfigureAwait(false);
         await rules.WaitAsync(cancellation).ConfigureAwait(false);
         _arrivals.Start();
+        await (_cluster?.JoinAsync(cancellation) ?? Task.CompletedTask).ConfigureAwait(false);
         _listeners.Open();
         _canary?.Start(Bound[0][0]);
     }
 
-    /// <summary>Answers the requests in flight, then closes the partitions. Cancellation ends the wait for clients.</summary>
+    /// <summary>Hands over its leaderships, answers the requests in flight, then closes the partitions. Cancellation ends the wait for clients.</summary>
     public async Task StopAsync(CancellationToken cancellation)
     {
         _stopped = true;
+        await (_cluster?.LeaveAsync(cancellation) ?? Task.CompletedTask).ConfigureAwait(false);
         var canaryEnded = EndCanaryAsync();
         var drained = _listeners.DrainAsync(cancellation);
         await KeepGroupsAsync().ConfigureAwait(false);
@@ -266,6 +281,7 @@ public sealed class KafkaBroker : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await EndCanaryAsync().ConfigureAwait(false);
+        await (_cluster?.DisposeAsync() ?? ValueTask.CompletedTask).ConfigureAwait(false);
         await _registration.DisposeAsync().ConfigureAwait(false);
         await _lost.DisposeAsync().ConfigureAwait(false);
         await _lags.DisposeAsync().ConfigureAwait(false);
@@ -280,6 +296,14 @@ public sealed class KafkaBroker : IAsyncDisposable
     }
 
     private Task EndCanaryAsync() => _canary?.DisposeAsync().AsTask() ?? Task.CompletedTask;
+
+    private BrokerLifecycle NewLifecycle(BrokerParts parts, INodeNetwork nodes)
+    {
+        var upkeep = new ReplicaUpkeep(parts.NodeId, _partitions, parts.Logs, parts.Replication.MaxLagMs, Guid.NewGuid);
+        var replicas = new Replicas(nodes, parts.Metadata, parts.Logs, _partitions, _local, upkeep, parts.Time, new ReplicationEvents(parts.Loggers.CreateLogger("FlyMQ.Replication")));
+        return new BrokerLifecycle(
+            nodes, parts.Metadata, parts.Configs, parts.Logs, _local, replicas, parts.Replication, parts.Time, new ClusterEvents(parts.Loggers.CreateLogger("FlyMQ.Cluster")), parts.Failed);
+    }
 
     // The canary's handlers share everything with those of clients but partitions, counters, rights, quotas and traces.
     private Canary NewCanary(BrokerParts parts)
@@ -320,7 +344,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         return apis
             .Add(new ProduceHandler(_producing))
             .Add(new FetchHandler(_fetching, _sessions, parts.Tracing))
-            .Add(new ListOffsetsHandler(_partitions, _heavy))
+            .Add(new ListOffsetsHandler(_partitions, _heavy, parts.Metadata))
             .Add(new DeleteRecordsHandler(_partitions, parts.Metadata, parts.Audit))
             .Add(new InitProducerIdHandler(new ProducerIds(parts.Metadata, parts.NodeId, Guid.NewGuid)))
             .Add(new ApiVersionsHandler(apis, parts.Metadata, parts.NodeId))
@@ -336,25 +360,25 @@ public sealed class KafkaBroker : IAsyncDisposable
             .Add(new DescribeGroupsHandler(_groups))
             .Add(new ListGroupsHandler(_groups))
             .Add(new DeleteGroupsHandler(_groups))
-            .Add(Traced(new CreateTopicsHandler(parts.Metadata, proposals, parts.Configs, parts.Topics, parts.Work, Guid.NewGuid)))
-            .Add(Traced(new DeleteTopicsHandler(parts.Metadata, changes, _local, parts.Topics, Guid.NewGuid)))
-            .Add(Traced(new CreatePartitionsHandler(parts.Metadata, changes, _local, Guid.NewGuid)))
+            .Add(Changing(new CreateTopicsHandler(parts.Metadata, proposals, parts.Configs, parts.Topics, parts.Work, Guid.NewGuid)))
+            .Add(Changing(new DeleteTopicsHandler(parts.Metadata, changes, _local, parts.Topics, Guid.NewGuid)))
+            .Add(Changing(new CreatePartitionsHandler(parts.Metadata, changes, _local, Guid.NewGuid)))
             .Add(new DescribeConfigsHandler(parts.Metadata, parts.Configs, logLevels, parts.Work))
-            .Add(Traced(new AlterConfigsHandler(alteration)))
-            .Add(Traced(new IncrementalAlterConfigsHandler(alteration)))
+            .Add(Changing(new AlterConfigsHandler(alteration)))
+            .Add(Changing(new IncrementalAlterConfigsHandler(alteration)))
             .Add(new ListConfigResourcesHandler(parts.Metadata))
             .Add(new DescribeClusterHandler(parts.Metadata))
             .Add(new DescribeTopicPartitionsHandler(parts.Metadata, _local.Leaders))
-            .Add(Traced(new ElectLeadersHandler(parts.Metadata, _local, Guid.NewGuid)))
-            .Add(Traced(new UnregisterBrokerHandler(parts.Metadata, changes, parts.NodeId, Guid.NewGuid)))
+            .Add(Changing(new ElectLeadersHandler(parts.Metadata, _local, Guid.NewGuid)))
+            .Add(Changing(new UnregisterBrokerHandler(parts.Metadata, changes, parts.NodeId, Guid.NewGuid)))
             .Add(new ListPartitionReassignmentsHandler())
             .Add(new DescribeQuorumHandler(parts.Metadata, parts.Time))
             .Add(new DescribeLogDirsHandler(_partitions, new DataFolderSpace(parts.DataDir)))
-            .Add(new OffsetForLeaderEpochHandler(_partitions))
-            .Add(new DescribeProducersHandler(_partitions))
+            .Add(new OffsetForLeaderEpochHandler(_partitions, parts.Metadata))
+            .Add(new DescribeProducersHandler(_partitions, parts.Metadata))
             .Add(new DescribeAclsHandler(parts.Metadata, parts.Authorizer is not null))
-            .Add(Traced(new CreateAclsHandler(parts.Metadata, aclChanges, parts.Authorizer, Guid.NewGuid) { MaxBytes = parts.Work.AclBytes }))
-            .Add(Traced(new DeleteAclsHandler(parts.Metadata, aclChanges, parts.Authorizer, parts.Work, Guid.NewGuid)))
+            .Add(Changing(new CreateAclsHandler(parts.Metadata, aclChanges, parts.Authorizer, Guid.NewGuid) { MaxBytes = parts.Work.AclBytes }))
+            .Add(Changing(new DeleteAclsHandler(parts.Metadata, aclChanges, parts.Authorizer, parts.Work, Guid.NewGuid)))
             .Add(new SaslHandshakeHandler())
             .Add(new SaslAuthenticateHandler(_memory.Requests.Leftovers))
             .Add(new CreateDelegationTokenHandler())
@@ -362,18 +386,21 @@ public sealed class KafkaBroker : IAsyncDisposable
             .Add(new ExpireDelegationTokenHandler())
             .Add(new DescribeDelegationTokenHandler())
             .Add(new DescribeUserScramCredentialsHandler(parts.Metadata))
-            .Add(Traced(new AlterUserScramCredentialsHandler(parts.Metadata, changes, Guid.NewGuid)))
+            .Add(Changing(new AlterUserScramCredentialsHandler(parts.Metadata, changes, Guid.NewGuid)))
             .Add(new DescribeClientQuotasHandler(parts.Metadata))
-            .Add(Traced(new AlterClientQuotasHandler(parts.Metadata, changes, Guid.NewGuid)))
+            .Add(Changing(new AlterClientQuotasHandler(parts.Metadata, changes, Guid.NewGuid)))
             .Add(new GetTelemetrySubscriptionsHandler(Telemetry))
             .Add(new PushTelemetryHandler(Telemetry));
     }
 
     // For handlers that change metadata. Produce, fetch and commit have traces of their own.
-    private IApiHandler<TRequest, TResponse> Traced<TRequest, TResponse>(IApiHandler<TRequest, TResponse> handler)
+    private IApiHandler<TRequest, TResponse> Changing<TRequest, TResponse>(IApiHandler<TRequest, TResponse> handler)
         where TRequest : class, IRequestMessage<TRequest, TResponse>
         where TResponse : class, IResponseMessage<TResponse>
-        => _parts.Tracing is { } tracing ? new TracedHandler<TRequest, TResponse>(handler, tracing) : handler;
+    {
+        handler = _cluster is null ? handler : new CurrentImageHandler<TRequest, TResponse>(handler, _parts.Metadata);
+        return _parts.Tracing is { } tracing ? new TracedHandler<TRequest, TResponse>(handler, tracing) : handler;
+    }
 
     // Two of the limits can be changed while the broker runs.
     private NetworkLimits Limits()

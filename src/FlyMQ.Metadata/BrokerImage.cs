@@ -15,6 +15,12 @@ public sealed record BrokerImage(
     bool Fenced,
     bool InControlledShutdown)
 {
+    /// <summary>Names the broker's data folder. Another one under the same broker id has none of its records.</summary>
+    public Guid DirectoryId { get; init; }
+
+    /// <summary>The <c>min.insync.replicas</c> of the broker's own configuration; 0 if it has not told.</summary>
+    public int MinInSyncReplicas { get; init; }
+
     /// <summary>May be given leadership and new replicas.</summary>
     public bool IsActive => !Fenced && !InControlledShutdown;
 

@@ -69,6 +69,9 @@ public readonly record struct AppendOptions(
 public readonly record struct AppendOutcome(
     ErrorCode Error, string? Message, Offset BaseOffset, Offset Required, long LogAppendTimeMs, Offset LogStartOffset, IReadOnlyList<RecordError>? RecordErrors)
 {
+    /// <summary>The leader epoch of an append that has succeeded. A wait for <see cref="Required"/> has to name it.</summary>
+    public LeaderEpoch LeaderEpoch { get; init; }
+
     /// <summary>The bytes of records that the broker has decompressed or compressed beyond those of ordinary data (<see cref="AppendOptions.OrdinaryRatio"/>). Counted for refused batches too.</summary>
     public long ExcessBytes { get; init; }
 

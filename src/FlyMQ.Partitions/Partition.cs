@@ -3,6 +3,7 @@ using System.Net;
 using FlyMQ.Partitions.Leader;
 using FlyMQ.Partitions.Producers;
 using FlyMQ.Partitions.Reading;
+using FlyMQ.Partitions.Replication;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Storage;
@@ -17,9 +18,10 @@ namespace FlyMQ.Partitions;
 /// Readers use the published view and do not take this lock.
 /// </summary>
 /// <remarks>
-/// Any thread may call its members, except <see cref="Lead"/>, <see cref="Resign"/> and <see cref="Close"/>: one subscriber of the image calls these in order.
+/// Any thread may call its members, except <see cref="Assign"/>, <see cref="Lead(LeaderEpoch)"/>, <see cref="Resign"/> and <see cref="Close"/>: one subscriber of the image calls these in order.
+/// What only a partition with several replicas needs is in two further files, one for the leader and one for the follower.
 /// </remarks>
-public sealed class Partition : ILogListener
+public sealed partial class Partition : ILogListener
 {
     // A disk that hangs must not keep answers for as long as it does.
     private const int LongestCommitWaitMs = 5000;
@@ -43,6 +45,10 @@ public sealed class Partition : ILogListener
     private string? _fenceReason;
     private bool _closed;
 
+    // The leader epochs of the last unbroken time as leader. Nothing that was appended in them was cut before it ended.
+    private (LeaderEpoch First, LeaderEpoch Last) _led = (new(int.MaxValue), LeaderEpoch.None);
+    private (Offset Committed, Offset Flushed) _whenLedLast;
+
     // Touched by the one thread that calls Lead.
     private bool _saidCannotLead;
 
@@ -59,6 +65,7 @@ public sealed class Partition : ILogListener
         var highWatermark = Offset.Max(log.StartOffset, Offset.Min(log.HighWatermark, log.EndOffset));
         // After a crash, the log's value may be below its start offset. Retention would stop there until the next append.
         log.HighWatermark = highWatermark;
+        _whenLedLast = (highWatermark, highWatermark);
         _view = new ReadView(IsLeader: false, LeaderEpoch.None, log.StartOffset, highWatermark, highWatermark, log.EndOffset, log.BytesBelow(highWatermark));
         log.Listener = this;
         // After the listener is set: an earlier fence is found here, and a later one calls the listener.
@@ -92,7 +99,7 @@ public sealed class Partition : ILogListener
     {
         get
         {
-            if (_producers.States is not { Count: > 0 })
+            if (!_view.IsLeader || _producers.States is not { Count: > 0 })
             {
                 return 0;
             }
@@ -126,10 +133,22 @@ public sealed class Partition : ILogListener
     /// An older epoch is ignored.
     /// </summary>
     /// <returns>False when that could not be read for want of a file handle. Then nothing has changed, and the call has to be repeated.</returns>
-    public bool Lead(LeaderEpoch epoch)
+    public bool Lead(LeaderEpoch epoch) => Lead(epoch, assignment: null);
+
+    private bool Lead(LeaderEpoch epoch, ReplicaAssignment? assignment)
     {
-        ProducerKeeper.Recovered? recovered = null;
-        if (_producers.States is null && (recovered = TryRecoverProducers()) is null)
+        lock (_gate)
+        {
+            if (_closed || (_view.IsLeader ? epoch <= _view.LeaderEpoch : epoch < _view.LeaderEpoch))
+            {
+                return true;
+            }
+
+            // From here on the former leader's answers change nothing.
+            _following = LeaderEpoch.None;
+        }
+
+        if (!TryLoadProducers())
         {
             return false;
         }
@@ -137,24 +156,20 @@ public sealed class Partition : ILogListener
         int producers;
         lock (_gate)
         {
-            if (_closed || (_view.IsLeader ? epoch <= _view.LeaderEpoch : epoch < _view.LeaderEpoch))
+            if (_closed)
             {
-                recovered?.States.ForgetAll();
                 return true;
             }
 
-            if (recovered is not null)
-            {
-                _producers.Begin(recovered);
-            }
-
             _flushed = Offset.Max(_flushed, Log.FlushedOffset);
+            _led = (_view.IsLeader ? _led.First : epoch, epoch);
+            _isr = assignment is null ? null : new InSyncReplicas(assignment, Log.EndOffset, MonotonicMs());
             producers = _producers.States!.Count;
             Publish(isLeader: true, epoch);
         }
 
-        _events.Leads(_view, producers, recovered?.States.LeftOut ?? 0);
-        _watchers.Notify(this);
+        _events.Leads(_view, producers);
+        Notify();
         return true;
     }
 
@@ -171,17 +186,16 @@ public sealed class Partition : ILogListener
             // Taken now, for the next start may come before the next lead.
             KeepProducers();
             _producers.End();
-            Publish(isLeader: false, epoch);
-            _acks.FailAll(ErrorCode.NotLeaderOrFollower);
+            StepDown(epoch);
         }
 
         _events.Resigned(epoch);
-        _watchers.Notify(this);
+        Notify();
     }
 
     /// <summary>
     /// Takes one batch v2 into the log, in memory: never waits. For acks=all the outcome's <see cref="AppendOutcome.Required"/> is
-    /// then waited for with <see cref="WaitForAsync"/>.
+    /// then waited for with <see cref="WaitForAsync(Offset, LeaderEpoch, int, CancellationToken)"/>.
     /// </summary>
     /// <param name="records">The batch as the client sent it. The partition copies it and keeps no reference.</param>
     /// <param name="options">How the writer wants it appended.</param>
@@ -189,6 +203,7 @@ public sealed class Partition : ILogListener
     public AppendOutcome Append(in ReadOnlySequence<byte> records, in AppendOptions options, IAcceptanceListener? listener = null)
     {
         var outcome = TryAppend(records, options, listener);
+        _replicaWatchers?.Notify(this);
         return outcome.Error != ErrorCode.None && options.Origin == AppendOrigin.Client
             ? outcome with { IsUnremembered = !TryNoteRefusal(records, outcome.Error, options.Network, options.Connection) }
             : outcome;
@@ -226,7 +241,7 @@ public sealed class Partition : ILogListener
         {
             lock (_gate)
             {
-                if (_producers.States?.OriginalOf(verdict.Header) is { } original)
+                if (_view.IsLeader && _producers.States?.OriginalOf(verdict.Header) is { } original)
                 {
                     return Duplicate(original, hasAppendTime: rules.TimestampType == TimestampType.LogAppendTime);
                 }
@@ -241,33 +256,41 @@ public sealed class Partition : ILogListener
     /// timeout, NOT_LEADER_OR_FOLLOWER when leadership ends, KAFKA_STORAGE_ERROR when the log takes no more records.
     /// </summary>
     /// <param name="abandoned">Ends the wait with an <see cref="OperationCanceledException"/>; the records stay.</param>
-    public ValueTask<ErrorCode> WaitForAsync(Offset required, int timeoutMs, CancellationToken abandoned)
-    {
-        if (_view.HighWatermark >= required)
-        {
-            return new ValueTask<ErrorCode>(ErrorCode.None);
-        }
+    public ValueTask<ErrorCode> WaitForAsync(Offset required, int timeoutMs, CancellationToken abandoned) => WaitForAsync(required, LeaderEpoch.None, timeoutMs, abandoned);
 
+    /// <summary>
+    /// The same for records that were appended in a leader epoch. Once this node has stopped leading, other records may take their offsets, so a later high watermark says nothing about them.
+    /// NOT_ENOUGH_REPLICAS_AFTER_APPEND while fewer replicas are in sync than <c>min.insync.replicas</c>.
+    /// </summary>
+    /// <param name="appendedIn"><see cref="AppendOutcome.LeaderEpoch"/>; None for the last epoch that this node has led.</param>
+    public ValueTask<ErrorCode> WaitForAsync(Offset required, LeaderEpoch appendedIn, int timeoutMs, CancellationToken abandoned) =>
+        _view is { IsLeader: true } view && view.HighWatermark >= required && view.LeaderEpoch == appendedIn
+            ? new ValueTask<ErrorCode>(ErrorCode.None)
+            : WaitAsync(required, appendedIn, onAllReplicas: true, timeoutMs, abandoned);
+
+    /// <summary>Waits only until this node has flushed the records, as acks=1 asks.</summary>
+    /// <inheritdoc cref="WaitForAsync(Offset, LeaderEpoch, int, CancellationToken)"/>
+    public ValueTask<ErrorCode> WaitForFlushAsync(Offset required, LeaderEpoch appendedIn, int timeoutMs, CancellationToken abandoned) =>
+        WaitAsync(required, appendedIn, onAllReplicas: !IsReplicated, timeoutMs, abandoned);
+
+    private ValueTask<ErrorCode> WaitAsync(Offset required, LeaderEpoch appendedIn, bool onAllReplicas, int timeoutMs, CancellationToken abandoned)
+    {
         lock (_gate)
         {
-            if (_view.HighWatermark >= required)
+            var (committed, flushed) = _view.IsLeader ? (_view.HighWatermark, _flushed) : _whenLedLast;
+            ErrorCode? outcome = appendedIn switch
             {
-                return new ValueTask<ErrorCode>(ErrorCode.None);
-            }
-
-            if (!_view.IsLeader)
-            {
-                return new ValueTask<ErrorCode>(ErrorCode.NotLeaderOrFollower);
-            }
-
-            if (_fenceReason is not null)
-            {
-                return new ValueTask<ErrorCode>(ErrorCode.KafkaStorageError);
-            }
-
-            return timeoutMs > 0
-                ? new ValueTask<ErrorCode>(_acks.Add(required, timeoutMs, abandoned).Task)
-                : new ValueTask<ErrorCode>(ErrorCode.RequestTimedOut);
+                _ when appendedIn != LeaderEpoch.None && (appendedIn < _led.First || appendedIn > _led.Last) => ErrorCode.NotLeaderOrFollower,
+                _ when (onAllReplicas ? committed : flushed) >= required => ErrorCode.None,
+                _ when !_view.IsLeader => ErrorCode.NotLeaderOrFollower,
+                _ when _fenceReason is not null => ErrorCode.KafkaStorageError,
+                _ when onAllReplicas && _isr?.IsBelow(_rules.MinInSyncReplicas) == true => ErrorCode.NotEnoughReplicasAfterAppend,
+                _ when timeoutMs <= 0 => ErrorCode.RequestTimedOut,
+                _ => null,
+            };
+            return outcome is { } known
+                ? new ValueTask<ErrorCode>(known)
+                : new ValueTask<ErrorCode>((onAllReplicas ? _acks : _flushes ??= new PendingAcks(_gate, _time)).Add(required, timeoutMs, abandoned).Task);
         }
     }
 
@@ -347,7 +370,7 @@ public sealed class Partition : ILogListener
         lock (_gate)
         {
             _producers.Expire(NowMs());
-            return _producers.States?.Describe() ?? [];
+            return _view.IsLeader ? _producers.States!.Describe() : [];
         }
     }
 
@@ -380,12 +403,13 @@ public sealed class Partition : ILogListener
             _closed = true;
             KeepProducers();
             _producers.End();
-            Publish(isLeader: false, _view.LeaderEpoch);
-            _acks.FailAll(ErrorCode.NotLeaderOrFollower);
+            StepDown(_view.LeaderEpoch);
             _acks.Dispose();
+            _flushes?.Dispose();
+            _deletions?.Dispose();
         }
 
-        _watchers.Notify(this);
+        Notify();
     }
 
     void ILogListener.OnFlushed(Offset flushed)
@@ -395,11 +419,12 @@ public sealed class Partition : ILogListener
         {
             _flushed = Offset.Max(_flushed, flushed);
             advanced = PublishChange();
+            _flushes?.CompleteUpTo(_flushed);
         }
 
         if (advanced)
         {
-            _watchers.Notify(this);
+            Notify();
         }
     }
 
@@ -437,11 +462,77 @@ public sealed class Partition : ILogListener
             }
 
             waiters = _acks.Count;
-            _acks.FailAll(ErrorCode.KafkaStorageError);
+            FailWaiters(ErrorCode.KafkaStorageError);
         }
 
         _events.Fenced(reason, waiters);
+        Notify();
+    }
+
+    /// <summary>Under the lock.</summary>
+    private void StepDown(LeaderEpoch epoch)
+    {
+        if (_view.IsLeader)
+        {
+            _whenLedLast = (_view.HighWatermark, _flushed);
+        }
+
+        (_isr, _following) = (null, LeaderEpoch.None);
+        Publish(isLeader: false, epoch);
+        FailWaiters(ErrorCode.NotLeaderOrFollower);
+    }
+
+    /// <summary>Under the lock.</summary>
+    private void FailWaiters(ErrorCode error)
+    {
+        _acks.FailAll(error);
+        _flushes?.FailAll(error);
+        _deletions?.FailAll(error);
+    }
+
+    private void Notify()
+    {
         _watchers.Notify(this);
+        _replicaWatchers?.Notify(this);
+    }
+
+    /// <summary>Reads back what the log knows of producers, unless that is in memory. Nothing is appended without it.</summary>
+    /// <returns>False when it has to be tried again.</returns>
+    private bool TryLoadProducers()
+    {
+        lock (_gate)
+        {
+            if (_isBusy || _producers.States is not null)
+            {
+                return !_isBusy;
+            }
+
+            _isBusy = true;
+        }
+
+        ProducerKeeper.Recovered? recovered = null;
+        try
+        {
+            recovered = TryRecoverProducers();
+        }
+        finally
+        {
+            lock (_gate)
+            {
+                _isBusy = false;
+                if (_closed)
+                {
+                    recovered?.States.ForgetAll();
+                }
+                else if (recovered is not null)
+                {
+                    _producers.Begin(recovered);
+                }
+            }
+        }
+
+        _events.Recovered(recovered?.States.LeftOut ?? 0);
+        return recovered is not null;
     }
 
     /// <summary>Called outside the lock, because it may read files.</summary>
@@ -467,7 +558,14 @@ public sealed class Partition : ILogListener
         {
             // Without it duplicates would be appended as new records: better to take none, and to say so.
             _events.RecoveryFailed(e);
-            OnFenced("what is known of its producers cannot be read");
+            const string Reason = "what is known of its producers cannot be read";
+            OnFenced(Reason);
+            if (IsReplicated)
+            {
+                // The node then gives the replica up, and copies it again.
+                Log.Fence(Reason);
+            }
+
             return _producers.None();
         }
     }
@@ -553,22 +651,9 @@ public sealed class Partition : ILogListener
         }
 
         var baseOffset = Log.EndOffset;
-        var append = Log.Append(verdict.Batch, header, baseOffset, _view.LeaderEpoch, options.DiskWasFull);
-        if (append.Fault != LogFault.None)
+        if (Store(verdict.Batch, header, baseOffset, _view.LeaderEpoch, options, nowMs) is var fault and not LogFault.None)
         {
-            return Refused(append.Fault.ToErrorCode(), append.Fault.Describe(Log));
-        }
-
-        try
-        {
-            _producers.KeepIfDue(baseOffset, append.StartsSegment);
-            producers.Apply(header, baseOffset, options.Network, nowMs);
-        }
-        catch when (header.HasProducerId)
-        {
-            // The log has the batch. Its producer will send it again, and it would be taken for a new one.
-            Log.Fence("A producer's sequence could not be noted, probably for want of memory. Restart the broker.");
-            throw;
+            return Refused(fault.ToErrorCode(), fault.Describe(Log));
         }
 
         PublishChange();
@@ -577,7 +662,31 @@ public sealed class Partition : ILogListener
             Traffic.Produced(header.RecordCount, header.SizeInBytes);
         }
 
-        return new AppendOutcome(ErrorCode.None, null, baseOffset, baseOffset + header.RecordCount, appendTimeMs, _view.LogStartOffset, null);
+        return new AppendOutcome(ErrorCode.None, null, baseOffset, baseOffset + header.RecordCount, appendTimeMs, _view.LogStartOffset, null) { LeaderEpoch = _view.LeaderEpoch };
+    }
+
+    /// <summary>Under the lock. Appends a batch to the log, and notes its producer's sequence.</summary>
+    private LogFault Store(in ReadOnlySequence<byte> batch, in RecordBatchHeader header, Offset baseOffset, LeaderEpoch epoch, in AppendOptions options, long nowMs)
+    {
+        var append = Log.Append(batch, header, baseOffset, epoch, options.DiskWasFull);
+        if (append.Fault != LogFault.None)
+        {
+            return append.Fault;
+        }
+
+        try
+        {
+            _producers.KeepIfDue(baseOffset, append.StartsSegment);
+            _producers.States!.Apply(header, baseOffset, options.Network, nowMs);
+        }
+        catch when (header.HasProducerId)
+        {
+            // The log has the batch. Its producer will send it again, and it would be taken for a new one.
+            Log.Fence("A producer's sequence could not be noted, probably for want of memory. Restart the broker.");
+            throw;
+        }
+
+        return LogFault.None;
     }
 
     /// <summary>Under the lock.</summary>
@@ -600,7 +709,7 @@ public sealed class Partition : ILogListener
 
         if (advanced)
         {
-            _watchers.Notify(this);
+            Notify();
         }
     }
 
@@ -620,8 +729,13 @@ public sealed class Partition : ILogListener
         var highWatermark = Offset.Max(_view.HighWatermark, start);
         if (isLeader && _fenceReason is null)
         {
-            // This is the only in-sync replica, so its log decides which records are safe, by its sync mode. Records that are only in memory never are.
-            highWatermark = Offset.Max(highWatermark, Offset.Min(_flushed, end));
+            // Each log decides by its sync mode which records count as flushed. Records that are only in memory never do.
+            var flushed = Offset.Min(_flushed, end);
+            highWatermark = Offset.Max(highWatermark, _isr?.Committed(flushed, _rules.MinInSyncReplicas) ?? flushed);
+        }
+        else if (!isLeader)
+        {
+            highWatermark = Offset.Max(highWatermark, Offset.Min(_leadersWatermark, Offset.Min(_flushed, end)));
         }
 
         var readableBytes = _view.ReadableBytes;
@@ -632,14 +746,18 @@ public sealed class Partition : ILogListener
         }
 
         var formerStart = _view.LogStartOffset;
-        _view = new ReadView(isLeader, epoch, start, highWatermark, highWatermark, end, readableBytes);
+        _view = new ReadView(isLeader, epoch, start, highWatermark, highWatermark, end, readableBytes) { EpochStartOffset = _isr?.EpochStart ?? Offset.Zero };
         if (start > formerStart)
         {
             // After the view is published, because whoever hears of it looks there.
             Deleted.Note(this, formerStart, start);
         }
 
-        _acks.CompleteUpTo(highWatermark);
+        if (isLeader)
+        {
+            _acks.CompleteUpTo(highWatermark);
+            _deletions?.CompleteUpTo(_isr?.LowWatermark(start) ?? start);
+        }
     }
 
     private long NowMs() => _time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -647,7 +765,7 @@ public sealed class Partition : ILogListener
     private AppendOutcome Duplicate(AppendedBatch original, bool hasAppendTime)
     {
         ProducerFigures.Duplicate();
-        return new AppendOutcome(ErrorCode.None, null, original.FirstOffset, original.NextOffset, hasAppendTime ? original.TimestampMs : -1, _view.LogStartOffset, null);
+        return new AppendOutcome(ErrorCode.None, null, original.FirstOffset, original.NextOffset, hasAppendTime ? original.TimestampMs : -1, _view.LogStartOffset, null) { LeaderEpoch = _view.LeaderEpoch };
     }
 
     private AppendOutcome NotLeader() => Refused(ErrorCode.NotLeaderOrFollower, "This broker does not lead the partition.");

@@ -27,9 +27,30 @@ internal sealed partial class PartitionEvents(ILogger logger, string topic, int 
     [LoggerMessage(5006, LogLevel.Warning, "The broker has no memory for all producers in the log of {Topic}-{Partition}, and forgets the {LeftOut} oldest. A batch that one of them sends again is stored twice.")]
     private static partial void ProducersLeftOut(ILogger logger, string topic, int partition, int leftOut);
 
-    public void Leads(ReadView view, int producers, int leftOut)
+    [LoggerMessage(5007, LogLevel.Information, "Cutting {Topic}-{Partition} from offset {EndOffset} back to {Offset}: its leader does not have these records.")]
+    private static partial void Truncates(ILogger logger, string topic, int partition, Offset endOffset, Offset offset);
+
+    [LoggerMessage(5008, LogLevel.Warning, "Cutting committed records of {Topic}-{Partition}, from offset {Offset} to {HighWatermark}: an unclean election has chosen a leader that lacks them.")]
+    private static partial void TruncatesCommitted(ILogger logger, string topic, int partition, Offset offset, Offset highWatermark);
+
+    [LoggerMessage(5009, LogLevel.Warning, "The replica of {Topic}-{Partition} cannot follow its leader for now, and tries again. {Reason}")]
+    private static partial void CannotFollow(ILogger logger, string topic, int partition, string reason);
+
+    public void Truncates(ReadView view, Offset offset)
     {
-        Leads(logger, topic, partition, view.LeaderEpoch, view.LogStartOffset, view.EndOffset, producers);
+        Truncates(logger, topic, partition, view.EndOffset, offset);
+        if (offset < view.HighWatermark)
+        {
+            TruncatesCommitted(logger, topic, partition, offset, view.HighWatermark);
+        }
+    }
+
+    public void CannotFollow(string reason) => CannotFollow(logger, topic, partition, reason);
+
+    public void Leads(ReadView view, int producers) => Leads(logger, topic, partition, view.LeaderEpoch, view.LogStartOffset, view.EndOffset, producers);
+
+    public void Recovered(int leftOut)
+    {
         if (leftOut > 0)
         {
             ProducersLeftOut(logger, topic, partition, leftOut);

@@ -9,4 +9,8 @@ namespace FlyMQ.Partitions;
 /// Bytes of all batches below the high watermark that this process has appended. The difference between two views is what readers have gained from one to the other.
 /// </param>
 public sealed record ReadView(
-    bool IsLeader, LeaderEpoch LeaderEpoch, Offset LogStartOffset, Offset HighWatermark, Offset LastStableOffset, Offset EndOffset, long ReadableBytes);
+    bool IsLeader, LeaderEpoch LeaderEpoch, Offset LogStartOffset, Offset HighWatermark, Offset LastStableOffset, Offset EndOffset, long ReadableBytes)
+{
+    /// <summary>Where the log ended when this node began to lead other replicas. A high watermark below it may be lower than one that clients have seen (KIP-207).</summary>
+    public Offset EpochStartOffset { get; init; }
+}

@@ -31,6 +31,10 @@ public interface ILogStore : ITailMemory, IAsyncDisposable
     /// </summary>
     ValueTask DeleteAsync(IReadOnlyCollection<TopicIdPartition> ids);
 
+    /// <summary>Deletes logs so that they can be created again, empty, under the same ids. Neither the journal nor the checkpoint has anything of them afterwards.</summary>
+    /// <exception cref="IOException">They may be gone, but must not be created before a later call has succeeded.</exception>
+    ValueTask DiscardAsync(IReadOnlyCollection<TopicIdPartition> ids) => DeleteAsync(ids);
+
     /// <summary>
     /// Takes logs that the cluster's metadata does not know out of the store and keeps their files under another name. Durable when it returns.
     /// </summary>

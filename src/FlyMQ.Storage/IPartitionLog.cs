@@ -90,6 +90,9 @@ public interface IPartitionLog
     /// <remarks>The partition has to resign first. A leader would still remember the batches that are cut, and put them into its snapshots.</remarks>
     ValueTask TruncateAsync(Offset offset);
 
+    /// <summary>Writer. Has a log that ends at offset 0 begin and end at a later one, where its leader's log begins. Durable when it returns.</summary>
+    ValueTask SkipToAsync(Offset start) => throw new NotSupportedException("This log cannot follow a leader.");
+
     /// <summary>
     /// Bytes of all batches below an offset that this process has appended: the difference between two offsets is what lies between them. An offset below
     /// <see cref="TailStartOffset"/> counts as that.

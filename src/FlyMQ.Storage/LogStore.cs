@@ -59,6 +59,7 @@ public sealed class LogStore : ILogStore
         Removals = new FileRemovals(Files, Events, time, () => NeedsRoomSoon, options.Threads ? OnOwnThreadAsync : null);
         _checkpointer = new Checkpointer(Files, options, _logs, Events, Stepped);
         _catalog = new LogCatalog(this, _logs, _folders, _strays, _checkpointer, options.DataDir);
+        Cuts = new LogCuts(this);
         _queue = new SettleQueue(this, _logs, _checkpointer);
         _startsFile = new StartsFile(Files, options.DataDir);
         _roomMaker = new RoomMaker(this, _logs, _queue, _checkpointer, _startsFile, options.Sync);
@@ -169,6 +170,8 @@ public sealed class LogStore : ILogStore
 
     internal FileRemovals Removals { get; }
 
+    internal LogCuts Cuts { get; }
+
     internal TimeProvider Time { get; }
 
     internal StorageEvents Events { get; }
@@ -224,6 +227,11 @@ public sealed class LogStore : ILogStore
         return store;
     }
 
+    /// <summary>What a data folder has of a store. Without the checkpoint, no store has been opened there.</summary>
+    public static StoreFiles FilesIn(string dataDir) => new(
+        Path.Combine(dataDir, StoreCheckpoint.FileName), Path.Combine(dataDir, StoreCheckpoint.CleanShutdown), Path.Combine(dataDir, StartsFile.FileName),
+        Path.Combine(dataDir, TopicsFolder), Path.Combine(dataDir, "journal"));
+
     public IPartitionLog? Find(TopicIdPartition id) => _logs.GetValueOrDefault(id);
 
     public ValueTask<IPartitionLog> CreateAsync(TopicIdPartition id, string topic, LogConfig config) => _catalog.CreateAsync(id, topic, config);
@@ -235,6 +243,18 @@ public sealed class LogStore : ILogStore
     public ValueTask DeleteAsync(TopicIdPartition id) => DeleteAsync([id]);
 
     public ValueTask DeleteAsync(IReadOnlyCollection<TopicIdPartition> ids) => _catalog.DeleteAsync(ids);
+
+    public async ValueTask DiscardAsync(IReadOnlyCollection<TopicIdPartition> ids)
+    {
+        await DeleteAsync(ids).ConfigureAwait(false);
+        // A replay would append the old log's batches to the new one.
+        if (!await Journal.WhenFlushedAsync(Journal.AppendedSequence, waitsForRoom: false).ConfigureAwait(false))
+        {
+            throw new StorageFullException("The journal has no room.");
+        }
+
+        await OnSettlerAsync(RequireWholeCheckpoint).ConfigureAwait(false);
+    }
 
     public ValueTask WaitForRoomAsync(CancellationToken cancellation)
     {
@@ -327,6 +347,15 @@ public sealed class LogStore : ILogStore
 
     /// <inheritdoc cref="Checkpoints.TryWrite"/>
     internal bool TryCheckpoint(bool whole = false, bool withIndexes = false) => _checkpoints.TryWrite(whole, withIndexes);
+
+    /// <summary>Settler. Writes a checkpoint that covers the whole journal.</summary>
+    internal void RequireWholeCheckpoint()
+    {
+        if (!TryCheckpoint(whole: true))
+        {
+            throw new IOException("it could not be noted down in a checkpoint");
+        }
+    }
 
     internal int ApplyRetention(IReadOnlyCollection<PartitionLog> logs)
     {

@@ -230,12 +230,33 @@ internal sealed class PartitionLog : IPartitionLog
         await MarkAsync(JournalRecordKind.Truncate, offset, waitsForRoom: true).ConfigureAwait(false);
         try
         {
-            await _store.OnSettlerAsync(() => new LogTruncation(this).To(offset, CheckpointTruncation)).ConfigureAwait(false);
+            await _store.Cuts.RunAsync(this, () => new LogTruncation(this).Begin(offset)).ConfigureAwait(false);
         }
         catch (IOException e)
         {
             // The journal already has the truncation, but the files or the checkpoint may not. Only a restart, which repeats the truncation, makes them agree again.
             _store.Fail(e, $"The truncation of {Folder} to {offset} failed ({e.Message}); the broker takes no more writes until it is restarted, which repeats it.");
+            throw;
+        }
+    }
+
+    public async ValueTask SkipToAsync(Offset start)
+    {
+        ArgumentOutOfRangeException.ThrowIfNotEqual(EndOffset, Offset.Zero);
+        RequireWritable();
+        try
+        {
+            await _store.Cuts.RunAsync(this, () =>
+            {
+                State.StartOffset = start;
+                Settled.SkipToStart();
+                return new CutFiles(NeedsCheckpoint: true, static () => { });
+            }).ConfigureAwait(false);
+        }
+        catch (IOException e)
+        {
+            // A replay would take the next batch for one after a hole.
+            Fence($"The log could not begin at offset {start}: {e.Message}.");
             throw;
         }
     }
@@ -445,14 +466,6 @@ internal sealed class PartitionLog : IPartitionLog
         {
             // Refuse instead of waiting: the caller, and everybody who waits for it, would wait until the disk has room.
             throw new StorageFullException("The journal has no room: nothing is written until there is some.");
-        }
-    }
-
-    private void CheckpointTruncation()
-    {
-        if (!_store.TryCheckpoint(whole: true))
-        {
-            throw new IOException("it could not be noted down in a checkpoint");
         }
     }
 

@@ -8,7 +8,7 @@ internal static class CoordinatorErrors
     public static ErrorCode ToClient(ErrorCode error) => error switch
     {
         ErrorCode.NotLeaderOrFollower or ErrorCode.KafkaStorageError => ErrorCode.NotCoordinator,
-        ErrorCode.RequestTimedOut or ErrorCode.NotEnoughReplicas => ErrorCode.CoordinatorNotAvailable,
+        ErrorCode.RequestTimedOut or ErrorCode.NotEnoughReplicas or ErrorCode.NotEnoughReplicasAfterAppend => ErrorCode.CoordinatorNotAvailable,
         ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge => ErrorCode.UnknownServerError,
         _ => error,
     };

@@ -153,7 +153,7 @@ internal sealed class ShardLog(Partition partition, LeaderEpoch epoch, TimeProvi
     }
 
     /// <summary>Returns once everything that decisions have seen so far is committed, with an error when it could not be.</summary>
-    public ValueTask<ErrorCode> CommittedAsync(TimeSpan timeout) => partition.WaitForAsync(Required, (int)timeout.TotalMilliseconds, CancellationToken.None);
+    public ValueTask<ErrorCode> CommittedAsync(TimeSpan timeout) => partition.WaitForAsync(Required, epoch, (int)timeout.TotalMilliseconds, CancellationToken.None);
 
     /// <summary>Whether everything below an offset is committed and in a segment.</summary>
     public bool IsSettled(Offset end) => partition.View.HighWatermark >= end && partition.Log.TailStartOffset >= end;

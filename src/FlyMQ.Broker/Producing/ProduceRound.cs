@@ -20,7 +20,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     private const short TopicIdsSince = 13, ZstdSince = 7, BatchesSince = 3;
 
     /// <summary>
-    /// The minimum wait for the flush, even if the request's timeout is shorter. That timeout is meant for followers, which do not exist yet. A client that gets
+    /// The minimum wait for the flush, even if the request's timeout is shorter. That timeout is meant for followers. A client that gets
     /// REQUEST_TIMED_OUT sends its records again, although they are written. So the wait is longer than clients keep a silent connection by default.
     /// </summary>
     private const int MinFlushWaitMs = 120_000;
@@ -195,6 +195,11 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         var batch = data.Records ?? ReadOnlySequence<byte>.Empty;
         _tracing?.Begin(topic.Name, data.Index, batch);
         var (error, message) = Find(topic, data.Index, out var partition);
+        if (partition is null)
+        {
+            NoteOrderOfMissing(topic, data.Index, error, batch);
+        }
+
         PartitionProduceResponse answer;
         try
         {
@@ -401,10 +406,10 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         }
 
         context.Latency.Add(partition.Traffic.ProduceLatency);
-        // acks=1 waits like acks=all. Until the journal has written a batch, a killed process would lose it (docs/decisions/0034).
-        if (request.Acks != 0 && partition.View.HighWatermark < outcome.Required)
+        // acks=1 waits for this node's flush. Until the journal has written a batch, a killed process would lose it (docs/decisions/0034).
+        if (request.Acks != 0 && (partition.IsReplicated || partition.View.HighWatermark < outcome.Required))
         {
-            (_waits ??= []).Add(new Wait(partition, outcome.Required, answer, _tracing?.Trace));
+            (_waits ??= []).Add(new Wait(partition, outcome.Required, outcome.LeaderEpoch, answer, _tracing?.Trace));
         }
 
         return answer;
@@ -429,6 +434,18 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         }
     }
 
+    // Another node may name this one as the leader before the partition is open here. Nothing can remember the refusal then, and the producer's next batch could be appended first.
+    private void NoteOrderOfMissing(ProduceRequest.TopicProduceData topic, int index, ErrorCode error, in ReadOnlySequence<byte> batch)
+    {
+        var image = services.Lookup.Metadata.Image;
+        var known = context.Version >= TopicIdsSince ? image.TopicOrNull(topic.TopicId) : image.TopicOrNull(topic.Name);
+        var mayOpenSoon = known?.PartitionOrNull(index) is { } state ? state.Replicas.Contains(services.NodeId) : !image.Deleted.Contains(topic.TopicId);
+        if (image.Brokers.Count > 1 && mayOpenSoon && error.IsRetriable() && RecordBatchValidator.ValidateLayout(batch, out var header) == RecordBatchFault.None && header.HasProducerId)
+        {
+            _closeReason ??= "An idempotent producer has written to a partition that this node does not have yet. It sends its batches again, in their order.";
+        }
+    }
+
     private static PartitionProduceResponse Failed(int index, ErrorCode error, string? message)
         => new() { Index = index, ErrorCode = error, ErrorMessage = message, BaseOffset = -1 };
 
@@ -438,11 +455,14 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     {
         // All partitions share one timeout, for the client waits for their one answer.
         var began = services.Time.GetTimestamp();
-        var timeoutMs = Math.Max(MinFlushWaitMs, request.TimeoutMs);
-        foreach (var (partition, required, answer, trace) in waits)
+        foreach (var (partition, required, epoch, answer, trace) in waits)
         {
-            var leftMs = timeoutMs - services.Time.GetElapsedTime(began).TotalMilliseconds;
-            var error = await partition.WaitForAsync(required, (int)Math.Max(0, leftMs), context.Aborted).ConfigureAwait(false);
+            var waitsForFollowers = request.Acks == -1 && partition.IsReplicated;
+            var timeoutMs = waitsForFollowers ? request.TimeoutMs : Math.Max(MinFlushWaitMs, request.TimeoutMs);
+            var leftMs = (int)Math.Max(0, timeoutMs - services.Time.GetElapsedTime(began).TotalMilliseconds);
+            var error = await (waitsForFollowers
+                ? partition.WaitForAsync(required, epoch, leftMs, context.Aborted)
+                : partition.WaitForFlushAsync(required, epoch, leftMs, context.Aborted)).ConfigureAwait(false);
             trace?.Waited();
             if (error != ErrorCode.None)
             {
@@ -457,5 +477,5 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         return _response;
     }
 
-    private readonly record struct Wait(Partition Partition, Offset Required, PartitionProduceResponse Answer, ProduceTrace? Trace);
+    private readonly record struct Wait(Partition Partition, Offset Required, LeaderEpoch Epoch, PartitionProduceResponse Answer, ProduceTrace? Trace);
 }

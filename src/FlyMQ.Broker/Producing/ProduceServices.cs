@@ -9,6 +9,8 @@ namespace FlyMQ.Broker.Producing;
 /// <summary>The parts of the broker that every produce works with.</summary>
 internal sealed record ProduceServices(PartitionLookup Lookup, ILogStore Logs, HeavyWork Heavy, TimeProvider Time, RequestTracing? Tracing)
 {
+    public int NodeId { get; init; }
+
     public CodecWork Codecs { get; init; } = new(Time, WorkLimits.Plenty);
 
     public WorkLimits Limits { get; init; } = WorkLimits.Plenty;

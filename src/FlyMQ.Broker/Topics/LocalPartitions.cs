@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Partitions;
+using FlyMQ.Partitions.Replication;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Storage;
@@ -40,6 +41,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     private readonly LocalProgress _progress = new();
     private readonly HashSet<TopicIdPartition> _underWay = [];
     private readonly HashSet<Guid> _toRetry = [];
+    private readonly List<(string Topic, TopicIdPartition Id)> _toDiscard = [];
     private readonly ITimer _retry;
     private readonly ITimer _expiry;
     private readonly int _nodeId;
@@ -78,6 +80,9 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     /// <summary>Told when a partition of this node is led or no longer led. Called on its loop.</summary>
     public event Action<Partition, bool>? LeadershipChanged;
 
+    /// <summary>Told the leader of a partition with several replicas, whenever it may have changed; <see cref="PartitionImage.NoLeader"/> also when the partition closes. Called on its loop.</summary>
+    public event Action<Partition, int>? Assigned;
+
     /// <summary>The leaders that clients are told.</summary>
     public NamedLeaders Leaders { get; }
 
@@ -104,6 +109,22 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     public (ErrorCode Error, string Message)? RefusalOf(int partitions, ImageLimits limits) =>
         limits.RefusalOfPartitions(_metadata.Image, partitions)
         ?? ((RefusalWhileDeleting(partitions, limits) ?? _logs.RefusalOf(partitions)) is { } refusal ? (ErrorCode.KafkaStorageError, refusal) : null);
+
+    /// <summary>Replaces a follower's log by an empty one, unless the leader epoch in which that was allowed is over. Any thread.</summary>
+    public void Discard(Partition partition, LeaderEpoch epoch) => Post(() =>
+    {
+        if (_partitions.Find(partition.Id) != partition || partition.View.LeaderEpoch != epoch || _logs.Failure is not null)
+        {
+            return;
+        }
+
+        _events.CopiesAgain(partition.Topic, partition.Id.Partition, partition.Log.FenceReason ?? "Its leader no longer has the records that follow it.");
+        Close(partition);
+        _underWay.Add(partition.Id);
+        _toDiscard.Add((partition.Topic, partition.Id));
+        // Behind the other requests that have come, because each call writes a checkpoint.
+        Post(DiscardLogs);
+    });
 
     /// <summary>Stops following and closes all partitions.</summary>
     public async ValueTask DisposeAsync()
@@ -295,6 +316,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     {
         Guid[] topics = [.. _toRetry];
         _toRetry.Clear();
+        DiscardLogs();
         var underWay = _underWay.Select(id => id.TopicId).ToHashSet();
         foreach (var topic in topics.Select(_image.TopicOrNull).OfType<TopicImage>())
         {
@@ -308,6 +330,50 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
                 Update(topic, _image.Version);
             }
         }
+    }
+
+    private void DiscardLogs()
+    {
+        foreach (var ofTopic in _toDiscard.GroupBy(log => (Name: log.Topic, log.Id.TopicId), log => log.Id))
+        {
+            var ((name, topicId), ids) = (ofTopic.Key, ofTopic.ToArray());
+            _files.Delete(name, _image.Version, async () =>
+            {
+                try
+                {
+                    await _logs.DiscardAsync(ids).ConfigureAwait(false);
+                    Post(() => Discarded(topicId, ids));
+                }
+                catch (IOException e)
+                {
+                    _events.CannotDiscard(name, e.Message);
+                    Post(() =>
+                    {
+                        _toDiscard.AddRange(ids.Select(id => (name, id)));
+                        RetryLater(topicId);
+                    });
+                }
+            });
+        }
+
+        _toDiscard.Clear();
+    }
+
+    private void Discarded(Guid topicId, TopicIdPartition[] ids)
+    {
+        _underWay.ExceptWith(ids);
+        if (_image.TopicOrNull(topicId) is { } topic)
+        {
+            Update(topic, _image.Version);
+        }
+    }
+
+    private void Close(Partition partition)
+    {
+        _partitions.Remove(partition);
+        LeadershipChanged?.Invoke(partition, false);
+        Assigned?.Invoke(partition, PartitionImage.NoLeader);
+        partition.Close();
     }
 
     private void ExpireProducers()
@@ -335,6 +401,12 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
 
     private void FollowLeader(Partition partition, PartitionImage state)
     {
+        if (state.Replicas.Length > 1)
+        {
+            Assign(partition, state);
+            return;
+        }
+
         partition.Replicas = new ReplicaCounts(state.Isr.Length, state.Replicas.Length);
         var leads = state.Leader == _nodeId;
         var view = partition.View;
@@ -354,6 +426,22 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
         }
 
         LeadershipChanged?.Invoke(partition, leads);
+    }
+
+    private void Assign(Partition partition, PartitionImage state)
+    {
+        var before = partition.View;
+        if (!partition.Assign(new ReplicaAssignment(_nodeId, state.Leader, state.LeaderEpoch, state.PartitionEpoch, state.Replicas, state.Isr, state.Eligible)))
+        {
+            RetryLater(partition.Id.TopicId);
+        }
+
+        Assigned?.Invoke(partition, state.Leader);
+        var after = partition.View;
+        if (after.IsLeader != before.IsLeader || (after.IsLeader && after.LeaderEpoch != before.LeaderEpoch))
+        {
+            LeadershipChanged?.Invoke(partition, after.IsLeader);
+        }
     }
 
     private void Configure(TopicImage? topic, IEnumerable<Partition> partitions)
@@ -376,9 +464,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
         TopicIdPartition[] ids = [.. Enumerable.Range(0, topic.Partitions.Length).Select(index => new TopicIdPartition(topic.Id, index))];
         foreach (var partition in ids.Select(_partitions.Find).OfType<Partition>())
         {
-            _partitions.Remove(partition);
-            LeadershipChanged?.Invoke(partition, false);
-            partition.Close();
+            Close(partition);
         }
 
         Leaders.Forget(topic.Id);
@@ -415,7 +501,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     // Before the image is followed, for a topic of the image may need the name of such a log's folder.
     private async Task LeaveUnknownLogsAsync(ClusterImage image)
     {
-        var unknown = _logs.Logs.Where(log => image.PartitionOrNull(log.Id) is null && log.Topic != TopicNames.Canary).ToLookup(log => image.Deleted.Contains(log.Id.TopicId));
+        var unknown = _logs.Logs.Where(log => image.PartitionOrNull(log.Id)?.Replicas.Contains(_nodeId) != true && log.Topic != TopicNames.Canary).ToLookup(log => image.Deleted.Contains(log.Id.TopicId));
         foreach (var log in unknown[true].DistinctBy(log => log.Id.TopicId))
         {
             _events.DeletionFinished(log.Topic, log.Id.TopicId);

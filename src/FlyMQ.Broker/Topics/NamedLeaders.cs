@@ -23,6 +23,11 @@ internal sealed class NamedLeaders(int nodeId, PartitionSet partitions)
         // Clients ignore a leader epoch below the one they know, and a topic that was created again begins with a low one. No epoch is always accepted.
         : [.. topic.Partitions.Select((partition, index) => IsReady(topic, index) ? partition : partition with { Leader = PartitionImage.NoLeader, LeaderEpoch = LeaderEpoch.None })];
 
+    /// <summary>The node that admin clients are sent to. Any node forwards their changes, so during an election it is any active one.</summary>
+    public static int ControllerOf(ClusterImage image, int? quorumLeader) => quorumLeader is { } leader && image.BrokerOrNull(leader) is { Fenced: false }
+        ? leader
+        : image.Brokers.Values.FirstOrDefault(b => b.IsActive)?.Id ?? quorumLeader ?? -1;
+
     /// <summary>Notes whether all partitions of a topic are led as this image says. Called by the loop that opens them.</summary>
     public void Follow(TopicImage topic)
     {

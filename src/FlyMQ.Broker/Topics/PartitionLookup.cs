@@ -11,14 +11,25 @@ namespace FlyMQ.Broker.Topics;
 /// <summary>Finds the partitions that produces and fetches ask for: by topic id in versions that have one (KIP-516), by name in older ones.</summary>
 internal sealed record PartitionLookup(PartitionSet Partitions, IMetadataQuorum Metadata)
 {
-    /// <returns>UNKNOWN_TOPIC_ID or UNKNOWN_TOPIC_OR_PARTITION when this node does not have the partition.</returns>
+    /// <returns>NOT_LEADER_OR_FOLLOWER for a partition that other nodes have. Else UNKNOWN_TOPIC_ID or UNKNOWN_TOPIC_OR_PARTITION when this node does not have it.</returns>
     public ErrorCode Find(bool byId, Guid topicId, string topic, int index, out Partition? partition)
     {
         partition = byId ? Partitions.Find(new TopicIdPartition(topicId, index)) : Partitions.Find(topic, index);
-        return partition is not null ? ErrorCode.None
-            : byId && Metadata.Image.TopicOrNull(topicId) is null ? ErrorCode.UnknownTopicId
-            : ErrorCode.UnknownTopicOrPartition;
+        if (partition is not null)
+        {
+            return ErrorCode.None;
+        }
+
+        var known = byId ? Metadata.Image.TopicOrNull(topicId) : Metadata.Image.TopicOrNull(topic);
+        return byId && known is null ? ErrorCode.UnknownTopicId : ErrorOfMissing(Metadata, known, index);
     }
+
+    /// <summary>The error for a partition that is not open on this node.</summary>
+    public static ErrorCode ErrorOfMissing(IMetadataQuorum? metadata, string topic, int index) =>
+        metadata is null ? ErrorCode.UnknownTopicOrPartition : ErrorOfMissing(metadata, metadata.Image.TopicOrNull(topic), index);
+
+    private static ErrorCode ErrorOfMissing(IMetadataQuorum metadata, TopicImage? topic, int index) =>
+        topic?.PartitionOrNull(index) is not null && metadata.Image.Brokers.Count > 1 ? ErrorCode.NotLeaderOrFollower : ErrorCode.UnknownTopicOrPartition;
 
     /// <summary>The same for a client that wants to do something with the topic. If it may not, the answer does not depend on whether the topic exists.</summary>
     /// <param name="operation"><see cref="AclOperation.ClusterAction"/> for another broker, which needs it on the cluster.</param>

@@ -3,20 +3,40 @@ using FlyMQ.Metadata;
 
 namespace FlyMQ.Broker.Topics;
 
-/// <summary>Assigns the replicas of new partitions to brokers. Pure: round robin over the active brokers, each partition one further.</summary>
+/// <summary>
+/// Assigns the replicas of new partitions to brokers. Pure. Leaders go round the brokers, and a partition's replicas go to different racks as long as there are any.
+/// Fenced brokers get replicas only if there are too few active ones, so that topics can be created while a node is down.
+/// </summary>
 internal static class ReplicaPlacement
 {
-    /// <returns>Null when no broker is active, or fewer than there are replicas.</returns>
+    /// <param name="firstPartition">The number of partitions that were placed before, in all topics. The round goes on from there.</param>
+    /// <returns>Null when no broker is active, or fewer are registered than there are replicas.</returns>
     public static ImmutableArray<ImmutableArray<int>>? Place(ClusterImage image, int firstPartition, int partitions, int replicationFactor)
     {
-        int[] brokers = [.. image.Brokers.Values.Where(b => b.IsActive).Select(b => b.Id)];
-        if (brokers.Length == 0 || replicationFactor > brokers.Length)
+        BrokerImage[] brokers = [.. image.Brokers.Values.Where(b => b.IsActive)];
+        if (brokers.Length == 0 || replicationFactor > image.Brokers.Count)
         {
             return null;
         }
 
+        brokers = brokers.Length >= replicationFactor ? brokers : [.. image.Brokers.Values];
         // Partitions share their lists. A request of a hundred bytes can ask for thousands, and its command may wait with many others.
-        var lists = brokers.Select((_, first) => Enumerable.Range(first, replicationFactor).Select(r => brokers[r % brokers.Length]).ToImmutableArray()).ToArray();
-        return [.. Enumerable.Range(firstPartition, partitions).Select(p => lists[p % brokers.Length])];
+        var lists = new ImmutableArray<int>[brokers.Length * Math.Max(1, brokers.Length - 1)];
+        return [.. Enumerable.Range(firstPartition, partitions).Select(p => p % lists.Length).Select(turn => lists[turn].IsDefault ? lists[turn] = Replicas(brokers, turn, replicationFactor) : lists[turn])];
+    }
+
+    // Each round has other followers first, so that the leaderships of a failed broker go to all others.
+    private static ImmutableArray<int> Replicas(BrokerImage[] brokers, int turn, int count)
+    {
+        var (round, leader) = Math.DivRem(turn, brokers.Length);
+        List<BrokerImage> chosen = [brokers[leader]];
+        List<BrokerImage> others = [.. Enumerable.Range(0, brokers.Length - 1).Select(i => brokers[(leader + 1 + ((round + i) % (brokers.Length - 1))) % brokers.Length])];
+        while (chosen.Count < count)
+        {
+            chosen.Add(others.MinBy(other => chosen.Count(b => b.Rack == other.Rack))!);
+            others.Remove(chosen[^1]);
+        }
+
+        return [.. chosen.Select(b => b.Id)];
     }
 }

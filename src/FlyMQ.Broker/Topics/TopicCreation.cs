@@ -53,9 +53,9 @@ internal sealed class TopicCreation(IMetadataQuorum metadata, TopicProposals pro
 
         var image = metadata.Image;
         var isOffsets = topic == TopicNames.ConsumerOffsets;
-        // An internal topic is better on fewer nodes than not there at all.
-        var replicas = isOffsets ? Math.Min(defaults.OffsetsReplicationFactor, image.Brokers.Values.Count(b => b.IsActive)) : defaults.ReplicationFactor;
-        if (ReplicaPlacement.Place(image, 0, isOffsets ? defaults.OffsetsPartitions : defaults.NumPartitions, replicas) is not { } assignments)
+        // It cannot get more replicas later, so it waits for nodes that have not registered yet.
+        var replicas = isOffsets ? Math.Min(defaults.OffsetsReplicationFactor, Math.Max(1, metadata.Voters.Length)) : defaults.ReplicationFactor;
+        if (ReplicaPlacement.Place(image, image.PartitionCount, isOffsets ? defaults.OffsetsPartitions : defaults.NumPartitions, replicas) is not { } assignments)
         {
             return ErrorCode.InvalidReplicationFactor;
         }

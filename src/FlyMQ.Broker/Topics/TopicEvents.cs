@@ -25,4 +25,10 @@ internal sealed partial class TopicEvents(ILogger logger)
 
     [LoggerMessage(4506, LogLevel.Warning, "The broker starts under its last registration, and registers again when there is room. {Reason}")]
     public partial void RegistersLater(string? reason);
+
+    [LoggerMessage(4507, LogLevel.Warning, "Deleting this node's replica of {Topic}-{Partition}, to copy it again from its leader. {Reason}")]
+    public partial void CopiesAgain(string topic, int partition, string reason);
+
+    [LoggerMessage(4508, LogLevel.Warning, "Replicas of {Topic} cannot be emptied yet; it is tried again. {Message}")]
+    public partial void CannotDiscard(string topic, string message);
 }

@@ -1,3 +1,4 @@
+using FlyMQ.Broker.Cluster;
 using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Fetching;
 using FlyMQ.Broker.Network;
@@ -40,6 +41,7 @@ public sealed record BrokerOptions
         Authorization = AuthorizationKeys.Read(values);
         Fetch = FetchKeys.Read(values);
         Topics = TopicKeys.Read(values);
+        Replication = ReplicationKeys.Read(values);
         Producers = ProducerKeys.Read(values);
         Groups = GroupKeys.Read(values);
         Logging = LoggingOptions.From(values);
@@ -100,6 +102,8 @@ public sealed record BrokerOptions
     public FetchLimits Fetch { get; init; }
 
     public TopicDefaults Topics { get; init; }
+
+    public ReplicationOptions Replication { get; init; }
 
     public ProducerOptions Producers { get; init; }
 

@@ -10,6 +10,8 @@ public sealed record AlterPartition(Guid Id, int BrokerId, long BrokerEpoch, Imm
 {
     internal override CommandType Type => CommandType.AlterPartition;
 
+    internal override bool IsVital => true;
+
     internal override void Write(MetadataWriter writer)
     {
         writer.Int(BrokerId);
@@ -21,29 +23,30 @@ public sealed record AlterPartition(Guid Id, int BrokerId, long BrokerEpoch, Imm
             w.Int(c.LeaderEpoch.Value);
             w.Int(c.PartitionEpoch);
             w.Ints(c.NewIsr.AsSpan());
+            if (!c.BrokerEpochs.IsEmpty)
+            {
+                w.List(c.BrokerEpochs, static (w, epoch) => w.Int(epoch));
+            }
         });
     }
 
     internal static AlterPartition Read(Guid id, ref MetadataReader reader) => new(id, reader.Int32(), reader.Int(),
-        reader.List(static (ref MetadataReader r) => new PartitionChange(r.Uuid(), r.Int32(), new LeaderEpoch(r.Int32()), r.Int32(), r.Ints())));
+        reader.List(static (ref MetadataReader r) => new PartitionChange(r.Uuid(), r.Int32(), new LeaderEpoch(r.Int32()), r.Int32(), r.Ints())
+        {
+            BrokerEpochs = r.List(static (ref MetadataReader r) => r.Int()),
+        }));
 
     internal override CommandResult Apply(ImageEdit edit) =>
         Registrations.Check(edit.Image, BrokerId, BrokerEpoch)
-        ?? CommandResult.Ok with { Items = [.. Changes.Select(c => Change(edit, c))] };
+        ?? PartitionEdits.Apply(edit, Changes, static c => new TopicIdPartition(c.TopicId, c.Partition), ErrorCode.UnknownTopicId, Change);
 
-    private CommandItem Change(ImageEdit edit, PartitionChange change)
+    private (ErrorCode, PartitionImage) Change(Leaderships leaderships, PartitionImage partition, PartitionChange change) => Judge(leaderships.Image, partition, change) switch
     {
-        var topic = edit.Image.TopicOrNull(change.TopicId);
-        var partition = topic?.PartitionOrNull(change.Partition);
-        var error = partition is null ? ErrorCode.UnknownTopicId : Judge(edit.Image, partition, change);
-        if (error == ErrorCode.None && topic is not null && partition is not null)
-        {
-            var next = partition with { Isr = change.NewIsr, PartitionEpoch = partition.PartitionEpoch + 1 };
-            edit.Put(topic with { Partitions = topic.Partitions.SetItem(change.Partition, next) });
-        }
-
-        return new CommandItem(topic?.Name ?? "", change.TopicId, change.Partition, error);
-    }
+        ErrorCode.None => (ErrorCode.None, leaderships.WithIsr(partition, change.NewIsr)),
+        // An earlier copy of the request may still be on its way. The new epoch tells the leader that none can take effect any more.
+        ErrorCode.IneligibleReplica when !change.BrokerEpochs.IsEmpty => (ErrorCode.IneligibleReplica, partition with { PartitionEpoch = partition.PartitionEpoch + 1 }),
+        var error => (error, partition),
+    };
 
     private ErrorCode Judge(ClusterImage image, PartitionImage partition, PartitionChange change) => change switch
     {
@@ -54,6 +57,7 @@ public sealed record AlterPartition(Guid Id, int BrokerId, long BrokerEpoch, Imm
         _ when change.PartitionEpoch < partition.PartitionEpoch => ErrorCode.InvalidUpdateVersion,
         _ when !change.NewIsr.Contains(BrokerId) || change.NewIsr.Any(id => !partition.Replicas.Contains(id)) => ErrorCode.InvalidRequest,
         _ when change.NewIsr.Any(id => image.BrokerOrNull(id) is not { IsActive: true }) => ErrorCode.IneligibleReplica,
+        _ when change.NewIsr.Zip(change.BrokerEpochs).Any(m => m.Second >= 0 && m.Second != image.Brokers[m.First].Epoch) => ErrorCode.IneligibleReplica,
         _ => ErrorCode.None,
     };
 }

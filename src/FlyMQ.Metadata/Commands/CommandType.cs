@@ -15,6 +15,7 @@ internal enum CommandType
     AlterPartition = 10,
     ElectLeaders = 11,
     AlterScramCredentials = 12,
+    WithdrawReplicas = 15,
     CreateAcls = 20,
     DeleteAcls = 21,
     KeepAuditHead = 30,

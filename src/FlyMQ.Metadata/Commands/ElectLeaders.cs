@@ -11,6 +11,8 @@ namespace FlyMQ.Metadata.Commands;
 /// </summary>
 public sealed record ElectLeaders(Guid Id, bool Unclean, ImmutableArray<TopicIdPartition> Partitions) : MetadataCommand(Id)
 {
+    private static readonly TopicImage AnyTopic = new(Guid.Empty, "", false, [], ClusterImage.NoConfigs);
+
     internal override CommandType Type => CommandType.ElectLeaders;
 
     internal override void Write(MetadataWriter writer)
@@ -26,33 +28,17 @@ public sealed record ElectLeaders(Guid Id, bool Unclean, ImmutableArray<TopicIdP
     internal static ElectLeaders Read(Guid id, ref MetadataReader reader) =>
         new(id, reader.Bool(), reader.List(static (ref MetadataReader r) => new TopicIdPartition(r.Uuid(), r.Int32())));
 
-    internal override CommandResult Apply(ImageEdit edit) => CommandResult.Ok with { Items = [.. Partitions.Select(p => Elect(edit, p))] };
+    internal override CommandResult Apply(ImageEdit edit) =>
+        PartitionEdits.Apply(edit, Partitions, static id => id, ErrorCode.UnknownTopicOrPartition, (topic, partition, _) => Outcome(topic, partition, Unclean));
 
     /// <summary>The result that an election would have. Handlers propose only elections for which this is no error.</summary>
     public static ErrorCode Judge(ClusterImage image, PartitionImage? partition, bool unclean) => partition is null
         ? ErrorCode.UnknownTopicOrPartition
-        : Outcome(image, partition, unclean).Error;
+        // Whether there is a leader to elect does not depend on the topic.
+        : Outcome(new Leaderships(image, AnyTopic), partition, unclean).Error;
 
-    private CommandItem Elect(ImageEdit edit, TopicIdPartition id)
-    {
-        var topic = edit.Image.TopicOrNull(id.TopicId);
-        var partition = topic?.PartitionOrNull(id.Partition);
-        if (topic is null || partition is null)
-        {
-            return new CommandItem("", id.TopicId, id.Partition, ErrorCode.UnknownTopicOrPartition);
-        }
-
-        var (error, next) = Outcome(edit.Image, partition, Unclean);
-        if (error == ErrorCode.None)
-        {
-            edit.Put(topic with { Partitions = topic.Partitions.SetItem(id.Partition, next) });
-        }
-
-        return new CommandItem(topic.Name, topic.Id, id.Partition, error);
-    }
-
-    private static (ErrorCode Error, PartitionImage Next) Outcome(ClusterImage image, PartitionImage partition, bool unclean) =>
-        unclean ? ElectAny(image, partition) : ElectPreferred(image, partition);
+    private static (ErrorCode Error, PartitionImage Next) Outcome(Leaderships topic, PartitionImage partition, bool unclean) =>
+        unclean ? ElectAny(topic, partition) : ElectPreferred(topic.Image, partition);
 
     private static (ErrorCode, PartitionImage) ElectPreferred(ClusterImage image, PartitionImage partition)
     {
@@ -63,21 +49,23 @@ public sealed record ElectLeaders(Guid Id, bool Unclean, ImmutableArray<TopicIdP
                 : (ErrorCode.PreferredLeaderNotAvailable, partition);
     }
 
-    private static (ErrorCode, PartitionImage) ElectAny(ClusterImage image, PartitionImage partition)
+    private static (ErrorCode, PartitionImage) ElectAny(Leaderships topic, PartitionImage partition)
     {
         if (partition.HasLeader)
         {
             return (ErrorCode.ElectionNotNeeded, partition);
         }
 
-        var leader = Leaderships.Choose(image, partition.Replicas, partition.Isr);
-        if (leader == PartitionImage.NoLeader)
+        if (topic.Elect(partition) is { HasLeader: true } clean)
         {
-            leader = Leaderships.Choose(image, partition.Replicas, partition.Replicas);
+            return (ErrorCode.None, clean);
         }
 
+        // An emptied replica would have the others cut all their records when they return.
+        var whole = partition.Replicas.RemoveRange(partition.Incomplete);
+        var leader = topic.Choose(partition, whole.IsEmpty ? partition.Replicas : whole);
         return leader == PartitionImage.NoLeader
             ? (ErrorCode.EligibleLeadersNotAvailable, partition)
-            : (ErrorCode.None, Leaderships.WithLeader(partition.Isr.Contains(leader) ? partition : partition with { Isr = [leader] }, leader));
+            : (ErrorCode.None, Leaderships.WithLeader(partition with { Isr = [leader], Eligible = [], Incomplete = partition.Incomplete.Remove(leader) }, leader));
     }
 }

@@ -1,48 +1,30 @@
 using System.Collections.Immutable;
+using System.Globalization;
 using FlyMQ.Records;
 
 namespace FlyMQ.Metadata.Commands;
 
 /// <summary>
-/// Moves leaders between replicas. Only a member of the ISR that is active may lead; the last member of an ISR stays in it while away
-/// (KIP-841), because it alone is known to have every acknowledged record.
+/// Moves the leaders and in-sync sets of one topic's partitions. Only an active replica that has every committed record may lead: a member of the ISR, or else an eligible one (KIP-966).
+/// The last member of an ISR stays in it while away (KIP-841). A method that changes nothing returns the same object.
 /// </summary>
-internal static class Leaderships
+internal readonly record struct Leaderships(ClusterImage Image, TopicImage Topic)
 {
+    private const string MinInSyncKey = "min.insync.replicas";
+
     /// <summary>Takes a broker that is no longer active out of leaderships and in-sync sets.</summary>
-    public static void Leave(ImageEdit edit, int broker) => ForEachPartition(edit, broker, static (image, partition, broker) =>
-    {
-        var isr = partition.Isr.Length > 1 ? partition.Isr.Remove(broker) : partition.Isr;
-        return partition.Leader == broker
-            ? WithLeader(partition with { Isr = isr }, Choose(image, partition.Replicas, isr))
-            : isr.Length != partition.Isr.Length ? partition with { Isr = isr, PartitionEpoch = partition.PartitionEpoch + 1 } : partition;
-    });
+    public static void Leave(ImageEdit edit, int broker) => PartitionEdits.OfBroker(edit, broker, (topic, partition) => topic.Leave(partition, broker));
 
     /// <summary>Gives an active broker the partitions that wait for it.</summary>
     public static void Return(ImageEdit edit, int broker)
     {
-        if (edit.Image.BrokerOrNull(broker) is not { IsActive: true })
+        if (edit.Image.BrokerOrNull(broker) is { IsActive: true })
         {
-            return;
+            PartitionEdits.OfBroker(edit, broker, (topic, partition) => !partition.HasLeader && MayLead(partition, broker) ? topic.Elect(partition) : partition);
         }
-
-        ForEachPartition(edit, broker, static (image, partition, broker) =>
-            !partition.HasLeader && partition.Isr.Contains(broker) ? WithLeader(partition, Choose(image, partition.Replicas, partition.Isr)) : partition);
     }
 
-    /// <summary>The first replica in preference order that is in sync and active, or <see cref="PartitionImage.NoLeader"/>.</summary>
-    public static int Choose(ClusterImage image, ImmutableArray<int> replicas, ImmutableArray<int> isr)
-    {
-        foreach (var replica in replicas)
-        {
-            if (isr.Contains(replica) && image.BrokerOrNull(replica) is { IsActive: true })
-            {
-                return replica;
-            }
-        }
-
-        return PartitionImage.NoLeader;
-    }
+    public static bool MayLead(PartitionImage partition, int broker) => partition.Isr.Contains(broker) || partition.Eligible.Contains(broker);
 
     public static PartitionImage WithLeader(PartitionImage partition, int leader) => partition with
     {
@@ -51,25 +33,69 @@ internal static class Leaderships
         PartitionEpoch = partition.PartitionEpoch + 1,
     };
 
-    private static void ForEachPartition(ImageEdit edit, int broker, Func<ClusterImage, PartitionImage, int, PartitionImage> change)
+    /// <summary>The first replica in preference order that is among the candidates and active, or <see cref="PartitionImage.NoLeader"/>.</summary>
+    public int Choose(PartitionImage partition, ImmutableArray<int> candidates)
     {
-        foreach (var topic in edit.Image.TopicsById.Values)
+        foreach (var replica in partition.Replicas)
         {
-            ImmutableArray<PartitionImage>.Builder? changed = null;
-            for (var i = 0; i < topic.Partitions.Length; i++)
+            if (candidates.Contains(replica) && Image.BrokerOrNull(replica) is { IsActive: true })
             {
-                var partition = topic.Partitions[i];
-                if (partition.Replicas.Contains(broker) && change(edit.Image, partition, broker) is var next && !ReferenceEquals(next, partition))
-                {
-                    changed ??= topic.Partitions.ToBuilder();
-                    changed[i] = next;
-                }
-            }
-
-            if (changed is not null)
-            {
-                edit.Put(topic with { Partitions = changed.MoveToImmutable() });
+                return replica;
             }
         }
+
+        return PartitionImage.NoLeader;
     }
+
+    /// <summary>Begins a leader epoch, without a leader if none may lead.</summary>
+    public PartitionImage Elect(PartitionImage partition)
+    {
+        var leader = Choose(partition, partition.Isr);
+        return leader == PartitionImage.NoLeader && Choose(partition, partition.Eligible) is var eligible and not PartitionImage.NoLeader
+            ? WithIsr(WithLeader(partition, eligible), [eligible]) with { PartitionEpoch = partition.PartitionEpoch + 1 }
+            : WithLeader(partition, leader);
+    }
+
+    /// <summary>Replaces the ISR. Below the minimum its former members stay eligible, and the leader commits nothing without them.</summary>
+    public PartitionImage WithIsr(PartitionImage partition, ImmutableArray<int> isr) => partition with
+    {
+        Isr = isr,
+        Eligible = isr.Length >= MinInSync(partition) ? [] : [.. partition.Eligible.Union(partition.Isr).Except(isr)],
+        Incomplete = partition.Incomplete.RemoveRange(isr),
+        PartitionEpoch = partition.PartitionEpoch + 1,
+    };
+
+    /// <summary>Takes a replica that has all its records out of the leadership and, unless it is the last, out of the ISR.</summary>
+    public PartitionImage Leave(PartitionImage partition, int broker) =>
+        ElectIfLedBy(broker, partition, partition.Isr.Length > 1 && partition.Isr.Contains(broker) ? WithIsr(partition, partition.Isr.Remove(broker)) : partition);
+
+    /// <summary>Takes a replica that may lack committed records out of everything from which it could be elected.</summary>
+    public PartitionImage Disqualify(PartitionImage partition, int broker)
+    {
+        var next = WithIsr(partition, partition.Isr.Remove(broker));
+        return ElectIfLedBy(broker, partition, next with { Eligible = next.Eligible.Remove(broker) });
+    }
+
+    /// <summary>The same for a replica that has lost records for sure. An only replica goes on with what it has.</summary>
+    public PartitionImage Lose(PartitionImage partition, int broker) =>
+        partition.Replicas.Length == 1 ? partition : Disqualify(partition, broker) with { Incomplete = partition.Incomplete.Remove(broker).Add(broker) };
+
+    /// <summary>The value that the partition's leader goes by. Every node finds the same, because all sources are in the image.</summary>
+    public int MinInSync(PartitionImage partition)
+    {
+        if (partition.Replicas.Length == 1)
+        {
+            return 1;
+        }
+
+        var broker = partition.HasLeader ? partition.Leader : partition.Replicas[0];
+        var set = Topic.Configs.GetValueOrDefault(MinInSyncKey)
+            ?? Image.ConfigsOf(ConfigResource.Broker(broker)).GetValueOrDefault(MinInSyncKey)
+            ?? Image.ConfigsOf(ConfigResource.AllBrokers).GetValueOrDefault(MinInSyncKey);
+        var wanted = int.TryParse(set, CultureInfo.InvariantCulture, out var value) ? value : Image.BrokerOrNull(broker)?.MinInSyncReplicas ?? 1;
+        return Math.Clamp(wanted, 1, partition.Replicas.Length);
+    }
+
+    private PartitionImage ElectIfLedBy(int broker, PartitionImage before, PartitionImage next) =>
+        before.Leader == broker ? Elect(next) with { PartitionEpoch = before.PartitionEpoch + 1 } : next;
 }

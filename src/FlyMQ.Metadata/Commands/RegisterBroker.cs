@@ -17,6 +17,15 @@ public sealed record RegisterBroker(
     string? Rack,
     bool StartFenced) : MetadataCommand(Id)
 {
+    /// <inheritdoc cref="BrokerImage.DirectoryId"/>
+    public Guid DirectoryId { get; init; }
+
+    /// <inheritdoc cref="BrokerImage.MinInSyncReplicas"/>
+    public int MinInSyncReplicas { get; init; }
+
+    /// <summary>The last process acknowledged records before it flushed them (<c>storage.sync</c>), and did not stop cleanly.</summary>
+    public bool MayHaveLostRecords { get; init; }
+
     internal override CommandType Type => CommandType.RegisterBroker;
 
     internal override bool IsVital => true;
@@ -28,10 +37,19 @@ public sealed record RegisterBroker(
         writer.List(Endpoints, Structures.Endpoint);
         writer.Text(Rack);
         writer.Bool(StartFenced);
+        if (DirectoryId != Guid.Empty || MinInSyncReplicas != 0 || MayHaveLostRecords)
+        {
+            writer.Uuid(DirectoryId);
+            writer.Int(MinInSyncReplicas);
+            writer.Bool(MayHaveLostRecords);
+        }
     }
 
     internal static RegisterBroker Read(Guid id, ref MetadataReader reader) =>
-        new(id, reader.Int32(), reader.Uuid(), reader.List(Structures.ReadEndpoint), reader.TextOrNull(), reader.Bool());
+        new(id, reader.Int32(), reader.Uuid(), reader.List(Structures.ReadEndpoint), reader.TextOrNull(), reader.Bool())
+        {
+            DirectoryId = reader.Uuid(), MinInSyncReplicas = reader.Int32(), MayHaveLostRecords = reader.Bool(),
+        };
 
     internal override CommandResult Apply(ImageEdit edit)
     {
@@ -49,7 +67,22 @@ public sealed record RegisterBroker(
             Leaderships.Leave(edit, BrokerId);
         }
 
-        edit.Put(new BrokerImage(BrokerId, epoch, IncarnationId, Endpoints, Rack, sameLife ? previous!.Fenced : StartFenced, InControlledShutdown: false));
+        // A broker that was unregistered may come back with any folder.
+        if (DirectoryId != Guid.Empty && (previous is null || (previous.DirectoryId != Guid.Empty && previous.DirectoryId != DirectoryId)))
+        {
+            PartitionEdits.OfBroker(edit, BrokerId, (topic, partition) => topic.Lose(partition, BrokerId));
+        }
+        else if (MayHaveLostRecords && !sameLife)
+        {
+            // The last replica that may lead stays, because no other has more.
+            PartitionEdits.OfBroker(edit, BrokerId, (topic, partition) =>
+                Leaderships.MayLead(partition, BrokerId) && partition.Isr.Length + partition.Eligible.Length > 1 ? topic.Disqualify(partition, BrokerId) : partition);
+        }
+
+        edit.Put(new BrokerImage(BrokerId, epoch, IncarnationId, Endpoints, Rack, sameLife ? previous!.Fenced : StartFenced, InControlledShutdown: false)
+        {
+            DirectoryId = DirectoryId, MinInSyncReplicas = MinInSyncReplicas,
+        });
         Leaderships.Return(edit, BrokerId);
         return CommandResult.Ok with { Value = epoch };
     }

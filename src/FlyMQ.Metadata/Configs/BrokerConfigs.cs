@@ -87,7 +87,7 @@ public static class BrokerConfigs
         Fixed("queued.max.request.bytes", Long, "-1", Any, "The most bytes of requests in flight, of all connections together."),
         Fixed("quota.window.num", Int, "11", AtLeast(1), "The windows that quotas of clients look back on."),
         Fixed("quota.window.size.seconds", Int, "1", AtLeast(1), "The length of such a window, in seconds."),
-        Fixed("replica.lag.time.max.ms", Long, "30000", Any, "A follower that is behind for so long leaves the in-sync set, in milliseconds.", noEffect: true),
+        Fixed("replica.lag.time.max.ms", Long, "30000", Any, "A follower that is behind for so long leaves the in-sync set, in milliseconds."),
         Fixed("sasl.enabled.mechanisms", List, "GSSAPI", Any, "The ways in which clients can authenticate."),
         Fixed("sasl.oauthbearer.expected.audience", List, "", Any, "The audience that every OAuth token has to be for."),
         Fixed("sasl.oauthbearer.expected.issuer", ConfigType.String, null, Any, "The issuer that every OAuth token has to name."),

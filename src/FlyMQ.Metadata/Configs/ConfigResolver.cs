@@ -193,6 +193,7 @@ public sealed class ConfigResolver(int nodeId, IReadOnlyDictionary<string, strin
             TimestampBeforeMaxMs = Number("message.timestamp.before.max.ms"),
             TimestampAfterMaxMs = Number("message.timestamp.after.max.ms"),
             MinInsyncReplicas = Whole("min.insync.replicas"),
+            UncleanLeaderElection = bool.Parse(Text("unclean.leader.election.enable")),
         };
     }
 }

@@ -46,4 +46,6 @@ public sealed record TopicConfig
     public required long TimestampAfterMaxMs { get; init; }
 
     public required int MinInsyncReplicas { get; init; }
+
+    public bool UncleanLeaderElection { get; init; }
 }

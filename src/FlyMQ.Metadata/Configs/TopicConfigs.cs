@@ -112,7 +112,7 @@ public static class TopicConfigs
             { BrokerSynonyms = [new("log.roll.ms"), new("log.roll.hours", HourMs)] },
         new ConfigKey("unclean.leader.election.enable", ConfigType.Boolean, "false", Any,
             "Whether a replica that is not in sync may become leader when no other is left, which loses records.")
-            { NoEffectYet = true, BrokerSynonyms = [new("unclean.leader.election.enable")] });
+            { BrokerSynonyms = [new("unclean.leader.election.enable")] });
 
     // Kafka refuses 0 here too. An operator who takes it for "no limit" would delete the records of all topics.
     private static ConfigRule RetentionOfAllTopics => Form(

@@ -42,10 +42,18 @@ internal static class Structures
         writer.Text(broker.Rack);
         writer.Bool(broker.Fenced);
         writer.Bool(broker.InControlledShutdown);
+        if (broker.DirectoryId != Guid.Empty || broker.MinInSyncReplicas != 0)
+        {
+            writer.Uuid(broker.DirectoryId);
+            writer.Int(broker.MinInSyncReplicas);
+        }
     }
 
     public static BrokerImage ReadBroker(ref MetadataReader reader) => new(
-        reader.Int32(), reader.Int(), reader.Uuid(), reader.List(ReadEndpoint), reader.TextOrNull(), reader.Bool(), reader.Bool());
+        reader.Int32(), reader.Int(), reader.Uuid(), reader.List(ReadEndpoint), reader.TextOrNull(), reader.Bool(), reader.Bool())
+    {
+        DirectoryId = reader.Uuid(), MinInSyncReplicas = reader.Int32(),
+    };
 
     public static void Topic(MetadataWriter writer, TopicImage topic)
     {
@@ -66,10 +74,18 @@ internal static class Structures
         writer.Int(partition.PartitionEpoch);
         writer.Ints(partition.Replicas.AsSpan());
         writer.Ints(partition.Isr.AsSpan());
+        if (!partition.Eligible.IsEmpty || !partition.Incomplete.IsEmpty)
+        {
+            writer.Ints(partition.Eligible.AsSpan());
+            writer.Ints(partition.Incomplete.AsSpan());
+        }
     }
 
     private static PartitionImage ReadPartition(ref MetadataReader reader) =>
-        new(reader.Int32(), new LeaderEpoch(reader.Int32()), reader.Int32(), reader.Ints(), reader.Ints());
+        new(reader.Int32(), new LeaderEpoch(reader.Int32()), reader.Int32(), reader.Ints(), reader.Ints())
+        {
+            Eligible = reader.AtEnd ? [] : reader.Ints(), Incomplete = reader.AtEnd ? [] : reader.Ints(),
+        };
 
     public static void User(MetadataWriter writer, UserImage user)
     {

@@ -19,7 +19,7 @@ internal sealed class ProducerKeeper(IPartitionLog log, ProducerOptions options)
 
     public ProducerRoom Room { get; set; } = new();
 
-    /// <summary>Null while this node does not lead. Any thread may ask whether there are some.</summary>
+    /// <summary>Null while this node neither leads nor follows. Any thread may ask whether there are some.</summary>
     public ProducerStates? States => _states;
 
     /// <summary>The table that remembers a refused batch, also while nobody leads.</summary>

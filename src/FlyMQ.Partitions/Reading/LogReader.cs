@@ -78,8 +78,12 @@ internal sealed class LogReader(IPartitionLog log)
         }
 
         var upTo = readCommitted ? view.LastStableOffset : view.HighWatermark;
+        // KIP-207: the former leader may have told of later records.
+        var isBehind = view.HighWatermark < view.EpochStartOffset;
         return timestamp switch
         {
+            ListOffsetsTimestamp.Latest or ListOffsetsTimestamp.MaxTimestamp when isBehind => Nothing(ErrorCode.OffsetNotAvailable),
+            >= 0 when isBehind => log.FindByTimestamp(timestamp, upTo, searchBytes) is { } found ? Found(found) : Nothing(ErrorCode.OffsetNotAvailable),
             ListOffsetsTimestamp.Latest => new OffsetLookup(ErrorCode.None, upTo, NoTimestamp, view.LeaderEpoch),
             // There is no tiered storage, so all records are local.
             ListOffsetsTimestamp.Earliest or ListOffsetsTimestamp.EarliestLocal => new OffsetLookup(ErrorCode.None, view.LogStartOffset, NoTimestamp, EpochOf(view, view.LogStartOffset)),

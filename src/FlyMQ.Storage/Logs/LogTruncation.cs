@@ -12,6 +12,19 @@ internal sealed class LogTruncation(PartitionLog log)
     /// <param name="checkpoint">Writes a checkpoint of the shorter log. Throws when it cannot.</param>
     public void To(Offset offset, Action checkpoint)
     {
+        var files = Begin(offset);
+        // First a checkpoint has to say that the log is shorter. Otherwise the next start would take the missing bytes for damage, and miss snapshots of producers.
+        if (files.NeedsCheckpoint)
+        {
+            checkpoint();
+        }
+
+        files.Apply();
+    }
+
+    /// <summary>Cuts the log in memory.</summary>
+    public CutFiles Begin(Offset offset)
+    {
         log.Settled.Settle();
         lock (_state.Gate)
         {
@@ -52,12 +65,15 @@ internal sealed class LogTruncation(PartitionLog log)
         }
 
         var snapshots = log.Snapshots.ForgetBehind(_state.EndOffset);
-        if (cutsSegments)
+        return new CutFiles(cutsSegments, () =>
         {
-            CutFiles(cut, checkpoint);
-        }
+            if (cutsSegments)
+            {
+                CutSegments(cut);
+            }
 
-        log.Snapshots.Delete(snapshots);
+            log.Snapshots.Delete(snapshots);
+        });
     }
 
     private Segment[] ForgetSegmentsBehind(Offset offset)
@@ -87,10 +103,8 @@ internal sealed class LogTruncation(PartitionLog log)
         }
     }
 
-    // First a checkpoint has to say that the log is shorter. Otherwise the next start would take the missing bytes for damage, and miss snapshots of producers.
-    private void CutFiles(Segment[] cut, Action checkpoint)
+    private void CutSegments(Segment[] cut)
     {
-        checkpoint();
         foreach (var segment in cut)
         {
             segment.Unlink();

@@ -1,6 +1,7 @@
 using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Requests.Authorization;
+using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Protocol;
@@ -31,7 +32,7 @@ internal sealed class DescribeClusterHandler(IMetadataQuorum metadata) : IApiHan
         return ValueTask.FromResult(new DescribeClusterResponse
         {
             ClusterId = image.ClusterIdText,
-            ControllerId = metadata.LeaderId ?? -1,
+            ControllerId = NamedLeaders.ControllerOf(image, metadata.LeaderId),
             ClusterAuthorizedOperations = context.ClusterOperationsIf(request.IncludeClusterAuthorizedOperations),
             Brokers =
             [

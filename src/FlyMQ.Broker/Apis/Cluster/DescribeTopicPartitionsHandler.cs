@@ -88,7 +88,7 @@ internal sealed class DescribeTopicPartitionsHandler(IMetadataQuorum metadata, N
                     LeaderEpoch = p.Partition.LeaderEpoch.Value,
                     ReplicaNodes = [.. p.Partition.Replicas],
                     IsrNodes = [.. p.Partition.Isr],
-                    EligibleLeaderReplicas = [],
+                    EligibleLeaderReplicas = [.. p.Partition.Eligible],
                     LastKnownElr = [],
                     OfflineReplicas = [.. p.Partition.Replicas.Where(r => image.BrokerOrNull(r) is not { Fenced: false })],
                 }),

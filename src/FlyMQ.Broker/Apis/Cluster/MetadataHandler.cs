@@ -49,7 +49,7 @@ internal sealed class MetadataHandler(IMetadataQuorum metadata, NamedLeaders lea
         return new MetadataResponse
         {
             ClusterId = image.ClusterIdText,
-            ControllerId = metadata.LeaderId ?? -1,
+            ControllerId = NamedLeaders.ControllerOf(image, metadata.LeaderId),
             Brokers =
             [
                 .. from broker in image.Brokers.Values

@@ -12,7 +12,7 @@ using FlyMQ.Security.Audit;
 namespace FlyMQ.Broker.Apis.Cluster;
 
 /// <summary>
-/// Handles UnregisterBroker (KIP-500): removes a dead broker from the cluster's metadata. A broker refuses to unregister itself, because its partitions would lose their leader.
+/// Handles UnregisterBroker (KIP-500): removes a dead broker from the cluster's metadata. It refuses a broker that runs, because its partitions would lose their leader.
 /// </summary>
 internal sealed class UnregisterBrokerHandler(IMetadataQuorum metadata, AuditedChanges changes, int nodeId, Func<Guid> newId) : IApiHandler<UnregisterBrokerRequest, UnregisterBrokerResponse>
 {
@@ -25,9 +25,9 @@ internal sealed class UnregisterBrokerHandler(IMetadataQuorum metadata, AuditedC
             return new UnregisterBrokerResponse { ErrorCode = ErrorCode.ClusterAuthorizationFailed };
         }
 
-        if (request.BrokerId == nodeId)
+        if (request.BrokerId == nodeId || (metadata.Voters.Length > 1 && metadata.Image.BrokerOrNull(request.BrokerId) is { Fenced: false }))
         {
-            return new UnregisterBrokerResponse { ErrorCode = ErrorCode.InvalidRequest, ErrorMessage = $"Broker {nodeId} is running. Only a broker that is gone can be unregistered." };
+            return new UnregisterBrokerResponse { ErrorCode = ErrorCode.InvalidRequest, ErrorMessage = $"Broker {request.BrokerId} is running. Only a broker that is gone can be unregistered." };
         }
 
         if (metadata.Image.BrokerOrNull(request.BrokerId) is null)

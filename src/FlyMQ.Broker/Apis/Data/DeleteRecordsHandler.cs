@@ -2,6 +2,7 @@ using FlyMQ.Broker.Auditing;
 using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Requests.Authorization;
+using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Partitions;
@@ -14,7 +15,7 @@ using PartitionResult = FlyMQ.Protocol.Messages.Data.DeleteRecordsResponse.Delet
 namespace FlyMQ.Broker.Apis.Data;
 
 /// <summary>
-/// Handles DeleteRecords (KIP-107): raises the start offset of partitions, and answers when that is on disk.
+/// Handles DeleteRecords (KIP-107): raises the start offset of partitions, and answers when that is on the disks of all in-sync replicas.
 /// It is refused for internal topics, and for topics whose only cleanup policy is compaction.
 /// </summary>
 /// <remarks>
@@ -25,6 +26,9 @@ internal sealed class DeleteRecordsHandler(PartitionSet partitions, IMetadataQuo
 {
     /// <summary>The number of partitions that the handler works on at once, so that they share a flush.</summary>
     private const int Together = 1000;
+
+    /// <summary>The wait for followers of a request without a timeout.</summary>
+    private const int FollowersMs = 30_000;
 
     /// <summary>After this time the handler begins no more partitions, whatever the client's timeout is. The remaining partitions get REQUEST_TIMED_OUT.</summary>
     private static readonly TimeSpan MaxDeleting = TimeSpan.FromSeconds(5);
@@ -51,7 +55,7 @@ internal sealed class DeleteRecordsHandler(PartitionSet partitions, IMetadataQuo
                 }
                 else if (partitions.Find(topic.Name, asked.PartitionIndex) is not { } partition)
                 {
-                    answer.ErrorCode = ErrorCode.UnknownTopicOrPartition;
+                    answer.ErrorCode = PartitionLookup.ErrorOfMissing(metadata, topic.Name, asked.PartitionIndex);
                 }
                 else if (metadata.Image.TopicOrNull(partition.Id.TopicId) is { IsInternal: true })
                 {
@@ -70,8 +74,13 @@ internal sealed class DeleteRecordsHandler(PartitionSet partitions, IMetadataQuo
             await DeleteAndRecordAsync(together, request.TimeoutMs, context).ConfigureAwait(false);
         }
 
+        // After the audit events, because the records are gone here whatever the followers do.
+        await Task.WhenAll(deletions.Where(d => d.Answer.ErrorCode == ErrorCode.None).Select(d => WaitForFollowersAsync(d, request.TimeoutMs, context))).ConfigureAwait(false);
         return response;
     }
+
+    private static async Task WaitForFollowersAsync(Deletion deletion, int timeoutMs, RequestContext context) =>
+        deletion.Answer.ErrorCode = await deletion.Partition.WaitForDeletionAsync(new Offset(deletion.Answer.LowWatermark), timeoutMs > 0 ? timeoutMs : FollowersMs, context.Aborted).ConfigureAwait(false);
 
     private static IEnumerable<AuditEvent> EventsOf(IEnumerable<Deletion> deletions, Func<Deletion, Offset> after, AuditOrigin by) =>
         deletions.GroupBy(d => d.Topic, StringComparer.Ordinal).Select(topic => TopicAuditEvents.Cut(topic.Key, topic.Select(d => (d.Answer.PartitionIndex, d.Start, after(d))), by));

@@ -1,6 +1,8 @@
 using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Requests.Authorization;
+using FlyMQ.Broker.Topics;
+using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
@@ -10,7 +12,7 @@ using PartitionResponse = FlyMQ.Protocol.Messages.Data.DescribeProducersResponse
 namespace FlyMQ.Broker.Apis.Data;
 
 /// <summary>Handles DescribeProducers (KIP-664): lists the idempotent producers of each partition.</summary>
-internal sealed class DescribeProducersHandler(PartitionSet partitions) : IApiHandler<DescribeProducersRequest, DescribeProducersResponse>
+internal sealed class DescribeProducersHandler(PartitionSet partitions, IMetadataQuorum? metadata = null) : IApiHandler<DescribeProducersRequest, DescribeProducersResponse>
 {
     /// <summary>An answer is full when it lists this many producers. Further partitions with producers get REQUEST_TIMED_OUT, and the client can ask for them again.</summary>
     public const int MaxProducers = 50_000;
@@ -41,7 +43,7 @@ internal sealed class DescribeProducersHandler(PartitionSet partitions) : IApiHa
     {
         if (partitions.Find(topic, index) is not { } partition)
         {
-            return new PartitionResponse { PartitionIndex = index, ErrorCode = ErrorCode.UnknownTopicOrPartition };
+            return new PartitionResponse { PartitionIndex = index, ErrorCode = PartitionLookup.ErrorOfMissing(metadata, topic, index) };
         }
 
         if (!partition.View.IsLeader)

@@ -3,6 +3,8 @@ using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
+using FlyMQ.Broker.Topics;
+using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
@@ -19,7 +21,7 @@ namespace FlyMQ.Broker.Apis.Data;
 /// To find an offset by timestamp, the broker has to read files. This class calls such a lookup a search.
 /// </summary>
 /// <remarks>FlyMQ has no tiered storage. The earliest local offset is therefore the log's start, and tiered offsets are never found (KIP-405, KIP-1005, KIP-1023).</remarks>
-internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heavy) : IApiHandler<ListOffsetsRequest, ListOffsetsResponse>
+internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heavy, IMetadataQuorum? metadata = null) : IApiHandler<ListOffsetsRequest, ListOffsetsResponse>
 {
     private const short OffsetNotAvailableSince = 5;
 
@@ -126,7 +128,7 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
 
         if (partitions.Find(topic, asked.PartitionIndex) is not { } partition)
         {
-            answer.ErrorCode = ErrorCode.UnknownTopicOrPartition;
+            answer.ErrorCode = PartitionLookup.ErrorOfMissing(metadata, topic, asked.PartitionIndex);
             return;
         }
 
@@ -142,7 +144,8 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
             return;
         }
 
-        answer.ErrorCode = found.Error;
+        // KIP-207 names the error for older clients.
+        answer.ErrorCode = found.Error == ErrorCode.OffsetNotAvailable && version < OffsetNotAvailableSince ? ErrorCode.LeaderNotAvailable : found.Error;
         answer.Timestamp = found.TimestampMs;
         answer.Offset = found.Offset.Value;
         answer.LeaderEpoch = found.LeaderEpoch.Value;

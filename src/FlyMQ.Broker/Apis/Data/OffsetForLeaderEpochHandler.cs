@@ -1,6 +1,8 @@
 using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Requests.Authorization;
+using FlyMQ.Broker.Topics;
+using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
@@ -10,7 +12,7 @@ using FlyMQ.Records;
 namespace FlyMQ.Broker.Apis.Data;
 
 /// <summary>Handles OffsetForLeaderEpoch (KIP-101, KIP-279, KIP-320): returns the offset at which a leader epoch ends. Clients use it to detect that a log was truncated.</summary>
-internal sealed class OffsetForLeaderEpochHandler(PartitionSet partitions) : IApiHandler<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse>
+internal sealed class OffsetForLeaderEpochHandler(PartitionSet partitions, IMetadataQuorum? metadata = null) : IApiHandler<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse>
 {
     public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.ClusterAction, AclResourceType.Cluster), (AclOperation.Describe, AclResourceType.Topic));
 
@@ -31,7 +33,7 @@ internal sealed class OffsetForLeaderEpochHandler(PartitionSet partitions) : IAp
     {
         if (partitions.Find(topic, asked.Partition) is not { } partition)
         {
-            return new OffsetForLeaderEpochResponse.EpochEndOffset { Partition = asked.Partition, ErrorCode = ErrorCode.UnknownTopicOrPartition };
+            return new OffsetForLeaderEpochResponse.EpochEndOffset { Partition = asked.Partition, ErrorCode = PartitionLookup.ErrorOfMissing(metadata, topic, asked.Partition) };
         }
 
         var outcome = partition.EndOfEpoch(new LeaderEpoch(asked.CurrentLeaderEpoch), new LeaderEpoch(asked.LeaderEpoch));

@@ -135,9 +135,9 @@ internal sealed class CreatePartitionsHandler(IMetadataQuorum metadata, AuditedC
         var replicationFactor = topic.Partitions[0].Replicas.Length;
         if (asked.Assignments is not { } told)
         {
-            return ReplicaPlacement.Place(image, before, added, replicationFactor) is { } placed
+            return ReplicaPlacement.Place(image, image.PartitionCount, added, replicationFactor) is { } placed
                 ? (new NewPartitions(topic.Id, before, placed), ErrorCode.None, null)
-                : (null, ErrorCode.InvalidReplicationFactor, $"There are fewer active brokers than the topic's {replicationFactor} replicas.");
+                : (null, ErrorCode.InvalidReplicationFactor, $"There are fewer brokers than the topic's {replicationFactor} replicas.");
         }
 
         if (told.Count != added)

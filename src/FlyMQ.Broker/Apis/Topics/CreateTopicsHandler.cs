@@ -56,7 +56,7 @@ internal sealed class CreateTopicsHandler(
         // Each topic's configuration takes kilobytes in the answer. To save memory, the default configuration is built once and reused.
         List<CreateTopicsResponse.CreatableTopicConfigs>? defaultConfigs = null;
         List<CreateTopicsResponse.CreatableTopicConfigs> ConfigsOf(NewTopic topic) => topic.Configs.IsEmpty ? defaultConfigs ??= Describe(image, topic) : Describe(image, topic);
-        var text = 0L;
+        var (text, placed) = (0L, image.PartitionCount);
         var mayCreateAll = context.IsAllowedWithoutAudit(AclOperation.Create, Resource.Cluster);
         foreach (var topic in request.Topics)
         {
@@ -72,7 +72,7 @@ internal sealed class CreateTopicsHandler(
                 continue;
             }
 
-            var (planned, refusal) = Plan(image, topic);
+            var (planned, refusal) = Plan(image, topic, placed);
             if (planned is not null && !request.ValidateOnly && !context.Quotas.TryChargePartitions(context, planned.Assignments.Length, knowsError: context.Version >= QuotaErrorSince))
             {
                 (planned, refusal) = (null, Refused(topic.Name, ErrorCode.ThrottlingQuotaExceeded, ClientQuotas.Exceeded));
@@ -86,6 +86,7 @@ internal sealed class CreateTopicsHandler(
             if (planned is not null)
             {
                 wanted.Add(planned);
+                placed += planned.Assignments.Length;
             }
         }
 
@@ -119,7 +120,7 @@ internal sealed class CreateTopicsHandler(
         }
     }
 
-    private (NewTopic? Topic, CreatableTopicResult? Refusal) Plan(ClusterImage image, CreatableTopic topic)
+    private (NewTopic? Topic, CreatableTopicResult? Refusal) Plan(ClusterImage image, CreatableTopic topic, int placedBefore)
     {
         (NewTopic?, CreatableTopicResult?) Refuse(ErrorCode error, string message) => (null, Refused(topic.Name, error, message));
 
@@ -151,7 +152,7 @@ internal sealed class CreateTopicsHandler(
             return Refuse(ErrorCode.InvalidConfig, invalid);
         }
 
-        var (assignments, error, message) = Assign(image, topic);
+        var (assignments, error, message) = Assign(image, topic, placedBefore);
         if (assignments is null)
         {
             return Refuse(error, message);
@@ -170,7 +171,7 @@ internal sealed class CreateTopicsHandler(
             : (new NewTopic(newId(), topic.Name, isOffsets, assignments.Value, overrides), null);
     }
 
-    private (ImmutableArray<ImmutableArray<int>>? Assignments, ErrorCode Error, string Message) Assign(ClusterImage image, CreatableTopic topic)
+    private (ImmutableArray<ImmutableArray<int>>? Assignments, ErrorCode Error, string Message) Assign(ClusterImage image, CreatableTopic topic, int placedBefore)
     {
         if (topic.Assignments.Count > 0)
         {
@@ -189,10 +190,10 @@ internal sealed class CreateTopicsHandler(
             return (null, ErrorCode.InvalidReplicationFactor, $"Replication factor must be larger than 0, or -1 to use the default value: {topic.ReplicationFactor}.");
         }
 
-        return ReplicaPlacement.Place(image, 0, partitions, replicas) is { } placed
+        return ReplicaPlacement.Place(image, placedBefore, partitions, replicas) is { } placed
             ? (placed, ErrorCode.None, "")
             : (null, ErrorCode.InvalidReplicationFactor,
-                $"Unable to replicate the partition {replicas} time(s): only {image.Brokers.Values.Count(b => b.IsActive)} broker(s) are registered and active.");
+                $"Unable to replicate the partition {replicas} time(s): only {image.Brokers.Count} broker(s) are registered, and {image.Brokers.Values.Count(b => b.IsActive)} active.");
     }
 
     private static (ImmutableArray<ImmutableArray<int>>? Assignments, ErrorCode Error, string Message) ManualAssignment(ClusterImage image, CreatableTopic topic)

@@ -1,0 +1,190 @@
+using FlyMQ.Broker.Replication;
+using FlyMQ.Broker.Topics;
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Commands;
+using FlyMQ.Metadata.Control;
+using FlyMQ.Metadata.Nodes;
+using FlyMQ.Protocol;
+using FlyMQ.Storage;
+
+namespace FlyMQ.Broker.Cluster;
+
+/// <summary>
+/// A broker's life in a cluster: it registers fenced, opens and checks its logs, is unfenced by the controller, and hands
+/// over its leaderships before it stops. The broker calls these steps in this order.
+/// </summary>
+internal sealed class BrokerLifecycle : IAsyncDisposable
+{
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long a new cluster waits for all its nodes, so that its first topics get all their replicas.</summary>
+    private static readonly TimeSpan FormationWait = TimeSpan.FromSeconds(5);
+
+    /// <summary>How long a stop waits for the quorum. The last nodes of a cluster that stops have none.</summary>
+    private static readonly TimeSpan HandoverWait = TimeSpan.FromSeconds(3);
+
+    private readonly int _nodeId;
+    private readonly INodeNetwork _nodes;
+    private readonly IMetadataQuorum _metadata;
+    private readonly ILogStore _logs;
+    private readonly ILocalPartitions _local;
+    private readonly Replicas _replicas;
+    private readonly ReplicationOptions _options;
+    private readonly TimeProvider _time;
+    private readonly ClusterEvents _events;
+    private readonly Action<string> _failed;
+    private readonly BackgroundLoops _loops;
+    private readonly Controller _controller;
+    private readonly Heartbeats _heartbeats;
+    private IDisposable? _subscription;
+    private long _epoch = -1;
+    private volatile bool _isReady;
+
+    public BrokerLifecycle(
+        INodeNetwork nodes,
+        IMetadataQuorum metadata,
+        Metadata.Configs.ConfigResolver configs,
+        ILogStore logs,
+        ILocalPartitions local,
+        Replicas replicas,
+        ReplicationOptions options,
+        TimeProvider time,
+        ClusterEvents events,
+        Action<string> failed
+    )
+    {
+        (_nodeId, _nodes, _metadata, _logs, _local) = (configs.NodeId, nodes, metadata, logs, local);
+        (_replicas, _options, _time, _events, _failed) = (replicas, options, time, events, failed);
+        _loops = new BackgroundLoops(failed);
+        var state = new ControllerState(options.Controller, configs, Guid.NewGuid);
+        _controller = new Controller(_nodeId, metadata, state, options.Controller, time, events);
+        _heartbeats = new Heartbeats(_nodeId, nodes, _controller, Heartbeat, options.Controller, time, events);
+        nodes.Serve(NodeApi.BrokerHeartbeat, _controller.HandleAsync);
+    }
+
+    /// <summary>Ends all leaderships of this node's last process. Waits for a quorum as long as it takes.</summary>
+    /// <exception cref="InvalidOperationException">The cluster does not take this broker.</exception>
+    public async Task RegisterAsync(RegisterBroker command, CancellationToken cancellation)
+    {
+        _loops.Start("The controller", _controller.RunAsync);
+        while (await _metadata.ProposeAsync(command, cancellation).ConfigureAwait(false) is var result)
+        {
+            if (result.IsOk)
+            {
+                _epoch = result.Value;
+                break;
+            }
+
+            if (!result.Error.IsRetriable())
+            {
+                throw new InvalidOperationException($"The broker could not register as node {_nodeId}: {result.Message}");
+            }
+
+            _events.RegistersAgain(result.Message);
+            await Task.Delay(RetryPause, _time, cancellation).ConfigureAwait(false);
+        }
+
+        _subscription = _metadata.Subscribe(OnChange);
+        _heartbeats.Start(_loops);
+    }
+
+    /// <summary>Called once the partitions are open. Returns when the controller has unfenced this broker.</summary>
+    public async Task JoinAsync(CancellationToken cancellation)
+    {
+        await _replicas.StartAsync(_loops, _epoch, _options.ScrubBytesPerSecond, cancellation).ConfigureAwait(false);
+        _isReady = true;
+        _heartbeats.SendNow();
+        await UntilAsync(() => IsActive(_nodeId), cancellation).ConfigureAwait(false);
+        var began = _time.GetTimestamp();
+        await UntilAsync(
+                () =>
+                    _metadata.Image.PartitionCount > 0
+                    || _nodes.Peers.All(IsActive)
+                    || _time.GetElapsedTime(began) > FormationWait,
+                cancellation
+            )
+            .ConfigureAwait(false);
+    }
+
+    /// <summary>Moves all leaderships to other nodes in one command, and leaves the in-sync sets.</summary>
+    public async Task LeaveAsync(CancellationToken cancellation)
+    {
+        using var timeout = new CancellationTokenSource(HandoverWait, _time);
+        using var givenUp = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
+        var hasLeft = false;
+        try
+        {
+            var command = new ChangeBrokerState(Guid.NewGuid(), _nodeId, _epoch, Fenced: true, InControlledShutdown: true);
+            hasLeft = (await _metadata.ProposeAsync(command, givenUp.Token).ConfigureAwait(false)).IsOk;
+            var image = _metadata.Image;
+            await _local.WaitForAsync(image.Version, givenUp.Token).ConfigureAwait(false);
+            // If this node leads the quorum, the others would otherwise learn of their leaderships after an election.
+            await UntilAsync(() => !hasLeft || _controller.HaveAllApplied(image), givenUp.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (givenUp.IsCancellationRequested)
+        {
+            // The others fence this node when its connections close.
+        }
+
+        if (!hasLeft)
+        {
+            _events.NoHandover();
+        }
+
+        await DisposeAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>May be called again.</summary>
+    public ValueTask DisposeAsync()
+    {
+        Interlocked.Exchange(ref _subscription, null)?.Dispose();
+        return _loops.DisposeAsync();
+    }
+
+    private bool IsActive(int node) => _metadata.Image.BrokerOrNull(node) is { IsActive: true };
+
+    private async Task UntilAsync(Func<bool> isDone, CancellationToken cancellation)
+    {
+        while (!isDone())
+        {
+            await Task.Delay(Poll, _time, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    private BrokerHeartbeat Heartbeat() =>
+        new(
+            _epoch,
+            _metadata.Image.Version,
+            _logs.Failure is not null ? BrokerCondition.Failed
+                : !_isReady ? BrokerCondition.Starting
+                : _logs.IsFull ? BrokerCondition.DiskFull
+                : BrokerCondition.Ready
+        );
+
+    private void OnChange(ClusterChange change)
+    {
+        if (change.Brokers.Count == 0)
+        {
+            return;
+        }
+
+        _heartbeats.SendNow();
+        if (change.After.BrokerOrNull(_nodeId) is var own && own?.Epoch != _epoch)
+        {
+            _failed(own is null ? $"Node {_nodeId} was unregistered." : $"Another process has registered as node {_nodeId}.");
+        }
+
+        foreach (var broker in change.Brokers.Select(change.After.BrokerOrNull).OfType<BrokerImage>())
+        {
+            Action<int>? log = (change.Before.BrokerOrNull(broker.Id), broker) switch
+            {
+                ({ Fenced: true }, { Fenced: false }) => _events.Unfenced,
+                ({ Fenced: false }, { InControlledShutdown: true }) => _events.Left,
+                ({ Fenced: false } before, { Fenced: true }) when before.Epoch == broker.Epoch => _events.Fenced,
+                _ => null,
+            };
+            log?.Invoke(broker.Id);
+        }
+    }
+}

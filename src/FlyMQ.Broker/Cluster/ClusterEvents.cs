@@ -1,0 +1,43 @@
+using Microsoft.Extensions.Logging;
+
+namespace FlyMQ.Broker.Cluster;
+
+/// <summary>The log lines of registration, heartbeats and the controller (ids 4600–4649).</summary>
+internal sealed partial class ClusterEvents(ILogger logger)
+{
+    [LoggerMessage(4600, LogLevel.Warning, "The node cannot register yet, and tries again. {Reason}")]
+    public partial void RegistersAgain(string? reason);
+
+    [LoggerMessage(4601, LogLevel.Warning, "Node {Node} is fenced: it is silent, or its storage has failed.")]
+    public partial void Fenced(int node);
+
+    [LoggerMessage(4602, LogLevel.Information, "Node {Node} serves.")]
+    public partial void Unfenced(int node);
+
+    [LoggerMessage(4603, LogLevel.Information, "Node {Node} has handed over its leaderships, and stops.")]
+    public partial void Left(int node);
+
+    [LoggerMessage(
+        4604,
+        LogLevel.Warning,
+        "The node stops without handing over its leaderships, because the quorum does not answer."
+    )]
+    public partial void NoHandover();
+
+    [LoggerMessage(
+        4605,
+        LogLevel.Warning,
+        "Electing leaders outside the ISR for {Partitions} partitions, as unclean.leader.election.enable allows. "
+            + "Acknowledged records may be lost."
+    )]
+    public partial void UncleanElection(int partitions);
+
+    [LoggerMessage(4606, LogLevel.Information, "Giving {Partitions} leaderships back to their preferred replicas.")]
+    public partial void PreferredElection(int partitions);
+
+    [LoggerMessage(4607, LogLevel.Debug, "The controller's command was not committed: {Reason}")]
+    public partial void NotCommitted(string reason);
+
+    [LoggerMessage(4608, LogLevel.Debug, "A heartbeat did not reach node {Node}: {Reason}")]
+    public partial void NoHeartbeat(int node, string reason);
+}

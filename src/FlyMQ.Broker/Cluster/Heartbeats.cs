@@ -1,0 +1,79 @@
+using System.Buffers;
+using FlyMQ.Broker.Replication;
+using FlyMQ.Metadata.Control;
+using FlyMQ.Metadata.Nodes;
+
+namespace FlyMQ.Broker.Cluster;
+
+/// <summary>Sends this node's heartbeats to every voter, itself included. Each has a loop, so that none delays another.</summary>
+/// <param name="current">Makes the heartbeat of this moment.</param>
+internal sealed class Heartbeats(
+    int nodeId,
+    INodeNetwork nodes,
+    Controller own,
+    Func<BrokerHeartbeat> current,
+    ControllerOptions options,
+    TimeProvider time,
+    ClusterEvents events
+)
+{
+    /// <summary>After a failure the next attempt comes this many times sooner, because the voter counts the time.</summary>
+    private const int RetriesPerInterval = 5;
+
+    private readonly Dictionary<int, Signal> _due = nodes.Peers.Add(nodeId).ToDictionary(id => id, _ => new Signal(time));
+
+    private TimeSpan Interval => TimeSpan.FromMilliseconds(options.HeartbeatIntervalMs);
+
+    public void Start(BackgroundLoops loops)
+    {
+        loops.Start("The node's own heartbeat", BeatHereAsync);
+        foreach (var peer in nodes.Peers)
+        {
+            loops.Start($"The heartbeat to node {peer}", ending => BeatAsync(peer, ending));
+        }
+    }
+
+    /// <summary>Something has changed that the voters should know now. Any thread.</summary>
+    public void SendNow()
+    {
+        foreach (var due in _due.Values)
+        {
+            due.Set();
+        }
+    }
+
+    private async Task BeatHereAsync(CancellationToken ending)
+    {
+        while (true)
+        {
+            own.OnHeartbeat(nodeId, current(), connection: null);
+            await _due[nodeId].WaitAsync(Interval, ending).ConfigureAwait(false);
+        }
+    }
+
+    private async Task BeatAsync(int peer, CancellationToken ending)
+    {
+        using var connection = nodes.Connect(peer);
+        var request = new ArrayBufferWriter<byte>();
+        while (true)
+        {
+            var pause = Interval;
+            request.ResetWrittenCount();
+            current().Write(request);
+            try
+            {
+                // No shorter, because giving up closes the connection, which the voter takes for the end of this process.
+                using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(options.SessionTimeoutMs), time);
+                using var givenUp = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, ending);
+                await connection.AskAsync(NodeApi.BrokerHeartbeat, request.WrittenMemory, givenUp.Token).ConfigureAwait(false);
+            }
+            catch (Exception e) when (e is IOException or OperationCanceledException)
+            {
+                events.NoHeartbeat(peer, e.Message);
+                pause /= RetriesPerInterval;
+            }
+
+            await _due[peer].WaitAsync(pause, ending).ConfigureAwait(false);
+        }
+    }
+}

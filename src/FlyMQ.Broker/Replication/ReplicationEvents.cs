@@ -1,0 +1,30 @@
+using FlyMQ.Metadata.Commands;
+using Microsoft.Extensions.Logging;
+
+namespace FlyMQ.Broker.Replication;
+
+/// <summary>The log lines of replication (ids 4650–4699).</summary>
+internal sealed partial class ReplicationEvents(ILogger logger)
+{
+    [LoggerMessage(4650, LogLevel.Information, "Node {Node} does not answer fetches; it is tried again. {Reason}")]
+    public partial void CannotFetch(int node, string reason);
+
+    [LoggerMessage(4651, LogLevel.Information, "Node {Node} answers fetches again.")]
+    public partial void FetchesAgain(int node);
+
+    [LoggerMessage(
+        4652,
+        LogLevel.Information,
+        "The in-sync replicas of {Partitions} partitions change, those of {Topic}-{Partition} to {Isr}."
+    )]
+    public partial void IsrChanged(int partitions, string topic, int partition, string isr);
+
+    [LoggerMessage(4653, LogLevel.Warning, "The node has left the in-sync sets of {Partitions} partitions: {Trouble}.")]
+    public partial void Withdrawn(int partitions, ReplicaTrouble trouble);
+
+    [LoggerMessage(4654, LogLevel.Debug, "A change of in-sync replicas was not committed: {Reason}")]
+    public partial void NotCommitted(string reason);
+
+    [LoggerMessage(4655, LogLevel.Debug, "The check of the replicated logs is done.")]
+    public partial void Scrubbed();
+}

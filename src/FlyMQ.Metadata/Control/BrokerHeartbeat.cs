@@ -1,0 +1,41 @@
+using System.Buffers;
+using System.Buffers.Binary;
+
+namespace FlyMQ.Metadata.Control;
+
+public enum BrokerCondition : byte
+{
+    /// <summary>Registered, and still opening or checking its logs.</summary>
+    Starting,
+
+    Ready,
+
+    /// <summary>It serves, but its disk takes no records of clients. It gets no leaderships back meanwhile.</summary>
+    DiskFull,
+
+    /// <summary>Its storage takes no more writes, and it wants to be fenced.</summary>
+    Failed,
+}
+
+/// <summary>A broker's sign of life. Every voter gets it, so that a new controller knows at once who is gone.</summary>
+/// <param name="ImageVersion">The version of the metadata that the broker has applied.</param>
+public readonly record struct BrokerHeartbeat(long BrokerEpoch, long ImageVersion, BrokerCondition Condition)
+{
+    private const int Size = 17;
+
+    public static BrokerHeartbeat Read(ReadOnlySpan<byte> bytes) =>
+        new(
+            BinaryPrimitives.ReadInt64LittleEndian(bytes),
+            BinaryPrimitives.ReadInt64LittleEndian(bytes[8..]),
+            (BrokerCondition)bytes[16]
+        );
+
+    public void Write(IBufferWriter<byte> writer)
+    {
+        var bytes = writer.GetSpan(Size);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes, BrokerEpoch);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes[8..], ImageVersion);
+        bytes[16] = (byte)Condition;
+        writer.Advance(Size);
+    }
+}

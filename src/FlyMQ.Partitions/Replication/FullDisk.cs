@@ -1,0 +1,12 @@
+using FlyMQ.Storage;
+
+namespace FlyMQ.Partitions.Replication;
+
+public static class FullDisk
+{
+    /// <summary>Whether a replica has to stop taking records. Internal topics go on until the disk's reserve is low.</summary>
+    public static bool IsFullFor(this ITailMemory disk, LogConfig log) => disk.IsFullFor(log.MayUseReserve);
+
+    internal static bool IsFullFor(this ITailMemory disk, bool mayUseReserve) =>
+        mayUseReserve ? disk.LacksRoom || disk.IsReserveLow : disk.IsFull;
+}

@@ -1,0 +1,32 @@
+using System.Collections.Immutable;
+using FlyMQ.Records;
+
+namespace FlyMQ.Partitions.Replication;
+
+/// <summary>What the cluster's metadata says of a partition, as one of its replicas needs it.</summary>
+/// <param name="Self">This node.</param>
+/// <param name="Leader">−1 while there is none.</param>
+/// <param name="Eligible">Replicas outside the ISR that may still be elected, so must not fall behind (KIP-966).</param>
+public sealed record ReplicaAssignment(
+    int Self,
+    int Leader,
+    LeaderEpoch LeaderEpoch,
+    int PartitionEpoch,
+    ImmutableArray<int> Replicas,
+    ImmutableArray<int> Isr,
+    ImmutableArray<int> Eligible
+);
+
+/// <summary>The ISR that a leader asks the controller for.</summary>
+/// <param name="BrokerEpochs">One for each member: that of its fetch if it is new, else −1 (KIP-903).</param>
+public sealed record IsrProposal(
+    LeaderEpoch LeaderEpoch,
+    int PartitionEpoch,
+    ImmutableArray<int> Isr,
+    ImmutableArray<long> BrokerEpochs
+);
+
+/// <summary>How far a follower is behind, as its leader knows it.</summary>
+/// <param name="Records">The offsets that it has not reported as flushed; all of them before its first fetch.</param>
+/// <param name="Milliseconds">About the time since it last had all that the leader had.</param>
+public readonly record struct FollowerLag(int Replica, bool IsInSync, long Records, long Milliseconds);
