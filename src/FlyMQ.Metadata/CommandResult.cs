@@ -7,7 +7,7 @@ namespace FlyMQ.Metadata;
 /// The result of a command. An expected failure is a value here; nothing is thrown for it. A command whose result has an error changed nothing.
 /// </summary>
 /// <remarks>
-/// <see cref="ErrorCode.NotController"/>: another node leads, try there. <see cref="ErrorCode.RequestTimedOut"/>: the outcome is not known;
+/// <see cref="ErrorCode.RequestTimedOut"/>: the outcome is not known;
 /// proposing the same command (same id) again gives the outcome it had.
 /// </remarks>
 public sealed record CommandResult(ErrorCode Error, string? Message = null)

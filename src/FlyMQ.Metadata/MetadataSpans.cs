@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using FlyMQ.Metadata.Commands;
+using FlyMQ.Metadata.Encoding;
 using FlyMQ.Protocol;
 
 namespace FlyMQ.Metadata;
@@ -34,6 +35,26 @@ public static class MetadataSpans
         }
 
         return span?.SetTag(Command, command.Type.ToString());
+    }
+
+    /// <summary>The span of a command that another node has proposed: from its arrival here until it is flushed or committed. Null unless its proposer traces it.</summary>
+    internal static Activity? StartReplica(ReadOnlySpan<byte> command)
+    {
+        if (command.IsEmpty || !Source.HasListeners())
+        {
+            return null;
+        }
+
+        // The head of a command, as CommandCodec writes it behind the format.
+        var (type, _, _, traceParent) = new MetadataReader(command[1..]).Struct(static (ref MetadataReader r) => ((CommandType)r.UInt(), r.UInt(), r.Uuid(), r.TextOrNull()));
+        if (!ActivityContext.TryParse(traceParent, traceState: null, isRemote: true, out var parent))
+        {
+            return null;
+        }
+
+        var span = Source.StartActivity(AppendEntries, ActivityKind.Internal, parent);
+        Activity.Current = null;
+        return span?.SetTag(Command, type.ToString());
     }
 
     internal static void Answered(this Activity span, CommandResult result)

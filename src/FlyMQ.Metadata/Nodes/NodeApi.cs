@@ -6,6 +6,20 @@ public enum NodeApi : short
     // 0 to 19 belong to the connection itself and to the metadata quorum.
     Hello = 0,
 
+    /// <summary>A starting node asks another whether it is new, and for its term.</summary>
+    Standing = 1,
+
+    PreVote = 2,
+    Vote = 3,
+    AppendEntries = 4,
+    SnapshotChunk = 5,
+
+    /// <summary>A node gives the leader a command, or asks it for a read barrier.</summary>
+    Propose = 6,
+
+    /// <summary>A node asks another for the checksum of its image at an index.</summary>
+    ImageChecksum = 7,
+
     /// <summary>A broker tells the controller that it lives.</summary>
     BrokerHeartbeat = 20,
 

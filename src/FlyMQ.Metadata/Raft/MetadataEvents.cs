@@ -25,8 +25,41 @@ internal sealed partial class MetadataEvents(ILogger logger)
     [LoggerMessage(4006, LogLevel.Warning, "Outcome of metadata command {Command} {Id} is unknown: {Reason}")]
     private static partial void OutcomeUnknown(ILogger logger, string command, Guid id, string reason);
 
-    [LoggerMessage(4007, LogLevel.Warning, "Cannot delete {Path}, which is no whole snapshot: {Reason}")]
-    private static partial void SnapshotNotRemoved(ILogger logger, string path, string reason);
+    [LoggerMessage(4008, LogLevel.Warning, "No metadata snapshot was written, and the log stays as long as it is: {Reason}")]
+    public partial void SnapshotSkipped(string reason);
+
+    [LoggerMessage(4009, LogLevel.Information, "The metadata in {Folder} is converted to data format 3 ({Entries} entries of the log)")]
+    public partial void Imported(string folder, int entries);
+
+    [LoggerMessage(4010, LogLevel.Error, "The metadata is damaged: {Reason}. It is kept in {Folder}, and this node copies it again from the others")]
+    public partial void SetAside(string reason, string folder);
+
+    [LoggerMessage(4011, LogLevel.Warning, "Node {Node} waits for {Whom}")]
+    public partial void Waiting(int node, string whom);
+
+    [LoggerMessage(4012, LogLevel.Information, "The nodes {Voters} are all new, and form a cluster")]
+    public partial void Formed(string voters);
+
+    [LoggerMessage(4013, LogLevel.Information, "This node has no metadata of its own. It copies that of the others, and votes once it has caught up")]
+    public partial void CatchingUp();
+
+    [LoggerMessage(4014, LogLevel.Information, "This node has caught up with the metadata (index {Index}), and votes")]
+    public partial void Admitted(long index);
+
+    [LoggerMessage(4015, LogLevel.Warning, "Node {Node} takes no part in the metadata quorum: {Reason}")]
+    public partial void PeerLost(int node, string reason);
+
+    [LoggerMessage(4016, LogLevel.Information, "Node {Node} takes part in the metadata quorum again")]
+    public partial void PeerBack(int node);
+
+    [LoggerMessage(4017, LogLevel.Error, "The metadata of this node and of node {Node} differ at index {Index}, and no third node tells which is right")]
+    public partial void ImagesDiffer(int node, long index);
+
+    [LoggerMessage(4018, LogLevel.Error, "The Raft engine reports: {Text}")]
+    public partial void EngineError(string text, Exception? error);
+
+    [LoggerMessage(4019, LogLevel.Warning, "The disk has no room for the metadata log, so this node lets another one lead the quorum")]
+    public partial void Resigned();
 
     public void Started(int node, string voters, ClusterImage image, long elapsedMs) =>
         Started(logger, node, voters, image.Topics.Count, image.Version, elapsedMs);
@@ -46,8 +79,6 @@ internal sealed partial class MetadataEvents(ILogger logger)
     public void SnapshotWritten(long bytes, ClusterImage image) => SnapshotWritten(logger, bytes, image.Version);
 
     public void SnapshotLoaded(string file, long bytes, ClusterImage image) => SnapshotLoaded(logger, file, bytes, image.Version);
-
-    public void SnapshotNotRemoved(string path, string reason) => SnapshotNotRemoved(logger, path, reason);
 
     public void Failed(string reason, Exception error) => Failed(logger, reason, error);
 

@@ -1,16 +1,25 @@
+using FlyMQ.Protocol;
+
 namespace FlyMQ.Metadata.Raft;
 
-/// <summary>
-/// A command on its way through this node. It travels beside the log entry, by index; after a change of leader another entry may
-/// have that index, so its id is compared before the result is believed.
-/// </summary>
-internal sealed class Proposal(Guid commandId)
+/// <summary>A command on its way into the log. A read barrier is a proposal without a command.</summary>
+internal sealed class Proposal(Guid commandId, ReadOnlyMemory<byte> command, bool isVital)
 {
-    private readonly TaskCompletionSource<CommandResult> _result = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
     public Guid CommandId => commandId;
 
-    public Task<CommandResult> Result => _result.Task;
+    public ReadOnlyMemory<byte> Command => command;
 
-    public void Complete(CommandResult result) => _result.TrySetResult(result);
+    /// <inheritdoc cref="Commands.MetadataCommand.IsVital"/>
+    public bool IsVital => isVital;
+
+    /// <summary>False as long as no log can have the command.</summary>
+    public bool MayTakeEffect { get; set; }
+
+    public static Proposal Barrier() => new(Guid.Empty, default, isVital: true);
+
+    public static CommandResult NoRoomIn(string folder) =>
+        new(
+            ErrorCode.KafkaStorageError,
+            $"The disk is full: the metadata log in {folder} has no room for the change. Try again when there is room."
+        );
 }

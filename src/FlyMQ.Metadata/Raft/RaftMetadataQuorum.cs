@@ -1,23 +1,19 @@
 using System.Collections.Immutable;
-using System.Net;
-using DotNext.Net.Cluster.Consensus.Raft;
-using DotNext.Net.Cluster.Consensus.Raft.StateMachine;
-using DotNext.Net.Security;
 using FlyMQ.Metadata.Commands;
+using FlyMQ.Metadata.Nodes;
+using FlyMQ.Metadata.Raft.Log;
+using FlyMQ.Metadata.Raft.Voting;
 using FlyMQ.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Metadata.Raft;
 
 /// <summary>
-/// The metadata quorum over Raft. A single node is a quorum of one on the same path: its proposals are in the log on disk before they are
-/// applied and answered.
+/// The metadata quorum over Raft, of one node or of three. A proposal is on the disks of a majority before it is applied
+/// and answered.
 /// </summary>
 public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
 {
-    /// <summary>The time between two heartbeats, as a part of the election time-out.</summary>
-    private const double HeartbeatThreshold = 0.3;
-
     /// <summary>A command of this size may still wait when larger ones take all the memory that there is for them.</summary>
     private const int SmallBytes = 16 << 10;
 
@@ -26,45 +22,45 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
     private readonly RaftOptions _options;
     private readonly TimeProvider _time;
     private readonly MetadataEvents _events;
-    private readonly ImmutableDictionary<int, EndPoint> _voters;
-    private readonly MetadataLog _state;
-    private readonly WriteAheadLog _log;
-    private readonly RaftCluster _cluster;
+    private readonly Action<string, Exception> _fatal;
+    private readonly RaftLog _log;
+    private readonly LogApplier _applier;
     private readonly SemaphoreSlim _places;
-    private readonly LogReserve? _reserve;
     private readonly PendingProposals _pending = new();
-    private Task _watch = Task.CompletedTask;
-    private long _elections;
+    private readonly CancellationTokenSource _ended = new();
+    private SocketNodeNetwork? _sockets;
+    private IVoter _voter;
     private long _pendingBytes;
+    private bool _hasFailed;
+    private bool _isDisposed;
 
-    /// <summary>The log's last entry when a proposal last ended without a known outcome.</summary>
-    private long _overdueIndex;
-
-    private RaftMetadataQuorum(
-        RaftOptions options, TimeProvider time, MetadataEvents events, MetadataLog state, LogReserve? reserve, WriteAheadLog log, RaftCluster cluster)
+    private RaftMetadataQuorum(RaftOptions options, TimeProvider time, MetadataEvents events, Action<string, Exception> fatal)
     {
-        _options = options;
-        _time = time;
-        _events = events;
-        _voters = VotersOf(options);
-        _state = state;
-        _reserve = reserve;
-        _log = log;
-        _cluster = cluster;
+        (_options, _time, _events, _fatal) = (options, time, events, fatal);
+        var folder = new MetadataFolder(options, events).Open();
+        _log = new RaftLog(options, folder.File, folder.Content, Fail);
+        _applier = new LogApplier(options, _log, folder, time, events, Fail);
+        _voter = new SoleVoter(options, _log, _applier);
         _places = new SemaphoreSlim(options.MaxPendingProposals);
     }
 
     public int NodeId => _options.NodeId;
 
-    public ClusterImage Image => _state.Image;
+    /// <summary>The connections to the other nodes; null on a single node.</summary>
+    public INodeNetwork? Nodes => _options.Network ?? _sockets;
 
-    public bool HasPendingCommands => Interlocked.Read(ref _pendingBytes) > 0 || IsBehind;
+    /// <summary>Whom a starting node of a cluster waits for, as a sentence; null once it has joined.</summary>
+    public string? WaitsFor => (_voter as ClusterVoter)?.WaitsFor;
+
+    public ClusterImage Image => _applier.Image;
+
+    public bool HasPendingCommands => Interlocked.Read(ref _pendingBytes) > 0 || _voter.IsBehind;
 
     public ImageLimits Limits => _options.Limits;
 
-    public long Term => ((IPersistentState)_log).Term;
+    public long Term => _log.Term;
 
-    public long CommitIndex => _log.LastCommittedEntryIndex;
+    public long CommitIndex => _log.CommitIndex;
 
     /// <summary>How far the log's own threads have come, read without a lock.</summary>
     public MetadataProgress Progress
@@ -72,79 +68,61 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
         get
         {
             // In this order, so that entries applied between the reads do not look like work that is left.
-            var applied = AppliedIndex;
-            var committed = _log.LastCommittedEntryIndex;
+            var applied = _applier.Index;
             // With several voters an entry may rightly wait for the others; alone nothing does.
-            return new MetadataProgress(_voters.Count == 1 ? Math.Max(committed, _log.LastEntryIndex) : committed, Math.Min(applied, committed));
+            return new MetadataProgress(_voter is SoleVoter ? _log.LastIndex : _log.CommitIndex, applied);
         }
     }
 
-    public int? LeaderId => IdOf(_cluster.Leader?.EndPoint);
+    public int? LeaderId => _voter.LeaderId;
 
-    public long ElectionsTotal => Interlocked.Read(ref _elections);
+    public long ElectionsTotal => _voter.Elections;
 
     public ImmutableArray<QuorumVoter> Voters =>
-        [.. _voters.OrderBy(v => v.Key).Select(v => new QuorumVoter(v.Key, v.Key == _options.NodeId ? _log.LastEntryIndex : -1, v.Value))];
+    [
+        .. _options.VoterIds.Select(id =>
+            new QuorumVoter(id, id == NodeId ? _log.LastIndex : _voter.LastIndexOf(id), _options.Voters.GetValueOrDefault(id, _options.Listen))),
+    ];
 
-    private long AppliedIndex => Math.Max(_log.LastAppliedIndex, _state.AppliedIndex);
+    internal RaftLog Log => _log;
 
-    // A proposal that times out gives its place back, but its entry stays. If others took that place, the log would grow without a limit, and a start reads all of it into memory.
-    // Vital commands are refused too: they would wait behind the others, and a deletion can name megabytes of topics.
-    private bool IsBehind => AppliedIndex < Math.Min(Volatile.Read(ref _overdueIndex), _log.LastEntryIndex);
+    internal IVoter Voter => _voter;
 
     /// <summary>
     /// Opens the log, joins the quorum and returns; with a single node its image is then complete and it leads. With several, wait with
     /// <see cref="ReadBarrierAsync"/>.
     /// </summary>
     /// <param name="fatal">Called when the log cannot go on (reason, error): the process must end, this node's image is no longer the cluster's.</param>
-    public static Task<RaftMetadataQuorum> StartAsync(
-        RaftOptions options, TimeProvider time, ILoggerFactory loggers, Action<string, Exception> fatal, CancellationToken cancellation = default) =>
-        StartAsync(options, time, loggers, fatal, static (o, s) => new DurableLog(o, s), cancellation);
-
-    /// <summary>The seam for the test that shows what the stock log loses.</summary>
-    internal static async Task<RaftMetadataQuorum> StartAsync(
-        RaftOptions options,
-        TimeProvider time,
-        ILoggerFactory loggers,
-        Action<string, Exception> fatal,
-        Func<WriteAheadLog.Options, IStateMachine, WriteAheadLog> openLog,
-        CancellationToken cancellation)
+    /// <exception cref="ClusterFormationException">The folder belongs to another quorum, or the port is taken.</exception>
+    /// <exception cref="InvalidDataException">A single node's metadata is damaged.</exception>
+    public static async Task<RaftMetadataQuorum> StartAsync(
+        RaftOptions options, TimeProvider time, ILoggerFactory loggers, Action<string, Exception> fatal, CancellationToken cancellation = default)
     {
         options.Validate();
         var started = time.GetTimestamp();
         var events = new MetadataEvents(loggers.CreateLogger("FlyMQ.Metadata"));
-        var state = new MetadataLog(options, Path.Combine(options.Folder, "snapshots"), time, events, fatal);
-        state.RemoveUnfinishedSnapshots();
-        // Before the log is built: it asks the state machine where its snapshot ends.
-        await state.RestoreAsync(cancellation).ConfigureAwait(false);
-        // Entries of other nodes come without asking for room.
-        var reserve = VotersOf(options).Count == 1 ? new LogReserve(LogOptions(options).Location) : null;
-        var log = openLog(LogOptions(options), state);
-        var cluster = new RaftCluster(ClusterOptions(options, loggers)) { AuditTrail = (IPersistentState)log };
-        var quorum = new RaftMetadataQuorum(options, time, events, state, reserve, log, cluster);
-        cluster.LeaderChanged += quorum.OnLeaderChanged;
-        await cluster.StartAsync(cancellation).ConfigureAwait(false);
-        quorum._watch = quorum.WatchLogAsync();
-        if (quorum._voters.Count == 1)
+        var quorum = new RaftMetadataQuorum(options, time, events, fatal);
+        try
         {
-            await quorum.ReadBarrierAsync(cancellation).ConfigureAwait(false);
+            await quorum._log.Reserve.FillAsync().WaitAsync(cancellation).ConfigureAwait(false);
+            await (options.VoterIds is [_] ? quorum.LeadAloneAsync(cancellation) : quorum.JoinAsync(loggers)).ConfigureAwait(false);
+        }
+        catch
+        {
+            await quorum.DisposeAsync().ConfigureAwait(false);
+            throw;
         }
 
-        events.Started(options.NodeId, string.Join(", ", quorum._voters.Keys.Order()), state.Image, (long)time.GetElapsedTime(started).TotalMilliseconds);
+        events.Started(options.NodeId, string.Join(", ", options.VoterIds), quorum.Image, (long)time.GetElapsedTime(started).TotalMilliseconds);
         return quorum;
     }
 
     public async ValueTask<CommandResult> ProposeAsync(MetadataCommand command, CancellationToken cancellation = default)
     {
-        if (LeaderId != _options.NodeId)
-        {
-            return new CommandResult(ErrorCode.NotController, "Another node leads the metadata quorum, or none does.");
-        }
-
         using var span = MetadataSpans.Start(command);
         if (span is { Recorded: true })
         {
-            // Other nodes apply the command in this trace.
+            // Other nodes append the command in this trace.
             command = command with { TraceParent = span.Id };
         }
 
@@ -162,7 +140,7 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
             return Busy;
         }
 
-        var (proposal, end) = (new Proposal(command.Id), _pending.Add());
+        var end = _pending.Add();
         try
         {
             await _places.WaitAsync(cancellation).ConfigureAwait(false);
@@ -174,7 +152,7 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
             throw;
         }
 
-        var replicated = ReplicateAsync(command, bytes, proposal, end);
+        var replicated = ReplicateAsync(command.Type, new Proposal(command.Id, bytes, command.IsVital), end);
         var result = await replicated.WaitAsync(cancellation).ConfigureAwait(false);
         span?.Answered(result);
         return result;
@@ -183,168 +161,100 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
     public async ValueTask<CommandResult> WaitForPendingAsync(CancellationToken cancellation = default)
     {
         await _pending.WaitAsync(cancellation).ConfigureAwait(false);
-        return IsBehind ? Busy : CommandResult.Ok;
+        return _voter.IsBehind ? Busy : CommandResult.Ok;
     }
 
-    // Called by a proposal that has its place. One that still waits for a place will need room further on, because the log grows meanwhile.
-    private async ValueTask<CommandResult?> RefusalForRoomAsync(MetadataCommand command, int bytes)
+    /// <inheritdoc/>
+    /// <remarks>In a cluster it waits for as long as there is no leader.</remarks>
+    /// <exception cref="ClusterFormationException">This node cannot join the others.</exception>
+    public async ValueTask ReadBarrierAsync(CancellationToken cancellation = default)
     {
-        // In this order, so that an entry that is written in between is counted twice instead of never.
-        var pending = _options.MaxPendingProposals - _places.CurrentCount;
-        return _reserve is null || await _reserve.TryTakeAsync(_log.LastEntryIndex, pending, bytes, command.IsVital).ConfigureAwait(false)
-            ? null
-            : new CommandResult(ErrorCode.KafkaStorageError, $"The disk is full: the metadata log in {_options.Folder} has no room for the change. Try again when there is room.");
+        using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _ended.Token);
+        try
+        {
+            await _voter.ReadBarrierAsync(wait.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            throw new InvalidOperationException(_hasFailed ? "The metadata log failed." : "The metadata quorum is closed.");
+        }
+    }
+
+    public IDisposable Subscribe(Action<ClusterChange> subscriber) => _applier.Subscribe(subscriber);
+
+    /// <summary>Leaves the quorum and closes the log; what is committed is on disk already.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        if (Interlocked.Exchange(ref _isDisposed, true))
+        {
+            return;
+        }
+
+        await _ended.CancelAsync().ConfigureAwait(false);
+        await _voter.DisposeAsync().ConfigureAwait(false);
+        await (_sockets?.DisposeAsync() ?? ValueTask.CompletedTask).ConfigureAwait(false);
+        await _applier.DisposeAsync().ConfigureAwait(false);
+        await _log.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private async Task LeadAloneAsync(CancellationToken cancellation)
+    {
+        await _log.CommitAsync(_log.LastIndex).ConfigureAwait(false);
+        _events.LeaderChanged(NodeId, Term);
+        await ReadBarrierAsync(cancellation).ConfigureAwait(false);
+    }
+
+    private async Task JoinAsync(ILoggerFactory loggers)
+    {
+        _sockets = _options.Network is null ? ClusterVoter.Listen(_options, _time, loggers) : null;
+        var voter = new ClusterVoter(new VoterParts(_options, _log, _applier, Nodes!, _time, _events, Fail, _ended.Token));
+        _voter = voter;
+        await voter.StartAsync().ConfigureAwait(false);
     }
 
     // Runs to its end whoever still waits for it: cancellation abandons the wait, never the command.
-    private async Task<CommandResult> ReplicateAsync(MetadataCommand command, ReadOnlyMemory<byte> bytes, Proposal proposal, Action end)
+    private async Task<CommandResult> ReplicateAsync(CommandType type, Proposal proposal, Action end)
     {
         using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(_options.ProposalTimeoutMs), _time);
+        using var wait = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, _ended.Token);
         try
         {
-            if (IsBehind)
-            {
-                return Busy;
-            }
-
-            if (await RefusalForRoomAsync(command, bytes.Length).ConfigureAwait(false) is { } refusal)
-            {
-                return refusal;
-            }
-
-            var entry = new BinaryLogEntry { Term = Term, Content = bytes, Context = proposal };
-            await _cluster.ReplicateAsync(entry, timeout.Token).ConfigureAwait(false);
-            return await proposal.Result.WaitAsync(timeout.Token).ConfigureAwait(false);
+            wait.Token.ThrowIfCancellationRequested();
+            // A proposal that times out gives its place back, but its entry stays. If others took that place, the log would grow without a limit, and a start reads all of it into memory.
+            // Vital commands are refused too: they would wait behind the others, and a deletion can name megabytes of topics.
+            return await _voter.CommitAsync(proposal, wait.Token).ConfigureAwait(false) ?? Busy;
         }
-        catch (Exception error) when (error is OperationCanceledException or NotLeaderException or ObjectDisposedException)
+        catch (Exception) when (Volatile.Read(ref _hasFailed))
         {
-            Volatile.Write(ref _overdueIndex, _log.LastEntryIndex);
-            _events.OutcomeUnknown(command.Type.ToString(), command.Id, error.Message);
-            return new CommandResult(ErrorCode.RequestTimedOut, "The metadata quorum did not answer in time; the command may still take effect.");
-        }
-        catch (Exception error) when (IsFaultOfTheLog(error))
-        {
-            _state.Fail("the log failed", error);
             return new CommandResult(ErrorCode.KafkaStorageError, "The metadata log failed.");
+        }
+        catch (OperationCanceledException) when (!proposal.MayTakeEffect)
+        {
+            return new CommandResult(ErrorCode.RequestTimedOut, "The metadata quorum has no leader. Nothing was changed; try again later.");
+        }
+        catch (Exception error) when (error is OperationCanceledException or ObjectDisposedException)
+        {
+            _voter.NoteTimeout();
+            _events.OutcomeUnknown(type.ToString(), proposal.CommandId, timeout.IsCancellationRequested ? "it timed out" : "the node stops");
+            return new CommandResult(ErrorCode.RequestTimedOut, "The metadata quorum did not answer in time; the command may still take effect.");
         }
         finally
         {
             end();
             _places.Release();
-            Interlocked.Add(ref _pendingBytes, -bytes.Length);
+            Interlocked.Add(ref _pendingBytes, -proposal.Command.Length);
         }
     }
 
-    public ValueTask ReadBarrierAsync(CancellationToken cancellation = default) =>
-        _cluster.ApplyReadBarrierAsync(ReadBarrierType.Strong, cancellation);
-
-    public IDisposable Subscribe(Action<ClusterChange> subscriber) => _state.Subscribe(subscriber);
-
-    /// <summary>Leaves the quorum and closes the log; what is committed is on disk already.</summary>
-    public async ValueTask DisposeAsync()
+    // This node's image is no longer the cluster's: it applies and answers nothing more, and the process is told to end, once.
+    private void Fail(string reason, Exception error)
     {
-        _cluster.LeaderChanged -= OnLeaderChanged;
-        await _cluster.StopAsync(CancellationToken.None).ConfigureAwait(false);
-        await _cluster.DisposeAsync().ConfigureAwait(false);
-        await _log.DisposeAsync().ConfigureAwait(false);
-        await _watch.ConfigureAwait(false);
-        await _state.DisposeAsync().ConfigureAwait(false);
-        _places.Dispose();
-    }
-
-    // A fault of the log is permanent, and the library reports it only to calls that wait. So one call always waits.
-    private async Task WatchLogAsync()
-    {
-        try
+        if (!Interlocked.Exchange(ref _hasFailed, true))
         {
-            while (true)
-            {
-                await _log.WaitForApplyAsync(CancellationToken.None).ConfigureAwait(false);
-            }
+            _applier.Stop();
+            _ = _ended.CancelAsync();
+            _events.Failed(reason, error);
+            _fatal(reason, error);
         }
-        catch (Exception error) when (error is ObjectDisposedException or OperationCanceledException)
-        {
-            // Closed.
-        }
-        catch (Exception error)
-        {
-            // Any exception counts as a fault: without this waiter nobody would hear of the next one.
-            _state.Fail("the log failed", error);
-        }
-    }
-
-    // Calls made after the fault get the fault itself. Calls that were already waiting get another exception with the fault as its inner exception.
-    private static bool IsFaultOfTheLog(Exception? error) => error is WriteAheadLog.InternalException || (error is not null && IsFaultOfTheLog(error.InnerException));
-
-    private void OnLeaderChanged(RaftCluster<RaftClusterMember> cluster, RaftClusterMember? leader)
-    {
-        if (leader is not null)
-        {
-            Interlocked.Increment(ref _elections);
-        }
-
-        _events.LeaderChanged(IdOf(leader?.EndPoint), Term);
-    }
-
-    private int? IdOf(EndPoint? address)
-    {
-        foreach (var (id, voter) in _voters)
-        {
-            if (voter.Equals(address))
-            {
-                return id;
-            }
-        }
-
-        return null;
-    }
-
-    private static ImmutableDictionary<int, EndPoint> VotersOf(RaftOptions options) =>
-        options.Voters.IsEmpty ? options.Voters.Add(options.NodeId, options.Listen) : options.Voters;
-
-    private static WriteAheadLog.Options LogOptions(RaftOptions options) => new()
-    {
-        Location = Path.Combine(options.Folder, "log"),
-        // The default, shared memory, dies by SIGBUS on a full disk and holds a mapping per 64 entries.
-        MemoryManagement = WriteAheadLog.MemoryManagementStrategy.PrivateMemory,
-        HashAlgorithm = WriteAheadLog.IntegrityHashAlgorithm.Crc32,
-        ChunkSize = LogReserve.DataPageBytes,
-    };
-
-    private static RaftCluster.NodeConfiguration ClusterOptions(RaftOptions options, ILoggerFactory loggers)
-    {
-        var voters = VotersOf(options);
-        if (voters.Count == 1)
-        {
-            return new RaftCluster.CustomTransportConfiguration(options.Listen, new NoPeers(), new NoPeers())
-            {
-                ConfigurationStorage = new StaticVoters(voters.Values),
-                PublicEndPoint = voters[options.NodeId],
-                ColdStart = true,
-                LowerElectionTimeout = options.ElectionTimeoutMinMs,
-                UpperElectionTimeout = options.ElectionTimeoutMaxMs,
-                HeartbeatThreshold = HeartbeatThreshold,
-                IsLeaderLeaseEnabled = false,
-                LoggerFactory = loggers,
-            };
-        }
-
-        return new RaftCluster.TcpConfiguration(options.Listen)
-        {
-            ConfigurationStorage = new StaticVoters(voters.Values),
-            PublicEndPoint = voters[options.NodeId],
-            ColdStart = false,
-            LowerElectionTimeout = options.ElectionTimeoutMinMs,
-            UpperElectionTimeout = options.ElectionTimeoutMaxMs,
-            RequestTimeout = TimeSpan.FromMilliseconds(options.RequestTimeoutMs),
-            ConnectTimeout = TimeSpan.FromMilliseconds(options.RequestTimeoutMs),
-            HeartbeatThreshold = HeartbeatThreshold,
-            AggressiveLeaderStickiness = true,
-            // A stale lease was reported valid after SIGSTOP; reads take the barrier instead.
-            IsLeaderLeaseEnabled = false,
-            TransmissionBlockSize = 65_535,
-            LoggerFactory = loggers,
-            SslOptions = options.Tls is not { } tls ? null : new SslOptions { ServerOptions = tls.Server, ClientOptions = tls.Client },
-        };
     }
 }

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
+using FlyMQ.Files;
+using FlyMQ.Metadata.Nodes;
 
 namespace FlyMQ.Metadata.Raft;
 
@@ -8,16 +10,16 @@ public sealed record RaftOptions
 {
     public required int NodeId { get; init; }
 
-    /// <summary>Holds the library's own files: the log in <c>log/</c>, snapshots in <c>snapshots/</c>.</summary>
+    /// <summary>Holds the log and its snapshot.</summary>
     public required string Folder { get; init; }
 
     /// <summary>The address on which this node listens. A single node refuses every connection. With several nodes and without <see cref="Tls"/>, anyone who reaches it can append to the log.</summary>
     public required IPEndPoint Listen { get; init; }
 
-    /// <summary>Every voter's address as the others reach it, this node's included. Empty: this node alone, by <see cref="Listen"/>.</summary>
+    /// <summary>Every voter's address as the others reach it, this node's included: one or three. Empty: this node alone, by <see cref="Listen"/>.</summary>
     public ImmutableDictionary<int, EndPoint> Voters { get; init; } = ImmutableDictionary<int, EndPoint>.Empty;
 
-    /// <summary>Mutual TLS between the nodes; null for none.</summary>
+    /// <summary>Mutual TLS between the nodes, such as <see cref="ClusterSecret.ToTls"/> gives; null for none.</summary>
     public RaftTls? Tls { get; init; }
 
     /// <summary>A follower that hears nothing for a time between this and <see cref="ElectionTimeoutMaxMs"/> stands for election.</summary>
@@ -46,6 +48,22 @@ public sealed record RaftOptions
     /// <summary>How long a proposal may take before its outcome is called unknown.</summary>
     public int ProposalTimeoutMs { get; init; } = 10_000;
 
+    /// <summary>The cluster that this node has belonged to, if that is known apart from its metadata. It joins no other.</summary>
+    public Guid ClusterId { get; init; }
+
+    public IFiles Files { get; init; } = OsFiles.Instance;
+
+    /// <summary>Takes the place of sockets, in tests.</summary>
+    internal INodeNetwork? Network { get; init; }
+
+    internal Guards Guards { get; init; } = Guards.All;
+
+    internal TimeSpan CompareImagesEvery { get; init; } = TimeSpan.FromSeconds(5);
+
+    internal ImmutableArray<int> VoterIds => Voters.IsEmpty ? [NodeId] : [.. Voters.Keys.Order()];
+
+    internal bool Has(Guards guard) => (Guards & guard) != 0;
+
     /// <exception cref="ArgumentException">Names the value and the accepted range.</exception>
     public void Validate()
     {
@@ -55,6 +73,8 @@ public sealed record RaftOptions
         Require(
             RequestTimeoutMs > 0 && RequestTimeoutMs <= ElectionTimeoutMinMs, nameof(RequestTimeoutMs), RequestTimeoutMs, $"1 to {ElectionTimeoutMinMs}");
         Require(Voters.IsEmpty || Voters.ContainsKey(NodeId), nameof(Voters), string.Join(", ", Voters.Keys), $"a set with {NodeId} in it");
+        // The engine is not known to be safe with five: the answer to a snapshot can make it commit on two copies.
+        Require(Voters.Count is 0 or 1 or 3, nameof(Voters), string.Join(", ", Voters.Keys), "one voter or three");
         Require(SnapshotEveryCommands > 0, nameof(SnapshotEveryCommands), SnapshotEveryCommands, "1 or more");
         Require(SnapshotEveryBytes > 0, nameof(SnapshotEveryBytes), SnapshotEveryBytes, "1 or more");
         Require(MaxPendingProposals > 0, nameof(MaxPendingProposals), MaxPendingProposals, "1 or more");

@@ -1,0 +1,167 @@
+#pragma warning disable RS0030 // The connections between nodes are the one use of sockets below the broker.
+using System.Net;
+using System.Net.Sockets;
+using System.Runtime.CompilerServices;
+using System.Security.Authentication;
+
+namespace FlyMQ.Metadata.Nodes;
+
+/// <inheritdoc/>
+internal sealed class SocketNodeConnection(SocketNodeNetwork network, int nodeId, EndPoint address) : INodeConnection
+{
+    /// <summary>For each address of a host. Linux repeats its first packet after one second.</summary>
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(1.5);
+
+    private readonly string _address = NodeHello.TextOf(address);
+    private readonly CancellationTokenSource _disposed = new();
+    private volatile NodeLink? _link;
+
+    // A handshake may take longer than a request is allowed to. It goes on then, and serves the next request.
+    private volatile Task<NodeLink>? _connecting;
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<ReadOnlyMemory<byte>> AskAsync(NodeApi api, ReadOnlyMemory<byte> request, CancellationToken cancellation)
+    {
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(request.Length, FrameBuffer.MaxBytes, nameof(request));
+        cancellation.ThrowIfCancellationRequested();
+        var link = OpenLink() ?? await ConnectedAsync(cancellation).ConfigureAwait(false);
+        (NodeApi Api, ReadOnlyMemory<byte> Body) answer;
+        try
+        {
+            await link.WriteAsync(api, request, cancellation).ConfigureAwait(false);
+            answer = await link.ReadAsync(FrameBuffer.MaxBytes, cancellation).ConfigureAwait(false);
+        }
+        catch (Exception error)
+        {
+            Drop(link);
+            cancellation.ThrowIfCancellationRequested();
+            if (NodeLink.IsFailure(error))
+            {
+                throw Failure(error);
+            }
+
+            throw;
+        }
+
+        return answer.Api == api ? answer.Body : throw new IOException($"{_address} does not serve {api} yet");
+    }
+
+    public void Dispose()
+    {
+        _disposed.Cancel();
+        if (_link is { } link)
+        {
+            // A request that waits fails now.
+            network.Close(link);
+        }
+    }
+
+    private NodeLink? OpenLink()
+    {
+        if (_link is not { } link)
+        {
+            return null;
+        }
+
+        try
+        {
+            if (!link.IsClosedByPeer)
+            {
+                return link;
+            }
+        }
+        catch (Exception error) when (NodeLink.IsFailure(error))
+        {
+            // A new connection tells what is wrong.
+        }
+
+        Drop(link);
+        return null;
+    }
+
+    private void Drop(NodeLink link)
+    {
+        _link = null;
+        network.Close(link);
+        link.Dispose();
+    }
+
+    private async ValueTask<NodeLink> ConnectedAsync(CancellationToken cancellation)
+    {
+        // The failure of an attempt that nobody has waited for may be long past.
+        var connecting = _connecting is { IsCompleted: false } running ? running : _connecting = ConnectAsync();
+        return await connecting.WaitAsync(cancellation).ConfigureAwait(false);
+    }
+
+    private async Task<NodeLink> ConnectAsync()
+    {
+        using var late = new CancellationTokenSource(SocketNodeNetwork.HandshakeTimeout, network.Time);
+        using var wait = CancellationTokenSource.CreateLinkedTokenSource(late.Token, _disposed.Token, network.Stopped);
+        NodeLink? link = null;
+        try
+        {
+            link = new NodeLink(await OpenSocketAsync(wait.Token).ConfigureAwait(false));
+            network.Watch(link);
+            if (network.Tls is { } tls)
+            {
+                await link.Encrypt().AuthenticateAsClientAsync(tls.Client, wait.Token).ConfigureAwait(false);
+            }
+
+            await network.Hello.WriteAsync(link, wait.Token).ConfigureAwait(false);
+            network.Hello.RequireAnswerOf(nodeId, _address, await NodeHello.ReadAsync(link, wait.Token).ConfigureAwait(false));
+            _link = link;
+            // A call of Dispose may have missed the link.
+            Interlocked.MemoryBarrier();
+            wait.Token.ThrowIfCancellationRequested();
+            return link;
+        }
+        catch (Exception error)
+        {
+            if (link is not null)
+            {
+                Drop(link);
+            }
+
+            throw error switch
+            {
+                NodeMismatchException mismatch => mismatch,
+                AuthenticationException => new NodeMismatchException(
+                    $"{_address} does not know this node's cluster secret (the TLS handshake failed)",
+                    inner: error
+                ),
+                OperationCanceledException => new IOException($"{_address} does not answer"),
+                _ => Failure(error),
+            };
+        }
+    }
+
+    private async Task<Socket> OpenSocketAsync(CancellationToken cancellation)
+    {
+        IPEndPoint[] targets = address is DnsEndPoint named
+            ? [.. (await Dns.GetHostAddressesAsync(named.Host, cancellation).ConfigureAwait(false)).Select(ip => new IPEndPoint(ip, named.Port))]
+            : [(IPEndPoint)address];
+        Exception failure = new SocketException((int)SocketError.HostNotFound);
+        foreach (var target in targets)
+        {
+            using var late = new CancellationTokenSource(ConnectTimeout, network.Time);
+            using var wait = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
+            Socket? socket = null;
+            try
+            {
+                socket = new Socket(target.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+                await socket.ConnectAsync(target, wait.Token).ConfigureAwait(false);
+                // If nobody listens on a port of this machine, Linux may pick that very port and connect it to itself.
+                return target.Equals(socket.LocalEndPoint) ? throw new SocketException((int)SocketError.ConnectionRefused) : socket;
+            }
+            catch (Exception error) when (error is SocketException or OperationCanceledException)
+            {
+                socket?.Dispose();
+                failure = error;
+            }
+        }
+
+        throw failure;
+    }
+
+    private IOException Failure(Exception error) => new($"{_address}: {error.GetBaseException().Message}", error);
+}

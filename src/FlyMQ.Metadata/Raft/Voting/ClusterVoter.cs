@@ -1,0 +1,117 @@
+using System.Net.Sockets;
+using FlyMQ.Metadata.Nodes;
+using Microsoft.Extensions.Logging;
+
+namespace FlyMQ.Metadata.Raft.Voting;
+
+/// <summary>One of three voters.</summary>
+internal sealed class ClusterVoter : IVoter
+{
+    private readonly VoterParts _parts;
+    private readonly Proposer _proposer;
+    private readonly Formation _formation;
+    private readonly ImageComparison _comparison;
+    private Task _joined = Task.CompletedTask;
+    private Task _running = Task.CompletedTask;
+
+    /// <summary>A barrier that began after the last timeout of a proposal.</summary>
+    private volatile Task _afterTimeout = Task.CompletedTask;
+
+    public ClusterVoter(VoterParts parts)
+    {
+        _parts = parts;
+        Engine = new RaftEngine(parts);
+        _proposer = new Proposer(parts, Engine);
+        _formation = new Formation(parts, Engine, _proposer);
+        _comparison = new ImageComparison(parts);
+    }
+
+    public RaftEngine Engine { get; }
+
+    public string? WaitsFor => Engine.HasJoined ? null : _formation.WaitsFor;
+
+    public int? LeaderId => Engine.LeaderId;
+
+    public long Elections => Engine.Elections;
+
+    public bool IsBehind => !_afterTimeout.IsCompleted;
+
+    /// <exception cref="ClusterFormationException">The address cannot be bound.</exception>
+    public static SocketNodeNetwork Listen(RaftOptions options, TimeProvider time, ILoggerFactory loggers)
+    {
+        try
+        {
+            var logger = loggers.CreateLogger("FlyMQ.Nodes");
+            return new SocketNodeNetwork(options.NodeId, options.Voters, options.Listen, options.Tls, time, logger);
+        }
+        catch (SocketException error)
+        {
+            var advice =
+                error.SocketErrorCode == SocketError.AddressAlreadyInUse
+                    ? $"Another process on this machine may have node.id {options.NodeId} too."
+                    : "metadata.listen chooses another address.";
+            throw new ClusterFormationException(
+                $"Node {options.NodeId} cannot listen for the other nodes on {options.Listen}: {error.Message}. {advice}"
+            );
+        }
+    }
+
+    public async Task StartAsync()
+    {
+        await Engine.StartAsync(CancellationToken.None).ConfigureAwait(false);
+        _joined = _formation.RunAsync();
+        _running = RunAsync();
+    }
+
+    public long LastIndexOf(int nodeId) => LeaderId == _parts.Options.NodeId ? Engine.Peers[nodeId].LastIndex : -1;
+
+    public async Task<CommandResult?> CommitAsync(Proposal proposal, CancellationToken cancellation)
+    {
+        // Most timeouts end with an election, and the barrier passes right after it. So proposals wait for it.
+        await _afterTimeout.WaitAsync(cancellation).ConfigureAwait(false);
+        return await _proposer.CommitAsync(proposal, cancellation).ConfigureAwait(false);
+    }
+
+    public void NoteTimeout() => _afterTimeout = _proposer.BarrierAsync();
+
+    public async Task ReadBarrierAsync(CancellationToken cancellation)
+    {
+        await _joined.WaitAsync(cancellation).ConfigureAwait(false);
+        await _proposer.BarrierAsync().WaitAsync(cancellation).ConfigureAwait(false);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _running.ConfigureAwait(false);
+        await Engine.DisposeAsync().ConfigureAwait(false);
+        _proposer.Dispose();
+    }
+
+    private async Task RunAsync()
+    {
+        using var subscription = _parts.Applier.Subscribe(KeepClusterId);
+        try
+        {
+            await _joined.ConfigureAwait(false);
+            await _comparison.RunAsync().ConfigureAwait(false);
+        }
+        catch (Exception error) when (error is ClusterFormationException || _parts.Ended.IsCancellationRequested)
+        {
+            // Whoever waits for a read barrier is told.
+        }
+        catch (Exception error)
+        {
+            _parts.Fatal("this node cannot take part in the quorum", error);
+        }
+    }
+
+    // A start needs the id before it has applied anything. The writer reports a failure itself.
+    private void KeepClusterId(ClusterChange change)
+    {
+        var id = change.After.ClusterId;
+        if (id != Guid.Empty && _parts.Log.State.ClusterId == Guid.Empty)
+        {
+            _ = _parts.Log.ChangeStateAsync(state => state with { ClusterId = id });
+        }
+    }
+}

@@ -1,0 +1,185 @@
+using System.Net;
+using DotNext.IO;
+using DotNext.Net.Cluster;
+using DotNext.Net.Cluster.Consensus.Raft;
+using FlyMQ.Metadata.Encoding;
+using FlyMQ.Metadata.Nodes;
+using FlyMQ.Metadata.Raft.Log;
+
+namespace FlyMQ.Metadata.Raft.Voting;
+
+/// <summary>A voter as the engine sees it, this node included. Any failure of a request makes it unavailable.</summary>
+internal sealed class RaftPeer(VoterParts parts, RaftEngine engine, int nodeId) : IRaftClusterMember, IDisposable
+{
+    private const int ChunkBytes = 1 << 20;
+
+    /// <summary>The slowest network and disk that a request's timeout allows for: 4 MB/s.</summary>
+    private const int BytesPerMs = 4096;
+
+    /// <summary>The last chunk of a snapshot is answered when the whole of it is decoded and flushed.</summary>
+    private static readonly TimeSpan ChunkTimeout = TimeSpan.FromSeconds(5);
+
+    // A vote must not wait behind an append that hangs.
+    private readonly PeerClient _client = new(parts, nodeId, connections: 2);
+    private readonly TimeSpan _timeout = TimeSpan.FromMilliseconds(parts.Options.RequestTimeoutMs);
+    private IRaftClusterMember.ReplicationState _replication;
+    private long _lastIndex = -1;
+    private bool _isLost;
+
+    event Action<ClusterMemberStatusChangedEventArgs> IClusterMember.MemberStatusChanged
+    {
+        add { }
+        remove { }
+    }
+
+    public int NodeId => nodeId;
+
+    /// <summary>The last index that the node has confirmed to this one; −1 before that.</summary>
+    public long LastIndex => Volatile.Read(ref _lastIndex);
+
+    public ClusterMemberId Id { get; } = EngineLog.MemberIdOf(nodeId);
+
+    public EndPoint EndPoint => parts.Options.Voters[nodeId];
+
+    public bool IsRemote => nodeId != parts.Options.NodeId;
+
+    bool IClusterMember.IsLeader => engine.Leader == this;
+
+    ClusterMemberStatus IClusterMember.Status => _isLost ? ClusterMemberStatus.Unavailable : ClusterMemberStatus.Available;
+
+    ref IRaftClusterMember.ReplicationState IRaftClusterMember.State => ref _replication;
+
+    public async Task<Result<PreVoteResult>> PreVoteAsync(long term, long lastLogIndex, long lastLogTerm, CancellationToken token)
+    {
+        RequireCandidate();
+        var request = new VoteRequest(term + 1, new LogPosition(lastLogIndex, lastLogTerm));
+        var answer = IsRemote
+            ? await AskAsync(NodeApi.PreVote, request, _timeout, token).ConfigureAwait(false)
+            : new RaftAnswer(term, (byte)PreVoteResult.Accepted);
+        return new() { Term = answer.Term, Value = (PreVoteResult)answer.Value };
+    }
+
+    public async Task<Result<bool>> VoteAsync(long term, long lastLogIndex, long lastLogTerm, CancellationToken token)
+    {
+        RequireCandidate();
+        var request = new VoteRequest(term, new LogPosition(lastLogIndex, lastLogTerm));
+        var answer = IsRemote
+            ? await AskAsync(NodeApi.Vote, request, _timeout, token).ConfigureAwait(false)
+            : new RaftAnswer(term, 1);
+        return new() { Term = answer.Term, Value = answer.Value == 1 };
+    }
+
+    public async Task<Result<ReplicationStatus>> AppendEntriesAsync<TEntry, TList>(
+        long term,
+        TList entries,
+        long prevLogIndex,
+        long prevLogTerm,
+        long commitIndex,
+        CancellationToken token
+    )
+        where TEntry : IRaftLogEntry
+        where TList : IReadOnlyList<TEntry>
+    {
+        var previous = new LogPosition(prevLogIndex, prevLogTerm);
+        var request = new AppendRequest(term, previous, commitIndex, [.. entries.Select(LogEntry.Of)]);
+        RequireTerm(term);
+        // A follower flushes before it answers. A leader whose followers are both late steps down.
+        var timeout = (2 * _timeout) + TimeOf(request.Bytes);
+        var answer = await AskAsync(NodeApi.AppendEntries, request, timeout, token).ConfigureAwait(false);
+        var result = (HeartbeatResult)answer.Value;
+        if (result != HeartbeatResult.Rejected)
+        {
+            Volatile.Write(ref _lastIndex, answer.LastIndex);
+        }
+
+        if (result == HeartbeatResult.Rejected || request.Bytes >= EngineLog.BatchBytes)
+        {
+            engine.ReplicateNow();
+        }
+
+        return new() { Term = answer.Term, Value = new() { Result = result, LastIndex = answer.LastIndex } };
+    }
+
+    public async Task<Result<HeartbeatResult>> InstallSnapshotAsync(
+        long term,
+        IRaftLogEntry snapshot,
+        long snapshotIndex,
+        IDataTransferObject configuration,
+        long configurationVersion,
+        CancellationToken token
+    )
+    {
+        RequireTerm(term);
+        var offer = new SnapshotChunk(term, new LogPosition(snapshotIndex, snapshot.Term), 0, 0, default);
+        var answer = await AskAsync(NodeApi.SnapshotChunk, offer, 2 * _timeout, token).ConfigureAwait(false);
+        var bytes = answer.Value == RaftAnswer.NextChunk ? ImageCodec.Encode(LogEntry.Of(snapshot).Image!) : default;
+        for (var offset = 0; answer.Value == RaftAnswer.NextChunk; offset += ChunkBytes)
+        {
+            var part = bytes.Slice(offset, Math.Min(ChunkBytes, bytes.Length - offset));
+            var timeout = ChunkTimeout + (offset + part.Length == bytes.Length ? TimeOf(bytes.Length) : TimeSpan.Zero);
+            var chunk = offer with { TotalBytes = bytes.Length, Offset = offset, Bytes = part };
+            answer = await AskAsync(NodeApi.SnapshotChunk, chunk, timeout, token).ConfigureAwait(false);
+        }
+
+        return new() { Term = answer.Term, Value = (HeartbeatResult)answer.Value };
+    }
+
+    public void Dispose() => _client.Dispose();
+
+    // The engine's own read barrier, resignation of others and exchange of metadata are not used.
+    Task<long?> IRaftClusterMember.SynchronizeAsync(long commitIndex, CancellationToken token) =>
+        throw new NotSupportedException();
+
+    Task<bool> IClusterMember.ResignAsync(CancellationToken token) => throw new NotSupportedException();
+
+    ValueTask<IReadOnlyDictionary<string, string>> IClusterMember.GetMetadataAsync(bool refresh, CancellationToken token) =>
+        throw new NotSupportedException();
+
+    // Every request ends with the token that the engine gave it.
+    ValueTask IRaftClusterMember.CancelPendingRequestsAsync() => ValueTask.CompletedTask;
+
+    private static TimeSpan TimeOf(long bytes) => TimeSpan.FromMilliseconds(bytes / BytesPerMs);
+
+    private void RequireCandidate()
+    {
+        if (!engine.MayStand)
+        {
+            throw new MemberUnavailableException(this);
+        }
+    }
+
+    // The engine reads a request from the log in several steps. Another leader changes the log only after the term
+    // has risen. So with the term unchanged, all of the request comes from the log that this node has led.
+    private void RequireTerm(long term)
+    {
+        if (parts.Options.Has(Guards.Send) && term != parts.Log.State.Term)
+        {
+            throw new MemberUnavailableException(this);
+        }
+    }
+
+    private async Task<RaftAnswer> AskAsync<TRequest>(NodeApi api, TRequest request, TimeSpan timeout, CancellationToken token)
+        where TRequest : IQuorumMessage<TRequest>
+    {
+        try
+        {
+            var answer = await _client.AskAsync<TRequest, RaftAnswer>(api, request, timeout, token).ConfigureAwait(false);
+            if (Interlocked.Exchange(ref _isLost, false))
+            {
+                parts.Events.PeerBack(nodeId);
+            }
+
+            return answer;
+        }
+        catch (IOException error)
+        {
+            // Before that, the node says whom it waits for.
+            if (engine.HasJoined && !parts.Ended.IsCancellationRequested && !Interlocked.Exchange(ref _isLost, true))
+            {
+                parts.Events.PeerLost(nodeId, error.Message);
+            }
+
+            throw new MemberUnavailableException(this, error.Message, error);
+        }
+    }
+}

@@ -1,0 +1,25 @@
+using FlyMQ.Metadata.Nodes;
+using FlyMQ.Metadata.Raft.Log;
+
+namespace FlyMQ.Metadata.Raft.Voting;
+
+/// <summary>What all parts of a cluster's voter work with.</summary>
+/// <param name="Fatal">Ends the node.</param>
+/// <param name="Ended">Cancelled when the node stops or has failed. It answers nothing from then on.</param>
+internal sealed record VoterParts(
+    RaftOptions Options,
+    RaftLog Log,
+    LogApplier Applier,
+    INodeNetwork Network,
+    TimeProvider Time,
+    MetadataEvents Events,
+    Action<string, Exception> Fatal,
+    CancellationToken Ended
+)
+{
+    /// <summary>Empty until this node has learned it.</summary>
+    public Guid ClusterId => Log.State.ClusterId is var id && id != Guid.Empty ? id : Applier.Image.ClusterId;
+
+    /// <summary>Whether a node with this cluster id belongs to another cluster.</summary>
+    public bool IsForeign(Guid clusterId) => clusterId != Guid.Empty && ClusterId is var own && own != Guid.Empty && own != clusterId;
+}
