@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Builds FlyMQ when its sources have changed, and runs it: ./run.sh [arguments of flymq]
+# ./run.sh cluster [arguments of flymq] runs three nodes on this machine.
 # Data goes to ./data beside this script, unless --data_dir, FLYMQ_DATA_DIR or the configuration file names another folder. Ctrl-C ends it cleanly.
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -42,4 +43,7 @@ fi
 
 export DOTNET_ROOT=${DOTNET_ROOT:-$(dirname "$(readlink -f "$(command -v dotnet)")")}
 export FLYMQ_DEFAULT_DATA_DIR=$root/data
+if [ "${1:-}" = cluster ] && [ "${2:-}" != secret ]; then
+  exec "$root/eng/local-cluster.sh" "$binary" "${@:2}"
+fi
 exec "$binary" "$@"

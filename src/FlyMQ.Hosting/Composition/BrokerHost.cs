@@ -45,6 +45,7 @@ internal sealed class BrokerHost : IRunningBroker
     private readonly Action<string> _failed;
     private readonly IFiles _files;
     private int _nodeId;
+    private Guid _directoryId;
     private readonly AdminCounts _adminCounts = new();
     private IReadOnlyList<string> _anonymous = [];
     private RaftMetadataQuorum _metadata = null!;
@@ -204,7 +205,7 @@ internal sealed class BrokerHost : IRunningBroker
         var startedAt = time.GetTimestamp();
         var exports = new MetricExportCounts();
         StartExporters(options, exports, time, loggers);
-        await StartMetadataAsync(options, time, loggers, cancellation);
+        await StartMetadataAsync(options, watch, time, loggers, cancellation);
 
         var configs = new ConfigResolver(_nodeId, options.KafkaBrokerConfigs);
         IReadOnlyList<IMetricsSection> ofStart = [new ProcessSection(time, startedAt), new RecoverySection(watch.Recovery), new HealthSection(watch)];
@@ -280,11 +281,27 @@ internal sealed class BrokerHost : IRunningBroker
     }
 
     /// <summary>Starts the metadata quorum. On the first start of a data folder it founds the cluster.</summary>
-    private async Task StartMetadataAsync(BrokerOptions options, TimeProvider time, ILoggerFactory loggers, CancellationToken cancellation)
+    private async Task StartMetadataAsync(BrokerOptions options, BrokerWatch watch, TimeProvider time, ILoggerFactory loggers, CancellationToken cancellation)
     {
-        var identity = FolderIdentity.Check(_files, options.DataDir, _nodeId);
+        var cluster = options.Cluster;
+        var identity = FolderIdentity.Check(_files, options.DataDir, _nodeId, cluster.IsCluster);
+        var quorum = options.Metadata with { Limits = options.State.Image, Files = _files, ClusterId = identity.ClusterId };
+        identity.MarkUpgrade();
         _metadata = await RaftMetadataQuorum.StartAsync(
-            options.Metadata with { Limits = options.State.Image }, time, loggers, (reason, error) => _failed($"{reason}: {error.GetBaseException().Message}"), cancellation);
+            cluster.IsCluster ? ClusterStart.QuorumOf(quorum, cluster, _files) : quorum,
+            time, loggers, (reason, error) => _failed($"{reason}: {error.GetBaseException().Message}"), cancellation);
+        if (cluster.IsCluster)
+        {
+            watch.WaitsFor = () => _metadata.WaitsFor;
+            await _metadata.ReadBarrierAsync(cancellation);
+            if (ClusterStart.FounderOf(cluster) is var founder && founder != _nodeId && _metadata.Image.ClusterId == Guid.Empty)
+            {
+                new ServerEvents(loggers.CreateLogger("FlyMQ.Server")).WaitsForFounder(founder);
+                await ClusterStart.FoundedAsync(_metadata, cancellation);
+            }
+        }
+
+        _directoryId = identity.DirectoryId;
         identity.Require(_metadata.Image);
         var admin = identity.NeedsAdmin(_metadata.Image) ? AdminUser.Create(options.DataDir, options.AdminPassword) : null;
         await identity.FoundAsync(_metadata, cancellation, admin?.User);
@@ -301,6 +318,8 @@ internal sealed class BrokerHost : IRunningBroker
         Listeners = [.. options.Listeners.Select(l => l.Binding)],
         Advertised = options.Listeners.ToDictionary(l => l.Name, l => (l.Advertised.Host, l.Advertised.Port)),
         Metadata = _metadata,
+        Nodes = _metadata.Nodes,
+        DirectoryId = _directoryId,
         Logs = _logs,
         Configs = configs,
         Authorizer = options.Authorization is { } authorization ? new Authorizer(authorization, () => _metadata.Image) : null,

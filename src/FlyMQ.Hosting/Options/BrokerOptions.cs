@@ -33,6 +33,7 @@ public sealed record BrokerOptions
         Tls = TlsKeys.Read(values);
         OAuth = OAuthKeys.Read(values);
         Node = NodeOptions.From(values);
+        Cluster = ClusterKeys.Read(values);
         Metadata = MetadataKeys.Read(values);
         Storage = StorageKeys.Read(values);
         Audit = AuditKeys.Read(values);
@@ -85,6 +86,8 @@ public sealed record BrokerOptions
     public string? AdminPassword { get; init; }
 
     public NodeOptions Node { get; init; }
+
+    public ClusterOptions Cluster { get; init; }
 
     public RaftOptions Metadata { get; init; }
 

@@ -15,7 +15,8 @@ internal sealed record ConfigProblem(string Key, string? Value, string Source, s
     public static ConfigProblem Unknown(string name, string? value, string source)
     {
         var nearest = OptionKeys.Nearest(name);
-        return new(name, value, source, $"unknown key; the nearest known key is {nearest.Name} (accepted: {nearest.Accepted})");
+        // The name of a secret may be misspelt.
+        return new(name, value is not null && nearest.Secret ? nearest.Shown(value) : value, source, $"unknown key; the nearest known key is {nearest.Name} (accepted: {nearest.Accepted})");
     }
 
     public override string ToString() => Value switch

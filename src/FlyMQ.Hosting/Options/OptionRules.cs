@@ -135,10 +135,14 @@ internal static class OptionRules
         var how = $"other machines would reach it without authentication; accepted: a loopback address, or {SecurityKeys.AllowAnonymous.Name}=true";
         foreach (var listener in ListenerOptions.Of(values).Where(l => l.IsAnonymous))
         {
-            refuse(BrokerKeys.Listeners, $"{listener.Name}={listener.Address}", $"{how}, or SASL for it in {SecurityKeys.Protocols.Name}, or SSL and {TlsKeys.ClientAuth.Name}=required");
+            var add = ClusterKeys.IsCluster(values)
+                ? $". Add {SecurityKeys.Protocols.Flag} {listener.Name}=SASL_PLAINTEXT to ask clients for a password, or {SecurityKeys.AllowAnonymous.Flag} to let everybody in"
+                : "";
+            refuse(BrokerKeys.Listeners, $"{listener.Name}={listener.Address}", $"{how}, or SASL for it in {SecurityKeys.Protocols.Name}, or SSL and {TlsKeys.ClientAuth.Name}=required{add}");
         }
 
-        if (!values.Get(MetadataKeys.Listen).IsLoopback)
+        // The nodes of a cluster prove to each other that they know its secret.
+        if (!values.Get(MetadataKeys.Listen).IsLoopback && !ClusterKeys.IsCluster(values))
         {
             refuse(MetadataKeys.Listen, values.Get(MetadataKeys.Listen).ToString(), how);
         }

@@ -42,6 +42,11 @@ internal static class OptionsLoader
         var values = new Dictionary<OptionKey, object?>();
         var holds = new Dictionary<OptionKey, OptionSetting>();
         settings.ForEach(Take);
+        foreach (var setting in ClusterKeys.DefaultsOf(values))
+        {
+            Take(setting);
+        }
+
         MemoryDefaults.Of(memoryBytes, isContainer, values).ForEach(Take);
         if (MemoryDefaults.WarningOf(memoryBytes) is { } tooLittle)
         {
@@ -72,6 +77,10 @@ internal static class OptionsLoader
 
         var typed = new OptionValues(values);
         OptionRules.Check(typed, key => holds.GetValueOrDefault(key)?.Source ?? "default", problems);
+        if (ClusterKeys.ProblemOf(typed, isSecretGiven: holds.GetValueOrDefault(ClusterKeys.Secret) is { Text.Length: > 0 }) is var (wrong, what))
+        {
+            problems.Add(new ConfigProblem(wrong.Name, typed.Text(wrong), holds.GetValueOrDefault(wrong)?.Source ?? "default", what));
+        }
 
         var options = problems.Count == 0 ? new BrokerOptions(typed, values.ContainsKey) { MemoryBytes = memoryBytes } : null;
         if (options is not null && LastingMemory.WarningOf(options) is { } tooMuch)

@@ -13,7 +13,7 @@ internal static class DataFormat
     /// The format that this binary writes. It reads all earlier ones. Raise it with any change that an earlier release
     /// would misread, and mark the folder before the first such byte is written.
     /// </summary>
-    public const int Current = 2;
+    public const int Current = 3;
 
     /// <summary>
     /// Release cb406eff wrote <c>version=1</c>, the version of Kafka's file, into its folders of format 2.
@@ -22,6 +22,9 @@ internal static class DataFormat
 
     public const string VersionKey = "version";
     public const string WriterKey = "written.by";
+
+    /// <summary>The version that the folder had, until its upgrade is complete; 0 if it had none.</summary>
+    public const string UpgradedKey = "upgraded.from";
 
     /// <summary>The folder's <c>version</c>; null when it has none.</summary>
     /// <exception cref="StartException">It is newer than <see cref="Current"/>, or no version at all.</exception>

@@ -25,7 +25,9 @@ internal sealed class FolderIdentity
     private readonly Guid? _clusterId;
     private readonly bool _hasTopics;
     private int? _version;
-    private string? _directoryId;
+    private bool _isMarked;
+    private bool _isCluster;
+    private Guid? _directoryId;
 
     private FolderIdentity(IFiles files, string folder, int nodeId, Guid? clusterId, bool hasTopics)
     {
@@ -36,9 +38,16 @@ internal sealed class FolderIdentity
         _hasTopics = hasTopics;
     }
 
+    /// <summary>The cluster that the folder has belonged to; empty for a new folder.</summary>
+    public Guid ClusterId => _clusterId ?? Guid.Empty;
+
+    /// <summary>Names this folder, and is new when it was wiped. It is durable once the cluster is founded or joined.</summary>
+    public Guid DirectoryId { get; private init; }
+
     /// <summary>Before anything in the folder is changed.</summary>
+    /// <param name="isCluster">A node of a cluster gets the metadata from the others if it has none.</param>
     /// <exception cref="StartException">The folder is another node's, or lacks what its topics need.</exception>
-    public static FolderIdentity Check(IFiles files, string folder, int nodeId)
+    public static FolderIdentity Check(IFiles files, string folder, int nodeId, bool isCluster = false)
     {
         var known = Read(files, folder);
         var version = DataFormat.Require(known, folder);
@@ -50,17 +59,35 @@ internal sealed class FolderIdentity
 
         // Earlier versions wrote an id of zeros when the cluster could not be founded.
         Guid? clusterId = known.TryGetValue(ClusterKey, out var text) && KafkaUuid.TryParse(text, out var id) && id != Guid.Empty ? id : null;
+        Guid? directoryId = known.TryGetValue(DirectoryKey, out text) && KafkaUuid.TryParse(text, out id) ? id : null;
         var identity = new FolderIdentity(files, folder, nodeId, clusterId, HasTopics(files, folder))
         {
-            _version = version, _directoryId = known.GetValueOrDefault(DirectoryKey),
+            _version = int.TryParse(known.GetValueOrDefault(DataFormat.UpgradedKey), CultureInfo.InvariantCulture, out var earlier) ? earlier : version,
+            _isMarked = version == DataFormat.Current,
+            _isCluster = isCluster,
+            _directoryId = directoryId,
+            DirectoryId = directoryId ?? Guid.NewGuid(),
         };
-        var metadata = Path.Combine(folder, "metadata", "log");
-        if (!files.FolderExists(metadata) || files.List(metadata).Count == 0)
+        if (!isCluster && !identity.HasMetadata)
         {
             identity.RequireNoTopics();
         }
 
         return identity;
+    }
+
+    /// <summary>Gives a single node's folder of an earlier format the current version, before its metadata is converted.</summary>
+    /// <exception cref="StartException">The disk is full.</exception>
+    public void MarkUpgrade()
+    {
+        if (_isMarked || _isCluster || !HasMetadata)
+        {
+            return;
+        }
+
+        var ids = Read(_files, _folder).Where(pair => pair.Key is ClusterKey or NodeKey or DirectoryKey).Select(pair => $"{pair.Key}={pair.Value}\n");
+        Write(string.Create(CultureInfo.InvariantCulture, $"{DataFormat.UpgradedKey}={_version ?? 0}\n{string.Concat(ids)}"));
+        _isMarked = true;
     }
 
     /// <summary>Only reads, so it may come before the folder is locked.</summary>
@@ -91,7 +118,7 @@ internal sealed class FolderIdentity
                 $"The data folder {_folder} belongs to cluster {KafkaUuid.ToText(clusterId)} ({FileName}), and its metadata folder to cluster {image.ClusterIdText}. Restore both from one backup.");
         }
 
-        if (_clusterId is null && !image.Brokers.IsEmpty && image.BrokerOrNull(_nodeId) is null)
+        if (!_isCluster && _clusterId is null && !image.Brokers.IsEmpty && image.BrokerOrNull(_nodeId) is null)
         {
             throw new StartException(
                 $"The data folder {_folder} belongs to node {string.Join(" or ", image.Brokers.Keys)}, and node.id is {_nodeId}. Start it with that id, or choose another folder with --data_dir.");
@@ -115,7 +142,14 @@ internal sealed class FolderIdentity
         {
             Secret = [.. RandomNumberGenerator.GetBytes(32)], Users = admin is null ? [] : [admin],
         };
-        var result = await metadata.ProposeAsync(founding, cancellation);
+        var result = _isCluster && IsFounded(metadata.Image) ? CommandResult.Ok : await metadata.ProposeAsync(founding, cancellation);
+        while (_isCluster && result.Error == ErrorCode.RequestTimedOut)
+        {
+            // The others wait for this, however long they take to elect a leader.
+            await metadata.ReadBarrierAsync(cancellation);
+            result = await metadata.ProposeAsync(founding, cancellation);
+        }
+
         var image = metadata.Image;
         // A cluster that exists starts on a full disk too: only a running broker can delete topics.
         if (!result.IsOk && (image.ClusterId == Guid.Empty || result.Error != ErrorCode.KafkaStorageError))
@@ -123,17 +157,22 @@ internal sealed class FolderIdentity
             throw new StartException($"The cluster's id and features cannot be written to {Path.Combine(_folder, "metadata")}: {result.Message}");
         }
 
-        if (_clusterId is null || _version != DataFormat.Current)
+        if (_clusterId is null || _directoryId is null || _version != DataFormat.Current)
         {
             Keep(image);
         }
     }
 
-    private void Keep(ClusterImage image)
+    private bool HasMetadata => Path.Combine(_folder, "metadata", "log") is var log && _files.FolderExists(log) && _files.List(log).Count > 0;
+
+    private static bool IsFounded(ClusterImage image) => image.ClusterId != Guid.Empty && ClusterFeatures.Levels.Keys.All(image.Features.ContainsKey);
+
+    private void Keep(ClusterImage image) =>
+        Write(string.Create(CultureInfo.InvariantCulture, $"{ClusterKey}={image.ClusterIdText}\n{NodeKey}={_nodeId}\n{DirectoryKey}={KafkaUuid.ToText(DirectoryId)}\n"));
+
+    private void Write(string lines)
     {
-        var text = string.Create(
-            CultureInfo.InvariantCulture,
-            $"{DataFormat.VersionKey}={DataFormat.Current}\n{DataFormat.WriterKey}={ProductVersion.Text}\n{ClusterKey}={image.ClusterIdText}\n{NodeKey}={_nodeId}\n{DirectoryKey}={_directoryId ?? KafkaUuid.ToText(Guid.NewGuid())}\n");
+        var text = string.Create(CultureInfo.InvariantCulture, $"{DataFormat.VersionKey}={DataFormat.Current}\n{DataFormat.WriterKey}={ProductVersion.Text}\n{lines}");
         try
         {
             AtomicFile.Write(_files, Path.Combine(_folder, FileName), Encoding.ASCII.GetBytes(text));

@@ -82,4 +82,7 @@ internal sealed partial class ServerEvents(ILogger logger)
     public void NoBanner(string reason) => NoBanner(logger, reason);
 
     public void IssuerKeysNotRead(string location, string reason) => IssuerKeysNotRead(logger, location, reason);
+
+    [LoggerMessage(7040, LogLevel.Information, "Node {Founder} founds the cluster. The first password of the user admin is that node's, and it shows it")]
+    public partial void WaitsForFounder(int founder);
 }

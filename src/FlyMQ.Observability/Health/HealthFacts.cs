@@ -10,6 +10,9 @@ internal sealed record HealthFacts
     /// <summary>With <see cref="HealthPhase.Failed"/>: why.</summary>
     public string? FailureReason { get; init; }
 
+    /// <summary>Whom a starting node of a cluster waits for.</summary>
+    public string? WaitsFor { get; init; }
+
     /// <summary>Logs are being opened; the part that is replayed is <see cref="RecoveryPercent"/> where that is known.</summary>
     public bool Recovering { get; init; }
 

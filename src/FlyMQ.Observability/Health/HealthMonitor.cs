@@ -126,6 +126,7 @@ internal sealed class HealthMonitor : IDisposable
     {
         Phase = life.Phase,
         FailureReason = life.FailureReason,
+        WaitsFor = _watch.WaitsFor?.Invoke(),
         Recovering = _watch.Recovery.HasBegun,
         RecoveryPercent = _watch.Recovery.Percent,
         RecoverySecondsLeft = _watch.Recovery.Left is { } left ? (long)Math.Ceiling(left.TotalSeconds) : null,

@@ -62,7 +62,7 @@ internal static class HealthRules
         _ when ageMs > limits.StaleAfterMs => new Problem("monitor_stuck", $"The health monitor has not looked for {Seconds(ageMs)}."),
         { Phase: HealthPhase.Failed } => new Problem("failed", $"The broker cannot go on and ends: {OneLine(facts.FailureReason ?? "unknown reason")}"),
         { Phase: HealthPhase.Draining } => new Problem("draining", "The broker was told to stop: it answers what is in flight and takes nothing new."),
-        { Phase: HealthPhase.Starting, Recovering: false } => new Problem("starting", "The broker starts."),
+        { Phase: HealthPhase.Starting, Recovering: false } => new Problem("starting", OneLine(facts.WaitsFor ?? "The broker starts.")),
         _ => null,
     };
 
@@ -94,7 +94,7 @@ internal static class HealthRules
 
     private static Problem? ClusterProblem(HealthFacts facts) => facts.Serving switch
     {
-        null => facts.Phase is HealthPhase.Starting or HealthPhase.Serving ? new Problem("starting", "The metadata is not loaded yet.") : null,
+        null => facts.Phase is HealthPhase.Starting or HealthPhase.Serving ? new Problem("starting", OneLine(facts.WaitsFor ?? "The metadata is not loaded yet.")) : null,
         { LeaderId: null } => new Problem("no_leader", "The metadata quorum has no leader."),
         { Fenced: true } => new Problem("fenced", "The cluster has fenced this broker."),
         _ => null,

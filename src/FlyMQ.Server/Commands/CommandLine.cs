@@ -1,12 +1,13 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using FlyMQ.Hosting.Options;
+using FlyMQ.Metadata.Nodes;
 using FlyMQ.Observability.Process;
 using FlyMQ.Server.Options;
 
 namespace FlyMQ.Server.Commands;
 
-/// <summary><c>flymq</c>, <c>flymq config print|check</c>, <c>flymq version</c>. A flag for every configuration key.</summary>
+/// <summary><c>flymq</c>, <c>flymq config print|check</c>, <c>flymq cluster secret</c>, <c>flymq version</c>. A flag for every configuration key.</summary>
 internal static class CommandLine
 {
     public const int Ok = 0;
@@ -68,6 +69,10 @@ internal static class CommandLine
         var version = new Command("version", "Shows the version.");
         version.SetAction(_ => output.Out.WriteLine($"flymq {ProductVersion.Text}"));
 
+        var secret = new Command("secret", "Prints a new secret for cluster.secret. Give all three nodes the same one.");
+        secret.SetAction(_ => output.Out.WriteLine(ClusterSecret.New()));
+
+        root.Subcommands.Add(new Command("cluster", "A cluster of three nodes.") { secret });
         root.Subcommands.Add(new Command("config", "The configuration.") { print, check });
         root.Subcommands.Add(version);
 
@@ -88,7 +93,7 @@ internal static class CommandLine
             Output = output.Out,
             Error = output.Error,
         };
-        if (parsed.Action is null || parsed.CommandResult.Command is { Subcommands.Count: > 0, Name: "config" })
+        if (parsed.Action is null || parsed.CommandResult.Command is { Subcommands.Count: > 0, Name: "config" or "cluster" })
         {
             // "flymq config" alone: say what there is.
             await root.Parse([.. args, "--help"]).InvokeAsync(invocation);
@@ -145,7 +150,7 @@ internal static class CommandLine
         {
             if (!tokens[i].StartsWith("--", StringComparison.Ordinal))
             {
-                problems.Add(new ConfigProblem(tokens[i], null, "argument", "unknown; accepted: config print, config check, version, or nothing to run the broker"));
+                problems.Add(new ConfigProblem(tokens[i], null, "argument", "unknown; accepted: config print, config check, cluster secret, version, or nothing to run the broker"));
                 continue;
             }
 

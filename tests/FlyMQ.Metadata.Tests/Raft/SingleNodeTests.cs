@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
-using System.Globalization;
 using System.Net.Sockets;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Encoding;
 using FlyMQ.Metadata.Raft;
+using FlyMQ.Metadata.Raft.Log;
 using FlyMQ.Protocol;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -73,7 +73,7 @@ public sealed class SingleNodeTests
     public async Task A_few_commands_that_take_long_to_apply_are_followed_by_a_snapshot()
     {
         using var folder = new TempFolder();
-        using var log = new SnapshotLog(Path.Combine(folder.Path, "snapshots"));
+        using var log = new NodeLog();
         await using (var quorum = await Start(folder, loggers: log, time: new SlowMachine()))
         {
             await quorum.ProposeAsync(_some.Broker(1));
@@ -83,9 +83,9 @@ public sealed class SingleNodeTests
             }
         }
 
-        // Four commands take two seconds. The library may skip a snapshot.
-        Assert.InRange(log.Unfinished.Count, 1, 7);
-        Assert.Contains(Directory.GetFiles(Path.Combine(folder.Path, "snapshots")), file => !log.Unfinished.Contains(file));
+        // Four commands take two seconds. No snapshot begins while another is written.
+        Assert.InRange(log.Lines.Count(line => line.StartsWith("Metadata snapshot written", StringComparison.Ordinal)), 1, 7);
+        Assert.True(File.Exists(Path.Combine(folder.Path, SnapshotFile.Name)));
         await using var again = await Start(folder);
         Assert.Equal(20, again.Image.Topics.Count);
     }
@@ -178,9 +178,7 @@ public sealed class SingleNodeTests
     public async Task Snapshots_that_a_killed_process_has_not_finished_are_removed_by_the_next_start()
     {
         using var folder = new TempFolder();
-        var snapshots = Path.Combine(folder.Path, "snapshots");
-        using var log = new SnapshotLog(snapshots);
-        await using (var quorum = await Start(folder, snapshotEvery: 7, loggers: log))
+        await using (var quorum = await Start(folder, snapshotEvery: 7))
         {
             await quorum.ProposeAsync(_some.Broker(1));
             for (var i = 0; i < 50; i++)
@@ -189,22 +187,16 @@ public sealed class SingleNodeTests
             }
         }
 
-        // These names are the library's.
-        var unfinished = log.Unfinished.ToList();
-        Assert.InRange(unfinished.Count, 1, 7);
-        unfinished.ForEach(path => File.WriteAllBytes(path, [1, 2, 3]));
-        var whole = Directory.GetFiles(snapshots).Except(unfinished).ToHashSet();
+        var whole = Directory.GetFiles(folder.Path).Order().ToList();
+        File.WriteAllBytes(Path.Combine(folder.Path, SnapshotFile.Unfinished), [1, 2, 3]);
+        File.WriteAllBytes(Path.Combine(folder.Path, LogFile.Name + ".tmp"), [1, 2, 3]);
         await using (var quorum = await Start(folder))
         {
             Assert.Equal(50, quorum.Image.Topics.Count);
-            // The library deletes all but the newest whole snapshot, at a time of its own.
-            var left = Directory.GetFiles(snapshots).ToHashSet();
-            Assert.Subset(whole, left);
-            Assert.Contains(whole.MaxBy(path => int.Parse(Path.GetFileName(path).Split('-')[0], CultureInfo.InvariantCulture))!, left);
+            Assert.Equal(whole, Directory.GetFiles(folder.Path).Order());
         }
     }
 
-    /// <summary>The library writes to pages that were reserved for it: 64 entries, or a mebibyte of them, fill one.</summary>
     [Fact]
     public async Task A_log_of_many_pages_is_read_again_and_goes_on()
     {
@@ -226,22 +218,22 @@ public sealed class SingleNodeTests
             }
         }
 
-        Assert.Contains("4", Directory.EnumerateFiles(Path.Combine(folder.Path, "log", "data")).Select(Path.GetFileName));
+        Assert.InRange(new FileInfo(Path.Combine(folder.Path, LogFile.Name)).Length, 4 << 20, 7 << 20);
     }
 
-    /// <summary>Otherwise the library would meet a full disk, and end for good.</summary>
+    /// <summary>Otherwise the log would meet a full disk, and end the node.</summary>
     [Fact]
     public async Task Proposals_that_waited_for_their_place_have_room_on_disk_that_was_reserved_for_them()
     {
-        const int proposals = 2500, entriesOfPage = 64, pagesAhead = 16;
+        const int proposals = 2500;
         using var folder = new TempFolder();
         await using var quorum = await Start(folder, maxPending: 8);
         await quorum.ProposeAsync(_some.Broker(1));
         var epoch = quorum.Image.Brokers[1].Epoch;
         var results = await Task.WhenAll(Enumerable.Range(0, proposals).Select(_ => quorum.ProposeAsync(new AllocateProducerIds(_some.Id(), 1, epoch)).AsTask()));
         Assert.Equal(Enumerable.Range(0, proposals).Select(i => i * 1000L), results.Select(r => r.Value).Order());
-        var lastPage = Directory.EnumerateFiles(Path.Combine(folder.Path, "log", "metadata")).Max(file => int.Parse(Path.GetFileName(file), CultureInfo.InvariantCulture));
-        Assert.InRange(lastPage, (proposals / entriesOfPage) + pagesAhead, int.MaxValue);
+        var file = File.ReadAllBytes(Path.Combine(folder.Path, LogFile.Name));
+        Assert.InRange(file.Length - file.AsSpan().LastIndexOfAnyExcept((byte)0), LogReserve.VitalBytes, 2 * LogReserve.VitalBytes);
     }
 
     [Fact]

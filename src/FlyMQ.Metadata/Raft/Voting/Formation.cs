@@ -144,7 +144,7 @@ internal sealed class Formation(VoterParts parts, RaftEngine engine, Proposer pr
 
         (int Id, StandingAnswer Is)[] nodes = [(_self, Own), (first.NodeId, a), (second.NodeId, b)];
         var used = nodes.Where(node => !node.Is.IsNew).Select(node => node.Id).Order().ToList();
-        var empty = nodes.Where(node => !node.Is.IsVoter || node.Is.IsNew).Select(node => node.Id).Order().ToList();
+        var empty = nodes.Where(node => !node.Is.IsVoter).Select(node => node.Id).Order().ToList();
         if (used.Count > 0 && empty.Count >= 2)
         {
             return $"a second node with the cluster's metadata. The nodes {string.Join(", ", empty)} have none, and the "
@@ -152,7 +152,7 @@ internal sealed class Formation(VoterParts parts, RaftEngine engine, Proposer pr
                 + "A new cluster needs three empty data folders.";
         }
 
-        return engine.LeaderId is { } leader ? $"the metadata from node {leader}" : Leader;
+        return engine.Leader is { IsRemote: true } leader ? $"the metadata from node {leader.NodeId}" : Leader;
     }
 
     private void Say(string whom)
