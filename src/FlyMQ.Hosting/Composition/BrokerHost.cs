@@ -242,10 +242,14 @@ internal sealed class BrokerHost : IRunningBroker
         _guard = new MemoryGuard(Math.Min(options.MemoryBytes, MemoryLimit.ByHeap()), ProcessMemory.CanMeasure ? new ProcessMemory(GiveBackMemory) : null, time, loggers.CreateLogger("FlyMQ.Memory"));
         _guard.Start();
         var storage = options.State.Limit(options.Storage) with { OpenLogFiles = handles.LogFiles, LimitNow = _guard.LimitNow };
-        _logs = LogStore.Open(
+        LogStore Open(Func<TopicIdPartition, string?> topicOf) => LogStore.Open(
             _files, storage, id => Broker.Topics.TopicConfigMapping.OfFoundLog(configs, _metadata.Image, id), time,
-            loggers.CreateLogger("FlyMQ.Storage"), watch.Recovery, TopicOf, cancellation);
-        _broker = new KafkaBroker(PartsOf(options, configs, handles, time, loggers, levels));
+            loggers.CreateLogger("FlyMQ.Storage"), watch.Recovery, topicOf, cancellation);
+        var mayHaveLostRecords = storage.Sync != SyncMode.Commit && !_files.FileExists(LogStore.FilesIn(options.DataDir).CleanShutdown);
+        _logs = options.Cluster.IsCluster
+            ? await new ReplicaStore(_nodeId, _metadata, _files, options.DataDir, time, loggers.CreateLogger("FlyMQ.Replication")).OpenAsync(Open, cancellation)
+            : Open(TopicOf);
+        _broker = new KafkaBroker(PartsOf(options, configs, handles, time, loggers, levels) with { MayHaveLostRecords = mayHaveLostRecords });
         _page = new MetricsPage(_broker, _metadata, Sections(options, ofStart, time, exports), options.Metrics.MaxSeries, options.Metrics.MaxBytes);
         // It listens before clients of Kafka's protocol are served, so that whoever waits for the broker finds the API, too.
         _admin = options.Admin.Enabled ? AdminOf(options, time, loggers) : null;
@@ -332,6 +336,7 @@ internal sealed class BrokerHost : IRunningBroker
         Bearer = options.Sasl.Mechanisms.Contains(SaslOptions.Bearer) ? TokensOf(options.OAuth, time, loggers) : null,
         Fetch = options.Fetch,
         Topics = options.Topics,
+        Replication = options.Replication,
         Groups = options.State.Limit(options.Groups),
         Producers = options.State.Limit(options.Producers),
         Measuring = options.State.Limit(options.Metrics.Limits),

@@ -64,6 +64,11 @@ internal static class ClusterKeys
             yield break;
         }
 
+        foreach (var (key, text) in ReplicationKeys.ClusterDefaults.Where(setting => !set.ContainsKey(setting.Key)))
+        {
+            yield return new OptionSetting(key, text, Source);
+        }
+
         if (!set.ContainsKey(MetadataKeys.Listen))
         {
             // A name may lead to another address tomorrow, and an address may be one of a NAT.

@@ -176,6 +176,7 @@ internal static class OptionRules
 
         Min(MetadataKeys.ElectionTimeoutMaxMs, values.Get(MetadataKeys.ElectionTimeoutMinMs) + 1, $"more than {MetadataKeys.ElectionTimeoutMinMs.Name}");
         Min(MetadataKeys.ElectionTimeoutMinMs, values.Get(MetadataKeys.RequestTimeoutMs), MetadataKeys.RequestTimeoutMs.Name);
+        Min(ReplicationKeys.SessionTimeoutMs, 2 * values.Get(ReplicationKeys.HeartbeatIntervalMs), $"two of {ReplicationKeys.HeartbeatIntervalMs.Name}");
         Min(NetworkKeys.RequestMemoryBytes, values.Get(NetworkKeys.SocketRequestMaxBytes), NetworkKeys.SocketRequestMaxBytes.Name);
         Min(StorageKeys.JournalBytes, 2L * values.Get(StorageKeys.JournalFileBytes), $"two files of {StorageKeys.JournalFileBytes.Name}");
         Min(GroupKeys.MaxSessionTimeoutMs, values.Get(GroupKeys.MinSessionTimeoutMs), GroupKeys.MinSessionTimeoutMs.Name);

@@ -58,22 +58,13 @@ internal static class ReplicationKeys
             + "It reads four seconds' worth at once, before it serves."
     );
 
-    /// <summary>The defaults that differ in a cluster, as settings for the keys that have none.</summary>
-    public static List<OptionSetting> ClusterDefaults(IReadOnlyDictionary<OptionKey, object?> values)
-    {
-        (OptionKey Key, string Text)[] defaults =
+    /// <summary>The defaults that differ in a cluster.</summary>
+    public static (OptionKey Key, string Text)[] ClusterDefaults =>
         [
             (TopicKeys.DefaultReplicationFactor, "3"),
             (TopicKeys.Defaults.Single(key => key.KafkaName == "min.insync.replicas"), "2"),
             (LagTimeMaxMs, "10000"),
         ];
-        return
-        [
-            .. from setting in defaults
-            where !values.ContainsKey(setting.Key)
-            select new OptionSetting(setting.Key, setting.Text, "default in a cluster"),
-        ];
-    }
 
     public static ReplicationOptions Read(OptionValues values) =>
         new()

@@ -20,7 +20,7 @@ internal static class TopicKeys
         "num_partitions", Whole(1, 100_000), Creation.NumPartitions, "The number of partitions of a topic that is created without a number.", "num.partitions");
 
     public static readonly OptionKey<int> DefaultReplicationFactor = Section.Key(
-        "default_replication_factor", Whole(1, short.MaxValue), Creation.ReplicationFactor, "The number of replicas of a topic that is created without a number.", "default.replication.factor");
+        "default_replication_factor", Whole(1, short.MaxValue), Creation.ReplicationFactor, "The number of replicas of a topic that is created without a number. The default in a cluster is 3.", "default.replication.factor");
 
     /// <summary>One key for every topic configuration that a broker gives a default to: <c>topics.retention_ms</c> is Kafka's <c>log.retention.ms</c>.</summary>
     public static readonly IReadOnlyList<OptionKey<string>> Defaults =

@@ -51,6 +51,9 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
     /// <summary>The time from exec to the first answered request.</summary>
     public TimeSpan StartTime { get; private set; }
 
+    /// <summary>A broker with its ports and folder, which <see cref="StartAgainAsync"/> starts.</summary>
+    public static BrokerProcess Create(BrokerSettings settings) => new(settings);
+
     public static async Task<BrokerProcess> StartAsync(BrokerSettings? settings = null)
     {
         var broker = new BrokerProcess(settings ?? new BrokerSettings());

@@ -12,9 +12,14 @@ internal sealed class ConfluentClient : IKafkaClient
     private readonly IAdminClient _admin;
 
     public ConfluentClient(BrokerProcess broker)
+        : this(broker.Address)
+    {
+    }
+
+    public ConfluentClient(string bootstrap)
     {
         Librdkafka.EnsureLoaded();
-        _bootstrap = broker.Address;
+        _bootstrap = bootstrap;
         _admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = _bootstrap })
             .SetLogHandler((_, _) => { })
             .Build();

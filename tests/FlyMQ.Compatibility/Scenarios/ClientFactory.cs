@@ -25,12 +25,14 @@ internal static class ClientFactory
         }
     }
 
-    public static IKafkaClient Open(string name, BrokerProcess broker) => name switch
+    public static IKafkaClient Open(string name, BrokerProcess broker) => Open(name, broker.Address);
+
+    public static IKafkaClient Open(string name, string bootstrap) => name switch
     {
-        ClientColumns.Confluent => new ConfluentClient(broker),
-        ClientColumns.KafkaJs => new HelperClient(broker.Address, KafkaJsHelper.Start),
-        ClientColumns.KafkaPython => new HelperClient(broker.Address, KafkaPythonHelper.Start),
-        ClientColumns.JavaClient => new HelperClient(broker.Address, JavaHelper.Start),
+        ClientColumns.Confluent => new ConfluentClient(bootstrap),
+        ClientColumns.KafkaJs => new HelperClient(bootstrap, KafkaJsHelper.Start),
+        ClientColumns.KafkaPython => new HelperClient(bootstrap, KafkaPythonHelper.Start),
+        ClientColumns.JavaClient => new HelperClient(bootstrap, JavaHelper.Start),
         _ => throw new ArgumentException($"no client is called {name}", nameof(name)),
     };
 }

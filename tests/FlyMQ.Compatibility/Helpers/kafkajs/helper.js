@@ -30,7 +30,7 @@ async function connect(bootstrap) {
     await codecs.ready;
     kafka = new Kafka({
       clientId: 'kafkajs',
-      brokers: [bootstrap],
+      brokers: bootstrap.split(','),
       logLevel: logLevel.NOTHING,
       retry: { initialRetryTime: 50, retries: 12 },
     });

@@ -1,0 +1,89 @@
+using FlyMQ.Compatibility.Clients;
+using FlyMQ.Compatibility.Results;
+using FlyMQ.Compatibility.Scenarios;
+
+namespace FlyMQ.Compatibility.Cluster;
+
+/// <summary>Real clients produce, consume in a group and commit, while each node is stopped and started in turn.</summary>
+public sealed class RollingRestart
+{
+    private const string Topic = "orders";
+    private const string Group = "billing";
+    private const int Partitions = 6;
+    private const int Keys = 12;
+
+    [Fact]
+    public Task Librdkafka_sees_no_error() => RunAsync(ClientColumns.Confluent, idempotent: true);
+
+    [Fact]
+    [Trait("long", "cluster")]
+    public Task The_Java_client_sees_no_error() => RunAsync(ClientColumns.JavaClient, idempotent: true);
+
+    // Its idempotent mode loses records after a retry (docs/clients.md), so it may store some twice here.
+    [Fact]
+    [Trait("long", "cluster")]
+    public Task Kafkajs_sees_no_error() => RunAsync(ClientColumns.KafkaJs, idempotent: false);
+
+    private static async Task RunAsync(string name, bool idempotent)
+    {
+        ClientFactory.Require(name);
+        await using var cluster = await ClusterProcesses.StartAsync();
+        await cluster.CreateTopicAsync(Topic, Partitions);
+        await using var client = ClientFactory.Open(name, cluster.Bootstrap);
+        await using var member = await client.JoinAsync(new MemberSettings(Group, Topic) { SessionTimeoutMs = 30_000 });
+        await using var producer = await client.OpenProducerAsync(new ProducerSettings { Idempotent = idempotent });
+        await Members.ShareAsync(Partitions, member);
+        var sent = 0;
+        async Task SendAndCommitAsync()
+        {
+            await producer.SendAsync(Topic, [.. Enumerable.Range(sent, Keys).Select(n => TestRecord.Of($"k{n % Keys}", $"{n}"))]);
+            sent += Keys;
+            member.ThrowIfBroken();
+            if (member.Records.Count > 0)
+            {
+                await member.CommitAsync();
+            }
+        }
+
+        await SendAndCommitAsync();
+        var restarts = RestartEachAsync(cluster);
+        try
+        {
+            while (!restarts.IsCompleted)
+            {
+                await SendAndCommitAsync();
+                await Task.Delay(20);
+            }
+        }
+        finally
+        {
+            await restarts;
+        }
+
+        await Until.TrueAsync("the member has read everything", () => Distinct(member).Count == sent);
+        await member.CommitAsync();
+        var read = member.Records.DistinctBy(record => (record.Partition, record.Offset)).ToList();
+        RecordAudit.AssertExactlyOnceInOrder(idempotent ? read : Distinct(member), sent, Keys);
+        Assert.Equal(
+            read.GroupBy(r => r.Partition!.Value).Select(p => (p.Key, p.Max(r => r.Offset) + 1)).Order(),
+            (await client.CommittedAsync(Group, Topic)).Select(p => (p.Key, p.Value)).Order()
+        );
+    }
+
+    private static List<TestRecord> Distinct(IMember member)
+    {
+        member.ThrowIfBroken();
+        return [.. member.Records.DistinctBy(record => record.ValueText)];
+    }
+
+    private static async Task RestartEachAsync(ClusterProcesses cluster)
+    {
+        foreach (var node in cluster.Nodes)
+        {
+            Assert.Equal(0, await node.StopAsync());
+            await node.StartAgainAsync();
+            await cluster.UntilInSyncAsync(Topic);
+            await cluster.UntilInSyncAsync("__consumer_offsets");
+        }
+    }
+}
