@@ -150,7 +150,8 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
     {
         if (!_loaded && _time.GetElapsedTime(_startedAt) < ShortLoad)
         {
-            await Task.WhenAny(FirstLoadAsync(), Task.Delay(LoadPatience, cancellation)).ConfigureAwait(false);
+            // In a cluster each change of leader causes a load, under clients that are running. librdkafka repeats a commit only twice.
+            await Task.WhenAny(FirstLoadAsync(), Task.Delay(_partition.IsReplicated ? ShortLoad : LoadPatience, cancellation)).ConfigureAwait(false);
         }
 
         if (!_loaded)

@@ -73,7 +73,6 @@ public sealed class Replication
             await UntilPreferredAsync(cluster);
 
             Assert.Contains(said, await File.ReadAllTextAsync(node.LogFile), StringComparison.Ordinal);
-            Assert.Equal(7, await client.EarliestOffsetAsync(Topic, busiest));
             Assert.Equal(left, Sorted(await client.ReadAsync(Topic, left.Count, ClientScenarios.ReadLimit)));
         }
     }

@@ -60,7 +60,7 @@ public sealed class RollingRestart
             await restarts;
         }
 
-        await Until.TrueAsync("the member has read everything", () => Distinct(member).Count == sent);
+        await Until.TrueAsync("the member has read everything", () => Distinct(member).Count == sent, describe: () => Missing(member, sent));
         await member.CommitAsync();
         var read = member.Records.DistinctBy(record => (record.Partition, record.Offset)).ToList();
         RecordAudit.AssertExactlyOnceInOrder(idempotent ? read : Distinct(member), sent, Keys);
@@ -75,6 +75,10 @@ public sealed class RollingRestart
         member.ThrowIfBroken();
         return [.. member.Records.DistinctBy(record => record.ValueText)];
     }
+
+    private static string Missing(IMember member, int sent) =>
+        $"of {sent}; missing: "
+        + string.Join(' ', Enumerable.Range(0, sent).Select(n => $"{n}").Except(member.Records.Select(r => r.ValueText)).Take(50));
 
     private static async Task RestartEachAsync(ClusterProcesses cluster)
     {
