@@ -25,9 +25,8 @@ internal static class ClusterKeys
 
     public static readonly OptionKey<string?> Secret = Section.Key(
         "secret",
-        OptionalText(
-            $"at least {ClusterSecret.MinLength} characters; {HowToMakeSecret}",
-            text => text.Length >= ClusterSecret.MinLength
+        OptionalText($"at least {ClusterSecret.MinLength} characters; {HowToMakeSecret}", text =>
+            text.Length >= ClusterSecret.MinLength
         ),
         null,
         "The nodes derive mutual TLS from it. Whoever knows it can read and change everything. "
@@ -108,7 +107,10 @@ internal static class ClusterKeys
         {
             0 => null,
             _ when doubledId.Value > 1 => (Nodes, $"names node {doubledId.Key} twice; accepted: an id for each node"),
-            _ when doubledAddress.Value > 1 => (Nodes, $"names {doubledAddress.Key} twice; accepted: an address for each node"),
+            _ when doubledAddress.Value > 1 => (
+                Nodes,
+                $"names {doubledAddress.Key} twice; accepted: an address for each node"
+            ),
             not (1 or 3) => (Nodes, $"names {nodes.Count} nodes; accepted: 3 for a cluster, or 1"),
             _ when nodes.All(node => node.Id != id) => (
                 NodeKeys.Id,
@@ -134,7 +136,9 @@ internal static class ClusterKeys
         {
             List<ClusterNode> nodes = [];
             value = nodes;
-            foreach (var item in text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
+            foreach (
+                var item in text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+            )
             {
                 if (
                     item.Split('=', 2) is not [var idText, var addressText]

@@ -6,7 +6,8 @@ namespace FlyMQ.Hosting.Options;
 /// <summary>One entry of <c>cluster.nodes</c>: the address at which the other nodes reach a node.</summary>
 public sealed record ClusterNode(int Id, string Host, int Port)
 {
-    public EndPoint Address => IPAddress.TryParse(Host, out var ip) ? new IPEndPoint(ip, Port) : new DnsEndPoint(Host, Port);
+    public EndPoint Address =>
+        IPAddress.TryParse(Host, out var ip) ? new IPEndPoint(ip, Port) : new DnsEndPoint(Host, Port);
 
     public bool IsLoopback =>
         IPAddress.TryParse(Host, out var ip)

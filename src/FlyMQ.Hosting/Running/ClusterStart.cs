@@ -20,7 +20,9 @@ internal static class ClusterStart
             Tls = ClusterSecret.ToTls(SecretOf(cluster, files)),
         };
 
-    /// <summary>The node with the lowest id makes the cluster's id and the first password. All three are there then.</summary>
+    /// <summary>
+    /// The node with the lowest id makes the cluster's id and the first password. All three are there then.
+    /// </summary>
     public static int FounderOf(ClusterOptions cluster) => cluster.Nodes.Min(node => node.Id);
 
     /// <summary>Completes when the image has a cluster id.</summary>
@@ -39,11 +41,17 @@ internal static class ClusterStart
 
     private static string SecretOf(ClusterOptions cluster, IFiles files)
     {
-        var source = cluster.Secret is null ? $"{ClusterKeys.SecretFile.Name} {cluster.SecretFile}" : ClusterKeys.Secret.Name;
+        var source = cluster.Secret is null
+            ? $"{ClusterKeys.SecretFile.Name} {cluster.SecretFile}"
+            : ClusterKeys.Secret.Name;
         try
         {
             var secret = cluster.Secret
-                ?? (cluster.SecretFile is { } path ? System.Text.Encoding.UTF8.GetString(AtomicFile.Read(files, path)) : "");
+                ?? (
+                    cluster.SecretFile is { } path
+                        ? System.Text.Encoding.UTF8.GetString(AtomicFile.Read(files, path))
+                        : ""
+                );
             secret = secret.Trim();
             return secret.Length >= ClusterSecret.MinLength
                 ? secret

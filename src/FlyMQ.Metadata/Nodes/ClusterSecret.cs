@@ -31,7 +31,12 @@ public static class ClusterSecret
         var publicKey = certificate.GetPublicKey();
         var algorithm = certificate.GetKeyAlgorithm();
         var trust = SslCertificateTrust.CreateForX509Collection([certificate]);
-        var context = SslStreamCertificateContext.Create(certificate, additionalCertificates: null, offline: true, trust);
+        var context = SslStreamCertificateContext.Create(
+            certificate,
+            additionalCertificates: null,
+            offline: true,
+            trust
+        );
         var server = new SslServerAuthenticationOptions
         {
             ServerCertificateContext = context,
@@ -53,7 +58,9 @@ public static class ClusterSecret
         return new RaftTls(server, client);
 
         bool HasOwnKey(object sender, X509Certificate? remote, X509Chain? chain, SslPolicyErrors errors) =>
-            remote is not null && remote.GetKeyAlgorithm() == algorithm && remote.GetPublicKey().AsSpan().SequenceEqual(publicKey);
+            remote is not null
+            && remote.GetKeyAlgorithm() == algorithm
+            && remote.GetPublicKey().AsSpan().SequenceEqual(publicKey);
     }
 
     // .NET builds a chain before it asks the callback. A stranger's certificate must not make it fetch anything.

@@ -12,7 +12,9 @@ internal sealed class FrameBuffer : IBufferWriter<byte>
     /// <summary>The largest request or answer: 128 MiB of records, and what describes them.</summary>
     public const int MaxBytes = 132 << 20;
 
-    private const int FirstBytes = 512, SmallBytes = 64 << 10, SweepsToKeep = 2;
+    private const int FirstBytes = 512,
+        SmallBytes = 64 << 10,
+        SweepsToKeep = 2;
 
     private byte[] _array = [];
     private byte[]? _spare;
@@ -77,5 +79,6 @@ internal sealed class FrameBuffer : IBufferWriter<byte>
         return _array.AsMemory(_length);
     }
 
-    private bool IsSuperfluous(byte[] array) => array.Length > SmallBytes && Volatile.Read(ref _idleSweeps) >= SweepsToKeep;
+    private bool IsSuperfluous(byte[] array) =>
+        array.Length > SmallBytes && Volatile.Read(ref _idleSweeps) >= SweepsToKeep;
 }

@@ -24,7 +24,9 @@ public interface INodeNetwork
 /// <param name="answer">Sent when the handler has ended.</param>
 public delegate ValueTask NodeHandler(INodePeer peer, ReadOnlyMemory<byte> request, IBufferWriter<byte> answer);
 
-/// <summary>The sending end of a connection, as a handler sees it. One instance lives as long as the connection.</summary>
+/// <summary>
+/// The sending end of a connection, as a handler sees it. One instance lives as long as the connection.
+/// </summary>
 public interface INodePeer
 {
     int NodeId { get; }
@@ -33,11 +35,15 @@ public interface INodePeer
     CancellationToken Closed { get; }
 }
 
-/// <summary>Sends requests to one node, one at a time. It connects when needed, and resolves the host's name each time.</summary>
+/// <summary>
+/// Sends requests to one node, one at a time. It connects when needed, and resolves the host's name each time.
+/// </summary>
 public interface INodeConnection : IDisposable
 {
     /// <summary>A failure or a cancellation closes the socket, and the next request opens a new one.</summary>
     /// <returns>The answer, valid until the next request.</returns>
-    /// <exception cref="IOException">The node was not reached, or did not answer. It may have acted on the request.</exception>
+    /// <exception cref="IOException">
+    /// The node was not reached, or did not answer. It may have acted on the request.
+    /// </exception>
     ValueTask<ReadOnlyMemory<byte>> AskAsync(NodeApi api, ReadOnlyMemory<byte> request, CancellationToken cancellation);
 }

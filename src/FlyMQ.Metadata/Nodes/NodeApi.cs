@@ -1,6 +1,8 @@
 namespace FlyMQ.Metadata.Nodes;
 
-/// <summary>The requests that nodes send each other. No client listener accepts them. Numbers are never reused.</summary>
+/// <summary>
+/// The requests that nodes send each other. No client listener accepts them. Numbers are never reused.
+/// </summary>
 public enum NodeApi : short
 {
     // 0 to 19 belong to the connection itself and to the metadata quorum.

@@ -50,7 +50,8 @@ internal sealed record NodeHello(int NodeId, Guid Process, string Nodes)
     }
 
     /// <summary>Whether this node takes requests from another. It takes its own, by which it finds a double.</summary>
-    public bool Accepts(NodeHello caller) => caller.Nodes == Nodes && (caller.NodeId != NodeId || caller.Process == Process);
+    public bool Accepts(NodeHello caller) =>
+        caller.Nodes == Nodes && (caller.NodeId != NodeId || caller.Process == Process);
 
     /// <summary>Checks who has answered at the address of a node.</summary>
     /// <exception cref="NodeMismatchException">It is not that node of this cluster.</exception>
@@ -71,7 +72,9 @@ internal sealed record NodeHello(int NodeId, Guid Process, string Nodes)
 
         if (answer.NodeId != nodeId)
         {
-            throw new NodeMismatchException($"the process at {address} has node.id {answer.NodeId}, and each node needs its own");
+            throw new NodeMismatchException(
+                $"the process at {address} has node.id {answer.NodeId}, and each node needs its own"
+            );
         }
 
         if (nodeId == NodeId && answer.Process != Process)

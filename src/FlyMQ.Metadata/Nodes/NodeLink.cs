@@ -39,7 +39,9 @@ internal sealed class NodeLink : IDisposable
 
     public FrameBuffer Output { get; } = new();
 
-    /// <summary>For a sender between two requests: nothing is due then, so anything readable is the peer's end.</summary>
+    /// <summary>
+    /// For a sender between two requests: nothing is due then, so anything readable is the peer's end.
+    /// </summary>
     public bool IsClosedByPeer => _socket.Poll(0, SelectMode.SelectRead);
 
     /// <summary>Whether an exception is the failure of a connection.</summary>
@@ -76,7 +78,10 @@ internal sealed class NodeLink : IDisposable
 
     /// <returns>The body is valid until the next frame is read.</returns>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<(NodeApi Api, ReadOnlyMemory<byte> Body)> ReadAsync(int maxBytes, CancellationToken cancellation)
+    public async ValueTask<(NodeApi Api, ReadOnlyMemory<byte> Body)> ReadAsync(
+        int maxBytes,
+        CancellationToken cancellation
+    )
     {
         var (api, size) = await ReadHeadAsync(maxBytes, cancellation).ConfigureAwait(false);
         var body = Input.Begin(size);

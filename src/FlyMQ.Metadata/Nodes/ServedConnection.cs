@@ -22,7 +22,8 @@ internal sealed class ServedConnection(SocketNodeNetwork network, NodeLink link,
         {
             while (true)
             {
-                var (api, size) = await link.ReadHeadAsync(FrameBuffer.MaxBytes, CancellationToken.None).ConfigureAwait(false);
+                var (api, size) = await link.ReadHeadAsync(FrameBuffer.MaxBytes, CancellationToken.None)
+                    .ConfigureAwait(false);
                 // The peer has its answer, but the write may not have returned yet.
                 (var previous, answering) = (answering, ValueTask.CompletedTask);
                 await previous.ConfigureAwait(false);
@@ -54,7 +55,11 @@ internal sealed class ServedConnection(SocketNodeNetwork network, NodeLink link,
             await (handler?.Invoke(this, request, link.Output) ?? ValueTask.CompletedTask).ConfigureAwait(false);
             isHandled = true;
             link.Input.End();
-            await link.WriteOutputAsync(handler is null ? NodeLink.NotServed : api, rest: default, CancellationToken.None)
+            await link.WriteOutputAsync(
+                    handler is null ? NodeLink.NotServed : api,
+                    rest: default,
+                    CancellationToken.None
+                )
                 .ConfigureAwait(false);
         }
         catch (Exception error)

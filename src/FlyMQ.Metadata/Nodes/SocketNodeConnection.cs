@@ -20,7 +20,11 @@ internal sealed class SocketNodeConnection(SocketNodeNetwork network, int nodeId
     private volatile Task<NodeLink>? _connecting;
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<ReadOnlyMemory<byte>> AskAsync(NodeApi api, ReadOnlyMemory<byte> request, CancellationToken cancellation)
+    public async ValueTask<ReadOnlyMemory<byte>> AskAsync(
+        NodeApi api,
+        ReadOnlyMemory<byte> request,
+        CancellationToken cancellation
+    )
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(request.Length, FrameBuffer.MaxBytes, nameof(request));
         cancellation.ThrowIfCancellationRequested();
@@ -108,7 +112,11 @@ internal sealed class SocketNodeConnection(SocketNodeNetwork network, int nodeId
             }
 
             await network.Hello.WriteAsync(link, wait.Token).ConfigureAwait(false);
-            network.Hello.RequireAnswerOf(nodeId, _address, await NodeHello.ReadAsync(link, wait.Token).ConfigureAwait(false));
+            network.Hello.RequireAnswerOf(
+                nodeId,
+                _address,
+                await NodeHello.ReadAsync(link, wait.Token).ConfigureAwait(false)
+            );
             _link = link;
             // A call of Dispose may have missed the link.
             Interlocked.MemoryBarrier();
@@ -138,7 +146,12 @@ internal sealed class SocketNodeConnection(SocketNodeNetwork network, int nodeId
     private async Task<Socket> OpenSocketAsync(CancellationToken cancellation)
     {
         IPEndPoint[] targets = address is DnsEndPoint named
-            ? [.. (await Dns.GetHostAddressesAsync(named.Host, cancellation).ConfigureAwait(false)).Select(ip => new IPEndPoint(ip, named.Port))]
+            ?
+            [
+                .. (await Dns.GetHostAddressesAsync(named.Host, cancellation).ConfigureAwait(false)).Select(
+                    ip => new IPEndPoint(ip, named.Port)
+                ),
+            ]
             : [(IPEndPoint)address];
         Exception failure = new SocketException((int)SocketError.HostNotFound);
         foreach (var target in targets)
@@ -151,7 +164,9 @@ internal sealed class SocketNodeConnection(SocketNodeNetwork network, int nodeId
                 socket = new Socket(target.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
                 await socket.ConnectAsync(target, wait.Token).ConfigureAwait(false);
                 // If nobody listens on a port of this machine, Linux may pick that very port and connect it to itself.
-                return target.Equals(socket.LocalEndPoint) ? throw new SocketException((int)SocketError.ConnectionRefused) : socket;
+                return target.Equals(socket.LocalEndPoint)
+                    ? throw new SocketException((int)SocketError.ConnectionRefused)
+                    : socket;
             }
             catch (Exception error) when (error is SocketException or OperationCanceledException)
             {

@@ -20,7 +20,8 @@ internal sealed class SocketNodeNetwork : INodeNetwork, IAsyncDisposable
     /// <summary>Far more than a node opens. It bounds what a fault there can cost this node.</summary>
     private const int MaxConnectionsOfPeer = 128;
 
-    private static readonly TimeSpan SweepEvery = TimeSpan.FromSeconds(5), AcceptPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan SweepEvery = TimeSpan.FromSeconds(5),
+        AcceptPause = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The time that handlers get to end when the network stops.</summary>
     private static readonly TimeSpan LastHandlers = TimeSpan.FromSeconds(2);
@@ -209,7 +210,9 @@ internal sealed class SocketNodeNetwork : INodeNetwork, IAsyncDisposable
             var connections = _served.Count(served => served.Value.NodeId == caller.NodeId);
             return Hello.Accepts(caller) && _nodes.ContainsKey(caller.NodeId) && connections < MaxConnectionsOfPeer
                 ? caller.NodeId
-                : throw new IOException($"it is node {caller.NodeId} of {caller.Nodes}, with {connections} connections");
+                : throw new IOException(
+                    $"it is node {caller.NodeId} of {caller.Nodes}, with {connections} connections"
+                );
         }
         catch (Exception error)
         {

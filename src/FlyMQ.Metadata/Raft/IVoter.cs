@@ -7,7 +7,9 @@ internal interface IVoter : IAsyncDisposable
 
     long Elections { get; }
 
-    /// <summary>True from <see cref="NoteTimeout"/> until the image shows whatever has become of that proposal.</summary>
+    /// <summary>
+    /// True from <see cref="NoteTimeout"/> until the image shows whatever has become of that proposal.
+    /// </summary>
     bool IsBehind { get; }
 
     /// <summary>The last index that another voter is known to have; −1 where this node cannot know.</summary>

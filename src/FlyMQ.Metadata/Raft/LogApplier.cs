@@ -12,12 +12,15 @@ namespace FlyMQ.Metadata.Raft;
 internal sealed class LogApplier : IThreadPoolWorkItem, IAsyncDisposable
 {
     /// <summary>Others write to the same disk while a snapshot is written.</summary>
-    private const long SnapshotMargin = 16 << 20, SnapshotInodes = 100;
+    private const long SnapshotMargin = 16 << 20,
+        SnapshotInodes = 100;
 
     /// <summary>Every node remembers its image at the multiples of this index, for a moment.</summary>
     private const int MilestoneEvery = 4096;
 
-    /// <summary>A start applies the commands after the snapshot again. Their size does not tell how long that takes.</summary>
+    /// <summary>
+    /// A start applies the commands after the snapshot again. Their size does not tell how long that takes.
+    /// </summary>
     private static readonly TimeSpan MaxReplay = TimeSpan.FromSeconds(2);
 
     private readonly Lock _lock = new();

@@ -40,10 +40,8 @@ internal sealed class SoleVoter(RaftOptions options, RaftLog log, LogApplier app
     {
         (long Index, Task<CommandResult?> Applied)? entry = null;
         await log
-            .Reserve.TryAsync(
-                LogRecord.Overhead + proposal.Command.Length,
-                proposal.IsVital,
-                () => entry = cancellation.IsCancellationRequested ? null : log.AppendAsLeader(proposal.Command)
+            .Reserve.TryAsync(LogRecord.Overhead + proposal.Command.Length, proposal.IsVital, () =>
+                entry = cancellation.IsCancellationRequested ? null : log.AppendAsLeader(proposal.Command)
             )
             .ConfigureAwait(false);
         if (entry is not var (index, applied))

@@ -10,27 +10,18 @@ public sealed class HangingMetadataDisk
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
     [Fact]
-    public async Task Clients_that_change_nothing_are_served_while_the_metadata_log_waits_for_its_next_page()
+    public async Task Clients_that_change_nothing_are_served_while_the_metadata_log_waits_for_the_disk()
     {
         SuiteEnvironment.OnlyFlyMQ();
         var cancel = TestContext.Current.CancellationToken;
         await using var broker = await BrokerProcess.StartAsync(new BrokerSettings { FlyMQ = new Dictionary<string, string> { ["audit.enabled"] = "false" } });
         using var producer = await WordProducer.OpenAsync(broker);
         await producer.UntilAsync(WordProducer.None);
-        var pages = Path.Combine(broker.DataFolder, "metadata", "log", "metadata");
-        var next = Path.Combine(pages, $"{Directory.GetFiles(pages).Length}.new");
         using var changing = await RawConnection.OpenAsync(broker.Port, cancel);
-        await using (await FailingCalls.HangingAsync(broker, next))
+        await using (await FailingCalls.HangingAsync(broker, Path.Combine(broker.DataFolder, "metadata", "raft.log")))
         {
-            for (var i = 0; !File.Exists(next); i++)
-            {
-                await changing.SendAsync(SetRetention(100_000_000 + i, validateOnly: false), cancel);
-                var answer = changing.ReceiveAsync(cancel);
-                while (!answer.IsCompleted && !File.Exists(next))
-                {
-                    await Task.Delay(1, cancel);
-                }
-            }
+            await changing.SendAsync(SetRetention(100_000_000, validateOnly: false), cancel);
+            var answer = changing.ReceiveAsync(cancel);
 
             // Several, because the threads that poll sockets share the connections.
             for (var i = 0; i < 2 * Environment.ProcessorCount; i++)
@@ -42,6 +33,7 @@ public sealed class HangingMetadataDisk
             }
 
             await producer.UntilAsync(WordProducer.None);
+            Assert.False(answer.IsCompleted);
         }
 
         await producer.VerifyAsync(broker);

@@ -19,8 +19,8 @@ public sealed class UnflushedSnapshot
         });
         using var producer = await WordProducer.OpenAsync(broker);
         await producer.UntilAsync(WordProducer.None);
-        // Logs and the journal are flushed with fdatasync.
-        await using (await FailingCalls.InjectAsync(broker, [], "error=EIO", "fsync"))
+        var snapshot = Path.Combine(broker.DataFolder, "metadata", "snapshot");
+        await using (await FailingCalls.OfAsync(broker, $"{snapshot}.tmp", "EIO", "fsync,fdatasync"))
         {
             var end = await Record.ExceptionAsync(async () =>
             {
@@ -37,7 +37,7 @@ public sealed class UnflushedSnapshot
         }
 
         Assert.Contains("could not flush the snapshot", await File.ReadAllTextAsync(broker.LogFile, cancel), StringComparison.Ordinal);
-        Assert.All(Directory.GetFiles(Path.Combine(broker.DataFolder, "metadata", "snapshots")), file => Assert.EndsWith(".tmp", file, StringComparison.Ordinal));
+        Assert.False(File.Exists(snapshot));
         await broker.StartAgainAsync();
         await producer.VerifyAsync(broker);
     }

@@ -88,16 +88,15 @@ public sealed class FlushFailures
         await producer.VerifyAsync(broker);
     }
 
-    /// <param name="file">Entries, their places, and how far they are committed.</param>
-    [Theory, InlineData("data/0"), InlineData("metadata/0"), InlineData("checkpoint")]
-    public async Task A_metadata_log_that_cannot_be_flushed_acknowledges_nothing_and_ends_the_broker(string file)
+    [Fact]
+    public async Task A_metadata_log_that_cannot_be_flushed_acknowledges_nothing_and_ends_the_broker()
     {
         SuiteEnvironment.OnlyFlyMQ();
         await using var broker = await StartAsync();
         using var producer = await WordProducer.OpenAsync(broker);
         await producer.ProduceAsync(records: 20);
         using var connection = await RawConnection.OpenAsync(broker.Port, Cancel);
-        await using (await FailingCalls.OfAsync(broker, Path.Combine(broker.DataFolder, "metadata", "log", file), InputOutput))
+        await using (await FailingCalls.OfAsync(broker, Path.Combine(broker.DataFolder, "metadata", "raft.log"), InputOutput))
         {
             Assert.False(await IsCreatedAsync(connection, "lost"), "a topic was acknowledged that the metadata log could not flush");
             Assert.Equal(1, await broker.ExitedAsync());

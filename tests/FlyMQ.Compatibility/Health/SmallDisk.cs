@@ -69,7 +69,7 @@ public sealed class SmallDisk
         await producer.VerifyAsync(broker);
     }
 
-    /// <summary>This disk has no reserve, and the metadata log needs a new page after 64 changes.</summary>
+    /// <summary>This disk has no reserve, so the metadata log has only the room that it has reserved itself.</summary>
     [Fact]
     public async Task A_disk_without_a_single_byte_left_refuses_topics_and_keeps_its_metadata_and_its_broker()
     {

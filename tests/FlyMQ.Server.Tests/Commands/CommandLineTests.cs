@@ -28,7 +28,7 @@ public sealed class CommandLineTests
         Assert.Equal(CommandLine.BadConfiguration, code);
         Assert.Equal("", output);
         Assert.StartsWith("flymq: 4 problems in the configuration:\n", error, StringComparison.Ordinal);
-        Assert.Contains("  start (argument): unknown; accepted: config print, config check, version", error, StringComparison.Ordinal);
+        Assert.Contains("  start (argument): unknown; accepted: config print, config check, cluster secret, version", error, StringComparison.Ordinal);
         Assert.Contains("  the command line (flag): Required argument missing for option: '--node.rack'.", error, StringComparison.Ordinal);
         Assert.Contains("  storage.snyc = \"none\" (flag --storage.snyc): unknown key; the nearest known key is storage.sync", error, StringComparison.Ordinal);
         Assert.Contains("  node.id = \"-1\" (flag --node.id): not accepted", error, StringComparison.Ordinal);
@@ -89,6 +89,15 @@ public sealed class CommandLineTests
         Assert.Equal(CommandLine.Ok, code);
         Assert.Contains("config ", output, StringComparison.Ordinal);
         Assert.All(OptionKeys.All, k => Assert.Contains($"--{k.Name} ", output, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Cluster_secret_prints_a_new_secret_each_time()
+    {
+        var (code, output, error) = await Run(["cluster", "secret"]);
+        Assert.Equal((CommandLine.Ok, ""), (code, error));
+        Assert.Matches("^[A-Za-z0-9]{43}\n$", output);
+        Assert.NotEqual(output, (await Run(["cluster", "secret"])).Output);
     }
 
     [Fact]

@@ -64,6 +64,25 @@ public sealed class DataFormatTests : IDisposable
         Assert.Empty(_quorum.Image.Users);
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_folder_is_marked_before_its_metadata_is_converted_and_a_later_start_completes_the_upgrade(
+        bool byFormat2
+    )
+    {
+        await FoundAsync(byFormat2);
+        File.WriteAllText(
+            Path.Combine(Directory.CreateDirectory(Path.Combine(_folder.Path, "metadata", "log")).FullName, "state"),
+            ""
+        );
+
+        Check().MarkUpgrade();
+        Assert.StartsWith($"version={DataFormat.Current}\n", File.ReadAllText(Properties), StringComparison.Ordinal);
+
+        Assert.NotNull(await StartAsync());
+        Assert.DoesNotContain(DataFormat.UpgradedKey, File.ReadAllText(Properties), StringComparison.Ordinal);
+        Assert.Equal(byFormat2, File.ReadAllText(Properties).EndsWith(DirectoryId, StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task An_admin_that_was_deleted_before_the_upgrade_and_left_its_file_stays_deleted()
     {

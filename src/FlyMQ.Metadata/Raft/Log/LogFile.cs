@@ -22,12 +22,17 @@ internal sealed class LogFile : IDisposable
     private const byte Format = 1;
 
     // Magic, format, salt, checksum.
-    private const int HeaderBytes = 20, FormatAt = 11, SaltAt = 12;
+    private const int HeaderBytes = 20,
+        FormatAt = 11,
+        SaltAt = 12;
 
     // Position in the file, length of the records, their checksum, and the checksum of these three with the salt.
-    private const int FrameBytes = 20, LengthAt = 8, RecordsCrcAt = 12;
+    private const int FrameBytes = 20,
+        LengthAt = 8,
+        RecordsCrcAt = 12;
 
-    private const int CrcAt = 16, BlockBytes = 64 << 10;
+    private const int CrcAt = 16,
+        BlockBytes = 64 << 10;
 
     private readonly IFiles _files;
     private readonly string _path;
@@ -226,7 +231,10 @@ internal sealed class LogFile : IDisposable
                 break;
             }
 
-            var (length, crc) = (BinaryPrimitives.ReadInt32LittleEndian(head[LengthAt..]), UInt32At(head, RecordsCrcAt));
+            var (length, crc) = (
+                BinaryPrimitives.ReadInt32LittleEndian(head[LengthAt..]),
+                UInt32At(head, RecordsCrcAt)
+            );
             if (length == 0)
             {
                 return;

@@ -11,7 +11,8 @@ internal sealed class LogReserve(LogWriter writer)
     /// <summary>The last of the room is for terms and votes.</summary>
     private const int VoteBytes = 16 << 10;
 
-    private const int AheadBytes = VitalBytes + (128 << 10), StepBytes = 256 << 10;
+    private const int AheadBytes = VitalBytes + (128 << 10),
+        StepBytes = 256 << 10;
 
     // Commands take room in the order of their arrival. They wait without a thread, because the disk may take long.
     private readonly SemaphoreSlim _queue = new(1);

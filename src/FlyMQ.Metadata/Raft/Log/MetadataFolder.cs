@@ -117,9 +117,15 @@ internal sealed class MetadataFolder(RaftOptions options, MetadataEvents events)
     private void Import(PagedLog paged)
     {
         // A single node never had an election.
-        var state = paged.Term == 0
-            ? new VoterState([options.NodeId]) { Term = 1, IsVoter = true }
-            : new VoterState(options.VoterIds) { Term = paged.Term, VotedFor = options.NodeId, IsVoter = true };
+        var state =
+            paged.Term == 0
+                ? new VoterState([options.NodeId]) { Term = 1, IsVoter = true }
+                : new VoterState(options.VoterIds)
+                {
+                    Term = paged.Term,
+                    VotedFor = options.NodeId,
+                    IsVoter = true,
+                };
         RequireOwn(state);
         var (position, image) = paged.ReadSnapshot() ?? default;
         List<LogRecord> records =
@@ -159,12 +165,13 @@ internal sealed class MetadataFolder(RaftOptions options, MetadataEvents events)
         var refusal = (state.IsAlone, options.VoterIds is [_]) switch
         {
             (true, true) => null,
-            (true, false) =>
-                "holds the metadata of a single node, which cannot become a part of a cluster. "
-                    + "Start it without cluster.nodes, or give this node an empty data folder.",
+            (true, false) => "holds the metadata of a single node, which cannot become a part of a cluster. "
+                + "Start it without cluster.nodes, or give this node an empty data folder.",
             (false, true) => $"belongs to a cluster of the nodes {known}. Start it with that cluster's cluster.nodes.",
             _ when known != given => $"belongs to a cluster of the nodes {known}, and cluster.nodes names {given}.",
-            _ when state.ClusterId != Guid.Empty && options.ClusterId != Guid.Empty && state.ClusterId != options.ClusterId =>
+            _ when state.ClusterId != Guid.Empty
+                    && options.ClusterId != Guid.Empty
+                    && state.ClusterId != options.ClusterId =>
                 $"belongs to cluster {KafkaUuid.ToText(state.ClusterId)}, and the rest of the data folder to cluster "
                     + $"{KafkaUuid.ToText(options.ClusterId)}. Give this node an empty data folder.",
             _ => null,

@@ -15,14 +15,21 @@ namespace FlyMQ.Metadata.Raft.Log;
 /// </remarks>
 internal sealed class PagedLog(IFiles files, string folder)
 {
-    private const int DataPageBytes = 1 << 20, IndexPageBytes = 4096;
+    private const int DataPageBytes = 1 << 20,
+        IndexPageBytes = 4096;
 
     // A slot of the index: term, length, offset, flags, an id, and the CRC-32 of the entry and of these five.
-    private const int SlotBytes = 64, LengthAt = 8, OffsetAt = 16, FlagsAt = 24, CrcAt = 32;
+    private const int SlotBytes = 64,
+        LengthAt = 8,
+        OffsetAt = 16,
+        FlagsAt = 24,
+        CrcAt = 32;
     private const int IsConfiguration = 2;
 
     // The checkpoint: version, commit index, last index.
-    private const int CheckpointBytes = 20, CheckpointVersion = 1, LastIndexAt = 12;
+    private const int CheckpointBytes = 20,
+        CheckpointVersion = 1,
+        LastIndexAt = 12;
 
     // The state: whether there is a vote, for whom, and the term.
     private const int TermAt = 29;

@@ -84,7 +84,13 @@ internal sealed class RaftLog : IAsyncDisposable
     /// <summary>Begins the next term with a vote for this node.</summary>
     public async Task<long> StandAsync() =>
         (
-            await ChangeStateAsync(state => state with { Term = _stoodFor = state.Term + 1, VotedFor = _options.NodeId })
+            await ChangeStateAsync(state =>
+                    state with
+                    {
+                        Term = _stoodFor = state.Term + 1,
+                        VotedFor = _options.NodeId,
+                    }
+                )
                 .ConfigureAwait(false)
         ).Term;
 
@@ -207,7 +213,9 @@ internal sealed class RaftLog : IAsyncDisposable
         }
     }
 
-    /// <summary>Writes a snapshot, and drops the entries that it replaces. Both are durable when it completes.</summary>
+    /// <summary>
+    /// Writes a snapshot, and drops the entries that it replaces. Both are durable when it completes.
+    /// </summary>
     /// <param name="snapshot">Its payload is the encoded image.</param>
     /// <param name="isReceived">True if it comes from a leader, so that the applier has yet to load it.</param>
     /// <exception cref="StorageShortageException">The log is as it was.</exception>

@@ -7,9 +7,12 @@ namespace FlyMQ.Metadata.Raft.Log;
 /// <summary>The newest snapshot: an encoded image, then the index and term of its last entry, then a CRC-32C.</summary>
 internal static class SnapshotFile
 {
-    public const string Name = "snapshot", Unfinished = Name + ".tmp";
+    public const string Name = "snapshot",
+        Unfinished = Name + ".tmp";
 
-    private const int TrailerBytes = 20, TermAt = 8, CrcAt = 16;
+    private const int TrailerBytes = 20,
+        TermAt = 8,
+        CrcAt = 16;
 
     /// <summary>Replaces the snapshot. It is durable when this returns.</summary>
     /// <exception cref="StorageShortageException">Either snapshot is there, and the log is still needed.</exception>

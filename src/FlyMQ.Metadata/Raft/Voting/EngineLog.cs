@@ -68,7 +68,9 @@ internal sealed class EngineLog : WriteAheadLog, IPersistentState
 
     // The engine appends one entry of its own: the empty one of a candidate that has counted a majority.
     ValueTask<long> IAuditTrail<IRaftLogEntry>.AppendAsync<TEntry>(TEntry entry, CancellationToken token) =>
-        Log.BeginLeading(entry.Term) is { } index ? new(index) : ValueTask.FromException<long>(new NotLeaderException());
+        Log.BeginLeading(entry.Term) is { } index
+            ? new(index)
+            : ValueTask.FromException<long>(new NotLeaderException());
 
     async ValueTask IAuditTrail<IRaftLogEntry>.AppendAsync<TEntry>(
         ILogEntryProducer<TEntry> entries,
@@ -88,7 +90,11 @@ internal sealed class EngineLog : WriteAheadLog, IPersistentState
     }
 
     // The engine installs a snapshot this way.
-    async ValueTask IAuditTrail<IRaftLogEntry>.AppendAsync<TEntry>(TEntry entry, long startIndex, CancellationToken token)
+    async ValueTask IAuditTrail<IRaftLogEntry>.AppendAsync<TEntry>(
+        TEntry entry,
+        long startIndex,
+        CancellationToken token
+    )
     {
         try
         {

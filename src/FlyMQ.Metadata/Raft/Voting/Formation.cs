@@ -17,7 +17,8 @@ internal sealed class Formation(VoterParts parts, RaftEngine engine, Proposer pr
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     /// <summary>An ordinary start ends before the first line.</summary>
-    private static readonly TimeSpan SayAfter = TimeSpan.FromSeconds(2), RepeatEvery = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan SayAfter = TimeSpan.FromSeconds(2),
+        RepeatEvery = TimeSpan.FromSeconds(30);
 
     private readonly int _self = parts.Options.NodeId;
     private volatile string? _waitsFor = "the other nodes";
@@ -81,7 +82,9 @@ internal sealed class Formation(VoterParts parts, RaftEngine engine, Proposer pr
 
     private async Task RoundAsync(PeerClient self, PeerClient first, PeerClient second, bool mayAdmit)
     {
-        var replies = (await Task.WhenAll(AskAsync(first), AskAsync(second), AskAsync(self)).ConfigureAwait(false))[..2];
+        var replies = (await Task.WhenAll(AskAsync(first), AskAsync(second), AskAsync(self)).ConfigureAwait(false))[
+            ..2
+        ];
         parts.Ended.ThrowIfCancellationRequested();
         if (replies.All(reply => reply.IsMismatch))
         {
@@ -184,7 +187,12 @@ internal sealed class Formation(VoterParts parts, RaftEngine engine, Proposer pr
                 .AskAsync<Question, StandingAnswer>(NodeApi.Standing, new Question(), Timeout, parts.Ended)
                 .ConfigureAwait(false);
             return parts.IsForeign(answer.ClusterId)
-                ? new Reply(client.NodeId, null, QuorumWire.OtherCluster(answer.ClusterId, parts.ClusterId), IsMismatch: true)
+                ? new Reply(
+                    client.NodeId,
+                    null,
+                    QuorumWire.OtherCluster(answer.ClusterId, parts.ClusterId),
+                    IsMismatch: true
+                )
                 : new Reply(client.NodeId, answer, null, IsMismatch: false);
         }
         catch (NodeMismatchException mismatch) when (mismatch.HasWrongOwnId)

@@ -11,13 +11,17 @@ namespace FlyMQ.Metadata.Raft.Voting;
 /// </summary>
 internal sealed class ImageComparison
 {
-    /// <summary>A checksum takes an encoding of the whole image. The pause between two is this many times as long.</summary>
+    /// <summary>
+    /// A checksum takes an encoding of the whole image. The pause between two is this many times as long.
+    /// </summary>
     private const int PausePerWork = 100;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    private static readonly string Release =
-        typeof(ImageComparison).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "";
+    private static readonly string Release = typeof(ImageComparison)
+        .Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()
+        ?.InformationalVersion
+        ?? "";
 
     private static readonly ImageChecksum None = new(Release, -1, 0);
 
@@ -32,15 +36,19 @@ internal sealed class ImageComparison
         _parts = parts;
         parts.Applier.Milestone += applied =>
             ThreadPool.UnsafeQueueUserWorkItem(_ => _milestone = ChecksumOf(applied), state: null);
-        QuorumWire.Serve<Question, ImageChecksum>(parts, NodeApi.ImageChecksum, (_, question) => new(At(question.Index)));
+        QuorumWire.Serve<Question, ImageChecksum>(parts, NodeApi.ImageChecksum, (_, question) =>
+            new(At(question.Index))
+        );
     }
 
     public async Task RunAsync()
     {
-        using PeerClient first = new(_parts, _parts.Network.Peers[0], 1), second = new(_parts, _parts.Network.Peers[1], 1);
+        using PeerClient first = new(_parts, _parts.Network.Peers[0], 1),
+            second = new(_parts, _parts.Network.Peers[1], 1);
         for (var work = TimeSpan.Zero; ; )
         {
-            await Task.Delay(_parts.Options.CompareImagesEvery + (PausePerWork * work), _parts.Time, _parts.Ended).ConfigureAwait(false);
+            await Task.Delay(_parts.Options.CompareImagesEvery + (PausePerWork * work), _parts.Time, _parts.Ended)
+                .ConfigureAwait(false);
             var began = _parts.Time.GetTimestamp();
             var newest = At(_parts.Applier.Index);
             work = _parts.Time.GetElapsedTime(began);
@@ -51,7 +59,11 @@ internal sealed class ImageComparison
 
     // An encoded image ends with its CRC-32C.
     private static ImageChecksum ChecksumOf(AppliedImage applied) =>
-        new(Release, applied.Position.Index, BinaryPrimitives.ReadUInt32LittleEndian(ImageCodec.Encode(applied.Image).Span[^4..]));
+        new(
+            Release,
+            applied.Position.Index,
+            BinaryPrimitives.ReadUInt32LittleEndian(ImageCodec.Encode(applied.Image).Span[^4..])
+        );
 
     private ImageChecksum At(long index)
     {
@@ -69,7 +81,10 @@ internal sealed class ImageComparison
             return;
         }
 
-        var (a, b) = (await AskAsync(first, own.Index).ConfigureAwait(false), await AskAsync(second, own.Index).ConfigureAwait(false));
+        var (a, b) = (
+            await AskAsync(first, own.Index).ConfigureAwait(false),
+            await AskAsync(second, own.Index).ConfigureAwait(false)
+        );
         if (a == own || b == own)
         {
             _comparedIndex = own.Index;
@@ -79,7 +94,10 @@ internal sealed class ImageComparison
             var advice =
                 $"At index {own.Index} its checksum is {own.Crc:x8}, and theirs is {a.Crc:x8}. Move {_parts.Options.Folder} "
                 + "away and start this node again: it then copies the metadata from the others.";
-            _parts.Fatal("this node's metadata differs from that of both other nodes", new InvalidDataException(advice));
+            _parts.Fatal(
+                "this node's metadata differs from that of both other nodes",
+                new InvalidDataException(advice)
+            );
         }
         else if ((a ?? b) is not null && Interlocked.Exchange(ref _reportedIndex, own.Index) != own.Index)
         {

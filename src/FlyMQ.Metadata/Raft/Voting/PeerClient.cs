@@ -3,7 +3,9 @@ using FlyMQ.Metadata.Nodes;
 
 namespace FlyMQ.Metadata.Raft.Voting;
 
-/// <summary>Sends the quorum's requests to one node, over at most so many connections. Safe to call from any thread.</summary>
+/// <summary>
+/// Sends the quorum's requests to one node, over at most so many connections. Safe to call from any thread.
+/// </summary>
 internal sealed class PeerClient(VoterParts parts, int nodeId, int connections) : IDisposable
 {
     private readonly SemaphoreSlim _free = new(connections);
@@ -12,7 +14,9 @@ internal sealed class PeerClient(VoterParts parts, int nodeId, int connections) 
 
     public int NodeId => nodeId;
 
-    /// <exception cref="IOException">The node was not reached, refused the request, or did not answer in time.</exception>
+    /// <exception cref="IOException">
+    /// The node was not reached, refused the request, or did not answer in time.
+    /// </exception>
     public async Task<TAnswer> AskAsync<TRequest, TAnswer>(
         NodeApi api,
         TRequest request,

@@ -44,8 +44,13 @@ internal sealed class Proposer : IDisposable
 
             // Without a leader there is nothing to ask, and a new one ends the pause.
             var pause = _engine.Leader is null ? Timeout.InfiniteTimeSpan : RetryPause;
-            await Task.Delay(pause, _parts.Time, attempt.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
-            if (proposal.MayTakeEffect && !proposal.Command.IsEmpty && _parts.Applier.Image.Recent.Find(proposal.CommandId) is { } applied)
+            await Task.Delay(pause, _parts.Time, attempt.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+            if (
+                proposal.MayTakeEffect
+                && !proposal.Command.IsEmpty
+                && _parts.Applier.Image.Recent.Find(proposal.CommandId) is { } applied
+            )
             {
                 return applied;
             }
@@ -119,7 +124,8 @@ internal sealed class Proposer : IDisposable
         }
     }
 
-    // Without the guard a reader gets what the engine's barrier gives: the commit index, which is stale on a new leader.
+    // Without the guard a reader gets what the engine's barrier gives: the commit index, which is stale on a new
+    // leader.
     private Task<ProposeAnswer> LeadAsync(Proposal proposal, CancellationToken cancellation) =>
         proposal.Command.IsEmpty && !_parts.Options.Has(Guards.Read)
             ? Task.FromResult(new ProposeAnswer(_parts.Log.CommitIndex, CommandResult.Ok))
@@ -128,7 +134,11 @@ internal sealed class Proposer : IDisposable
     private async ValueTask<ProposeAnswer> OnProposeAsync(INodePeer peer, ProposeRequest request)
     {
         using var span = MetadataSpans.StartReplica(request.Command.Span);
-        using var attempt = CancellationTokenSource.CreateLinkedTokenSource(peer.Closed, _engine.LeaderChange, _parts.Ended);
+        using var attempt = CancellationTokenSource.CreateLinkedTokenSource(
+            peer.Closed,
+            _engine.LeaderChange,
+            _parts.Ended
+        );
         try
         {
             var proposal = new Proposal(Guid.Empty, request.Command, request.IsVital);

@@ -69,20 +69,22 @@ internal sealed record AppendRequest(long Term, LogPosition Previous, long Commi
         writer.Int(Previous.Index);
         writer.Int(Previous.Term);
         writer.Int(CommitIndex);
-        writer.List(
-            Entries,
-            static (w, entry) =>
-            {
-                w.Int(entry.Term);
-                w.Bytes(entry.Payload.Span);
-            }
-        );
+        writer.List(Entries, static (w, entry) =>
+        {
+            w.Int(entry.Term);
+            w.Bytes(entry.Payload.Span);
+        });
     }
 }
 
 /// <summary>A part of a snapshot. A chunk without bytes asks whether the follower wants the snapshot.</summary>
-internal sealed record SnapshotChunk(long Term, LogPosition Last, int TotalBytes, int Offset, ReadOnlyMemory<byte> Bytes)
-    : IQuorumMessage<SnapshotChunk>
+internal sealed record SnapshotChunk(
+    long Term,
+    LogPosition Last,
+    int TotalBytes,
+    int Offset,
+    ReadOnlyMemory<byte> Bytes
+) : IQuorumMessage<SnapshotChunk>
 {
     public static SnapshotChunk Read(ref MetadataReader reader) =>
         new(
@@ -156,7 +158,8 @@ internal sealed record ProposeAnswer(long Index, CommandResult? Result) : IQuoru
 /// <param name="Release">Images of different releases may have different bytes.</param>
 internal sealed record ImageChecksum(string Release, long Index, uint Crc) : IQuorumMessage<ImageChecksum>
 {
-    public static ImageChecksum Read(ref MetadataReader reader) => new(reader.Text(), reader.Int(), (uint)reader.UInt());
+    public static ImageChecksum Read(ref MetadataReader reader) =>
+        new(reader.Text(), reader.Int(), (uint)reader.UInt());
 
     public void Write(MetadataWriter writer)
     {

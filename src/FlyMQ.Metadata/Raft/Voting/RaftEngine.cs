@@ -93,7 +93,9 @@ internal sealed class RaftEngine : RaftCluster<RaftPeer>
     }
 
     /// <summary>Lets a leader begin its next round of replication without waiting for the heartbeat's timer.</summary>
-    /// <remarks>The engine does that for a follower that is behind, and offers no other call that does not wait.</remarks>
+    /// <remarks>
+    /// The engine does that for a follower that is behind, and offers no other call that does not wait.
+    /// </remarks>
     public void ReplicateNow() => _ = SynchronizeAsync(commitIndex: -1, CancellationToken.None).AsTask();
 
     /// <summary>Appends a proposal if this node leads, and waits until it is applied here.</summary>
@@ -106,10 +108,8 @@ internal sealed class RaftEngine : RaftCluster<RaftPeer>
 
         (long Index, Task<CommandResult?> Applied)? entry = null;
         var hasRoom = await _parts
-            .Log.Reserve.TryAsync(
-                LogRecord.Overhead + proposal.Command.Length,
-                proposal.IsVital,
-                () => entry = cancellation.IsCancellationRequested ? null : _parts.Log.AppendAsLeader(proposal.Command)
+            .Log.Reserve.TryAsync(LogRecord.Overhead + proposal.Command.Length, proposal.IsVital, () =>
+                entry = cancellation.IsCancellationRequested ? null : _parts.Log.AppendAsLeader(proposal.Command)
             )
             .AsTask()
             .WaitAsync(cancellation)
@@ -184,8 +184,11 @@ internal sealed class RaftEngine : RaftCluster<RaftPeer>
     private async ValueTask<RaftAnswer> OnPreVoteAsync(INodePeer peer, VoteRequest request)
     {
         Require(Standing.Voter);
-        var (term, last) = request;
-        var result = await PreVoteAsync(Peers[peer.NodeId].Id, term, last.Index, last.Term, 0, default).ConfigureAwait(false);
+        // The engine refuses a candidate whose term is behind, and the candidate does not learn the term from that.
+        // If it has the longer log, neither node could ever stand. A real vote tells it the term.
+        var (term, last) = (Math.Max(request.Term, _parts.Log.Term), request.Last);
+        var result = await PreVoteAsync(Peers[peer.NodeId].Id, term, last.Index, last.Term, 0, default)
+            .ConfigureAwait(false);
         return new RaftAnswer(result.Term, (byte)result.Value);
     }
 
@@ -193,7 +196,8 @@ internal sealed class RaftEngine : RaftCluster<RaftPeer>
     {
         Require(Standing.Voter);
         var (term, last) = request;
-        var result = await VoteAsync(Peers[peer.NodeId].Id, term, last.Index, last.Term, 0, default).ConfigureAwait(false);
+        var result = await VoteAsync(Peers[peer.NodeId].Id, term, last.Index, last.Term, 0, default)
+            .ConfigureAwait(false);
         return new RaftAnswer(result.Term, result.Value ? (byte)1 : (byte)0);
     }
 
@@ -201,7 +205,10 @@ internal sealed class RaftEngine : RaftCluster<RaftPeer>
     {
         Require(Standing.CatchingUp);
         request = FromCommitIndex(request);
-        if (request.Entries.Count > 0 && !await _parts.Log.Reserve.TryAsync(request.Bytes, isVital: true).ConfigureAwait(false))
+        if (
+            request.Entries.Count > 0
+            && !await _parts.Log.Reserve.TryAsync(request.Bytes, isVital: true).ConfigureAwait(false)
+        )
         {
             throw new QuorumRefusedException("its disk is full");
         }
@@ -209,7 +216,16 @@ internal sealed class RaftEngine : RaftCluster<RaftPeer>
         var (term, previous, commitIndex, entries) = request;
         var spans = entries.Select(entry => MetadataSpans.StartReplica(entry.Payload.Span)).OfType<Activity>().ToList();
         var producer = new LogEntryProducer<LogEntry>(entries.ToArray());
-        var result = await AppendEntriesAsync(Peers[peer.NodeId].Id, term, producer, previous.Index, previous.Term, commitIndex, 0, default)
+        var result = await AppendEntriesAsync(
+                Peers[peer.NodeId].Id,
+                term,
+                producer,
+                previous.Index,
+                previous.Term,
+                commitIndex,
+                0,
+                default
+            )
             .ConfigureAwait(false);
         if (result.Term <= term)
         {
@@ -265,7 +281,14 @@ internal sealed class RaftEngine : RaftCluster<RaftPeer>
             return new RaftAnswer(chunk.Term, RaftAnswer.NextChunk);
         }
 
-        var result = await InstallSnapshotAsync(Peers[peer.NodeId].Id, chunk.Term, snapshot, chunk.Last.Index, 0, default)
+        var result = await InstallSnapshotAsync(
+                Peers[peer.NodeId].Id,
+                chunk.Term,
+                snapshot,
+                chunk.Last.Index,
+                0,
+                default
+            )
             .ConfigureAwait(false);
         if (result.Value != HeartbeatResult.Rejected)
         {
@@ -293,7 +316,9 @@ internal sealed class RaftEngine : RaftCluster<RaftPeer>
         public bool IsLeaderLeaseEnabled => false;
     }
 
-    /// <summary>The engine's warnings come with every heartbeat. A critical line means that it has stopped for good.</summary>
+    /// <summary>
+    /// The engine's warnings come with every heartbeat. A critical line means that it has stopped for good.
+    /// </summary>
     private sealed class EngineLogger(VoterParts parts) : ILogger
     {
         public IDisposable? BeginScope<TState>(TState state)
@@ -301,7 +326,13 @@ internal sealed class RaftEngine : RaftCluster<RaftPeer>
 
         public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Error && !parts.Ended.IsCancellationRequested;
 
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+        public void Log<TState>(
+            LogLevel logLevel,
+            EventId eventId,
+            TState state,
+            Exception? exception,
+            Func<TState, Exception?, string> formatter
+        )
         {
             if (!IsEnabled(logLevel))
             {

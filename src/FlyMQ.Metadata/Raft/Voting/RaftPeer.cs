@@ -45,11 +45,17 @@ internal sealed class RaftPeer(VoterParts parts, RaftEngine engine, int nodeId) 
 
     bool IClusterMember.IsLeader => engine.Leader == this;
 
-    ClusterMemberStatus IClusterMember.Status => _isLost ? ClusterMemberStatus.Unavailable : ClusterMemberStatus.Available;
+    ClusterMemberStatus IClusterMember.Status =>
+        _isLost ? ClusterMemberStatus.Unavailable : ClusterMemberStatus.Available;
 
     ref IRaftClusterMember.ReplicationState IRaftClusterMember.State => ref _replication;
 
-    public async Task<Result<PreVoteResult>> PreVoteAsync(long term, long lastLogIndex, long lastLogTerm, CancellationToken token)
+    public async Task<Result<PreVoteResult>> PreVoteAsync(
+        long term,
+        long lastLogIndex,
+        long lastLogTerm,
+        CancellationToken token
+    )
     {
         RequireCandidate();
         var request = new VoteRequest(term + 1, new LogPosition(lastLogIndex, lastLogTerm));
@@ -97,7 +103,11 @@ internal sealed class RaftPeer(VoterParts parts, RaftEngine engine, int nodeId) 
             engine.ReplicateNow();
         }
 
-        return new() { Term = answer.Term, Value = new() { Result = result, LastIndex = answer.LastIndex } };
+        return new()
+        {
+            Term = answer.Term,
+            Value = new() { Result = result, LastIndex = answer.LastIndex },
+        };
     }
 
     public async Task<Result<HeartbeatResult>> InstallSnapshotAsync(
@@ -132,8 +142,10 @@ internal sealed class RaftPeer(VoterParts parts, RaftEngine engine, int nodeId) 
 
     Task<bool> IClusterMember.ResignAsync(CancellationToken token) => throw new NotSupportedException();
 
-    ValueTask<IReadOnlyDictionary<string, string>> IClusterMember.GetMetadataAsync(bool refresh, CancellationToken token) =>
-        throw new NotSupportedException();
+    ValueTask<IReadOnlyDictionary<string, string>> IClusterMember.GetMetadataAsync(
+        bool refresh,
+        CancellationToken token
+    ) => throw new NotSupportedException();
 
     // Every request ends with the token that the engine gave it.
     ValueTask IRaftClusterMember.CancelPendingRequestsAsync() => ValueTask.CompletedTask;
@@ -158,12 +170,19 @@ internal sealed class RaftPeer(VoterParts parts, RaftEngine engine, int nodeId) 
         }
     }
 
-    private async Task<RaftAnswer> AskAsync<TRequest>(NodeApi api, TRequest request, TimeSpan timeout, CancellationToken token)
+    private async Task<RaftAnswer> AskAsync<TRequest>(
+        NodeApi api,
+        TRequest request,
+        TimeSpan timeout,
+        CancellationToken token
+    )
         where TRequest : IQuorumMessage<TRequest>
     {
         try
         {
-            var answer = await _client.AskAsync<TRequest, RaftAnswer>(api, request, timeout, token).ConfigureAwait(false);
+            var answer = await _client
+                .AskAsync<TRequest, RaftAnswer>(api, request, timeout, token)
+                .ConfigureAwait(false);
             if (Interlocked.Exchange(ref _isLost, false))
             {
                 parts.Events.PeerBack(nodeId);

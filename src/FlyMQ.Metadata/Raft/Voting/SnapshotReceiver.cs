@@ -4,7 +4,9 @@ using FlyMQ.Metadata.Raft.Log;
 
 namespace FlyMQ.Metadata.Raft.Voting;
 
-/// <summary>Puts the chunks of a leader's snapshot together, one snapshot at a time. Safe to call from any thread.</summary>
+/// <summary>
+/// Puts the chunks of a leader's snapshot together, one snapshot at a time. Safe to call from any thread.
+/// </summary>
 internal sealed class SnapshotReceiver(VoterParts parts)
 {
     private readonly Lock _lock = new();
@@ -58,7 +60,10 @@ internal sealed class SnapshotReceiver(VoterParts parts)
                 begun.Closing = peer.Closed.Register(() => Interlocked.CompareExchange(ref _transfer, null, begun));
             }
 
-            if (_transfer is not { } transfer || (transfer.Term, transfer.Last, transfer.Received) != (chunk.Term, chunk.Last, chunk.Offset))
+            if (
+                _transfer is not { } transfer
+                || (transfer.Term, transfer.Last, transfer.Received) != (chunk.Term, chunk.Last, chunk.Offset)
+            )
             {
                 throw new QuorumRefusedException("it has missed a part of the snapshot");
             }

@@ -21,5 +21,6 @@ internal sealed record VoterParts(
     public Guid ClusterId => Log.State.ClusterId is var id && id != Guid.Empty ? id : Applier.Image.ClusterId;
 
     /// <summary>Whether a node with this cluster id belongs to another cluster.</summary>
-    public bool IsForeign(Guid clusterId) => clusterId != Guid.Empty && ClusterId is var own && own != Guid.Empty && own != clusterId;
+    public bool IsForeign(Guid clusterId) =>
+        clusterId != Guid.Empty && ClusterId is var own && own != Guid.Empty && own != clusterId;
 }

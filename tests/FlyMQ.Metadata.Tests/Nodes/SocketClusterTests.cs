@@ -1,0 +1,199 @@
+using System.Collections.Immutable;
+using System.Net;
+using System.Net.Security;
+using FlyMQ.Metadata.Commands;
+using FlyMQ.Metadata.Nodes;
+using FlyMQ.Metadata.Raft;
+using FlyMQ.Metadata.Raft.Log;
+using FlyMQ.Metadata.Raft.Voting;
+using FlyMQ.Metadata.Tests.Raft;
+using Microsoft.Extensions.Logging.Abstractions;
+using static FlyMQ.Metadata.Tests.Raft.TestCluster;
+
+namespace FlyMQ.Metadata.Tests.Nodes;
+
+/// <summary>Quorums on real sockets and files.</summary>
+public sealed class SocketClusterTests : IAsyncDisposable
+{
+    private static readonly string Secret = ClusterSecret.New();
+
+    private readonly TempFolder _folder = new();
+    private readonly ImmutableDictionary<int, EndPoint> _voters = Ids.ToImmutableDictionary(
+        id => id,
+        EndPoint (_) => FreePort.Next()
+    );
+    private readonly List<RaftMetadataQuorum> _started = [];
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var quorum in _started)
+        {
+            await quorum.DisposeAsync();
+        }
+
+        _folder.Dispose();
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task Three_nodes_go_on_without_any_one_of_them(bool hasTls)
+    {
+        var change = (RaftOptions options) => hasTls ? options : options with { Tls = null };
+        RaftMetadataQuorum[] nodes =
+        [
+            await StartAsync(1, change),
+            await StartAsync(2, change),
+            await StartAsync(3, change),
+        ];
+        await Task.WhenAll(nodes.Select(JoinedAsync));
+
+        foreach (var id in hasTls ? Ids : [1])
+        {
+            await nodes[id - 1].DisposeAsync();
+            Assert.True((await nodes[id % 3].ProposeAsync(Set($"without-{id}"))).IsOk);
+            await JoinedAsync(nodes[id - 1] = await StartAsync(id, change));
+            Assert.Equal(Ids.Take(id).Select(away => $"without-{away}"), KeysOf(nodes[id - 1].Image));
+        }
+    }
+
+    [Fact]
+    public async Task A_node_with_another_secret_is_told_so_and_so_are_the_others()
+    {
+        var (one, _) = (await StartAsync(1), await StartAsync(2));
+        var three = await StartAsync(3, options => options with { Tls = ClusterSecret.ToTls(ClusterSecret.New()) });
+
+        await RefusedAsync(
+            three,
+            $"Node 3 fits neither of the other nodes. Node 1: {_voters[1]} does not know this node's cluster secret"
+        );
+        await UntilAsync(() =>
+            one.WaitsFor!.Contains(
+                $"node 3. Node 3: {_voters[3]} does not know this node's cluster secret",
+                StringComparison.Ordinal
+            )
+        );
+    }
+
+    [Fact]
+    public async Task A_node_with_another_list_is_shown_both()
+    {
+        _ = (await StartAsync(1), await StartAsync(2));
+        var own = new DnsEndPoint("localhost", ((IPEndPoint)_voters[3]).Port);
+        var three = await StartAsync(3, options => options with { Voters = _voters.SetItem(3, own) });
+
+        var both = $"1={_voters[1]},2={_voters[2]},3=";
+        await RefusedAsync(
+            three,
+            $"Node 1: its cluster.nodes is {both}{_voters[3]}, and this node's is {both}localhost:{own.Port}."
+        );
+    }
+
+    [Fact]
+    public async Task Of_two_processes_with_one_id_the_one_at_the_wrong_address_gives_way()
+    {
+        // The second machine was given the first one's line.
+        var second = await StartAsync(1, options => options with { Listen = (IPEndPoint)_voters[2] });
+        await RefusedAsync(
+            second,
+            $"This process cannot be node 1: it listens at {_voters[2]}, which cluster.nodes gives to node 2."
+        );
+
+        var one = await StartAsync(1);
+        await UntilAsync(() =>
+            one.WaitsFor!.Contains($"Node 2: the process at {_voters[2]} has node.id 1", StringComparison.Ordinal)
+        );
+
+        var elsewhere = await StartAsync(1, options => options with { Listen = FreePort.Next() });
+        await RefusedAsync(
+            elsewhere,
+            $"This process cannot be node 1: another process with node.id 1 runs at {_voters[1]}."
+        );
+
+        var beside = await Assert.ThrowsAsync<ClusterFormationException>(() => StartAsync(1));
+        Assert.EndsWith(
+            "Another process on this machine may have node.id 1 too.",
+            beside.Message,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Theory, InlineData("the secret"), InlineData("another secret"), InlineData("no certificate"), InlineData("no TLS")]
+    public async Task Only_a_peer_with_the_secret_can_vote_or_propose(string has)
+    {
+        RaftMetadataQuorum[] nodes = [await StartAsync(1), await StartAsync(2), await StartAsync(3)];
+        await Task.WhenAll(nodes.Select(JoinedAsync));
+        var own = ClusterSecret.ToTls(has == "the secret" ? Secret : ClusterSecret.New());
+        // The stranger believes any server, so that only the server's check can stop it.
+        var trusting = new SslClientAuthenticationOptions
+        {
+            TargetHost = own.Client.TargetHost,
+            CertificateChainPolicy = own.Client.CertificateChainPolicy,
+            ClientCertificateContext = has == "no certificate" ? null : own.Client.ClientCertificateContext,
+            RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate is not null,
+        };
+        var tls = has == "no TLS" ? null : own with { Client = trusting };
+        await using var stranger = new SocketNodeNetwork(
+            3,
+            _voters,
+            new IPEndPoint(IPAddress.Loopback, 0),
+            tls,
+            TimeProvider.System,
+            NullLogger.Instance
+        );
+        using var connection = stranger.Connect(1);
+
+        var vote = QuorumWire.Request(Guid.Empty, new VoteRequest(1000, new LogPosition(1000, 999)));
+        var proposal = QuorumWire.Request(
+            Guid.Empty,
+            new ProposeRequest(CommandCodec.Encode(Set("intruder")), IsVital: false)
+        );
+        var failures = new[]
+        {
+            await Record.ExceptionAsync(() => connection.AskAsync(NodeApi.Propose, proposal, default).AsTask()),
+            await Record.ExceptionAsync(() => connection.AskAsync(NodeApi.Vote, vote, default).AsTask()),
+        };
+
+        if (has == "the secret")
+        {
+            Assert.Contains(null, failures);
+            return;
+        }
+
+        Assert.All(failures, failure => Assert.IsAssignableFrom<IOException>(failure));
+        await JoinedAsync(nodes[0]);
+        Assert.Empty(KeysOf(nodes[0].Image));
+        Assert.InRange(nodes[0].Term, 1, 999);
+    }
+
+    private static Task JoinedAsync(RaftMetadataQuorum node) => node.ReadBarrierAsync().AsTask().WaitAsync(Patience);
+
+    private static async Task RefusedAsync(RaftMetadataQuorum node, string cause) =>
+        Assert.Contains(
+            cause,
+            (await Assert.ThrowsAsync<ClusterFormationException>(() => JoinedAsync(node))).Message,
+            StringComparison.Ordinal
+        );
+
+    private async Task<RaftMetadataQuorum> StartAsync(int id, Func<RaftOptions, RaftOptions>? change = null)
+    {
+        var options = new RaftOptions
+        {
+            NodeId = id,
+            Folder = "",
+            Listen = (IPEndPoint)_voters[id],
+            Voters = _voters,
+            Tls = ClusterSecret.ToTls(Secret),
+            ProposalTimeoutMs = (int)Patience.TotalMilliseconds,
+        };
+        options = change?.Invoke(options) ?? options;
+        options = options with { Folder = Path.Combine(_folder.Path, $"{options.Listen.Port}") };
+        _started.Add(
+            await RaftMetadataQuorum.StartAsync(
+                options,
+                TimeProvider.System,
+                NullLoggerFactory.Instance,
+                (reason, error) => Assert.Fail($"{reason}: {error}")
+            )
+        );
+        return _started[^1];
+    }
+}
