@@ -123,14 +123,13 @@ public sealed class ClusterTests
     [Fact]
     public async Task A_snapshot_of_megabytes_travels_in_chunks_and_begins_again_when_one_is_lost()
     {
-        await using var cluster = new TestCluster(options => options with { SnapshotEveryCommands = 20 });
+        await using var cluster = new TestCluster(options => options with { SnapshotEveryBytes = 1 << 20 });
         await cluster.FormAsync();
         await cluster.StopAsync(3);
         var keys = Enumerable.Range(100, 130).Select(i => $"k{i}").ToArray();
-        foreach (var key in keys)
-        {
-            Assert.True((await cluster[1].ProposeAsync(Set(key, new string('v', 30_000)))).IsOk);
-        }
+        var all = new AlterConfigs(_some.Id(), [.. keys.Select(key => Set(key, new string('v', 30_000)).Changes[0])]);
+        Assert.True((await cluster[1].ProposeAsync(all)).IsOk);
+        await UntilAsync(() => cluster.LogOf(1).Has("snapshot written") && cluster.LogOf(2).Has("snapshot written"));
 
         var sizes = new ConcurrentQueue<int>();
         cluster.Network.Rule = m =>
