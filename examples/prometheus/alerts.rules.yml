@@ -36,7 +36,7 @@ groups:
           runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqbrokerrestarts"
 
       - alert: FlyMQNoLeader
-        expr: max by (job, instance) (flymq_cluster_leader{job="flymq"}) == 0
+        expr: max by (job, instance) (flymq_cluster_leader_known{job="flymq"}) == 0
         for: 1m
         labels:
           severity: critical
@@ -59,7 +59,7 @@ groups:
         expr: |
           (
             flymq_health_ok{job="flymq", endpoint="ready"} == 0
-              unless on (job, instance) flymq_health_problem{job="flymq", reason=~"starting|recovering|draining|no_leader"} == 1
+              unless on (job, instance) flymq_health_problem{job="flymq", reason=~"starting|recovering|catching_up|draining|no_leader"} == 1
           ) or (
             changes(flymq_health_ok{job="flymq", endpoint="ready"}[15m]) >= 4
               unless on (job, instance) resets(flymq_server_uptime_seconds{job="flymq"}[20m]) > 0
@@ -224,7 +224,7 @@ groups:
       - alert: FlyMQConsumerLagSecondsHigh
         expr: |
           group_topic:flymq_consumer_group_arrival_lag_seconds:max{job="flymq"} > 10 * 60
-            and on (job, instance, group) flymq_consumer_group_last_commit_age_seconds{job="flymq"} < 20 * 60
+            and on (job, instance, group) group:flymq_consumer_group_last_commit_age_seconds:known{job="flymq"} < 20 * 60
             and on (job, instance, group) group:flymq_consumer_group_active:bool{job="flymq"}
             unless on (job, instance, group, topic) group_topic:flymq_consumer_group_lag:sum{job="flymq"}
               < on (job, instance, group, topic) -flymq_consumer_group_lag_trend{job="flymq"} * (60 * 60)
@@ -243,7 +243,7 @@ groups:
           group:flymq_consumer_group_arrival_lag_seconds:max{job="flymq"} > 10 * 60
             and on (job, instance, group) max_over_time(group:flymq_consumer_group_steady:bool{job="flymq"}[1d])
             unless on (job, instance, group) group:flymq_consumer_group_active:bool{job="flymq"}
-            unless on (job, instance, group) (flymq_consumer_group_members{job="flymq"} offset 1d unless group:flymq_consumer_group_active:bool{job="flymq"} offset 1d)
+            unless on (job, instance, group) (group:flymq_consumer_group_members:known{job="flymq"} offset 1d unless group:flymq_consumer_group_active:bool{job="flymq"} offset 1d)
             unless on (job, instance) flymq_health_ok{job="flymq", endpoint="ready"} == 0
         for: 10m
         labels:
@@ -264,11 +264,13 @@ groups:
           description: "Members have come and gone for half an hour, and read little in between. Runbook: look for consumers that restart or take longer than max.poll.interval.ms for what one poll gives them."
           runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqgrouprebalancesoften"
 
+      # A node that has handed over partitions of the topic may rightly get no records.
       - alert: FlyMQProduceStopped
         expr: |
           max_over_time(topic:flymq_messages_produced:rate5m{job="flymq"}[10m]) == 0
             and max_over_time(topic:flymq_messages_produced_steady:bool{job="flymq"}[1d])
             unless topic:flymq_messages_produced:rate5m{job="flymq"} offset 1d == 0
+            unless on (job, instance, topic) flymq_topic_partitions{job="flymq"} < max_over_time(flymq_topic_partitions{job="flymq"}[1d])
             unless on (job, instance) flymq_health_ok{job="flymq", endpoint="health"} == 0
         for: 5m
         labels:
@@ -298,9 +300,9 @@ groups:
       # A consumer that crashes on a record and is restarted is a member only now and then.
       - alert: FlyMQGroupStuck
         expr: |
-          max by (job, instance, group) (flymq_consumer_group_last_commit_age_seconds{job="flymq"}) > 15 * 60
+          max by (job, instance, group) (group:flymq_consumer_group_last_commit_age_seconds:known{job="flymq"}) > 15 * 60
             and group:flymq_consumer_group_arrival_lag_seconds:max{job="flymq"} > 10 * 60
-            and on (job, instance, group) max_over_time(flymq_consumer_group_members{job="flymq"}[10m]) > 0
+            and on (job, instance, group) max_over_time(group:flymq_consumer_group_members:known{job="flymq"}[10m]) > 0
             unless on (job, instance) flymq_health_ok{job="flymq", endpoint="ready"} == 0
         for: 5m
         labels:
@@ -314,7 +316,7 @@ groups:
         expr: |
           flymq_consumer_group_uncommitted_partitions{job="flymq"} > 0
             and on (job, instance, group) group:flymq_consumer_group_lag:sum{job="flymq"} > 0
-            unless flymq_consumer_group_last_commit_age_seconds{job="flymq"}
+            unless group:flymq_consumer_group_last_commit_age_seconds:known{job="flymq"}
         for: 15m
         labels:
           severity: warning
@@ -351,8 +353,8 @@ groups:
 
       - alert: FlyMQOffsetsExpireSoon
         expr: |
-          flymq_consumer_group_offsets_expire_seconds{job="flymq"} < 24 * 60 * 60
-            and flymq_consumer_group_offsets_expire_seconds{job="flymq"} < flymq_consumer_group_last_commit_age_seconds{job="flymq"}
+          group:flymq_consumer_group_offsets_expire_seconds:known{job="flymq"} < 24 * 60 * 60
+            and group:flymq_consumer_group_offsets_expire_seconds:known{job="flymq"} < group:flymq_consumer_group_last_commit_age_seconds:known{job="flymq"}
             and on (job, instance, group) group:flymq_consumer_group_lag:sum{job="flymq"} > 0
             and on (job, instance, group) group:flymq_consumer_group_used:bool{job="flymq"}
         for: 10m
@@ -494,6 +496,32 @@ groups:
           summary: "{{ $value | humanize }} partitions of FlyMQ at {{ $labels.instance }} lack replicas in sync"
           description: "The next broker that fails may take them offline. Runbook: see which brokers are down (FlyMQBrokerDown), restarted, or have slow disks."
           runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqpartitionsunderreplicated"
+
+      # Only the leader of the quorum tells it, so that there is one alert.
+      - alert: FlyMQNodesAway
+        expr: |
+          flymq_cluster_nodes{job="flymq"} - flymq_cluster_nodes_active{job="flymq"} > 0
+            and on (job, instance) flymq_cluster_leader{job="flymq"} == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The cluster of FlyMQ at {{ $labels.instance }} lacks {{ $value | humanize }} of its nodes"
+          description: "The controller has fenced them, or they were shut down. One more failure stops the cluster. Runbook: GET /health on the port of the health checks names them; start them, or mend the network between the nodes."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqnodesaway"
+
+      # A follower that is out of sync holds up nobody, and has FlyMQPartitionsUnderReplicated.
+      - alert: FlyMQReplicaLagHigh
+        expr: |
+          flymq_replica_lag_seconds{job="flymq"} > 2
+            unless flymq_replica_partitions_out_of_sync{job="flymq"} > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Node {{ $labels.replica }} is {{ $value | humanizeDuration }} behind FlyMQ at {{ $labels.instance }}"
+          description: "It is still in sync, so producers with acks=all wait for it. Runbook: see that node's flushes (FlyMQSyncLatencyHigh) and processor time, and the network between the two."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqreplicalaghigh"
 
   - name: flymq-security-alerts
     rules:

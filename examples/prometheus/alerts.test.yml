@@ -89,17 +89,15 @@ tests:
               description: "Its uptime began again. Runbook: read the log lines before each start; memory that ran out is in the kernel's log and not in the broker's."
               runbook_url: "/user/runbooks.md#flymqbrokerrestarts"
 
-  # FlyMQNoLeader: a broker that loses its leader; another that has one.
+  # FlyMQNoLeader: a node that loses its leader; another that follows one.
   - interval: 1m
     input_series:
-      - series: 'flymq_cluster_leader{job="flymq", instance="a:9094", node_id="1"}'
+      - series: 'flymq_cluster_leader_known{job="flymq", instance="a:9094"}'
         values: '1x5 0x10'
-      - series: 'flymq_cluster_leader{job="flymq", instance="a:9094", node_id="2"}'
-        values: '0x15'
-      - series: 'flymq_cluster_leader{job="flymq", instance="b:9094", node_id="1"}'
-        values: '0x15'
-      - series: 'flymq_cluster_leader{job="flymq", instance="b:9094", node_id="2"}'
+      - series: 'flymq_cluster_leader_known{job="flymq", instance="b:9094"}'
         values: '1x15'
+      - series: 'flymq_cluster_leader{job="flymq", instance="b:9094", node_id="2"}'
+        values: '0x15'
     alert_rule_test:
       - eval_time: 5m
         alertname: FlyMQNoLeader
@@ -180,6 +178,18 @@ tests:
               summary: "FlyMQ at a:9094 is not ready for clients"
               description: "It runs, and does not serve as it should. Runbook: flymq_health_problem == 1 names the reason, and GET /health on the port of the health checks says it in a sentence; a start and a stop are no reason for this alert."
               runbook_url: "/user/runbooks.md#flymqnotready"
+
+  # FlyMQNotReady: a node that catches up after its start.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_health_ok{job="flymq", instance="a:9094", endpoint="ready"}'
+        values: '0x20'
+      - series: 'flymq_health_problem{job="flymq", instance="a:9094", check="cluster", reason="catching_up"}'
+        values: '1x20'
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: FlyMQNotReady
+        exp_alerts: []
 
   # FlyMQStartTakesLong: a recovery that does not end; one of ten minutes.
   - interval: 1m
@@ -701,6 +711,18 @@ tests:
               description: "It got records without a pause for at least an hour, and none for a quarter of an hour. The alert ends after a day. Runbook: see whether the producers run, reach the broker, and what errors they report."
               runbook_url: "/user/runbooks.md#flymqproducestopped"
 
+  # FlyMQProduceStopped: a node that has led a partition for another, and has given it back.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_messages_produced_total{job="flymq", instance="a:9094", topic="orders"}'
+        values: '0+600x80 48000x40'
+      - series: 'flymq_topic_partitions{job="flymq", instance="a:9094", topic="orders"}'
+        values: '1x80 0x40'
+    alert_rule_test:
+      - eval_time: 115m
+        alertname: FlyMQProduceStopped
+        exp_alerts: []
+
   # FlyMQRetentionRisk: half an hour is left of a day; a topic that keeps an hour, of which its group is five minutes behind; days are left; old timestamps that are read at once; one look with kcat.
   - interval: 1m
     input_series:
@@ -795,6 +817,36 @@ tests:
       - series: 'flymq_consumer_group_last_commit_age_seconds{job="flymq", instance="a:9094", group="readers", env="prod"}'
         values: '0+60x30'
       - series: 'flymq_consumer_group_arrival_lag_seconds{job="flymq", instance="a:9094", group="readers", env="prod", topic="orders", partition="0"}'
+        values: '0+60x30'
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: FlyMQGroupStuck
+        exp_alerts: []
+      - eval_time: 28m
+        alertname: FlyMQGroupStuck
+        exp_alerts:
+          - exp_labels: { severity: warning, job: flymq, instance: "a:9094", group: readers }
+            exp_annotations:
+              summary: "Group readers has members and records to read, and has not committed for 28m 0s"
+              description: "Its members send heartbeats and get nowhere. Runbook: look for one that hangs in processing or fails on the same record again and again; the worst partition is at the top of flymq_consumer_group_arrival_lag_seconds."
+              runbook_url: "/user/runbooks.md#flymqgroupstuck"
+
+  # FlyMQGroupStuck: in a cluster, where b coordinates the group and a leads its partition.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_consumer_group_members{job="flymq", instance="b:9094", group="readers"}'
+        values: '2x30'
+      - series: 'flymq_consumer_group_last_commit_age_seconds{job="flymq", instance="b:9094", group="readers"}'
+        values: '0+60x30'
+      - series: 'flymq_cluster_group_members{job="flymq", instance="a:9094", group="readers"}'
+        values: '2x30'
+      - series: 'flymq_cluster_group_last_commit_age_seconds{job="flymq", instance="a:9094", group="readers"}'
+        values: '0+60x30'
+      - series: 'flymq_cluster_group_members{job="flymq", instance="b:9094", group="readers"}'
+        values: '2x30'
+      - series: 'flymq_cluster_group_last_commit_age_seconds{job="flymq", instance="b:9094", group="readers"}'
+        values: '0+60x30'
+      - series: 'flymq_consumer_group_arrival_lag_seconds{job="flymq", instance="a:9094", group="readers", topic="orders", partition="0"}'
         values: '0+60x30'
     alert_rule_test:
       - eval_time: 15m
@@ -1235,6 +1287,64 @@ tests:
               summary: "2 partitions of FlyMQ at a:9094 lack replicas in sync"
               description: "The next broker that fails may take them offline. Runbook: see which brokers are down (FlyMQBrokerDown), restarted, or have slow disks."
               runbook_url: "/user/runbooks.md#flymqpartitionsunderreplicated"
+
+  # FlyMQNodesAway: a node that stays away, as the leader and a follower see it; a restart in another cluster.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_cluster_nodes{job="flymq", instance="a:9094"}'
+        values: '3x30'
+      - series: 'flymq_cluster_nodes{job="flymq", instance="b:9094"}'
+        values: '3x30'
+      - series: 'flymq_cluster_nodes{job="flymq", instance="c:9094"}'
+        values: '3x30'
+      - series: 'flymq_cluster_nodes_active{job="flymq", instance="a:9094"}'
+        values: '3x10 2x19'
+      - series: 'flymq_cluster_nodes_active{job="flymq", instance="b:9094"}'
+        values: '3x10 2x19'
+      - series: 'flymq_cluster_nodes_active{job="flymq", instance="c:9094"}'
+        values: '3x10 2x2 3x16'
+      - series: 'flymq_cluster_leader{job="flymq", instance="a:9094", node_id="1"}'
+        values: '1x30'
+      - series: 'flymq_cluster_leader{job="flymq", instance="b:9094", node_id="2"}'
+        values: '0x30'
+      - series: 'flymq_cluster_leader{job="flymq", instance="c:9094", node_id="1"}'
+        values: '1x30'
+    alert_rule_test:
+      - eval_time: 13m
+        alertname: FlyMQNodesAway
+        exp_alerts: []
+      - eval_time: 20m
+        alertname: FlyMQNodesAway
+        exp_alerts:
+          - exp_labels: { severity: warning, job: flymq, instance: "a:9094" }
+            exp_annotations:
+              summary: "The cluster of FlyMQ at a:9094 lacks 1 of its nodes"
+              description: "The controller has fenced them, or they were shut down. One more failure stops the cluster. Runbook: GET /health on the port of the health checks names them; start them, or mend the network between the nodes."
+              runbook_url: "/user/runbooks.md#flymqnodesaway"
+
+  # FlyMQReplicaLagHigh: a slow follower that stays in sync; one that is out of sync and copies.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_replica_lag_seconds{job="flymq", instance="a:9094", replica="2"}'
+        values: '0x5 8x20'
+      - series: 'flymq_replica_partitions_out_of_sync{job="flymq", instance="a:9094", replica="2"}'
+        values: '0x26'
+      - series: 'flymq_replica_lag_seconds{job="flymq", instance="a:9094", replica="3"}'
+        values: '600x26'
+      - series: 'flymq_replica_partitions_out_of_sync{job="flymq", instance="a:9094", replica="3"}'
+        values: '4x26'
+    alert_rule_test:
+      - eval_time: 12m
+        alertname: FlyMQReplicaLagHigh
+        exp_alerts: []
+      - eval_time: 20m
+        alertname: FlyMQReplicaLagHigh
+        exp_alerts:
+          - exp_labels: { severity: warning, job: flymq, instance: "a:9094", replica: "2" }
+            exp_annotations:
+              summary: "Node 2 is 8s behind FlyMQ at a:9094"
+              description: "It is still in sync, so producers with acks=all wait for it. Runbook: see that node's flushes (FlyMQSyncLatencyHigh) and processor time, and the network between the two."
+              runbook_url: "/user/runbooks.md#flymqreplicalaghigh"
 
   # FlyMQCertificateExpires: less than two weeks are left in the end; another certificate has two months.
   - interval: 5m

@@ -34,6 +34,13 @@ groups:
 
   - name: flymq-groups
     rules:
+      # In a cluster a partition's leader has the lag, and the group's coordinator may be another node. So each node has its own copy of these three.
+      - record: group:flymq_consumer_group_members:known
+        expr: flymq_consumer_group_members or flymq_cluster_group_members
+      - record: group:flymq_consumer_group_last_commit_age_seconds:known
+        expr: flymq_consumer_group_last_commit_age_seconds or flymq_cluster_group_last_commit_age_seconds
+      - record: group:flymq_consumer_group_offsets_expire_seconds:known
+        expr: flymq_consumer_group_offsets_expire_seconds or flymq_cluster_group_offsets_expire_seconds
       - record: group:flymq_consumer_group_lag:sum
         expr: sum by (job, instance, group) (flymq_consumer_group_lag)
       - record: group_topic:flymq_consumer_group_lag:sum
@@ -55,17 +62,17 @@ groups:
     rules:
       # A consumer that assigns itself is no member, and shows only by its commits.
       - record: group:flymq_consumer_group_active:bool
-        expr: clamp((flymq_consumer_group_members > 0) or (flymq_consumer_group_last_commit_age_seconds < 10 * 60), 1, 1)
+        expr: clamp((group:flymq_consumer_group_members:known > 0) or (group:flymq_consumer_group_last_commit_age_seconds:known < 10 * 60), 1, 1)
       # Active all through the last hour. A service is, and an hourly job is not.
       - record: group:flymq_consumer_group_steady:bool
         expr: clamp(count_over_time(group:flymq_consumer_group_active:bool[1h]) >= 55, 1, 1)
       # Somebody relies on the group: it has members, or was active for more than half an hour in the last eight days. One look with kcat is less.
       - record: group:flymq_consumer_group_used:bool
-        expr: clamp((flymq_consumer_group_members > 0) or (count_over_time(group:flymq_consumer_group_active:bool[8d]) > 30), 1, 1)
+        expr: clamp((group:flymq_consumer_group_members:known > 0) or (count_over_time(group:flymq_consumer_group_active:bool[8d]) > 30), 1, 1)
       # Neither active now, nor steady in the last day. Such a group is expected to be behind.
       - record: group:flymq_consumer_group_resting:bool
         expr: |
-          clamp(flymq_consumer_group_members, 1, 1)
+          clamp(group:flymq_consumer_group_members:known, 1, 1)
             unless group:flymq_consumer_group_active:bool
             unless max_over_time(group:flymq_consumer_group_steady:bool[1d])
       - record: topic:flymq_messages_produced_active:bool
@@ -76,9 +83,9 @@ groups:
   - name: flymq-storage
     rules:
       - record: instance:flymq_topic_bytes:sum
-        expr: sum by (job, instance) (flymq_topic_bytes_total)
+        expr: sum by (job, instance) (flymq_topic_bytes_total or flymq_topic_follower_bytes)
       - record: topic:flymq_topic_bytes:sum
-        expr: sum by (job, instance, topic) (flymq_topic_bytes_total)
+        expr: sum by (job, instance, topic) (flymq_topic_bytes_total or flymq_topic_follower_bytes)
       - record: instance:flymq_storage_disk_free:ratio
         expr: flymq_storage_disk_free_bytes / flymq_storage_disk_bytes
       # What clients may still write. At 0 produces are refused.

@@ -18,6 +18,7 @@ using FlyMQ.Broker.Fetching;
 using FlyMQ.Broker.Lag;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Positions;
 using FlyMQ.Broker.Probing;
 using FlyMQ.Broker.Producing;
 using FlyMQ.Broker.Quotas;
@@ -36,6 +37,7 @@ using FlyMQ.Metadata.Nodes;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
+using FlyMQ.Protocol.Messages.Groups;
 using FlyMQ.Records;
 using FlyMQ.Security;
 using FlyMQ.Security.Audit;
@@ -61,6 +63,10 @@ public sealed class KafkaBroker : IAsyncDisposable
 
     // Null on a single node.
     private readonly BrokerLifecycle? _cluster;
+    private readonly ClusterPositions? _positions;
+
+    // Who reads this node's partitions. On a single node these are the coordinator's own metrics.
+    private readonly GroupMetrics _readers;
     private readonly LocalPartitions _local;
     private readonly GroupCoordinator _groups;
     private readonly Arrivals _arrivals;
@@ -86,13 +92,15 @@ public sealed class KafkaBroker : IAsyncDisposable
         _partitions = new PartitionSet(parts.Measuring);
         _local = new LocalPartitions(
             parts.NodeId, parts.Metadata, parts.Logs, _partitions, parts.Configs, parts.Producers, parts.Time, parts.Loggers, parts.Failed);
-        var groupMetrics = new GroupMetrics(_partitions.Traffic) { Owners = new PartitionOwners { Starts = new FetchStarts(parts.Work.FirstOffsets) } };
+        _readers = new GroupMetrics(_partitions.Traffic) { Owners = new PartitionOwners { Starts = new FetchStarts(parts.Work.FirstOffsets) } };
+        var groupMetrics = parts.Nodes is null ? _readers : new GroupMetrics(_partitions.Traffic);
         _groups = new GroupCoordinator(parts.Metadata, parts.Logs, parts.Groups, parts.Work, groupMetrics, parts.Time, parts.Loggers);
         var lagEvents = new LagEvents(parts.Loggers.CreateLogger("FlyMQ.Lag"));
         _registration = new Registration(parts.Metadata, parts.Time, new TopicEvents(parts.Loggers.CreateLogger("FlyMQ.Topics")));
         _arrivals = new Arrivals(_partitions, () => parts.Metadata.Image, OsFiles.Instance, parts.DataDir, parts.Time, lagEvents);
-        _lags = new GroupLags(_partitions, _groups.Metrics.Owners.Starts, _arrivals, parts.Time, lagEvents, others: OtherGroups, max: parts.Work.LagPositions);
-        _lost = new LostRecords(_partitions, _groups.Metrics, _groups.FiguresAsync, () => parts.Metadata.Image, parts.Time, lagEvents);
+        _positions = parts.Nodes is null ? null : NewPositions(parts, parts.Nodes);
+        _lags = new GroupLags(_partitions, _readers.Owners.Starts, _arrivals, parts.Time, lagEvents, others: OtherKnownGroups, max: parts.Work.LagPositions);
+        _lost = new LostRecords(_partitions, _readers, _positions is null ? _groups.FiguresAsync : _positions.GroupsAsync, () => parts.Metadata.Image, parts.Time, lagEvents);
         _local.LeadershipChanged += _groups.OnLeadershipChanged;
         _local.TopicDeleted += _groups.OnTopicDeleted;
         _cluster = parts.Nodes is { } nodes ? NewLifecycle(parts, nodes) : null;
@@ -103,7 +111,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         {
             NodeId = parts.NodeId, Codecs = new CodecWork(parts.Time, parts.Work), Limits = parts.Work, Guard = parts.Guard, Threads = _memory.Requests.Turns.Wide,
         };
-        _fetching = new FetchServices(lookup, _groups.Metrics.Owners, parts.Fetch, new WaitingPartitions(_memory), parts.Time);
+        _fetching = new FetchServices(lookup, _readers.Owners, parts.Fetch, new WaitingPartitions(_memory), parts.Time);
         _sessions = new FetchSessions(parts.Fetch.MaxSessions, parts.Time, Random.Shared) { MaxPartitions = parts.Work.SessionPartitions };
         _apis = Apis(parts);
         SlowRequests = new SlowRequests(parts.Time);
@@ -211,6 +219,13 @@ public sealed class KafkaBroker : IAsyncDisposable
     /// <summary>The shared counters of all groups beyond <c>observability.metrics.max_groups</c>, shown as <see cref="GroupLabels.Other"/>.</summary>
     public GroupCounters OtherGroups => _groups.Metrics.Measured.Other;
 
+    /// <summary>The groups of all nodes by their ids, as far as this node knows them; null on a single node.</summary>
+    internal async ValueTask<IReadOnlyList<GroupFigures>?> KnownGroupsAsync(CancellationToken cancellation) =>
+        _positions is null ? null : await _positions.GroupsAsync(cancellation).ConfigureAwait(false);
+
+    /// <summary>The same as <see cref="OtherGroups"/>, for <see cref="KnownGroupsAsync"/>.</summary>
+    internal GroupCounters OtherKnownGroups => _readers.Measured.Other;
+
     /// <summary>How far groups are behind. Cancellation abandons the wait for files.</summary>
     /// <param name="groups">The result of <see cref="GroupsAsync"/>.</param>
     /// <param name="image">Says which topics there are.</param>
@@ -222,7 +237,7 @@ public sealed class KafkaBroker : IAsyncDisposable
     public IReadOnlyList<(Guid TopicId, long Commits)> CommitsOf(string group) => _groups.Metrics.Commits.Of(group);
 
     /// <summary>How many records were deleted before a group had read them. The default id stands for the partitions that are counted together.</summary>
-    public IReadOnlyList<(TopicIdPartition Partition, long Records)> LostBy(string group) => _groups.Metrics.Losses.Of(group);
+    public IReadOnlyList<(TopicIdPartition Partition, long Records)> LostBy(string group) => _readers.Losses.Of(group);
 
     /// <summary>Binds, registers, leads its partitions, then serves.</summary>
     /// <exception cref="IOException">A listener cannot be bound.</exception>
@@ -246,7 +261,7 @@ public sealed class KafkaBroker : IAsyncDisposable
             MayHaveLostRecords = _parts.MayHaveLostRecords,
         };
         await (_cluster?.RegisterAsync(registration, cancellation) ?? _registration.StartAsync(registration, cancellation)).ConfigureAwait(false);
-        if (isNew)
+        if (isNew && _cluster is null)
         {
             await _parts.Audit.RecordOnDiskAsync(new AuditEvent(AuditType.ClusterJoin, AuditOrigin.Broker, $"Broker:{_parts.NodeId}", "Register")).ConfigureAwait(false);
         }
@@ -255,6 +270,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         await _local.StartAsync(cancellation).ConfigureAwait(false);
         await rules.WaitAsync(cancellation).ConfigureAwait(false);
         _arrivals.Start();
+        _positions?.Start();
         await (_cluster?.JoinAsync(cancellation) ?? Task.CompletedTask).ConfigureAwait(false);
         _listeners.Open();
         _canary?.Start(Bound[0][0]);
@@ -267,6 +283,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         await (_cluster?.LeaveAsync(cancellation) ?? Task.CompletedTask).ConfigureAwait(false);
         var canaryEnded = EndCanaryAsync();
         var drained = _listeners.DrainAsync(cancellation);
+        await (_positions?.DisposeAsync() ?? ValueTask.CompletedTask).ConfigureAwait(false);
         await KeepGroupsAsync().ConfigureAwait(false);
         // Members that wait for a rebalance could wait for minutes, and fetches as long as they ask to. Both are answered now.
         await _groups.DisposeAsync().ConfigureAwait(false);
@@ -275,7 +292,10 @@ public sealed class KafkaBroker : IAsyncDisposable
         await _local.DisposeAsync().ConfigureAwait(false);
         await canaryEnded.ConfigureAwait(false);
         await drained.ConfigureAwait(false);
-        _parts.Audit.Record(new AuditEvent(AuditType.ClusterLeave, AuditOrigin.Broker, $"Broker:{_parts.NodeId}", "Shutdown"));
+        if (_cluster is null)
+        {
+            _parts.Audit.Record(new AuditEvent(AuditType.ClusterLeave, AuditOrigin.Broker, $"Broker:{_parts.NodeId}", "Shutdown"));
+        }
     }
 
     public async ValueTask DisposeAsync()
@@ -283,6 +303,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         await EndCanaryAsync().ConfigureAwait(false);
         await (_cluster?.DisposeAsync() ?? ValueTask.CompletedTask).ConfigureAwait(false);
         await _registration.DisposeAsync().ConfigureAwait(false);
+        await (_positions?.DisposeAsync() ?? ValueTask.CompletedTask).ConfigureAwait(false);
         await _lost.DisposeAsync().ConfigureAwait(false);
         await _lags.DisposeAsync().ConfigureAwait(false);
         if (!_stopped)
@@ -302,7 +323,16 @@ public sealed class KafkaBroker : IAsyncDisposable
         var upkeep = new ReplicaUpkeep(parts.NodeId, _partitions, parts.Logs, parts.Replication.MaxLagMs, Guid.NewGuid);
         var replicas = new Replicas(nodes, parts.Metadata, parts.Logs, _partitions, _local, upkeep, parts.Time, new ReplicationEvents(parts.Loggers.CreateLogger("FlyMQ.Replication")));
         return new BrokerLifecycle(
-            nodes, parts.Metadata, parts.Configs, parts.Logs, _local, replicas, parts.Replication, parts.Time, new ClusterEvents(parts.Loggers.CreateLogger("FlyMQ.Cluster")), parts.Failed);
+            nodes, parts.Metadata, parts.Configs, parts.Logs, _local, replicas, parts.Replication, new MembershipAudit(parts.NodeId, nodes, parts.Audit, parts.Time), parts.Time,
+            new ClusterEvents(parts.Loggers.CreateLogger("FlyMQ.Cluster")), parts.Failed);
+    }
+
+    private ClusterPositions NewPositions(BrokerParts parts, INodeNetwork nodes)
+    {
+        var events = new PositionEvents(parts.Loggers.CreateLogger("FlyMQ.Lag"));
+        var known = new KnownGroups(_partitions, _readers, parts.Groups.OffsetMemoryBytes / 2, events);
+        _local.TopicDeleted += topic => known.ForgetTopic(topic.Id);
+        return new ClusterPositions(parts.NodeId, nodes, parts.Metadata, _groups, known, _arrivals, parts.Time, events, parts.Failed);
     }
 
     // The canary's handlers share everything with those of clients but partitions, counters, rights, quotas and traces.
@@ -341,6 +371,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         var logLevels = new LoggerConfigs(parts.LogLevels);
         var alteration = new ConfigAlteration(parts.Metadata, changes, _local, parts.Configs, logLevels, parts.Loggers, Guid.NewGuid);
         var aclChanges = new AclChanges(changes);
+        IApiHandler<SyncGroupRequest, SyncGroupResponse> sync = new SyncGroupHandler(_groups);
         return apis
             .Add(new ProduceHandler(_producing))
             .Add(new FetchHandler(_fetching, _sessions, parts.Tracing))
@@ -351,7 +382,7 @@ public sealed class KafkaBroker : IAsyncDisposable
             .Add(new MetadataHandler(parts.Metadata, _local.Leaders, creation, () => parts.Topics.AutoCreate))
             .Add(new FindCoordinatorHandler(parts.Metadata, _groups, creation, parts.NodeId))
             .Add(new JoinGroupHandler(_groups))
-            .Add(new SyncGroupHandler(_groups))
+            .Add(_positions is null ? sync : new AssignmentTellingHandler(sync, _positions))
             .Add(new HeartbeatHandler(_groups))
             .Add(new LeaveGroupHandler(_groups))
             .Add(new OffsetCommitHandler(_groups, parts.Metadata, parts.Tracing))

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using FlyMQ.Security.Audit.Reading;
 
 namespace FlyMQ.Cli;
 
@@ -20,6 +21,16 @@ internal static class DataFolders
     /// <exception cref="IOException">There is no audit trail where it was looked for.</exception>
     public static string Trail(ParseResult parsed) => FindTrail(parsed) ?? throw new IOException(
         $"There is no audit trail that you can read in {string.Join(" or ", Searched(parsed))}. Name the broker's data folder with --data-dir or {Variable}, or ask the broker with --url http://HOST:8080.");
+
+    /// <summary>Whether a trail is that of a cluster's node.</summary>
+    /// <param name="api">The node's admin API; null if it has none. Only this machine's, because it gets a password.</param>
+    public static bool IsOfCluster(string trail, out Uri? api)
+    {
+        var path = Path.Combine(Path.GetDirectoryName(trail)!, MergedTrails.AdminUrlFile);
+        var exists = File.Exists(path);
+        api = exists && Uri.TryCreate(File.ReadAllText(path).Trim(), UriKind.Absolute, out var url) && url is { IsLoopback: true, Scheme: "http" or "https" } ? url : null;
+        return exists;
+    }
 
     /// <summary>The password that the first start has made for the user <c>admin</c>; null when there is none that this user can read.</summary>
     public static string? AdminPassword(ParseResult parsed)

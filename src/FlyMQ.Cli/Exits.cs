@@ -5,7 +5,7 @@ internal static class Exits
 {
     public const int Ok = 0;
 
-    /// <summary>The command did its work, and the answer is bad: a trail that was changed.</summary>
+    /// <summary>The command did its work, and the answer is bad: a trail that was changed, or an export that lacks a node.</summary>
     public const int Bad = 1;
 
     /// <summary>The command could not do its work.</summary>

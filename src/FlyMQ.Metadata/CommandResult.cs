@@ -20,6 +20,9 @@ public sealed record CommandResult(ErrorCode Error, string? Message = null)
     /// <summary>One per part of the command, in the command's order.</summary>
     public ImmutableArray<CommandItem> Items { get; init; } = [];
 
+    /// <summary>The command made a broker of a cluster active, or ended that. Of several commands that ask for the same, only the first has this.</summary>
+    public bool ChangedMembership { get; init; }
+
     public bool IsOk => Error == ErrorCode.None;
 
     /// <summary>The outcome of one part of the command. If the command has failed or has no parts, that is the command's own outcome.</summary>

@@ -25,4 +25,10 @@ internal sealed partial class AdminEvents(ILogger logger)
 
     [LoggerMessage(7606, LogLevel.Warning, "The admin API could not read the audit trail: {Reason}")]
     public partial void TrailNotRead(string reason);
+
+    [LoggerMessage(7607, LogLevel.Debug, "The audit trail of node {Node} is missing in an answer: {Reason}")]
+    public partial void NodeIsMissing(int node, string reason);
+
+    [LoggerMessage(7608, LogLevel.Warning, "{Path} cannot be written, so flymq-cli needs --url to read the trails of all nodes: {Reason}")]
+    public partial void NotAnnounced(string path, string reason);
 }

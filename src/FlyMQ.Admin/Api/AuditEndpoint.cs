@@ -1,4 +1,5 @@
 using System.Globalization;
+using FlyMQ.Admin.Trails;
 using FlyMQ.Files;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Security.Audit.Reading;
@@ -19,6 +20,9 @@ internal abstract class AuditEndpoint(IFiles files, string? folder, TrailReaders
     /// </summary>
     public AclOperation RequiredOperation => AclOperation.DescribeConfigs;
 
+    /// <summary>The trails of all nodes; null on a single node.</summary>
+    public ClusterTrails? Cluster { get; init; }
+
     protected IFiles Files => files;
 
     /// <summary>The folder of the trail. Only where there is one.</summary>
@@ -26,6 +30,8 @@ internal abstract class AuditEndpoint(IFiles files, string? folder, TrailReaders
 
     /// <summary>Parameters beside those that choose events.</summary>
     protected abstract IReadOnlyList<string> OwnParameters { get; }
+
+    private IEnumerable<string> OtherParameters => Cluster is null ? OwnParameters : [.. OwnParameters, "node"];
 
     public Task<HttpProblem?> AnswerAsync(HttpContext context, AdminConnection connection)
     {
@@ -39,9 +45,9 @@ internal abstract class AuditEndpoint(IFiles files, string? folder, TrailReaders
         foreach (var (name, texts) in context.Request.Query)
         {
             var parameter = AuditParameter.All.FirstOrDefault(p => p.Name == name);
-            if (parameter is null && !OwnParameters.Contains(name))
+            if (parameter is null && !OtherParameters.Contains(name))
             {
-                return Refuse($"There is no parameter {name}. Accepted: {string.Join(", ", AuditParameter.All.Select(p => p.Name).Concat(OwnParameters))}");
+                return Refuse($"There is no parameter {name}. Accepted: {string.Join(", ", AuditParameter.All.Select(p => p.Name).Concat(OtherParameters))}");
             }
 
             if (texts is not [{ } text])
@@ -67,21 +73,36 @@ internal abstract class AuditEndpoint(IFiles files, string? folder, TrailReaders
             }
         }
 
-        return AnswerAsync(context, connection, query, values);
+        return NodesOf(values) is []
+            ? Refuse("node", values["node"], string.Join(", ", Cluster!.Nodes))
+            : AnswerAsync(context, connection, query, values);
+    }
+
+    /// <summary>The nodes whose trails a request asks for; null on a single node.</summary>
+    protected IReadOnlyList<int>? NodesOf(IReadOnlyDictionary<string, string> values) =>
+        values.TryGetValue("node", out var text) ? [.. Cluster!.Nodes.Where(id => id.ToString(CultureInfo.InvariantCulture) == text)] : Cluster?.Nodes;
+
+    /// <summary>An export has no place for them in its body.</summary>
+    protected static void NameMissingNodes(HttpResponse response, IReadOnlyList<int> nodes)
+    {
+        if (nodes.Count > 0)
+        {
+            response.Headers[MergedTrails.MissingNodesHeader] = string.Join(", ", nodes);
+        }
     }
 
     protected abstract Task<HttpProblem?> AnswerAsync(HttpContext context, AdminConnection connection, AuditQuery query, IReadOnlyDictionary<string, string> values);
 
     protected static Task<HttpProblem?> Refuse(string name, string value, string accepted) => Refuse($"{name}={value} is not accepted. Accepted: {accepted}");
 
-    /// <param name="write">Reads the trail and writes the answer. It calls the first argument now and then.</param>
-    protected async Task<HttpProblem?> SendAsync(HttpContext context, AdminConnection connection, string contentType, Action<Action, Stream> write)
+    /// <param name="write">Reads the trail and writes the answer. It passes its turn now and then.</param>
+    protected async Task<HttpProblem?> SendAsync(HttpContext context, AdminConnection connection, string contentType, Action<ReadingTurn, Stream> write)
     {
         context.Response.ContentType = contentType;
         if (!HttpMethods.IsHead(context.Request.Method))
         {
             var body = context.Response.Body;
-            await readers.RunAsync(turn => write(turn.Pass, new SentBody(body, turn, connection)), context.RequestAborted).ConfigureAwait(false);
+            await readers.RunAsync(turn => write(turn, new SentBody(body, turn, connection)), context.RequestAborted).ConfigureAwait(false);
         }
 
         return null;
@@ -119,9 +140,22 @@ internal sealed class AuditEventsEndpoint(IFiles files, string? folder, TrailRea
         }
 
         var order = values.GetValueOrDefault("order", "desc");
-        return order is not ("asc" or "desc")
-            ? Refuse("order", order, "desc (the newest first), asc (the oldest first)")
-            : SendAsync(context, connection, "application/json", (pause, body) => AuditReader.Page(Files, Folder, query, limit, cursor, order == "asc", pause).Write(body));
+        if (order is not ("asc" or "desc"))
+        {
+            return Refuse("order", order, "desc (the newest first), asc (the oldest first)");
+        }
+
+        // A program that goes on from the number of a line, as on a single node, gets this node's trail.
+        return NodesOf(values) is { } nodes && (cursor is not < MergedTrails.FirstCursor || values.ContainsKey("node"))
+            ? SendMergedAsync(context, connection, nodes, new TrailRequest(TrailRequestKind.Page, query, limit, cursor, order == "asc"))
+            : SendAsync(context, connection, "application/json", (turn, body) => AuditReader.Page(Files, Folder, query, limit, cursor, order == "asc", turn.Pass).Write(body));
+    }
+
+    private async Task<HttpProblem?> SendMergedAsync(HttpContext context, AdminConnection connection, IReadOnlyList<int> nodes, TrailRequest request)
+    {
+        var page = await Cluster!.PageAsync(nodes, request, context.RequestAborted).ConfigureAwait(false);
+        NameMissingNodes(context.Response, page.MissingNodes);
+        return await SendAsync(context, connection, "application/json", (_, body) => page.Write(body)).ConfigureAwait(false);
     }
 }
 
@@ -142,6 +176,22 @@ internal sealed class AuditExportEndpoint(IFiles files, string? folder, TrailRea
 
         context.Response.Headers.ContentDisposition = $"attachment; filename=\"audit.{name}\"";
         var type = format switch { AuditFormat.Csv => "text/csv; charset=utf-8", AuditFormat.JsonLines => "application/jsonl", _ => "application/json" };
-        return SendAsync(context, connection, type, (pause, body) => AuditExport.Write(AuditReader.All(Files, Folder, query, pause), format, body));
+        return NodesOf(values) is { } nodes
+            ? SendMergedAsync(nodes)
+            : SendAsync(context, connection, type, (turn, body) => AuditExport.Write(AuditReader.All(Files, Folder, query, turn.Pass), format, body));
+
+        async Task<HttpProblem?> SendMergedAsync(IReadOnlyList<int> asked)
+        {
+            await Cluster!.ExportAsync(
+                asked,
+                query,
+                (missing, events) =>
+                {
+                    NameMissingNodes(context.Response, missing);
+                    return SendAsync(context, connection, type, (turn, body) => AuditExport.Write(events(turn), format, body));
+                },
+                context.RequestAborted).ConfigureAwait(false);
+            return null;
+        }
     }
 }

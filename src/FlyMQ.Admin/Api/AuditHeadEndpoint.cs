@@ -7,7 +7,8 @@ namespace FlyMQ.Admin.Api;
 
 /// <summary>The number and hash of the trail's last line, as the broker remembers them. A verification that knows this line finds any cut before it.</summary>
 /// <param name="trail">Null when the broker keeps none.</param>
-internal sealed class AuditHeadEndpoint(AuditTrail? trail) : IAdminEndpoint
+/// <param name="nodeId">Null on a single node.</param>
+internal sealed class AuditHeadEndpoint(AuditTrail? trail, int? nodeId = null) : IAdminEndpoint
 {
     public string Path => "/api/v1/audit/head";
 
@@ -22,8 +23,9 @@ internal sealed class AuditHeadEndpoint(AuditTrail? trail) : IAdminEndpoint
         }
 
         var head = trail.Head;
+        var node = nodeId is null ? "" : $",\"node_id\":{nodeId}";
         context.Response.ContentType = "application/json";
-        await context.Response.WriteAsync(string.Create(CultureInfo.InvariantCulture, $"{{\"seq\":{head.Seq},\"hash\":\"{head.Hash}\"}}\n"), context.RequestAborted).ConfigureAwait(false);
+        await context.Response.WriteAsync(string.Create(CultureInfo.InvariantCulture, $"{{\"seq\":{head.Seq},\"hash\":\"{head.Hash}\"{node}}}\n"), context.RequestAborted).ConfigureAwait(false);
         return null;
     }
 }

@@ -1,3 +1,4 @@
+using FlyMQ.Broker.Auditing;
 using FlyMQ.Broker.Replication;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
@@ -37,6 +38,7 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
     private readonly BackgroundLoops _loops;
     private readonly Controller _controller;
     private readonly Heartbeats _heartbeats;
+    private readonly MembershipAudit _membership;
     private IDisposable? _subscription;
     private long _epoch = -1;
     private volatile bool _isReady;
@@ -49,6 +51,7 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
         ILocalPartitions local,
         Replicas replicas,
         ReplicationOptions options,
+        MembershipAudit membership,
         TimeProvider time,
         ClusterEvents events,
         Action<string> failed
@@ -58,7 +61,8 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
         (_replicas, _options, _time, _events, _failed) = (replicas, options, time, events, failed);
         _loops = new BackgroundLoops(failed);
         var state = new ControllerState(options.Controller, configs, Guid.NewGuid);
-        _controller = new Controller(_nodeId, metadata, state, options.Controller, time, events);
+        _membership = membership;
+        _controller = new Controller(_nodeId, metadata, state, options.Controller, time, events) { Proposing = membership.Expect };
         _heartbeats = new Heartbeats(_nodeId, nodes, _controller, Heartbeat, options.Controller, time, events);
         nodes.Serve(NodeApi.BrokerHeartbeat, _controller.HandleAsync);
     }
@@ -67,6 +71,7 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
     /// <exception cref="InvalidOperationException">The cluster does not take this broker.</exception>
     public async Task RegisterAsync(RegisterBroker command, CancellationToken cancellation)
     {
+        _membership.Expect(command);
         _loops.Start("The controller", _controller.RunAsync);
         while (await _metadata.ProposeAsync(command, cancellation).ConfigureAwait(false) is var result)
         {
@@ -113,10 +118,13 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
         using var timeout = new CancellationTokenSource(HandoverWait, _time);
         using var givenUp = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
         var hasLeft = false;
+        var recording = Task.CompletedTask;
         try
         {
             var command = new ChangeBrokerState(Guid.NewGuid(), _nodeId, _epoch, Fenced: true, InControlledShutdown: true);
-            hasLeft = (await _metadata.ProposeAsync(command, givenUp.Token).ConfigureAwait(false)).IsOk;
+            var result = await _metadata.ProposeAsync(command, givenUp.Token).ConfigureAwait(false);
+            hasLeft = result.IsOk;
+            recording = result.ChangedMembership ? _membership.RecordShutdownAsync(_metadata.Image) : recording;
             var image = _metadata.Image;
             await _local.WaitForAsync(image.Version, givenUp.Token).ConfigureAwait(false);
             // If this node leads the quorum, the others would otherwise learn of their leaderships after an election.
@@ -132,6 +140,7 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
             _events.NoHandover();
         }
 
+        await recording.ConfigureAwait(false);
         await DisposeAsync().ConfigureAwait(false);
     }
 
@@ -169,6 +178,7 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
             return;
         }
 
+        _membership.Look(change.After);
         _heartbeats.SendNow();
         if (change.After.BrokerOrNull(_nodeId) is var own && own?.Epoch != _epoch)
         {

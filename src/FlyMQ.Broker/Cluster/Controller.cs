@@ -22,6 +22,9 @@ internal sealed class Controller(
     private readonly Lock _gate = new();
     private readonly ConditionalWeakTable<INodePeer, object> _watched = [];
 
+    /// <summary>Told of each command before it is proposed.</summary>
+    public Action<MetadataCommand>? Proposing { get; init; }
+
     private long NowMs => (long)time.GetElapsedTime(0).TotalMilliseconds;
 
     public ValueTask HandleAsync(INodePeer peer, ReadOnlyMemory<byte> request, IBufferWriter<byte> answer)
@@ -93,6 +96,7 @@ internal sealed class Controller(
                 events.PreferredElection(preferred.Partitions.Length);
             }
 
+            Proposing?.Invoke(command);
             var result = await metadata.ProposeAsync(command, ending).ConfigureAwait(false);
             if (!result.IsOk)
             {

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using FlyMQ.Files;
 using FlyMQ.Metadata;
 using FlyMQ.Partitions;
@@ -20,6 +21,7 @@ internal sealed class Arrivals(PartitionSet partitions, Func<ClusterImage> image
     private readonly string _path = Path.Combine(dataDir, ArrivalsFile.Name);
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _stopping = new();
+    private readonly ConcurrentDictionary<TopicIdPartition, ArrivalHistory> _adopted = new();
     private Dictionary<TopicIdPartition, ArrivalHistory> _histories = [];
     private volatile bool _isLoaded;
     private Task _running = Task.CompletedTask;
@@ -41,6 +43,29 @@ internal sealed class Arrivals(PartitionSet partitions, Func<ClusterImage> image
         {
             // A record that the task has not seen yet is less than a second old.
             return _histories.GetValueOrDefault(id)?.TimeOf(offset.Value) is { } arrivedMs ? Math.Max(0, NowMs - arrivedMs) / 1000.0 : 0;
+        }
+    }
+
+    /// <summary>The histories of some partitions, for another node to <see cref="Adopt"/>. Null in the first moment after the start.</summary>
+    public byte[]? Share(IEnumerable<TopicIdPartition> ids)
+    {
+        if (!_isLoaded)
+        {
+            return null;
+        }
+
+        lock (_gate)
+        {
+            return ArrivalsFile.Encode(NowMs, ids.Where(_histories.ContainsKey).ToDictionary(id => id, id => _histories[id]));
+        }
+    }
+
+    /// <summary>Has the next look replace histories by another node's. This node has only seen when it copied the records.</summary>
+    public void Adopt(byte[] shared)
+    {
+        foreach (var (id, history) in ArrivalsFile.Decode(shared).Histories)
+        {
+            _adopted[id] = history;
         }
     }
 
@@ -76,6 +101,17 @@ internal sealed class Arrivals(PartitionSet partitions, Func<ClusterImage> image
     /// <summary>Notes the records that have come since the last look.</summary>
     internal void Look()
     {
+        foreach (var id in _adopted.Keys)
+        {
+            if (_adopted.TryRemove(id, out var history))
+            {
+                lock (_gate)
+                {
+                    (_histories[id], _hasChanged) = (history, true);
+                }
+            }
+        }
+
         var nowMs = NowMs;
         Note(nowMs, nowMs);
     }
@@ -149,7 +185,13 @@ internal sealed class Arrivals(PartitionSet partitions, Func<ClusterImage> image
             var view = partition.View;
             var (start, end) = (view.LogStartOffset.Value, view.HighWatermark.Value);
             var history = _histories.GetValueOrDefault(partition.Id);
-            if (!view.IsLeader || (history is null ? end == start : end == history.End && history.LastMs <= lastMs))
+            if (partition.IsReplicated && history is not null)
+            {
+                // After a start the high watermark stays behind until the other replicas have told theirs.
+                end = Math.Max(end, Math.Min(history.End, view.EndOffset.Value));
+            }
+
+            if (!(view.IsLeader || partition.IsReplicated) || (history is null ? end == start : end == history.End && history.LastMs <= lastMs))
             {
                 continue;
             }

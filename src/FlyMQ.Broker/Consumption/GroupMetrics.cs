@@ -18,20 +18,37 @@ internal sealed class GroupMetrics(TopicTraffics traffic) : IGroupListener
 
     public GroupLosses Losses { get; } = new(traffic.Limits.MaxPairs);
 
+    /// <summary>Set for the coordinator of a cluster's node, and told of each group that changes. Owners, losses and traffic are then kept by another instance, which knows the groups of all nodes.</summary>
+    public Action<string>? Relay { get; set; }
+
     public GroupCounters CountersOf(string group) => Measured.Of(group);
 
-    public void Changed(string group, IReadOnlyList<AssignedPartition> assigned) => Owners.Set(group, LabelOf(group), assigned);
+    public void Changed(string group, IReadOnlyList<AssignedPartition> assigned)
+    {
+        Owners.Set(group, LabelOf(group), Relay is null ? assigned : []);
+        Relay?.Invoke(group);
+    }
 
-    void IGroupListener.Committed(string group) => Measured.Of(group);
+    void IGroupListener.Committed(string group)
+    {
+        Measured.Of(group);
+        Relay?.Invoke(group);
+    }
+
+    void IGroupListener.Touched(string group) => Relay?.Invoke(group);
 
     public void Gone(string group)
     {
+        Relay?.Invoke(group);
         Owners.Remove(group);
         if (Measured.Forget(group))
         {
             Commits.ForgetGroup(group);
             Losses.ForgetGroup(group);
-            traffic.ForgetGroup(group);
+            if (Relay is null)
+            {
+                traffic.ForgetGroup(group);
+            }
         }
     }
 

@@ -32,14 +32,20 @@ internal sealed class GroupPlaces(PartitionSet partitions, FetchStarts starts, C
         _committed.Clear();
         foreach (var committed in group.Committed)
         {
-            if (Find(committed) is { } partition)
+            if (IdOf(committed) is not { } id)
+            {
+                continue;
+            }
+
+            // Also where another node leads: the offset makes the topic's other partitions count.
+            CollectionsMarshal.GetValueRefOrAddDefault(_committed, id.TopicId, out _)++;
+            if (partitions.Find(id) is { IsMeasuredHere: true } partition)
             {
                 _places.Add(new GroupPlace(partition, committed.Offset, IsCommitted: true));
-                CollectionsMarshal.GetValueRefOrAddDefault(_committed, partition.Id.TopicId, out _)++;
             }
         }
 
-        AddSiblings(group.GroupId);
+        AddSiblings(group);
         foreach (var (name, partition) in group.Uncommitted)
         {
             if (image.TopicOrNull(name) is { } topic && !_committed.ContainsKey(topic.Id))
@@ -51,7 +57,7 @@ internal sealed class GroupPlaces(PartitionSet partitions, FetchStarts starts, C
         return _places;
     }
 
-    private void AddSiblings(string group)
+    private void AddSiblings(GroupFigures group)
     {
         Dictionary<Guid, BitArray>? incomplete = null;
         foreach (var (id, committed) in _committed)
@@ -67,11 +73,11 @@ internal sealed class GroupPlaces(PartitionSet partitions, FetchStarts starts, C
             return;
         }
 
-        foreach (var place in _places)
+        foreach (var committed in group.Committed)
         {
-            if (incomplete.TryGetValue(place.Partition.Id.TopicId, out var has))
+            if (IdOf(committed) is { } id && incomplete.TryGetValue(id.TopicId, out var has))
             {
-                has[place.Partition.Id.Partition] = true;
+                has[id.Partition] = true;
             }
         }
 
@@ -87,7 +93,7 @@ internal sealed class GroupPlaces(PartitionSet partitions, FetchStarts starts, C
             {
                 if (!has[partition])
                 {
-                    Add(group, new TopicIdPartition(id, partition));
+                    Add(group.GroupId, new TopicIdPartition(id, partition));
                 }
             }
         }
@@ -102,15 +108,15 @@ internal sealed class GroupPlaces(PartitionSet partitions, FetchStarts starts, C
         }
 
         _left--;
-        if (partitions.Find(id) is { } partition)
+        if (partitions.Find(id) is { IsMeasuredHere: true } partition)
         {
             _places.Add(new GroupPlace(partition, starts.Of(group, id)?.Value ?? 0, IsCommitted: false));
         }
     }
 
     // An offset of a topic that is gone does not count against its successor of the same name.
-    private Partition? Find(in CommittedFigure committed) =>
-        image.TopicOrNull(committed.Topic) is { } topic && (committed.TopicId == Guid.Empty || committed.TopicId == topic.Id)
-            ? partitions.Find(new TopicIdPartition(topic.Id, committed.Partition))
+    private TopicIdPartition? IdOf(in CommittedFigure committed) =>
+        image.TopicOrNull(committed.Topic) is { } topic && (committed.TopicId == Guid.Empty || committed.TopicId == topic.Id) && topic.PartitionOrNull(committed.Partition) is not null
+            ? new TopicIdPartition(topic.Id, committed.Partition)
             : null;
 }

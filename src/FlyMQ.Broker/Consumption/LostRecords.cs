@@ -50,6 +50,11 @@ internal sealed class LostRecords : IAsyncDisposable
             while (true)
             {
                 var deleted = await _partitions.Deleted.TakeAsync(_stopping.Token).ConfigureAwait(false);
+                if (!deleted.Keys.Any(static partition => partition.IsMeasuredHere))
+                {
+                    continue;
+                }
+
                 var began = _time.GetTimestamp();
                 await TryCountAsync(deleted).ConfigureAwait(false);
                 await Task.Delay(_time.GetElapsedTime(began) * RestFactor, _time, _stopping.Token).ConfigureAwait(false);

@@ -102,6 +102,7 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
         TimeProvider time, CoordinatorEvents events)
     {
         _partition = partition;
+        Epoch = epoch;
         _newShard = newShard;
         _topics = topics;
         _tails = tails;
@@ -134,6 +135,12 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
 
     /// <summary>Cancelled when the broker stops. No owner follows this one then.</summary>
     public CancellationToken Closing { get; init; }
+
+    public TopicIdPartition Id => _partition.Id;
+
+    public LeaderEpoch Epoch { get; }
+
+    public bool IsLoaded => _loaded;
 
     /// <summary>The shard could not be loaded, or its log takes no records. Stays true until that is over.</summary>
     public bool HasFailed => _failed || _log.IsFenced;

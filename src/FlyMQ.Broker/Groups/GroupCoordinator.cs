@@ -99,6 +99,8 @@ internal sealed class GroupCoordinator : IAsyncDisposable
     /// <summary>One for each partition of <c>__consumer_offsets</c> that this node leads.</summary>
     public int ShardCount => _shards.Count;
 
+    public IEnumerable<ShardRunner<GroupShard>> LoadedShards => _shards.Select(static shard => shard.Value).Where(static shard => shard.IsLoaded);
+
     /// <summary>Shards whose groups are unavailable because they could not be loaded or written.</summary>
     public int FailedShards => _shards.Values.Count(s => s.HasFailed);
 

@@ -34,7 +34,7 @@ internal static class AuditCommand
         filters.AddTo(command);
         command.SetAction(async (parsed, cancellation) =>
         {
-            var page = await IAuditSource.Of(parsed).PageAsync(filters.Read(parsed), parsed.GetValue(limit), parsed.GetValue(cursor), parsed.GetValue(order) == "asc", cancellation);
+            var page = await (await IAuditSource.OfAsync(parsed, cancellation)).PageAsync(filters.Read(parsed), parsed.GetValue(limit), parsed.GetValue(cursor), parsed.GetValue(order) == "asc", cancellation);
             if (Formats.Read(parsed, format) is { } machine)
             {
                 using var output = Console.OpenStandardOutput();
@@ -42,7 +42,7 @@ internal static class AuditCommand
             }
             else
             {
-                EventTable.Write(page.Records, Console.Out);
+                EventTable.Write(page.Records, Console.Out, namesNodes: page.Nodes.Count > 0);
             }
 
             if (page.Next is { } next)
@@ -64,12 +64,12 @@ internal static class AuditCommand
         filters.AddTo(command);
         command.SetAction(async (parsed, cancellation) =>
         {
-            var (source, filter, form) = (IAuditSource.Of(parsed), filters.Read(parsed), Formats.Read(parsed, format) ?? AuditFormat.Json);
+            var (source, filter, form) = (await IAuditSource.OfAsync(parsed, cancellation), filters.Read(parsed), Formats.Read(parsed, format) ?? AuditFormat.Json);
             if (parsed.GetValue(output) is not { } path)
             {
                 await using var standard = Console.OpenStandardOutput();
                 await source.ExportAsync(filter, form, standard, cancellation);
-                return Exits.Ok;
+                return source.IsIncomplete ? Exits.Bad : Exits.Ok;
             }
 
             // An export names users and addresses, so only its owner can read it at first.
@@ -81,7 +81,7 @@ internal static class AuditCommand
             }
 
             File.Move(unfinished, path, overwrite: true);
-            return Exits.Ok;
+            return source.IsIncomplete ? Exits.Bad : Exits.Ok;
         });
         return command;
     }

@@ -8,10 +8,11 @@ internal static class EventTable
 {
     private const int SecondsLength = 19;
 
-    public static void Write(IReadOnlyList<AuditRecord> records, TextWriter output)
+    public static void Write(IReadOnlyList<AuditRecord> records, TextWriter output, bool namesNodes = false)
     {
         string[] header = ["TIME (UTC)", "TYPE", "USER", "CLIENT", "RESOURCE", "ACTION", "RESULT"];
-        List<string[]> rows = [header, .. records.Select(Row)];
+        header = namesNodes ? [.. header, "NODE"] : header;
+        List<string[]> rows = [header, .. records.Select(record => namesNodes ? [.. Row(record), $"{record.NodeId}"] : Row(record))];
         var widths = header.Select((_, column) => rows.Max(row => row[column].Length)).ToArray();
         foreach (var row in rows)
         {

@@ -9,8 +9,12 @@ internal sealed class FileSource(string folder) : IAuditSource
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
+    public bool IsIncomplete { get; init; }
+
     public Task<AuditPage> PageAsync(EventFilter filter, int limit, long? cursor, bool oldestFirst, CancellationToken cancellation) =>
-        Task.FromResult(AuditReader.Page(OsFiles.Instance, folder, filter.Query, limit, cursor, oldestFirst));
+        Task.FromResult(IsIncomplete && cursor >= MergedTrails.FirstCursor
+            ? AuditReader.PageByTime(OsFiles.Instance, folder, filter.Query, limit, cursor, oldestFirst)
+            : AuditReader.Page(OsFiles.Instance, folder, filter.Query, limit, cursor, oldestFirst));
 
     public Task ExportAsync(EventFilter filter, AuditFormat format, Stream output, CancellationToken cancellation)
     {

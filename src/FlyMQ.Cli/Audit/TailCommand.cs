@@ -28,7 +28,7 @@ internal static class TailCommand
             var asJson = Formats.Read(parsed, format) is not null;
             try
             {
-                await foreach (var record in IAuditSource.Of(parsed).FollowAsync(filters.Read(parsed), parsed.GetValue(lines), cancellation))
+                await foreach (var record in (await IAuditSource.OfAsync(parsed, cancellation)).FollowAsync(filters.Read(parsed), parsed.GetValue(lines), cancellation))
                 {
                     Console.WriteLine(asJson ? Encoding.UTF8.GetString(record.Line.Span) : string.Join("  ", EventTable.Row(record)));
                 }

@@ -45,7 +45,7 @@ internal static class VerifyCommand
             }
 
             // The broker is asked first, so that its line is in the files when they are read.
-            var result = await VerifyAsync(folder, publicKey, await AskHeadAsync(parsed, cancellation), cancellation);
+            var result = await VerifyAsync(folder, publicKey, await AskHeadAsync(parsed, folder, cancellation), cancellation);
             return Tell(result.Problem is null && copied is not null && await VerifyAsync(folder, publicKey, copied, cancellation) is { Problem: not null } older ? older : result);
         });
         return command;
@@ -64,13 +64,18 @@ internal static class VerifyCommand
     }
 
     /// <exception cref="IOException">The broker does not answer, refuses, or answers something else.</exception>
-    private static async Task<ChainHead> AskHeadAsync(ParseResult parsed, CancellationToken cancellation)
+    private static async Task<ChainHead> AskHeadAsync(ParseResult parsed, string folder, CancellationToken cancellation)
     {
         using var api = ApiOptions.Require(parsed);
         await using var answer = await api.GetAsync("api/v1/audit/head", cancellation);
         try
         {
             using var json = await JsonDocument.ParseAsync(answer, cancellationToken: cancellation);
+            if (json.RootElement.TryGetProperty("node_id", out var node) && AuditReader.All(OsFiles.Instance, folder, new AuditQuery()).FirstOrDefault() is { } line && line.NodeId != node.GetInt32())
+            {
+                throw new IOException($"The files are the trail of node {line.NodeId}, and the broker is node {node.GetInt32()}. Each node has a trail of its own.");
+            }
+
             return HeadOf($"{json.RootElement.GetProperty("seq")}:{json.RootElement.GetProperty("hash")}") ?? throw new JsonException("Its number or hash is malformed.");
         }
         catch (Exception error) when (error is JsonException or KeyNotFoundException or InvalidOperationException)
@@ -88,6 +93,11 @@ internal static class VerifyCommand
         }
 
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"The trail is as it was written: {result.Lines} lines in {result.Files} files, from line {result.FirstSeq} to line {result.Last.Seq}."));
+        if (result.LostThrough > 0)
+        {
+            Console.WriteLine($"Lines 1 to {result.LostThrough} are LOST: the node has got a new data folder. If nobody replaced it on purpose, somebody has removed them.");
+        }
+
         if (result.Repairs > 0)
         {
             Console.WriteLine($"It has mended itself {result.Repairs} times, after a crash or because its file was moved: flymq-cli audit query --type audit.repair");

@@ -23,7 +23,11 @@ internal sealed class ApiClient : IDisposable
 
     /// <summary>Gets what is at a path, while it arrives.</summary>
     /// <exception cref="IOException">The broker does not answer, or refuses; the message says why.</exception>
-    public async Task<Stream> GetAsync(string path, CancellationToken cancellation)
+    public async Task<Stream> GetAsync(string path, CancellationToken cancellation) => await (await SendAsync(path, cancellation)).Content.ReadAsStreamAsync(cancellation);
+
+    /// <summary>The same with the answer's headers.</summary>
+    /// <inheritdoc cref="GetAsync"/>
+    public async Task<HttpResponseMessage> SendAsync(string path, CancellationToken cancellation)
     {
         HttpResponseMessage response;
         try
@@ -36,7 +40,7 @@ internal sealed class ApiClient : IDisposable
         }
 
         return response.IsSuccessStatusCode
-            ? await response.Content.ReadAsStreamAsync(cancellation)
+            ? response
             : throw new IOException($"{_http.BaseAddress} refuses the user {_user}'s request: {await ReasonAsync(response, cancellation)}");
     }
 

@@ -38,11 +38,12 @@ internal static class ApiOptions
 
     /// <summary>Finds the address and the password.</summary>
     /// <returns>Null when there is no password to be found.</returns>
+    /// <param name="local">The address of a broker on this machine, which comes before a profile's.</param>
     /// <exception cref="IOException">The profile cannot be used.</exception>
-    public static ApiClient? Find(ParseResult parsed)
+    public static ApiClient? Find(ParseResult parsed, Uri? local = null)
     {
-        var profile = Profile.Find(parsed.GetValue(ProfileName));
-        var url = new Uri(parsed.GetValue(Url) ?? profile?.Url ?? UsualUrl);
+        var profile = local is null ? Profile.Find(parsed.GetValue(ProfileName)) : null;
+        var url = local ?? new Uri(parsed.GetValue(Url) ?? profile?.Url ?? UsualUrl);
         var user = parsed.GetValue(User);
         (string User, string? Password)[] known =
         [

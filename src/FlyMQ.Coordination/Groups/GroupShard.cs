@@ -198,8 +198,11 @@ public sealed class GroupShard : ICoordinatorShard
     public IEnumerable<(string GroupId, string ProtocolType, GroupState State)> List() => _groups.Values.Select(g => (g.Id, g.ProtocolType ?? "", g.State));
 
     /// <summary>Every group in numbers.</summary>
-    public IReadOnlyList<GroupFigures> Figures() =>
-        [.. _groups.Values.Select(g => g.Figures(_offsets.Of(g.Id), g.IsEmpty ? _offsets.FirstExpiry(g.Id, g.EmptySinceMs) : null))];
+    public IReadOnlyList<GroupFigures> Figures() => [.. _groups.Values.Select(FiguresOf)];
+
+    /// <summary>One group in numbers, and the partitions that its members read. Null when there is no such group.</summary>
+    public (GroupFigures Figures, IReadOnlyList<AssignedPartition> Assigned)? Find(string groupId) =>
+        _groups.TryGetValue(groupId, out var group) ? (FiguresOf(group), group.Assigned) : null;
 
     /// <returns>Null when there is no such group.</returns>
     public DescribeGroupsResponse.DescribedGroup? Describe(string groupId)
@@ -274,6 +277,7 @@ public sealed class GroupShard : ICoordinatorShard
                 var group = _groups[id];
                 _changed.Add(id);
                 _classic.AfterApply(group, effects, context);
+                _listener.Touched(group.Id);
                 if (reassigned)
                 {
                     _listener.Changed(group.Id, group.Assigned);
@@ -285,6 +289,7 @@ public sealed class GroupShard : ICoordinatorShard
                 break;
             case OffsetRecord { Group: var id } when _groups.TryGetValue(id, out var left):
                 NoteIfUnused(left);
+                _listener.Touched(left.Id);
                 break;
             default:
                 break;
@@ -494,6 +499,8 @@ public sealed class GroupShard : ICoordinatorShard
         _offsets.FreeUnused();
         _groups.ShrinkIfSparse();
     }
+
+    private GroupFigures FiguresOf(ClassicGroup group) => group.Figures(_offsets.Of(group.Id), group.IsEmpty ? _offsets.FirstExpiry(group.Id, group.EmptySinceMs) : null);
 
     private bool IsUnused(ClassicGroup group) => group is { IsEmpty: true, Pending.Count: 0 } && _offsets.Of(group.Id).Count == 0;
 

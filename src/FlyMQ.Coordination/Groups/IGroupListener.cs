@@ -12,6 +12,11 @@ public interface IGroupListener
     /// <summary>A group committed an offset, which may be the first that is heard of it.</summary>
     void Committed(string group);
 
+    /// <summary>Anything that a record says of a group has changed, a deleted offset too.</summary>
+    void Touched(string group)
+    {
+    }
+
     /// <summary>A group was deleted, or is not coordinated here any more.</summary>
     void Gone(string group);
 }

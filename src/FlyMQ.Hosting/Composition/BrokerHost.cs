@@ -53,6 +53,7 @@ internal sealed class BrokerHost : IRunningBroker
     private bool _hasNewAdmin;
     private AuditHeads? _auditHeads;
     private MemoryGuard? _guard;
+    private ClusterWatch? _clusterWatch;
     private LogStore _logs = null!;
     private KafkaBroker _broker = null!;
     private MetricsListener? _metrics;
@@ -118,6 +119,7 @@ internal sealed class BrokerHost : IRunningBroker
             Metadata = _metadata.Progress,
             LeaderId = _metadata.LeaderId,
             Fenced = _metadata.Image.BrokerOrNull(_nodeId)?.Fenced ?? true,
+            Cluster = _clusterWatch?.Look(_metadata.Image, _logs.IsFull || _logs.LacksRoom),
             Connections = _broker.ActiveConnections,
             ConnectionLimit = limits.EffectiveMaxConnections,
             IsConnectionLimitOfFiles = limits.IsBoundByHandles,
@@ -207,8 +209,9 @@ internal sealed class BrokerHost : IRunningBroker
         StartExporters(options, exports, time, loggers);
         await StartMetadataAsync(options, watch, time, loggers, cancellation);
 
+        _clusterWatch = options.Cluster.IsCluster ? new ClusterWatch(_nodeId) : null;
         var configs = new ConfigResolver(_nodeId, options.KafkaBrokerConfigs);
-        IReadOnlyList<IMetricsSection> ofStart = [new ProcessSection(time, startedAt), new RecoverySection(watch.Recovery), new HealthSection(watch)];
+        IReadOnlyList<IMetricsSection> ofStart = [new ProcessSection(time, startedAt), new RecoverySection(watch.Recovery), new HealthSection(watch, options.Cluster.IsCluster)];
         if (options.Metrics.Enabled)
         {
             // The page is there before recovery, which may take minutes. The broker's own metrics follow once there is one.
@@ -224,6 +227,11 @@ internal sealed class BrokerHost : IRunningBroker
         {
             _auditHeads = new AuditHeads(_metadata, _nodeId, new AuditHeadEvents(loggers.CreateLogger("FlyMQ.Audit")));
             var audit = options.State.Limit(options.Audit) with { SparedDisk = (options.DataDir, new DiskReserve(options.Storage.MinFreeBytes).AuditTrail) };
+            if (options.Cluster.IsCluster)
+            {
+                audit = audit with { HasDistinctTimes = true, IsInNewFolder = _metadata.Image.BrokerOrNull(_nodeId)?.DirectoryId != _directoryId };
+            }
+
             _audit = AuditTrail.Start(_files, audit, _nodeId, time, loggers.CreateLogger("FlyMQ.Audit"), _auditHeads.Known, _auditHeads.Keep);
             if (_hasNewAdmin)
             {
@@ -252,7 +260,7 @@ internal sealed class BrokerHost : IRunningBroker
         _broker = new KafkaBroker(PartsOf(options, configs, handles, time, loggers, levels) with { MayHaveLostRecords = mayHaveLostRecords });
         _page = new MetricsPage(_broker, _metadata, Sections(options, ofStart, time, exports), options.Metrics.MaxSeries, options.Metrics.MaxBytes);
         // It listens before clients of Kafka's protocol are served, so that whoever waits for the broker finds the API, too.
-        _admin = options.Admin.Enabled ? AdminOf(options, time, loggers) : null;
+        _admin = AdminOf(options, time, loggers);
         await _broker.StartAsync(cancellation);
         _admin?.Open();
 
@@ -265,13 +273,25 @@ internal sealed class BrokerHost : IRunningBroker
         ];
     }
 
-    private AdminListener AdminOf(BrokerOptions options, TimeProvider time, ILoggerFactory loggers)
+    private AdminListener? AdminOf(BrokerOptions options, TimeProvider time, ILoggerFactory loggers)
     {
         var (folder, readers) = (options.Audit.Enabled ? options.Audit.Folder : null, new TrailReaders(_audit));
-        var api = new AdminApi(
-            remote => _broker.NewAdminClient(AdminKeys.Section.Name, remote),
-            [new AuditEventsEndpoint(_files, folder, readers), new AuditExportEndpoint(_files, folder, readers), new AuditHeadEndpoint(_audit)], _adminCounts, time, loggers);
-        return new AdminListener(options.Admin.Listen, api, options.Admin.Tls ? _broker.UseAdminTls : null, loggers);
+        var events = new AdminEvents(loggers.CreateLogger("FlyMQ.Admin"));
+        var cluster = ClusterAudit.Start(_metadata, _files, folder, readers, time, events);
+        IAdminEndpoint[] endpoints =
+        [
+            new AuditEventsEndpoint(_files, folder, readers) { Cluster = cluster },
+            new AuditExportEndpoint(_files, folder, readers) { Cluster = cluster },
+            new AuditHeadEndpoint(_audit, cluster is null ? null : _nodeId),
+        ];
+        var api = new AdminApi(remote => _broker.NewAdminClient(AdminKeys.Section.Name, remote), endpoints, _adminCounts, time, loggers);
+        var listener = options.Admin.Enabled ? new AdminListener(options.Admin.Listen, api, options.Admin.Tls ? _broker.UseAdminTls : null, loggers) : null;
+        if (cluster is not null)
+        {
+            ClusterAudit.Announce(_files, options.DataDir, listener?.Bound, options.Admin.Tls, events);
+        }
+
+        return listener;
     }
 
     // Exporters read certificates from files. A wrong file must stop the start before clients connect.
@@ -367,12 +387,13 @@ internal sealed class BrokerHost : IRunningBroker
         new SecuritySection(_broker),
         new QuotasSection(_broker),
         new MessagesSection(),
-        new TopicsSection(),
+        new TopicsSection(_nodeId),
         new UnattributedSection(),
         new GroupsSection(_broker),
         new LagSection(_broker),
         new GroupStatesSection(time),
-        new ClusterSection(_metadata),
+        new ClusterSection(_nodeId, _metadata),
+        .. options.Cluster.IsCluster ? [new ReplicationSection(_nodeId, _metadata, _broker.Partitions), new KnownGroupsSection(time)] : Array.Empty<IMetricsSection>(),
         new StorageSection(_logs),
         new RequestsSection(_broker),
         new ClientsSection(_broker),

@@ -43,6 +43,6 @@ public sealed record ChangeBrokerState(Guid Id, int BrokerId, long BrokerEpoch, 
             }
         }
 
-        return CommandResult.Ok;
+        return CommandResult.Ok with { ChangedMembership = changed.IsActive != broker.IsActive };
     }
 }

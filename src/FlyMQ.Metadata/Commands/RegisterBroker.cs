@@ -84,6 +84,6 @@ public sealed record RegisterBroker(
             DirectoryId = DirectoryId, MinInSyncReplicas = MinInSyncReplicas,
         });
         Leaderships.Return(edit, BrokerId);
-        return CommandResult.Ok with { Value = epoch };
+        return CommandResult.Ok with { Value = epoch, ChangedMembership = StartFenced && !sameLife && previous is { IsActive: true } };
     }
 }

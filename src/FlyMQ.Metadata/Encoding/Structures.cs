@@ -146,6 +146,10 @@ internal static class Structures
             w.Int((short)item.Error);
             w.Text(item.Message);
         });
+        if (remembered.Result.ChangedMembership)
+        {
+            writer.Bool(true);
+        }
     }
 
     public static (Guid Id, CommandResult Result) ReadResult(ref MetadataReader reader) => (
@@ -154,5 +158,6 @@ internal static class Structures
         {
             Value = reader.Int(),
             Items = reader.List(static (ref MetadataReader r) => new CommandItem(r.Text(), r.Uuid(), r.Int32(), (ErrorCode)r.Int(), r.TextOrNull())),
+            ChangedMembership = reader.Bool(),
         });
 }

@@ -28,9 +28,18 @@ public enum NodeApi : short
     /// <summary>A follower asks a leader for the records of all partitions that it follows there.</summary>
     ReplicaFetch = 21,
 
-    /// <summary>A coordinator tells a leader where its groups stand in the leader's partitions.</summary>
+    /// <summary>A coordinator tells another node where its groups stand.</summary>
     GroupPositions = 22,
 
     /// <summary>A node reads another node's audit trail.</summary>
     AuditQuery = 23,
+
+    /// <summary>A node that stops has another one record that in its audit trail.</summary>
+    RecordLeave = 30,
+
+    /// <summary>A node asks a coordinator to send what has changed of its groups now.</summary>
+    RefreshPositions = 31,
+
+    /// <summary>A replica that has caught up asks when the records that it copied had arrived.</summary>
+    ArrivalTimes = 32,
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using FlyMQ.Server.Health;
 
 namespace FlyMQ.Observability.Health;
 
@@ -27,7 +28,7 @@ internal static class HealthRules
         Problem?[] all = [process, recovery, journal, settler, metadata, storage, cluster, memory, logs, groups, connections, pool, canary];
 
         var helpedByRestart = facts.Phase == HealthPhase.Failed || ageMs > limits.StaleAfterMs ? process : HelpedByRestart(journal, facts) ?? settler ?? metadata;
-        var unready = process ?? recovery ?? HelpedByRestart(journal, facts) ?? settler ?? metadata ?? SilentDiskProblem(facts, limits) ?? cluster
+        var unready = process ?? recovery ?? HelpedByRestart(journal, facts) ?? settler ?? metadata ?? SilentDiskProblem(facts, limits) ?? UnreadyInCluster(cluster, facts)
             ?? OfAllGroups(groups, facts) ?? (connections is { Severe: true } ? connections : null) ?? canary;
         return new HealthVerdict(
             helpedByRestart,
@@ -96,9 +97,24 @@ internal static class HealthRules
     {
         null => facts.Phase is HealthPhase.Starting or HealthPhase.Serving ? new Problem("starting", OneLine(facts.WaitsFor ?? "The metadata is not loaded yet.")) : null,
         { LeaderId: null } => new Problem("no_leader", "The metadata quorum has no leader."),
-        { Fenced: true } => new Problem("fenced", "The cluster has fenced this broker."),
+        { } serving when NodeProblem(serving) is { } problem => problem,
+        { Cluster: { Behind: > 0 } cluster } serving => new Problem("replicas_behind", BehindText(cluster) + (serving.StorageFull ? " Its disk is full." : ""), Severe: false),
+        { Cluster.NodesAway: [_, ..] away } => new Problem("nodes_away", $"These nodes are fenced or shut down: {string.Join(", ", away)}.", Severe: false),
         _ => null,
     };
+
+    private static Problem? NodeProblem(ServingFacts serving) => serving switch
+    {
+        { Fenced: true } => new Problem("fenced", "The cluster has fenced this broker."),
+        { Cluster: { IsCatchingUp: true } cluster } => new Problem("catching_up", $"{BehindText(cluster)} It has not caught up since its start."),
+        _ => null,
+    };
+
+    private static string BehindText(ClusterFacts cluster) =>
+        string.Create(CultureInfo.InvariantCulture, $"This node is not in sync in {cluster.Behind} partition(s), such as {cluster.Example}.");
+
+    // Partitions are served without a leader of the quorum, and an election would otherwise take all nodes off the network at once.
+    private static Problem? UnreadyInCluster(Problem? cluster, HealthFacts facts) => facts.Serving is { Cluster: not null } serving ? NodeProblem(serving) : cluster;
 
     public static bool IsMemoryHigh(HealthFacts facts, HealthLimits limits) => facts.LimitMb > 0 && facts.UsedMb * 100 >= facts.LimitMb * limits.HighMemoryPercent;
 

@@ -1,5 +1,6 @@
 using FlyMQ.Broker.Probing;
 using FlyMQ.Metadata.Raft;
+using FlyMQ.Observability.Health;
 using FlyMQ.Storage;
 
 namespace FlyMQ.Server.Health;
@@ -43,6 +44,9 @@ public sealed record ServingFacts
 
     /// <summary>The cluster has fenced this broker.</summary>
     public bool Fenced { get; init; }
+
+    /// <summary>Null on a single node.</summary>
+    internal ClusterFacts? Cluster { get; init; }
 
     public int Connections { get; init; }
 

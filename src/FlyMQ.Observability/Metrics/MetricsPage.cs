@@ -45,13 +45,16 @@ internal sealed class MetricsPage(
         }
 
         var groups = (await broker.GroupsAsync(cancellation).ConfigureAwait(false)).OrderBy(g => g.GroupId, StringComparer.Ordinal).ToList();
+        var known = await broker.KnownGroupsAsync(cancellation).ConfigureAwait(false);
         var topics = TopicSnapshot.Take(metadata.Image, broker.Partitions);
-        var lags = await broker.LagsAsync(groups, topics.Image, cancellation).ConfigureAwait(false);
+        var lags = await broker.LagsAsync(known ?? groups, topics.Image, cancellation).ConfigureAwait(false);
         // There may be millions of offsets, and the lags tell all that the page needs of them.
         return new ScrapeView(topics, [.. groups.Select(static g => g with { Committed = [], Uncommitted = [] })])
         {
             Lags = lags,
             OtherGroups = broker.OtherGroups,
+            KnownGroups = [.. from g in known ?? [] where !ReferenceEquals(g.Counters, broker.OtherKnownGroups) select g with { Committed = [], Uncommitted = [] }],
+            RolledUpKnownGroups = known?.Count(g => ReferenceEquals(g.Counters, broker.OtherKnownGroups)) ?? 0,
         };
     }
 }

@@ -22,17 +22,25 @@ internal readonly record struct PartitionCounts(int Hosted, int Led, int Offline
                 {
                     counts = counts.With(partition, nodeId, local.Find(new TopicIdPartition(topic.Id, i)));
                 }
+
+                if (!partition.HasLeader && CountingNode(image, partition) == nodeId)
+                {
+                    counts = counts with { Offline = counts.Offline + 1 };
+                }
             }
         }
 
         return counts;
     }
 
+    /// <summary>The one node that counts a partition: its leader. Without one it is the first active node, because the replicas may all be down.</summary>
+    public static int CountingNode(ClusterImage image, PartitionImage partition) =>
+        partition.HasLeader ? partition.Leader : image.Brokers.Values.FirstOrDefault(static b => b.IsActive)?.Id ?? partition.Replicas[0];
+
     private PartitionCounts With(PartitionImage partition, int nodeId, Partition? local)
     {
         var leads = partition.Leader == nodeId;
-        var ours = leads || (!partition.HasLeader && partition.Replicas[0] == nodeId);
-        var offline = ours && (!partition.HasLeader || local is null || local.Log.FenceReason is not null);
+        var offline = leads && (local is null || local.Log.FenceReason is not null);
         // A topic cannot ask for more replicas than it has, as where a batch is judged.
         var wanted = Math.Min(local?.Rules.MinInSyncReplicas ?? 1, partition.Replicas.Length);
         return new PartitionCounts(

@@ -8,11 +8,17 @@ namespace FlyMQ.Observability.Metrics;
 /// <param name="Groups">By id. Those of a shard that is being loaded are missing.</param>
 internal sealed record ScrapeView(TopicSnapshot Topics, IReadOnlyList<GroupFigures> Groups)
 {
-    /// <summary>How far the groups are behind, in the same order.</summary>
+    /// <summary>How far the groups are behind in the partitions that this node leads.</summary>
     public LagSnapshot Lags { get; init; } = LagSnapshot.Empty;
 
     /// <summary>The shared counters of all groups beyond <c>observability.metrics.max_groups</c>, shown as <c>&lt;other&gt;</c>.</summary>
     public GroupCounters OtherGroups { get; init; } = new();
+
+    /// <summary>The groups of a whole cluster that have series of their own on this node. None on a single node.</summary>
+    public IReadOnlyList<GroupFigures> KnownGroups { get; init; } = [];
+
+    /// <summary>The number of the cluster's other groups.</summary>
+    public int RolledUpKnownGroups { get; init; }
 
     public ClusterImage Image => Topics.Image;
 

@@ -1,3 +1,4 @@
+using FlyMQ.Broker.Consumption;
 using FlyMQ.Metadata;
 using FlyMQ.Partitions;
 using FlyMQ.Records;
@@ -22,8 +23,11 @@ internal sealed class TopicSnapshot
     /// <summary>The partition that a topic's are shown as, together, where they are not told one by one.</summary>
     public const string AllPartitions = "<all>";
 
+    private readonly TopicTraffics _traffics;
+
     private TopicSnapshot(ClusterImage image, IReadOnlyList<MeasuredTopic> own, IReadOnlyList<MeasuredTopic> rolledUp, TopicTraffics traffics)
     {
+        _traffics = traffics;
         Image = image;
         Own = own;
         RolledUp = rolledUp;
@@ -58,6 +62,15 @@ internal sealed class TopicSnapshot
 
         own.Sort(static (a, b) => string.CompareOrdinal(a.Name, b.Name));
         return new TopicSnapshot(image, own, rolledUp, partitions.Traffic);
+    }
+
+    /// <summary>The same topics without the partitions that this node only follows.</summary>
+    public TopicSnapshot WithoutFollowers()
+    {
+        static MeasuredTopic Led(MeasuredTopic topic) =>
+            topic.Partitions.All(static p => p.IsMeasuredHere) ? topic : topic with { Partitions = [.. topic.Partitions.Where(static p => p.IsMeasuredHere)] };
+
+        return new TopicSnapshot(Image, [.. Own.Select(Led)], [.. RolledUp.Select(Led)], _traffics);
     }
 
     /// <summary>The sum of something over all partitions that are rolled up.</summary>

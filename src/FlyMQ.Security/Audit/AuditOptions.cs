@@ -33,5 +33,11 @@ public sealed record AuditOptions
     /// <summary>The file of the private key that signs checkpoints. It is created if there is none. Null: <c>audit.key</c> in <see cref="Folder"/>, which also gets the public key.</summary>
     public string? KeyFile { get; init; }
 
+    /// <summary>No two lines have the same time. The pages of a cluster's merged trails end at a time, so they could not divide such lines.</summary>
+    public bool HasDistinctTimes { get; init; }
+
+    /// <summary>The cluster knows this node with another data folder. If the trail is empty, its lines were lost with that folder.</summary>
+    public bool IsInNewFolder { get; init; }
+
     internal string KeyPath => KeyFile ?? Path.Combine(Folder, "audit.key");
 }

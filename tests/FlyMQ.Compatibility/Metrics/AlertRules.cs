@@ -26,7 +26,7 @@ public sealed class AlertRules
     [InlineData("FlyMQConsumerLagSecondsHigh", "catch_up_seconds{job=\"flymq\"} <= 60 * 60", "catch_up_seconds{job=\"flymq\"} < 0")]
     [InlineData("FlyMQGroupStopped", "flymq_consumer_group_steady:bool{job=\"flymq\"}[1d]", "flymq_consumer_group_active:bool{job=\"flymq\"}[1d]")]
     [InlineData("FlyMQBrokerDown", "up{job=\"flymq\"} == 0", "up == 0")]
-    [InlineData("FlyMQNoLeader", "(flymq_cluster_leader{job=\"flymq\"}) == 0", "(flymq_cluster_leader{job=\"flymq\"}) == 1")]
+    [InlineData("FlyMQNoLeader", "(flymq_cluster_leader_known{job=\"flymq\"}) == 0", "(flymq_cluster_leader{job=\"flymq\"}) == 0")]
     [InlineData("FlyMQProduceStopped", "flymq_messages_produced_steady:bool", "flymq_messages_produced_active:bool")]
     [InlineData("FlyMQRetentionRisk", "arrival_lag_seconds{job=\"flymq\"} > 2 * 60", "arrival_lag_seconds{job=\"flymq\"} > 0")]
     [InlineData("FlyMQCertificateExpires", "- time() < 14 * 86400", "- time() < 90 * 86400")]

@@ -16,6 +16,9 @@ internal sealed record PanelQuery(string Row, string Panel, string Type, string 
 /// <summary>The dashboard for Grafana as the file has it.</summary>
 internal sealed partial class Dashboard
 {
+    /// <summary>The row that is empty for a single node.</summary>
+    public const string ClusterRow = "Do the other nodes keep up?";
+
     private Dashboard(JsonNode json) => Json = json;
 
     public JsonNode Json { get; }

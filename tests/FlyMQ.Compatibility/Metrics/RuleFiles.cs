@@ -8,6 +8,13 @@ internal sealed record AlertText(string Name, string Severity, string Summary, s
 /// <summary>The files of rules, read as the text they are: one form, which the checks hold them to.</summary>
 internal static partial class RuleFiles
 {
+    /// <summary>The metrics that only the nodes of a cluster have.</summary>
+    public static readonly string[] OfClusters =
+    [
+        "flymq_cluster_nodes_active", "flymq_cluster_leader_known", "flymq_replica_lag_records", "flymq_replica_lag_seconds", "flymq_replica_partitions_out_of_sync", "flymq_topic_follower_bytes",
+        "flymq_cluster_group_members", "flymq_cluster_group_last_commit_age_seconds", "flymq_cluster_group_offsets_expire_seconds",
+    ];
+
     public static string Recording => File.ReadAllText(Path.Combine(PrometheusServer.Examples, "recording.rules.yml"));
 
     public static string Alerts => File.ReadAllText(Path.Combine(PrometheusServer.Examples, "alerts.rules.yml"));

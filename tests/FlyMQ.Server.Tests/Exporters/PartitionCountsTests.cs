@@ -66,13 +66,13 @@ public sealed class PartitionCountsTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_partition_without_a_leader_is_offline_once()
+    public async Task A_partition_without_a_leader_is_offline_once_on_a_node_that_is_up()
     {
         await ClusterAsync();
         await _metadata.ProposeAsync(new ChangeBrokerState(Guid.NewGuid(), 1, _epochs[1], Fenced: true, InControlledShutdown: false));
         // Partition 1 had broker 1 alone; the others have leaders again.
-        Assert.Equal(1, Of(1).Offline);
-        Assert.Equal(0, Of(1).Led);
+        Assert.Equal((0, 0), (Of(1).Offline, Of(1).Led));
+        Assert.Equal(1, Of(2).Offline);
         Assert.Equal(0, PartitionCounts.Of(_metadata.Image, 3, new PartitionSet()).Offline);
     }
 

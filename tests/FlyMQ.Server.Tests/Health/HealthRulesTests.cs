@@ -45,6 +45,11 @@ public sealed class HealthRulesTests
 
         new("no leader", Well with { Serving = Serving with { LeaderId = null } }, null, "no_leader", "unhealthy"),
         new("fenced by the cluster", Well with { Serving = Serving with { Fenced = true } }, null, "fenced", "unhealthy"),
+        new("a node catches up", InCluster(new(IsCatchingUp: true, 2, "orders-0", [])), null, "catching_up", "unhealthy"),
+        new("a node falls behind later", InCluster(new(IsCatchingUp: false, 2, "orders-0", [])), null, null, "degraded"),
+        new("another node is away", InCluster(new(IsCatchingUp: false, 0, null, [3])), null, null, "degraded"),
+        new("a node serves without a quorum", InCluster(new(IsCatchingUp: false, 0, null, []), leader: null), null, null, "unhealthy"),
+        new("a node catches up without a quorum", InCluster(new(IsCatchingUp: true, 2, "orders-0", []), leader: null), null, "catching_up", "unhealthy"),
         new("one log fenced", Well with { Serving = Serving with { FencedLogs = 1 } }, null, null, "degraded"),
         new("some groups cannot be loaded", Well with { Serving = Serving with { GroupShards = 50, FailedGroupShards = 49 } }, null, null, "unhealthy"),
         new("the offsets of groups nearly fill their memory", Well with { Serving = Serving with { NearlyFullGroupMemory = "offsets.memory_bytes" } }, null, null, "degraded"),
@@ -72,6 +77,8 @@ public sealed class HealthRulesTests
         new("the monitor is stuck", Well, "monitor_stuck", "monitor_stuck", "unhealthy", 15_001),
         new("the monitor is late", Well, null, null, "healthy", 15_000),
     ];
+
+    private static HealthFacts InCluster(ClusterFacts cluster, int? leader = 1) => Well with { Serving = Serving with { Cluster = cluster, LeaderId = leader } };
 
     public static TheoryData<string> Names => [.. Cases.Select(c => c.Name)];
 

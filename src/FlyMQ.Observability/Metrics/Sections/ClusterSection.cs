@@ -5,7 +5,7 @@ using static FlyMQ.Observability.Metrics.MetricFamilies;
 namespace FlyMQ.Observability.Metrics.Sections;
 
 /// <summary>The cluster and its metadata quorum.</summary>
-internal sealed class ClusterSection(IMetadataQuorum metadata) : IMetricsSection
+internal sealed class ClusterSection(int nodeId, IMetadataQuorum metadata) : IMetricsSection
 {
     public IReadOnlyList<MetricFamily> Families =>
     [
@@ -16,12 +16,8 @@ internal sealed class ClusterSection(IMetadataQuorum metadata) : IMetricsSection
     {
         page.One(ClusterNodes, scrape.Image.Brokers.Count);
         page.Begin(ClusterLeader);
-        var leader = metadata.LeaderId;
-        foreach (var voter in metadata.Voters)
-        {
-            page.Sample(ClusterLeader, voter.NodeId == leader ? 1 : 0, voter.NodeId.ToString(CultureInfo.InvariantCulture));
-        }
-
+        // Each node reports only itself, so the sum over all nodes is 1.
+        page.Sample(ClusterLeader, metadata.LeaderId == nodeId ? 1 : 0, nodeId.ToString(CultureInfo.InvariantCulture));
         page.One(RaftTerm, metadata.Term);
         page.One(RaftCommitIndex, metadata.CommitIndex);
         page.One(RaftElections, metadata.ElectionsTotal);

@@ -46,7 +46,7 @@ internal sealed class GroupStatesSection(TimeProvider time) : IMetricsSection
         await page.ByGroupAsync(
             RebalanceTime, scrape, static g => g.Counters.RebalanceMs / 1000.0, static s => s.OtherGroups.RebalanceMs / 1000.0, cancellation).ConfigureAwait(false);
         await WriteReasonsAsync(scrape, page, cancellation).ConfigureAwait(false);
-        page.One(RolledUp, scrape.RolledUpGroups.Count());
+        page.One(RolledUp, Math.Max(scrape.RolledUpGroups.Count(), scrape.RolledUpKnownGroups));
     }
 
     private static async ValueTask WriteStatesAsync(ScrapeView scrape, IMetricSink page, CancellationToken cancellation)

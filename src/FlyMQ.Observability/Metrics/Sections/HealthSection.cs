@@ -3,11 +3,14 @@ using FlyMQ.Observability.Health;
 namespace FlyMQ.Observability.Metrics.Sections;
 
 /// <summary>The verdict of the health checks and the reasons for it. Each reason has a series while nothing is wrong, too, so that alerts and dashboards find it.</summary>
-internal sealed class HealthSection(BrokerWatch watch) : IMetricsSection
+internal sealed class HealthSection(BrokerWatch watch, bool isCluster = false) : IMetricsSection
 {
     private static readonly MetricFamily
         Ok = new("flymq_health_ok", MetricType.Gauge, "1 while the health endpoint answers 200, 0 while it answers 503", "endpoint"),
         Problem = new("flymq_health_problem", MetricType.Gauge, "1 while a health check has this reason not to be healthy", "check", "reason");
+
+    /// <summary>The reasons that a single node never has, and has no series for.</summary>
+    private static readonly string[] OfClusters = ["catching_up", "replicas_behind", "nodes_away"];
 
     /// <summary>Every reason that a check may have.</summary>
     internal static readonly (string Check, Func<HealthChecks, HealthCheck> Of, string[] Reasons)[] Checks =
@@ -15,7 +18,7 @@ internal sealed class HealthSection(BrokerWatch watch) : IMetricsSection
         ("process", static c => c.Process, ["starting", "draining", "failed", "monitor_stuck"]),
         ("recovery", static c => c.Recovery, ["recovering"]),
         ("storage", static c => c.Storage, ["storage_full", "storage_failed", "storage_silent", "storage_slow"]),
-        ("cluster", static c => c.Cluster, ["starting", "no_leader", "fenced"]),
+        ("cluster", static c => c.Cluster, ["starting", "no_leader", "fenced", .. OfClusters]),
         ("journal", static c => c.Journal, ["store_failed", "journal_stuck"]),
         ("settler", static c => c.Settler, ["settler_stuck"]),
         ("metadata", static c => c.Metadata, ["metadata_log_stuck"]),
@@ -46,7 +49,7 @@ internal sealed class HealthSection(BrokerWatch watch) : IMetricsSection
         foreach (var (name, check, reasons) in Checks)
         {
             var reason = check(verdict.Body.Checks).Reason;
-            foreach (var known in reasons)
+            foreach (var known in isCluster ? reasons : reasons.Except(OfClusters))
             {
                 page.Sample(Problem, known == reason ? 1 : 0, name, known);
             }

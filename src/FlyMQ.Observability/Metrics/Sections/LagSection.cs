@@ -44,7 +44,7 @@ internal sealed class LagSection(KafkaBroker broker) : IMetricsSection
     {
         Dictionary<(string Topic, string Partition), long> sums = [];
         page.Begin(Lost);
-        foreach (var group in scrape.OwnGroups.Select(g => g.GroupId).Append(GroupLabels.Other))
+        foreach (var group in scrape.Lags.Groups.Select(g => g.Group).Where(g => g != GroupLabels.Other).Append(GroupLabels.Other))
         {
             foreach (var (id, records) in broker.LostBy(group))
             {

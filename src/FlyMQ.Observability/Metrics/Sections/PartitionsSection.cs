@@ -5,7 +5,7 @@ namespace FlyMQ.Observability.Metrics.Sections;
 
 /// <summary>
 /// How well the partitions are kept, and who writes to them. A partition counts on one node alone, so that the sum over the cluster is the cluster's: on its leader,
-/// and without one on its first replica.
+/// and without one on a node that is up.
 /// </summary>
 internal sealed class PartitionsSection(int nodeId, PartitionSet partitions) : IMetricsSection
 {

@@ -2,8 +2,8 @@ using static FlyMQ.Observability.Metrics.MetricFamilies;
 
 namespace FlyMQ.Observability.Metrics.Sections;
 
-/// <summary>Records, bytes and offsets of topics.</summary>
-internal sealed class TopicsSection : IMetricsSection
+/// <summary>Records, bytes and offsets of topics. Each partition counts on one node.</summary>
+internal sealed class TopicsSection(int nodeId) : IMetricsSection
 {
     public IReadOnlyList<MetricFamily> Families =>
     [
@@ -12,17 +12,19 @@ internal sealed class TopicsSection : IMetricsSection
 
     public async ValueTask WriteAsync(ScrapeView scrape, IMetricSink page, CancellationToken cancellation)
     {
-        var topics = scrape.Topics;
+        var topics = scrape.Topics.WithoutFollowers();
+        long CountedHere(MeasuredTopic topic) => topic.Image.Partitions.Count(p => PartitionCounts.CountingNode(topics.Image, p) == nodeId);
+
         page.Begin(TopicPartitions);
         foreach (var topic in topics.Own)
         {
-            page.Sample(TopicPartitions, topic.Image.Partitions.Length, topic.Name);
+            page.Sample(TopicPartitions, CountedHere(topic), topic.Name);
             await page.FlushIfMuchAsync(cancellation).ConfigureAwait(false);
         }
 
         if (topics.HasRolledUp)
         {
-            page.Sample(TopicPartitions, topics.RolledUp.Sum(t => (long)t.Image.Partitions.Length), TopicSnapshot.Other);
+            page.Sample(TopicPartitions, topics.RolledUp.Sum(CountedHere), TopicSnapshot.Other);
         }
 
         await page.ByPartitionAsync(TopicMessages, topics, static p => p.Log.RecordCount, departed: 0, cancellation).ConfigureAwait(false);

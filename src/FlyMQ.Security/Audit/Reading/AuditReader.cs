@@ -9,7 +9,7 @@ public static class AuditReader
     public const int MaxPerPage = 1000;
 
     /// <summary>A page ends earlier when its events take more memory than this. Each connection to the admin API can hold a page.</summary>
-    private const int MaxBytesPerPage = 1200 * 1024;
+    internal const int MaxBytesPerPage = 1200 * 1024;
 
     private const int LinesBetweenPauses = 1000;
 
@@ -30,6 +30,41 @@ public static class AuditReader
         return oldestFirst
             ? Oldest(new Scan(trail, query, pause) { After = cursor ?? long.MinValue }, limit)
             : Newest(new Scan(trail, query, pause) { Before = cursor ?? long.MaxValue }, limit);
+    }
+
+    /// <summary>A page in the order of the events' times, which a clock that was set back makes another one than that of the lines. <see cref="MergedTrails"/> joins such pages.</summary>
+    /// <param name="cursor">A time as <see cref="MergedTrails.CursorOf"/> gives it. The page begins beyond it.</param>
+    /// <inheritdoc cref="Page"/>
+    public static AuditPage PageByTime(IFiles files, string folder, AuditQuery query, int limit, long? cursor, bool oldestFirst, Action? pause = null)
+    {
+        using var trail = TrailSnapshot.Take(files, folder);
+        var scan = new Scan(trail, MergedTrails.Beyond(query, cursor, oldestFirst), pause);
+        var order = MergedTrails.Order(oldestFirst);
+        var found = new SortedSet<AuditRecord>(order);
+        var bytes = 0;
+        AuditRecord? firstLeftOut = null;
+        foreach (var path in oldestFirst ? trail.Paths : trail.Paths.Reverse())
+        {
+            var before = firstLeftOut;
+            foreach (var record in scan.Of(path).Where(r => firstLeftOut is null || order.Compare(r, firstLeftOut) < 0))
+            {
+                bytes += found.Add(record) ? record.Bytes : 0;
+                while (found.Count > limit || (found.Count > 1 && bytes > MaxBytesPerPage))
+                {
+                    firstLeftOut = found.Max!;
+                    found.Remove(firstLeftOut);
+                    bytes -= firstLeftOut.Bytes;
+                }
+            }
+
+            // The page was full, and a whole further file has added nothing to it.
+            if (before is not null && ReferenceEquals(before, firstLeftOut))
+            {
+                break;
+            }
+        }
+
+        return new AuditPage([.. found], firstLeftOut is null ? null : MergedTrails.CursorOf(found.Max!));
     }
 
     /// <summary>All events that match, the oldest first. They are read while they are enumerated.</summary>

@@ -21,4 +21,7 @@ public sealed record TrailVerification
 
     /// <summary>How often the trail has mended itself: after a kill, or because its file was moved.</summary>
     public int Repairs { get; init; }
+
+    /// <summary>The last signed line that was lost with a node's former data folder; 0 if the trail tells of none.</summary>
+    public long LostThrough { get; init; }
 }

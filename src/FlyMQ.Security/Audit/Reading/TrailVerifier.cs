@@ -7,6 +7,9 @@ namespace FlyMQ.Security.Audit.Reading;
 /// <summary>Reads a whole trail and looks for lines that were changed, removed, inserted, reordered or cut. Needs the same memory for any trail.</summary>
 public sealed class TrailVerifier
 {
+    /// <summary>The detail of a trail's first line that names the last line of a data folder that was replaced.</summary>
+    internal const string LostThrough = "lost_through";
+
     private readonly CheckpointKey _key;
     private readonly ChainHead? _known;
     private TrailProblem? _problem;
@@ -17,6 +20,7 @@ public sealed class TrailVerifier
     private long _lineInFile;
     private long _proven;
     private long _deletedThrough;
+    private long _lostThrough;
     private int _repairs;
 
     private TrailVerifier(CheckpointKey key, ChainHead? known)
@@ -124,6 +128,11 @@ public sealed class TrailVerifier
         {
             case "audit.repair":
                 _repairs++;
+                if (_lines == 1 && details.TryGetProperty(LostThrough, out var lost))
+                {
+                    _lostThrough = long.Parse(lost.GetString()!, CultureInfo.InvariantCulture);
+                }
+
                 return null;
             case "audit.retention":
                 _deletedThrough = Math.Max(_deletedThrough, long.Parse(details.GetProperty("deleted_through").GetString()!, CultureInfo.InvariantCulture));
@@ -156,10 +165,14 @@ public sealed class TrailVerifier
     private TrailVerification Result(IReadOnlyList<string> paths, string current)
     {
         var last = _previous ?? ChainHead.Start;
-        if (_first > _deletedThrough + 1)
+        if (_first > Math.Max(_deletedThrough, _lostThrough) + 1)
         {
             // The earliest place of all, though only the whole trail can tell.
             _problem = new TrailProblem(paths[0], 1, Missing(_deletedThrough + 1, _first - 1) + " Retention has not deleted them.");
+        }
+        else if (_known?.Seq <= _lostThrough && _lostThrough > 0)
+        {
+            _problem = new TrailProblem(paths[0], 1, $"Line {_known.Value.Seq} is gone: the node has got a new data folder since.");
         }
         else if (_known is { } known && !_knownSeen && known.Seq >= _first)
         {
@@ -177,6 +190,7 @@ public sealed class TrailVerifier
             Last = last,
             Unproven = last.Seq - Math.Max(_proven, _knownSeen ? _known!.Value.Seq : 0),
             Repairs = _repairs,
+            LostThrough = _lostThrough,
         };
     }
 }

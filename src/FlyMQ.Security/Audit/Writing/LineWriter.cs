@@ -17,11 +17,17 @@ internal sealed class LineWriter(int nodeId, CheckpointSigner signer) : IDisposa
     // No line ends up in a web page as it is, so only what JSON itself requires is escaped.
     private readonly Utf8JsonWriter _json = new(Stream.Null, new JsonWriterOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true });
 
+    private DateTimeOffset _last;
+
+    /// <inheritdoc cref="AuditOptions.HasDistinctTimes"/>
+    public bool HasDistinctTimes { get; init; }
+
     /// <summary>Appends the line that follows <paramref name="before"/>.</summary>
     /// <returns>The new line's place in the chain.</returns>
     public ChainHead Write(TrailEntry entry, ChainHead before, ArrayBufferWriter<byte> output)
     {
         var start = output.WrittenCount;
+        entry = HasDistinctTimes ? entry with { Time = AfterLast(entry.Time) } : entry;
         var (happened, seq, time) = (entry.Event, before.Seq + 1, TimeText(entry.Time));
         _json.Reset(output);
         _json.WriteStartObject();
@@ -64,6 +70,13 @@ internal sealed class LineWriter(int nodeId, CheckpointSigner signer) : IDisposa
         AuditResult.Failure => "failure",
         _ => "denied",
     };
+
+    // A time that is more than a second earlier comes from a clock that was set back, and is written as it is.
+    private DateTimeOffset AfterLast(DateTimeOffset time)
+    {
+        var next = _last.AddMicroseconds(1);
+        return _last = time < next && next - time < TimeSpan.FromSeconds(1) ? next : time;
+    }
 
     /// <summary>A UUID of version 7 (RFC 9562): milliseconds, microseconds, node, seq. Ids sort by time, and within a node those of one microsecond by seq.</summary>
     private Guid IdOf(DateTimeOffset time, long seq)

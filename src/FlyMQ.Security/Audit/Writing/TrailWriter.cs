@@ -55,7 +55,7 @@ internal sealed class TrailWriter : IDisposable
         _time = time;
         _path = Path.Combine(options.Folder, TrailNames.Current);
         _signer = CheckpointSigner.Open(files, options.KeyPath);
-        _lines = new LineWriter(nodeId, _signer);
+        _lines = new LineWriter(nodeId, _signer) { HasDistinctTimes = options.HasDistinctTimes };
     }
 
     /// <summary>The last line on disk.</summary>
@@ -144,7 +144,13 @@ internal sealed class TrailWriter : IDisposable
         }
 
         // Not a part of the recovery, so that it is tried again if memory runs out here.
-        if (_known.Seq > Head.Seq)
+        if (_known.Seq > 0 && Head.Seq == 0 && _options.IsInNewFolder)
+        {
+            var lost = new KeyValuePair<string, string>(TrailVerifier.LostThrough, _known.Seq.ToString(CultureInfo.InvariantCulture));
+            _repairs.Add(Repair(now, "Replace", $"The node has a new data folder. Lines 1 to {_known.Seq}, and any unsigned ones after them, were in the old one.", lost));
+            Head = _known;
+        }
+        else if (_known.Seq > Head.Seq)
         {
             // The chain goes on after the line that the cluster knows. So the verification misses those that were cut.
             _repairs.Add(Repair(now, "Resume", $"The trail ended at line {Head.Seq}, but line {_known.Seq} had been signed. The lines between were removed."));

@@ -1,0 +1,214 @@
+using System.Buffers;
+using FlyMQ.Broker.Consumption;
+using FlyMQ.Broker.Coordinators;
+using FlyMQ.Broker.Replication;
+using FlyMQ.Coordination.Groups;
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Nodes;
+
+namespace FlyMQ.Broker.Positions;
+
+/// <summary>
+/// Lets a partition's leader measure groups that other nodes coordinate. Each coordinator tells every node, itself
+/// included, what has changed: once a second, and at once when somebody needs it.
+/// </summary>
+internal sealed class ClusterPositions : IAsyncDisposable
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long a scrape or a member waits for a node that hangs and is not fenced yet.</summary>
+    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(10);
+
+    private readonly int _nodeId;
+    private readonly INodeNetwork _nodes;
+    private readonly IMetadataQuorum _metadata;
+    private readonly KnownGroups _known;
+    private readonly TimeProvider _time;
+    private readonly PositionEvents _events;
+    private readonly BackgroundLoops _loops;
+    private readonly ArrivalExchange _arrivals;
+    private readonly Dictionary<int, Link> _links = [];
+
+    public ClusterPositions(
+        int nodeId,
+        INodeNetwork nodes,
+        IMetadataQuorum metadata,
+        GroupCoordinator groups,
+        KnownGroups known,
+        Arrivals arrivals,
+        TimeProvider time,
+        PositionEvents events,
+        Action<string> failed
+    )
+    {
+        (_nodeId, _nodes, _metadata, _known, _time, _events) = (nodeId, nodes, metadata, known, time, events);
+        _loops = new BackgroundLoops(failed);
+        _arrivals = new ArrivalExchange(nodeId, arrivals, AskForArrivalsAsync, events);
+        foreach (var node in nodes.Peers.Add(nodeId))
+        {
+            var sender = new PositionSender(
+                node,
+                groups,
+                metadata,
+                (message, ending) => DeliverAsync(node, message, ending),
+                events
+            );
+            _links[node] = new Link(
+                sender,
+                new Rounds(time),
+                new Rounds(time),
+                node == nodeId ? null : nodes.Connect(node)
+            );
+        }
+
+        groups.Metrics.Relay = OnChanged;
+        nodes.Serve(NodeApi.GroupPositions, HandlePositionsAsync);
+        nodes.Serve(NodeApi.RefreshPositions, (peer, _, _) =>
+            new ValueTask(_links[peer.NodeId].Sending.NextAsync().WaitAsync(peer.Closed))
+        );
+        nodes.Serve(NodeApi.ArrivalTimes, _arrivals.HandleAsync);
+    }
+
+    /// <summary>Called before this node can be in sync again.</summary>
+    public void Start()
+    {
+        _arrivals.Note(_metadata.Image);
+        _loops.Start("The exchange of arrival times", ending =>
+            new Rounds(_time).RunAsync(token => _arrivals.LookAsync(_metadata.Image, token), Interval, ending)
+        );
+        foreach (var (node, link) in _links)
+        {
+            _loops.Start($"Sending positions to node {node}", ending =>
+                link.Sending.RunAsync(link.Sender.SendAsync, Interval, ending)
+            );
+            if (node != _nodeId)
+            {
+                _loops.Start($"Asking node {node} for positions", ending =>
+                    RefreshAsync(node, link.Refreshing, ending)
+                );
+            }
+        }
+    }
+
+    /// <summary>All groups of the cluster, with every commit before this call whose coordinator answers.</summary>
+    public async ValueTask<IReadOnlyList<GroupFigures>> GroupsAsync(CancellationToken cancellation)
+    {
+        var image = _metadata.Image;
+        var rounds = _nodes
+            .Peers.Where(peer => image.BrokerOrNull(peer) is { IsActive: true })
+            .Select(peer => _links[peer].Refreshing.NextAsync())
+            .Append(_links[_nodeId].Sending.NextAsync());
+        await WaitAsync(rounds, cancellation).ConfigureAwait(false);
+        cancellation.ThrowIfCancellationRequested();
+        return _known.Figures();
+    }
+
+    /// <summary>Completes when the nodes that answer know this node's groups as they are now.</summary>
+    public Task TellAllAsync(CancellationToken cancellation) =>
+        WaitAsync(
+            _links.Values.Where(link => link.Sender.IsReachable).Select(link => link.Sending.NextAsync()),
+            cancellation
+        );
+
+    /// <summary>May be called again.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _loops.DisposeAsync().ConfigureAwait(false);
+        foreach (var link in _links.Values)
+        {
+            link.Connection?.Dispose();
+        }
+    }
+
+    // Metrics are no reason to fail a request, so the caller goes on with what is known.
+    private async Task WaitAsync(IEnumerable<Task> rounds, CancellationToken cancellation) =>
+        await Task.WhenAll(rounds)
+            .WaitAsync(LongestWait, _time, cancellation)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    private void OnChanged(string group)
+    {
+        foreach (var link in _links.Values)
+        {
+            link.Sender.OnChanged(group);
+        }
+    }
+
+    private async ValueTask HandlePositionsAsync(
+        INodePeer peer,
+        ReadOnlyMemory<byte> request,
+        IBufferWriter<byte> answer
+    )
+    {
+        if (!request.IsEmpty)
+        {
+            // The caller may be a thread that polls sockets.
+            await Task.Yield();
+            _known.Apply(PositionsMessage.Decode(request.ToArray()));
+        }
+    }
+
+    private async Task DeliverAsync(int node, PositionsMessage? message, CancellationToken ending)
+    {
+        if (_links[node].Connection is { } connection)
+        {
+            await AskAsync(connection, NodeApi.GroupPositions, message?.Encode(), ending).ConfigureAwait(false);
+        }
+        else if (message is not null)
+        {
+            _known.Apply(message);
+        }
+    }
+
+    private async Task RefreshAsync(int node, Rounds rounds, CancellationToken ending)
+    {
+        using var connection = _nodes.Connect(node);
+        await rounds.RunAsync(AskOnceAsync, Timeout.InfiniteTimeSpan, ending).ConfigureAwait(false);
+
+        async Task AskOnceAsync(CancellationToken token)
+        {
+            try
+            {
+                await AskAsync(connection, NodeApi.RefreshPositions, default, token).ConfigureAwait(false);
+            }
+            catch (Exception error) when (!token.IsCancellationRequested)
+            {
+                _events.Tell(error, node);
+            }
+        }
+    }
+
+    private async Task<byte[]> AskForArrivalsAsync(int node, ReadOnlyMemory<byte> request, CancellationToken ending)
+    {
+        using var connection = _nodes.Connect(node);
+        return await AskAsync(connection, NodeApi.ArrivalTimes, request, ending).ConfigureAwait(false);
+    }
+
+    private async Task<byte[]> AskAsync(
+        INodeConnection connection,
+        NodeApi api,
+        ReadOnlyMemory<byte> request,
+        CancellationToken ending
+    )
+    {
+        using var timeout = new CancellationTokenSource(AnswerTimeout, _time);
+        using var givenUp = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, ending);
+        try
+        {
+            return (await connection.AskAsync(api, request, givenUp.Token).ConfigureAwait(false)).ToArray();
+        }
+        catch (IOException)
+        {
+            // A loop ends by cancellation alone.
+            ending.ThrowIfCancellationRequested();
+            throw;
+        }
+    }
+
+    /// <param name="Sending">The rounds in which this node tells the other.</param>
+    /// <param name="Refreshing">The rounds in which it asks the other to tell.</param>
+    /// <param name="Connection">Of the sender; null for this node itself.</param>
+    private sealed record Link(PositionSender Sender, Rounds Sending, Rounds Refreshing, INodeConnection? Connection);
+}
