@@ -280,7 +280,7 @@ public sealed class KafkaBroker : IAsyncDisposable
     public async Task StopAsync(CancellationToken cancellation)
     {
         _stopped = true;
-        await (_cluster?.LeaveAsync(cancellation) ?? Task.CompletedTask).ConfigureAwait(false);
+        await (_cluster?.LeaveAsync(() => ActiveConnections > 0, cancellation) ?? Task.CompletedTask).ConfigureAwait(false);
         var canaryEnded = EndCanaryAsync();
         var drained = _listeners.DrainAsync(cancellation);
         await (_positions?.DisposeAsync() ?? ValueTask.CompletedTask).ConfigureAwait(false);
@@ -386,7 +386,7 @@ public sealed class KafkaBroker : IAsyncDisposable
             .Add(new HeartbeatHandler(_groups))
             .Add(new LeaveGroupHandler(_groups))
             .Add(new OffsetCommitHandler(_groups, parts.Metadata, parts.Tracing))
-            .Add(new OffsetFetchHandler(_groups, parts.Metadata))
+            .Add(new OffsetFetchHandler(_groups, parts.Metadata, parts.NodeId))
             .Add(new OffsetDeleteHandler(_groups, parts.Metadata))
             .Add(new DescribeGroupsHandler(_groups))
             .Add(new ListGroupsHandler(_groups))

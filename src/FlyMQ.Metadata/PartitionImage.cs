@@ -26,4 +26,7 @@ public sealed record PartitionImage(
     public ImmutableArray<int> Incomplete { get; init; } = [];
 
     public bool HasLeader => Leader != NoLeader;
+
+    /// <summary>Whether a replica on another broker is known to have every committed record.</summary>
+    public bool HasOtherCompleteCopy(int broker) => Isr.Concat(Eligible).Any(replica => replica != broker);
 }

@@ -26,6 +26,9 @@ public sealed partial class Partition : ILogListener
     // A disk that hangs must not keep answers for as long as it does.
     private const int LongestCommitWaitMs = 5000;
 
+    // A follower that hangs holds the high watermark up for seconds, and that is no reason to delay an answer.
+    private const int LongestReplicatedWaitMs = 250;
+
     private static readonly Offset NoOffset = new(-1);
 
     private readonly Lock _gate = new();
@@ -304,7 +307,7 @@ public sealed partial class Partition : ILogListener
         if (view.IsLeader && view.HighWatermark < view.EndOffset)
         {
             // The error does not matter: the answer has the offsets that are committed by then.
-            await WaitForAsync(view.EndOffset, Math.Min(timeoutMs, LongestCommitWaitMs), abandoned).ConfigureAwait(false);
+            await WaitForAsync(view.EndOffset, Math.Min(timeoutMs, IsReplicated ? LongestReplicatedWaitMs : LongestCommitWaitMs), abandoned).ConfigureAwait(false);
         }
     }
 

@@ -25,6 +25,12 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
     /// <summary>How long a stop waits for the quorum. The last nodes of a cluster that stops have none.</summary>
     private static readonly TimeSpan HandoverWait = TimeSpan.FromSeconds(3);
 
+    /// <summary>
+    /// How long clients are still told that the leader has changed. If kafkajs only sees its connection close, it reads
+    /// nothing of those partitions until its metadata expires.
+    /// </summary>
+    private static readonly TimeSpan Linger = TimeSpan.FromSeconds(2);
+
     private readonly int _nodeId;
     private readonly INodeNetwork _nodes;
     private readonly IMetadataQuorum _metadata;
@@ -113,7 +119,8 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
     }
 
     /// <summary>Moves all leaderships to other nodes in one command, and leaves the in-sync sets.</summary>
-    public async Task LeaveAsync(CancellationToken cancellation)
+    /// <param name="hasClients">Whether clients are connected.</param>
+    public async Task LeaveAsync(Func<bool> hasClients, CancellationToken cancellation)
     {
         using var timeout = new CancellationTokenSource(HandoverWait, _time);
         using var givenUp = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
@@ -129,6 +136,9 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
             await _local.WaitForAsync(image.Version, givenUp.Token).ConfigureAwait(false);
             // If this node leads the quorum, the others would otherwise learn of their leaderships after an election.
             await UntilAsync(() => !hasLeft || _controller.HaveAllApplied(image), givenUp.Token).ConfigureAwait(false);
+            var began = _time.GetTimestamp();
+            await UntilAsync(() => !hasLeft || !hasClients() || _time.GetElapsedTime(began) > Linger, cancellation)
+                .ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (givenUp.IsCancellationRequested)
         {
@@ -173,7 +183,8 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
 
     private void OnChange(ClusterChange change)
     {
-        if (change.Brokers.Count == 0)
+        // The first image may be from before the registration, whose version is the broker epoch.
+        if (change.Brokers.Count == 0 || change.After.Version < _epoch)
         {
             return;
         }

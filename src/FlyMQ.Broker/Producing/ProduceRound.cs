@@ -52,6 +52,11 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     /// <summary>A batch is copied for its codec, and into the tail.</summary>
     private const int CopiesOfBatch = 2;
 
+    /// <summary>In a cluster, a request waits so many times <see cref="OpenWait"/> in all for partitions that may be about to open.</summary>
+    private const int MaxOpenWaits = 50;
+
+    private static readonly TimeSpan OpenWait = TimeSpan.FromMilliseconds(10);
+
     /// <summary>How long a request may keep a thread. Then it is the turn of others.</summary>
     private static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(2);
 
@@ -83,6 +88,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     // True if the last append had more excess bytes than allowed, needed much memory for its codec, or took too long. Nothing was appended, so it can be tried again.
     private bool _wasPutOff;
     private (bool WasFull, long At)? _disk;
+    private int _opensWaited;
     private int _refused;
     private int _recordErrors;
     private long _errorMessageBytes;
@@ -195,9 +201,16 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         var batch = data.Records ?? ReadOnlySequence<byte>.Empty;
         _tracing?.Begin(topic.Name, data.Index, batch);
         var (error, message) = Find(topic, data.Index, out var partition);
-        if (partition is null)
+        while (partition is null && MayOpenSoon(topic, data.Index, error))
         {
-            NoteOrderOfMissing(topic, data.Index, error, batch);
+            if (_opensWaited++ >= MaxOpenWaits || HoldsUpOthers())
+            {
+                NoteOrderOfMissing(batch);
+                break;
+            }
+
+            await Task.Delay(OpenWait, services.Time, CancellationOf(request, context)).ConfigureAwait(false);
+            (error, message) = Find(topic, data.Index, out partition);
         }
 
         PartitionProduceResponse answer;
@@ -434,15 +447,25 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         }
     }
 
-    // Another node may name this one as the leader before the partition is open here. Nothing can remember the refusal then, and the producer's next batch could be appended first.
-    private void NoteOrderOfMissing(ProduceRequest.TopicProduceData topic, int index, ErrorCode error, in ReadOnlySequence<byte> batch)
+    // Another node may name this one as the leader before the partition is open here, or even in its image.
+    private bool MayOpenSoon(ProduceRequest.TopicProduceData topic, int index, ErrorCode error)
     {
         var image = services.Lookup.Metadata.Image;
-        var known = context.Version >= TopicIdsSince ? image.TopicOrNull(topic.TopicId) : image.TopicOrNull(topic.Name);
-        var mayOpenSoon = known?.PartitionOrNull(index) is { } state ? state.Replicas.Contains(services.NodeId) : !image.Deleted.Contains(topic.TopicId);
-        if (image.Brokers.Count > 1 && mayOpenSoon && error.IsRetriable() && RecordBatchValidator.ValidateLayout(batch, out var header) == RecordBatchFault.None && header.HasProducerId)
+        if (image.Brokers.Count < 2 || !error.IsRetriable())
         {
-            _closeReason ??= "An idempotent producer has written to a partition that this node does not have yet. It sends its batches again, in their order.";
+            return false;
+        }
+
+        var known = context.Version >= TopicIdsSince ? image.TopicOrNull(topic.TopicId) : image.TopicOrNull(topic.Name);
+        return known?.PartitionOrNull(index) is { } state ? state.Replicas.Contains(services.NodeId) : !image.Deleted.Contains(topic.TopicId);
+    }
+
+    // No partition can remember the refusal, so the producer's next batch could be appended first.
+    private void NoteOrderOfMissing(in ReadOnlySequence<byte> batch)
+    {
+        if (RecordBatchValidator.ValidateLayout(batch, out var header) == RecordBatchFault.None && header.HasProducerId)
+        {
+            _closeReason ??= "An idempotent producer has written to a partition that this node does not have. It sends its batches again, in their order.";
         }
     }
 

@@ -327,7 +327,7 @@ internal sealed class BrokerHost : IRunningBroker
 
         _directoryId = identity.DirectoryId;
         identity.Require(_metadata.Image);
-        var admin = identity.NeedsAdmin(_metadata.Image) ? AdminUser.Create(options.DataDir, options.AdminPassword) : null;
+        var admin = identity.CreateAdmin(_metadata.Image, options.AdminPassword);
         await identity.FoundAsync(_metadata, cancellation, admin?.User);
         NewAdminPassword = admin?.NewPassword;
         _hasNewAdmin = admin is not null;

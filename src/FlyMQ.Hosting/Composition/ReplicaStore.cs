@@ -81,7 +81,7 @@ internal sealed partial class ReplicaStore(
         || (lacksCheckpoint && error is IOException and not StorageShortageException);
 
     private bool HasOtherCopy(ClusterImage image, TopicIdPartition id) =>
-        image.PartitionOrNull(id) is { } partition && partition.Replicas.Except(partition.Incomplete).Any(r => r != nodeId);
+        image.PartitionOrNull(id)?.HasOtherCompleteCopy(nodeId) == true;
 
     private async Task WithdrawAsync(TopicIdPartition[] lost, CancellationToken cancellation)
     {

@@ -62,7 +62,10 @@ internal sealed class FolderIdentity
         Guid? directoryId = known.TryGetValue(DirectoryKey, out text) && KafkaUuid.TryParse(text, out id) ? id : null;
         var identity = new FolderIdentity(files, folder, nodeId, clusterId, HasTopics(files, folder))
         {
-            _version = int.TryParse(known.GetValueOrDefault(DataFormat.UpgradedKey), CultureInfo.InvariantCulture, out var earlier) ? earlier : version,
+            _version = int.TryParse(known.GetValueOrDefault(DataFormat.UpgradedKey), CultureInfo.InvariantCulture, out var earlier) ? earlier
+                // Only format 2 has this file. An upgrade that writes one has marked the folder before.
+                : version == DataFormat.Unmarked && files.FileExists(Path.Combine(folder, AdminUser.FileName)) ? DataFormat.Unmarked + 1
+                : version,
             _isMarked = version == DataFormat.Current,
             _isCluster = isCluster,
             _directoryId = directoryId,
@@ -99,8 +102,14 @@ internal sealed class FolderIdentity
     /// Such a cluster has no secret, unless release cb406eff has run it since. Then it differs from one whose admin
     /// was deleted only by having no user and no file with admin's password.
     /// </summary>
-    public bool NeedsAdmin(ClusterImage image) => image.ClusterId == Guid.Empty || (image.Users.IsEmpty
-        && (image.Secret.IsEmpty || (_version == DataFormat.Unmarked && !_files.FileExists(Path.Combine(_folder, AdminUser.FileName)))));
+    public bool NeedsAdmin(ClusterImage image) => image.ClusterId == Guid.Empty || (image.Users.IsEmpty && (image.Secret.IsEmpty || _version == DataFormat.Unmarked));
+
+    /// <summary>
+    /// The user admin, if this start creates it. A cluster that has a secret may once have had an admin with the
+    /// configured password, who was deleted because it had leaked. So there it gets a new one.
+    /// </summary>
+    public AdminUser? CreateAdmin(ClusterImage image, string? configuredPassword) =>
+        NeedsAdmin(image) ? AdminUser.Create(_folder, image.Secret.IsEmpty ? configuredPassword : null) : null;
 
     /// <summary>Once the metadata is loaded, and before the cluster is founded or told of this broker.</summary>
     /// <exception cref="StartException">The metadata is another cluster's, or does not know this node, or there is none.</exception>

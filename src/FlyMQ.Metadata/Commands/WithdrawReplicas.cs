@@ -10,7 +10,7 @@ public enum ReplicaTrouble
     /// <summary>The replica has all its records, and takes no more. It leaves only an ISR that can do without it.</summary>
     DiskFull,
 
-    /// <summary>Some of its records cannot be read. It stays if every other replica has lost records too.</summary>
+    /// <summary>Some of its records cannot be read. It stays unless another one has all committed records.</summary>
     Damaged,
 
     /// <summary>Its log is gone.</summary>
@@ -83,8 +83,7 @@ public sealed record WithdrawReplicas(
         {
             ReplicaTrouble.Lost => topic.Lose(partition, broker),
             ReplicaTrouble.Damaged when partition.Incomplete.Contains(broker) => partition,
-            ReplicaTrouble.Damaged when partition.Incomplete.Length < partition.Replicas.Length - 1 =>
-                topic.Lose(partition, broker),
+            ReplicaTrouble.Damaged when partition.HasOtherCompleteCopy(broker) => topic.Lose(partition, broker),
             ReplicaTrouble.DiskFull when partition.Isr.Length > topic.MinInSync(partition) =>
                 topic.Leave(partition, broker),
             _ => partition,

@@ -114,6 +114,29 @@ public sealed class DataFormatTests : IDisposable
         Assert.Equal(["admin"], _quorum.Image.Users.Keys);
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task The_configured_password_is_used_only_where_no_admin_can_have_been_deleted(bool byFormat2)
+    {
+        await FoundAsync(byFormat2);
+        var admin = Check().CreateAdmin(_quorum.Image, "leaked")!;
+        var file = Path.Combine(_folder.Path, AdminUser.FileName);
+        Assert.Equal(byFormat2 ? File.ReadAllText(file).Trim() : null, admin.NewPassword);
+        Assert.NotEqual("leaked", admin.NewPassword);
+    }
+
+    [Fact]
+    public async Task An_upgrade_that_ends_after_it_has_written_the_password_is_completed_with_that_password()
+    {
+        await FoundAsync(byFormat2: true);
+        var log = Directory.CreateDirectory(Path.Combine(_folder.Path, "metadata", "log"));
+        File.WriteAllText(Path.Combine(log.FullName, "state"), "");
+        var first = Check();
+        first.MarkUpgrade();
+        var password = first.CreateAdmin(_quorum.Image, configuredPassword: null)!.NewPassword;
+
+        Assert.Equal(password, Check().CreateAdmin(_quorum.Image, configuredPassword: null)?.NewPassword);
+    }
+
     private FolderIdentity Check() => FolderIdentity.Check(OsFiles.Instance, _folder.Path, 1);
 
     /// <summary>A cluster without users, as format 1 left it, or as release cb406eff left it after that.</summary>
@@ -132,7 +155,7 @@ public sealed class DataFormatTests : IDisposable
     private async Task<UserImage?> StartAsync()
     {
         var identity = Check();
-        var admin = identity.NeedsAdmin(_quorum.Image) ? AdminUser.Create(_folder.Path, "secret").User : null;
+        var admin = identity.CreateAdmin(_quorum.Image, "secret")?.User;
         await identity.FoundAsync(_quorum, TestContext.Current.CancellationToken, admin);
         return admin;
     }

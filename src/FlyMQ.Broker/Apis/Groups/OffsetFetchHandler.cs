@@ -19,7 +19,7 @@ namespace FlyMQ.Broker.Apis.Groups;
 /// Handles OffsetFetch: returns the offsets that groups have committed. A request without a topic list gets all offsets of the group.
 /// Since version 8 a request may name several groups (KIP-709). Since version 10 it names topics by id.
 /// </summary>
-internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuorum metadata) : IApiHandler<OffsetFetchRequest, OffsetFetchResponse>
+internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuorum metadata, int? nodeId = null) : IApiHandler<OffsetFetchRequest, OffsetFetchResponse>
 {
     private const short SeveralGroupsSince = 8, TopicIdsSince = 10, GroupErrorSince = 2, LastVersionOfAiokafka = 3;
 
@@ -145,7 +145,7 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
     {
         ErrorCode.None => false,
         // aiokafka reads only the partitions' errors. Without the copy it would believe that nothing is committed, and reset its position.
-        TryAgain => version <= LastVersionOfAiokafka,
+        TryAgain or ErrorCode.NotCoordinator => version <= LastVersionOfAiokafka,
         // Versions 0 and 1 have no error field for the group.
         _ => version < GroupErrorSince,
     };
@@ -168,13 +168,16 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
     {
         if (error is ErrorCode.CoordinatorNotAvailable or ErrorCode.NotCoordinator)
         {
-            var isCoordinator = groups.PartitionOf(asked.GroupId) is { } partition && groups.Coordinates(partition);
+            var isCoordinator = groups.PartitionOf(asked.GroupId) is { } partition && (groups.Coordinates(partition) || WillCoordinate(partition));
             var isTemporary = isCoordinator || groups.IsStopping;
             error = isTemporary ? TryAgain : ErrorCode.NotCoordinator;
         }
 
         return new() { GroupId = asked.GroupId, ErrorCode = error };
     }
+
+    // Another node may send a client here before this one has started the shard.
+    private bool WillCoordinate(int partition) => metadata.Image.TopicOrNull(TopicNames.ConsumerOffsets)?.PartitionOrNull(partition) is { Replicas.Length: > 1 } state && state.Leader == nodeId;
 
     private List<OffsetFetchResponse.OffsetFetchResponseTopics> All(GroupShard shard, string groupId, ShardContext now) =>
     [
