@@ -6,7 +6,7 @@
 #   ./test.sh fast           the inner loop: no real clients, no child processes, and no test from tests/slow-tests.txt
 #   ./test.sh times          the same with the slow tests, and writes that list
 #   ./test.sh clients        all of tests/FlyMQ.Compatibility, and writes docs/clients.md
-#   ./test.sh soak SECONDS [--seed N]   a load that knows what must come out, while the broker is killed and restarted; --help tells the rest
+#   ./test.sh soak SECONDS [--cluster]   a load that knows what must come out, while one broker or three are killed and restarted; --help tells the rest
 # Logs and the time of each test stay in artifacts/tests/.
 set -uo pipefail
 cd "$(dirname "$0")"

@@ -27,15 +27,26 @@ internal sealed class GroupMember(Load load, GroupModel group, string? instanceI
     {
         while (!stop.IsCancellationRequested)
         {
-            using var connection = await load.ConnectAsync(instanceId ?? "member");
+            using var connections = new Connections(load, instanceId ?? "member");
+            if (await connections.ToAsync(await CoordinatorAsync()) is not { } connection)
+            {
+                continue;
+            }
+
             // A join may wait for other members, who have ended already.
             using var ending = stop.Register(connection.Dispose);
             try
             {
-                await FindCoordinatorAsync(connection);
+                if (!load.Context.IsCluster)
+                {
+                    await FindCoordinatorAsync(connection);
+                }
+
                 var rounds = random.Next(5, 200);
                 for (var i = 0; i < rounds && !stop.IsCancellationRequested; i++)
                 {
+                    await load.RestAsync(random, times: 2);
+                    RequireCoordinator(connection);
                     await (_isMember ? StayAsync(connection) : JoinAsync(connection));
                 }
 
@@ -57,6 +68,33 @@ internal sealed class GroupMember(Load load, GroupModel group, string? instanceI
             {
                 load.Report(Wrong.Unanswered, "an answer", unanswered.Message);
             }
+        }
+    }
+
+    /// <summary>Asks any node of a cluster for the coordinator. That node's metadata may be behind, so the answer has to be the latest leader.</summary>
+    private async Task<int> CoordinatorAsync()
+    {
+        if (load.Cluster is not { } cluster)
+        {
+            return Route.NoNode;
+        }
+
+        using var client = new PatientClient(load, "member");
+        var node = await client.AskAsync<int>(async connection =>
+        {
+            var answer = (await connection.AskAsync(new FindCoordinatorRequest { CoordinatorKeys = [group.Name] }, CoordinatorVersion)).Coordinators[0];
+            load.RequireRetriable(answer.ErrorCode, "a coordinator");
+            return answer.ErrorCode == ErrorCode.None ? answer.NodeId : null;
+        });
+        return node == cluster.Routes.CoordinatorOf(group.Name) ? node : Route.NoNode;
+    }
+
+    // A former coordinator that is cut off still answers, from what it knew. Kafka promises nothing about such answers.
+    private void RequireCoordinator(BrokerConnection connection)
+    {
+        if (load.Cluster is { } cluster && cluster.Routes.CoordinatorOf(group.Name) != connection.Node)
+        {
+            throw new IOException("the group has another coordinator");
         }
     }
 
@@ -82,12 +120,14 @@ internal sealed class GroupMember(Load load, GroupModel group, string? instanceI
             JoinVersion);
         if (joined.ErrorCode != ErrorCode.None)
         {
-            _memberId = joined.ErrorCode == ErrorCode.MemberIdRequired ? joined.MemberId : "";
+            var keepsId = load.Context.IsCluster && load.IsPassing(joined.ErrorCode);
+            _memberId = joined.ErrorCode == ErrorCode.MemberIdRequired ? joined.MemberId : keepsId ? _memberId : "";
             await RestAsync(joined.ErrorCode);
             return;
         }
 
         (_memberId, _generation) = (joined.MemberId, joined.GenerationId);
+        RequireCoordinator(connection);
         var assignments = joined.Leader == _memberId && !joined.SkipAssignment ? Divide(joined.Members) : [];
         if (assignments.Count > 0)
         {
@@ -108,6 +148,7 @@ internal sealed class GroupMember(Load load, GroupModel group, string? instanceI
             return;
         }
 
+        RequireCoordinator(connection);
         (_isMember, _lastContact) = (true, Environment.TickCount64);
         if (!group.IsAssigned(_generation, instanceId ?? _memberId, synced.Assignment))
         {
@@ -135,9 +176,10 @@ internal sealed class GroupMember(Load load, GroupModel group, string? instanceI
     {
         _positions.Clear();
         // The leader may have divided topics that are gone, or there anew with fewer partitions.
-        var partitions = load.Topics.Present.Where(t => !t.IsGone).SelectMany(t => t.Partitions)
+        var partitions = load.Topics.Present.Where(t => !t.IsGone && t.IsKnownBy(connection.Node)).SelectMany(t => t.Partitions)
             .Where(p => assignment.AssignedPartitions.Exists(a => a.Topic == p.Topic.Name && a.Partitions.Contains(p.Index)))
             .Select(p => (Partition: p, Known: group.CommittedOf(p))).ToList();
+        RequireCoordinator(connection);
         if (partitions.Count == 0)
         {
             return;
@@ -177,6 +219,7 @@ internal sealed class GroupMember(Load load, GroupModel group, string? instanceI
             ? (await connection.AskAsync(
                 new HeartbeatRequest { GroupId = group.Name, GenerationId = _generation, MemberId = _memberId, GroupInstanceId = instanceId }, HeartbeatVersion)).ErrorCode
             : await CommitAsync(connection);
+        RequireCoordinator(connection);
         if (error == ErrorCode.None)
         {
             _lastContact = Environment.TickCount64;
@@ -200,7 +243,7 @@ internal sealed class GroupMember(Load load, GroupModel group, string? instanceI
             _positions.Remove(gone);
         }
 
-        var topics = _positions.Keys.GroupBy(p => p.Topic).Where(t => !byName || t.Key.TryEnterByName()).ToList();
+        var topics = _positions.Keys.GroupBy(p => p.Topic).Where(t => t.Key.IsKnownBy(connection.Node) && (!byName || t.Key.TryEnterByName())).ToList();
         try
         {
             foreach (var partition in topics.SelectMany(t => t))
@@ -276,7 +319,7 @@ internal sealed class GroupMember(Load load, GroupModel group, string? instanceI
             case ErrorCode.NotCoordinator or ErrorCode.CoordinatorLoadInProgress or ErrorCode.CoordinatorNotAvailable:
                 await Task.Delay(50);
                 return;
-            case var passing when Load.IsPassing(passing):
+            case var passing when load.IsPassing(passing):
                 await Task.Delay(50);
                 return;
             default:

@@ -8,18 +8,28 @@ namespace FlyMQ.Verification.Actors;
 /// <summary>Asks until there is an answer, over the connection it has or a new one. Not thread-safe.</summary>
 internal sealed class PatientClient(Load load, string clientId) : IDisposable
 {
-    private BrokerConnection? _connection;
+    private readonly Connections _connections = new(load, clientId);
 
     /// <param name="ask">Null when it has to be asked again.</param>
-    public async Task<T> AskAsync<T>(Func<BrokerConnection, Task<T?>> ask)
+    /// <param name="partition">In a cluster its leader is asked, as long as its topic is there. Null for any node.</param>
+    public async Task<T> AskAsync<T>(Func<BrokerConnection, Task<T?>> ask, PartitionLedger? partition = null)
         where T : struct
     {
         while (true)
         {
-            _connection ??= await load.ConnectAsync(clientId);
+            if (load.Context.IsCluster && partition is { IsOver: true })
+            {
+                return default;
+            }
+
+            if (await _connections.ToAsync(partition?.Leader(byName: true) ?? load.AnyNode(Random.Shared)) is not { } connection)
+            {
+                continue;
+            }
+
             try
             {
-                if (await ask(_connection) is { } answer)
+                if (await ask(connection) is { } answer)
                 {
                     return answer;
                 }
@@ -36,13 +46,9 @@ internal sealed class PatientClient(Load load, string clientId) : IDisposable
                 load.Report(Wrong.Unanswered, "an answer", unanswered.Message);
             }
 
-            Dispose();
+            _connections.Drop(connection);
         }
     }
 
-    public void Dispose()
-    {
-        _connection?.Dispose();
-        _connection = null;
-    }
+    public void Dispose() => _connections.Dispose();
 }

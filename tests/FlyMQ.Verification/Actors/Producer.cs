@@ -11,7 +11,7 @@ namespace FlyMQ.Verification.Actors;
 
 /// <summary>
 /// One producer: writes to some partitions over one connection at a time, until its plan is done. An idempotent one sends again what has no answer; another one
-/// leaves it in doubt.
+/// leaves it in doubt. In a cluster it goes from leader to leader, and has each one's answers before it goes on.
 /// </summary>
 internal sealed class Producer(Load load, ProducerPlan plan, int number, Random random)
 {
@@ -26,13 +26,20 @@ internal sealed class Producer(Load load, ProducerPlan plan, int number, Random 
     // Batches that have to be sent again before anything new.
     private List<SentBatch> _again = [];
     private BatchBytes _bytes = new(plan, -1, -1);
+    private bool _hasId;
     private int _requests;
+    private int _visits;
     private long _lastProgress = Environment.TickCount64;
 
     private short Version => plan.ByName ? ByNameVersion : ByIdVersion;
 
+    // A lane may be full of batches in doubt, so visits without a request count too.
+    private bool HasSentAll => Math.Max(_requests, _visits) >= plan.Requests;
+
     public async Task RunAsync(CancellationToken stop)
     {
+        // A request by name that was given up could reach the next incarnation of its topic.
+        using var connections = new Connections(load, $"producer-{number}") { IsImpatient = load.Context.IsCluster && !plan.ByName };
         foreach (var partition in load.Topics.Choose(random, plan.Partitions))
         {
             _lanes.Add(partition.OpenLane(number, plan.Promise));
@@ -42,7 +49,12 @@ internal sealed class Producer(Load load, ProducerPlan plan, int number, Random 
         {
             while (!IsDone(stop))
             {
-                await ConnectedAsync(stop);
+                if (await connections.ToAsync(ChooseLeader()) is { } connection && !await ConnectedAsync(connection, stop))
+                {
+                    connections.Drop(connection);
+                }
+
+                await load.RestAsync(random);
             }
         }
         finally
@@ -52,30 +64,48 @@ internal sealed class Producer(Load load, ProducerPlan plan, int number, Random 
     }
 
     private bool IsDone(CancellationToken stop)
-        => _again.Count == 0 && _inFlight.Count == 0 && (_requests >= plan.Requests || stop.IsCancellationRequested || _lanes.All(l => l.Ledger.IsOver));
+        => _again.Count == 0 && _inFlight.Count == 0 && (HasSentAll || stop.IsCancellationRequested || _lanes.All(l => l.Ledger.IsOver));
 
-    private async Task ConnectedAsync(CancellationToken stop)
+    private int ChooseLeader()
     {
-        using var connection = await load.ConnectAsync($"producer-{number}");
+        if (!load.Context.IsCluster)
+        {
+            return Route.NoNode;
+        }
+
+        // No node leads the partitions of a deleted topic.
+        _again.RemoveAll(b => b.Lane.Ledger.IsOver);
+        List<Lane> lanes = _again.Count > 0 ? [.. _again.Select(b => b.Lane)] : _lanes.FindAll(l => !l.Ledger.IsOver);
+        return lanes.Count == 0 ? Route.NoNode : lanes[random.Next(lanes.Count)].Ledger.Leader(plan.ByName);
+    }
+
+    /// <returns>False when the connection is lost.</returns>
+    private async Task<bool> ConnectedAsync(BrokerConnection connection, CancellationToken stop)
+    {
         _lastProgress = Environment.TickCount64;
         try
         {
-            if (plan.Promise == Promise.Once && _requests == 0 && _again.Count == 0)
+            if (plan.Promise == Promise.Once && !_hasId)
             {
                 var id = await connection.AskAsync(new InitProducerIdRequest { TransactionTimeoutMs = 60_000 }, InitVersion);
                 if (id.ErrorCode != ErrorCode.None)
                 {
+                    load.RequireRetriable(id.ErrorCode, "a producer id");
                     await Task.Delay(100, CancellationToken.None);
-                    return;
+                    return true;
                 }
 
-                _bytes = new BatchBytes(plan, id.ProducerId, id.ProducerEpoch);
+                (_bytes, _hasId) = (new BatchBytes(plan, id.ProducerId, id.ProducerEpoch), true);
             }
 
-            while (!IsDone(stop))
+            var steps = load.Context.IsCluster ? random.Next(1, plan.InFlight + 2) : long.MaxValue;
+            for (; !IsDone(stop) && (steps > 0 || _inFlight.Count > 0); steps--)
             {
-                await StepAsync(connection, stop);
+                await StepAsync(connection, maySend: steps > 0, stop);
             }
+
+            _visits++;
+            return true;
         }
         catch (Exception gone) when (gone is IOException or SocketException)
         {
@@ -87,11 +117,12 @@ internal sealed class Producer(Load load, ProducerPlan plan, int number, Random 
         }
 
         LoseConnection();
+        return false;
     }
 
-    private async Task StepAsync(BrokerConnection connection, CancellationToken stop)
+    private async Task StepAsync(BrokerConnection connection, bool maySend, CancellationToken stop)
     {
-        if (_inFlight.Count < plan.InFlight && !(_inFlight.Count > 0 && _again.Count > 0) && NextBatches(connection.Life, stop) is { Count: > 0 } batches)
+        if (maySend && _inFlight.Count < plan.InFlight && !(_inFlight.Count > 0 && _again.Count > 0) && NextBatches(connection.Life, connection.Node, stop) is { Count: > 0 } batches)
         {
             await SendAsync(connection, batches);
             return;
@@ -108,27 +139,26 @@ internal sealed class Producer(Load load, ProducerPlan plan, int number, Random 
         await SettleAsync(_inFlight.Dequeue(), response);
     }
 
-    private List<SentBatch> NextBatches(int life, CancellationToken stop)
+    private List<SentBatch> NextBatches(int life, int node, CancellationToken stop)
     {
         if (_again.Count > 0)
         {
             // One batch of each partition, in order: the rest follows.
-            var again = _again.DistinctBy(b => b.Lane).ToList();
+            var again = _again.DistinctBy(b => b.Lane).Where(b => Leads(node, b.Lane) && b.Lane.Ledger.TrySendAgain(b, life, node)).ToList();
             _again = [.. _again.Except(again)];
-            again.ForEach(b => b.Lane.Ledger.SendAgain(b, life));
             return again;
         }
 
         var batches = new List<SentBatch>();
-        if (_requests >= plan.Requests || stop.IsCancellationRequested)
+        if (HasSentAll || stop.IsCancellationRequested)
         {
             return batches;
         }
 
         var sentMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
-        foreach (var lane in _lanes)
+        foreach (var lane in _lanes.Where(l => Leads(node, l)))
         {
-            if ((_lanes.Count == 1 || random.Next(2) == 0) && lane.Ledger.Send(lane, random.Next(1, plan.BatchRecords + 1), sentMs, life) is { } batch)
+            if ((_lanes.Count == 1 || random.Next(2) == 0) && lane.Ledger.Send(lane, random.Next(1, plan.BatchRecords + 1), sentMs, life, node) is { } batch)
             {
                 batches.Add(batch);
             }
@@ -137,9 +167,11 @@ internal sealed class Producer(Load load, ProducerPlan plan, int number, Random 
         return batches;
     }
 
+    private bool Leads(int node, Lane lane) => lane.Ledger.Leader(plan.ByName) == node;
+
     private async Task SendAsync(BrokerConnection connection, List<SentBatch> batches)
     {
-        var request = new ProduceRequest { Acks = (short)(plan.Promise switch { Promise.Nothing => 0, Promise.KeptByLeader => 1, _ => -1 }), TimeoutMs = 60_000 };
+        var request = new ProduceRequest { Acks = (short)(plan.Promise switch { Promise.Nothing => 0, Promise.KeptByLeader => 1, _ => -1 }), TimeoutMs = load.Context.IsCluster ? 5000 : 60_000 };
         var sent = new List<SentBatch>();
         foreach (var topic in batches.GroupBy(b => b.Lane.Ledger.Topic))
         {
@@ -212,12 +244,12 @@ internal sealed class Producer(Load load, ProducerPlan plan, int number, Random 
         {
             partition.Report(Wrong.Sequence, -1, $"number {batch.First} of producer {number} to be accepted", $"{error}: {message}");
         }
-        else if (isInSequence && (!Load.IsPassing(error) || wait > Patience.TotalMilliseconds))
+        else if (isInSequence && (!load.IsPassing(error) || wait > Patience.TotalMilliseconds))
         {
             partition.Report(Wrong.Refused, -1, "a batch to be accepted", $"{error}: {message} (nothing was accepted for {wait} ms)");
         }
 
-        if (plan.Promise == Promise.Once && !partition.IsOver && !_broken.Contains(batch.Lane) && (Load.IsPassing(error) || !isInSequence))
+        if (plan.Promise == Promise.Once && !partition.IsOver && !_broken.Contains(batch.Lane) && (load.IsPassing(error) || !isInSequence))
         {
             _again = [.. _again.Append(batch).OrderBy(b => b.First)];
             return;

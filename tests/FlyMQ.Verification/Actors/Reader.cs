@@ -22,30 +22,45 @@ internal sealed class Reader(Load load, int number, int readers, Random random)
     {
         while (!stop.IsCancellationRequested)
         {
-            using var connection = await load.ConnectAsync($"reader-{number}");
-            try
+            using var connections = new Connections(load, $"reader-{number}") { IsImpatient = load.Context.IsCluster && random.Next(2) == 0 };
+            var requests = random.Next(100, load.Context.IsCluster ? 500 : 5000);
+            var byName = random.Next(2) == 0;
+            for (var i = 0; i < requests && !stop.IsCancellationRequested; i++)
             {
-                var requests = random.Next(100, 5000);
-                var byName = random.Next(2) == 0;
-                for (var i = 0; i < requests && !stop.IsCancellationRequested; i++)
+                if (await connections.ToAsync(load.AnyNode(random)) is { } connection && !await TryFetchAsync(connection, byName))
                 {
-                    await FetchAsync(connection, byName);
+                    connections.Drop(connection);
+                    break;
                 }
-            }
-            catch (Exception gone) when (gone is IOException or SocketException)
-            {
-                // The broker ended.
-            }
-            catch (UnansweredException unanswered)
-            {
-                load.Report(Wrong.Unanswered, "an answer", unanswered.Message);
+
+                await load.RestAsync(random);
             }
         }
     }
 
+    /// <returns>False when the connection is lost.</returns>
+    private async Task<bool> TryFetchAsync(BrokerConnection connection, bool byName)
+    {
+        try
+        {
+            await FetchAsync(connection, byName);
+            return true;
+        }
+        catch (Exception gone) when (gone is IOException or SocketException)
+        {
+            // The broker ended.
+        }
+        catch (UnansweredException unanswered)
+        {
+            load.Report(Wrong.Unanswered, "an answer", unanswered.Message);
+        }
+
+        return false;
+    }
+
     private async Task FetchAsync(BrokerConnection connection, bool byName)
     {
-        var plans = ChoosePartitions(connection.Life);
+        var plans = ChoosePartitions(load.Cluster?.HealedLife ?? connection.Life, connection.Node);
         if (plans.Count == 0)
         {
             await Task.Delay(10, CancellationToken.None);
@@ -58,7 +73,10 @@ internal sealed class Reader(Load load, int number, int readers, Random random)
             Topics = [.. plans.GroupBy(p => p.Partition.Topic).Select(t => new FetchRequest.FetchTopic
             {
                 Topic = t.Key.Name, TopicId = t.Key.Id,
-                Partitions = [.. t.Select(p => new FetchRequest.FetchPartition { Partition = p.Partition.Index, FetchOffset = p.Offset, PartitionMaxBytes = random.Next(1, 1 << 20) })],
+                Partitions = [.. t.Select(p => new FetchRequest.FetchPartition
+                {
+                    Partition = p.Partition.Index, CurrentLeaderEpoch = p.Route.Epoch, FetchOffset = p.Offset, PartitionMaxBytes = random.Next(1, 1 << 20),
+                })],
             })],
         };
         var response = await connection.AskAsync(request, byName ? ByNameVersion : ByIdVersion);
@@ -67,30 +85,30 @@ internal sealed class Reader(Load load, int number, int readers, Random random)
             load.Report(Wrong.Refused, "a fetch to be answered", $"{response.ErrorCode}");
         }
 
-        var outOfRange = new List<FetchPlan>();
+        var needBounds = new List<FetchPlan>();
         foreach (var plan in plans)
         {
             var topic = plan.Partition.Topic;
             var answer = response.Responses.Find(t => byName ? t.Topic == topic.Name : t.TopicId == topic.Id)?.Partitions.Find(p => p.PartitionIndex == plan.Partition.Index);
             if (answer is not null && Take(plan, answer))
             {
-                outOfRange.Add(plan);
+                needBounds.Add(plan);
             }
         }
 
         // The answers' bytes are not needed any more.
-        foreach (var plan in outOfRange)
+        foreach (var plan in needBounds)
         {
             await AskBoundsAsync(connection, plan);
         }
     }
 
-    /// <returns>True when the log does not reach to the offset that was asked for.</returns>
-    private static bool Take(FetchPlan plan, FetchResponse.PartitionData answer)
+    /// <returns>True when the log does not reach to the offset that was asked for, or its true end is of interest.</returns>
+    private bool Take(FetchPlan plan, FetchResponse.PartitionData answer)
     {
         if (answer.ErrorCode != ErrorCode.None)
         {
-            if (answer.ErrorCode != ErrorCode.OffsetOutOfRange && !Load.IsPassing(answer.ErrorCode))
+            if (answer.ErrorCode != ErrorCode.OffsetOutOfRange && !load.IsPassing(answer.ErrorCode))
             {
                 plan.Partition.Report(Wrong.Refused, plan.Offset, "records", $"{answer.ErrorCode}");
             }
@@ -105,7 +123,7 @@ internal sealed class Reader(Load load, int number, int readers, Random random)
         }
 
         plan.Partition.SeeBounds(plan, answer.LogStartOffset, answer.HighWatermark);
-        return false;
+        return plan.MayLag && (!plan.Partition.IsReadIn(plan.Life) || random.Next(20) == 0);
     }
 
     /// <summary>Checks a batch and tells its partition.</summary>
@@ -140,37 +158,39 @@ internal sealed class Reader(Load load, int number, int readers, Random random)
         }
     }
 
-    private static async Task AskBoundsAsync(BrokerConnection connection, FetchPlan before)
+    private async Task AskBoundsAsync(BrokerConnection connection, FetchPlan before)
     {
         // Planned anew: the log may have moved since, and the answer is held against what is known now.
         var plan = before.Partition.Observe(before.Life);
-        var start = await AskOffsetAsync(connection, plan.Partition, Earliest);
-        var end = await AskOffsetAsync(connection, plan.Partition, -1);
+        var start = await AskOffsetAsync(connection, plan, Earliest);
+        var end = await AskOffsetAsync(connection, plan, -1);
         if (start is { } first && end is { } last)
         {
             plan.Partition.SeeBounds(plan, first, last);
         }
     }
 
-    private static async Task<long?> AskOffsetAsync(BrokerConnection connection, PartitionLedger partition, long timestamp)
+    private async Task<long?> AskOffsetAsync(BrokerConnection connection, FetchPlan plan, long timestamp)
     {
+        var partition = plan.Partition;
         var request = new ListOffsetsRequest
         {
             ReplicaId = -1,
-            Topics = [new() { Name = partition.Topic.Name, Partitions = [new() { PartitionIndex = partition.Index, Timestamp = timestamp }] }],
+            Topics = [new() { Name = partition.Topic.Name, Partitions = [new() { PartitionIndex = partition.Index, CurrentLeaderEpoch = plan.Route.Epoch, Timestamp = timestamp }] }],
         };
         var answer = (await connection.AskAsync(request, ListOffsetsVersion)).Topics[0].Partitions[0];
+        load.RequireRetriable(answer.ErrorCode, "the bounds of a log");
         return answer.ErrorCode == ErrorCode.None ? answer.Offset : null;
     }
 
-    private List<FetchPlan> ChoosePartitions(int life)
+    private List<FetchPlan> ChoosePartitions(int life, int node)
     {
         var partitions = load.Topics.Present.Where(t => t.Number % readers == number).SelectMany(t => t.Partitions).ToList();
         var plans = new List<FetchPlan>();
         for (var i = 0; i < partitions.Count && plans.Count < PartitionsPerFetch; i++)
         {
             var partition = partitions[_nextPartition++ % partitions.Count];
-            if (!partition.IsOver && (partition.IsWorthReading(life) || random.Next(50) == 0))
+            if (!partition.IsOver && partition.Leader(byName: true) == node && (partition.IsWorthReading(life) || random.Next(50) == 0))
             {
                 plans.Add(partition.NextFetch(life, random));
             }

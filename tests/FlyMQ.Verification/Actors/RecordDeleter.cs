@@ -17,6 +17,7 @@ internal sealed class RecordDeleter(Load load, Random random)
         while (!stop.IsCancellationRequested)
         {
             await Task.Delay(20, CancellationToken.None);
+            await load.RestAsync(random, times: 4);
             foreach (var partition in load.Topics.Choose(random, 8))
             {
                 if (partition.ChooseDeletion(random) is { } offset)
@@ -46,14 +47,14 @@ internal sealed class RecordDeleter(Load load, Random random)
             {
                 partition.Deleted(offset, answer.LowWatermark);
             }
-            else if (!Load.IsPassing(answer.ErrorCode))
+            else if (!load.IsPassing(answer.ErrorCode))
             {
                 partition.Report(Wrong.Refused, offset, "records to be deleted", $"{answer.ErrorCode}");
                 return true;
             }
 
             return answer.ErrorCode == ErrorCode.None || partition.IsOver ? true : null;
-        });
+        }, partition);
         partition.Topic.LeaveByName();
     }
 }

@@ -17,26 +17,31 @@ internal sealed class TimeSeeker(Load load, Random random)
         while (!stop.IsCancellationRequested)
         {
             await Task.Delay(random.Next(10), CancellationToken.None);
+            await load.RestAsync(random, times: 8);
             foreach (var partition in load.Topics.Choose(random, 8))
             {
                 if (partition.ChooseTime(random) is { } time)
                 {
-                    await SeekAsync(partition, time.TimestampMs, time.Offset);
+                    await SeekAsync(partition, time.TimestampMs, time.Offset, time.Start);
                 }
             }
         }
     }
 
-    private async Task SeekAsync(PartitionLedger partition, long timestampMs, long expected)
+    private async Task SeekAsync(PartitionLedger partition, long timestampMs, long expected, long knownStart)
     {
+        var epoch = partition.Route.Epoch;
         ListOffsetsRequest For(long time) => new()
         {
-            ReplicaId = -1, Topics = [new() { Name = partition.Topic.Name, Partitions = [new() { PartitionIndex = partition.Index, Timestamp = time }] }],
+            ReplicaId = -1, Topics = [new() { Name = partition.Topic.Name, Partitions = [new() { PartitionIndex = partition.Index, CurrentLeaderEpoch = epoch, Timestamp = time }] }],
         };
         await _client.AskAsync<bool>(async connection =>
         {
             var answer = (await connection.AskAsync(For(timestampMs), Version)).Topics[0].Partitions[0];
-            if (answer.ErrorCode != ErrorCode.None || answer.Offset == expected)
+            load.RequireRetriable(answer.ErrorCode, "a search by time");
+            // A new leader may still have records that its predecessor had deleted without acknowledging it.
+            var isDeleted = load.Context.IsCluster && answer.Offset >= 0 && answer.Offset < knownStart;
+            if (answer.ErrorCode != ErrorCode.None || answer.Offset == expected || isDeleted)
             {
                 return true;
             }
@@ -49,7 +54,7 @@ internal sealed class TimeSeeker(Load load, Random random)
             }
 
             return true;
-        });
+        }, partition);
         Interlocked.Increment(ref load.Tally.TimeLookups);
     }
 }

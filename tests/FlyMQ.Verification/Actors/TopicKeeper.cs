@@ -28,6 +28,7 @@ internal sealed class TopicKeeper(Load load, int number, int keepers, Random ran
         while (!stop.IsCancellationRequested)
         {
             await Task.Delay(random.Next(100, 2000), CancellationToken.None);
+            await load.RestAsync(random, times: 100, stop);
             var topic = load.Topics[(random.Next(load.Topics.Count / keepers) * keepers) + number];
             if (topic is { IsEvidence: false } && !stop.IsCancellationRequested)
             {
@@ -59,7 +60,7 @@ internal sealed class TopicKeeper(Load load, int number, int keepers, Random ran
             [
                 new()
                 {
-                    Name = name, NumPartitions = profile.Partitions, ReplicationFactor = 1,
+                    Name = name, NumPartitions = profile.Partitions, ReplicationFactor = (short)(load.Context.IsCluster ? -1 : 1),
                     Configs = [.. profile.Configs().Select(c => new CreateTopicsRequest.CreatableTopicConfig { Name = c.Key, Value = c.Value })],
                 },
             ],
@@ -77,7 +78,7 @@ internal sealed class TopicKeeper(Load load, int number, int keepers, Random ran
                 return metadata.Topics[0].ErrorCode == ErrorCode.None ? metadata.Topics[0].TopicId : null;
             }
 
-            if (answer.ErrorCode != ErrorCode.None && !Load.IsPassing(answer.ErrorCode))
+            if (answer.ErrorCode != ErrorCode.None && !load.IsPassing(answer.ErrorCode))
             {
                 load.Report(Wrong.Refused, $"{name} to be created", $"{answer.ErrorCode}: {answer.ErrorMessage}");
             }
@@ -99,7 +100,7 @@ internal sealed class TopicKeeper(Load load, int number, int keepers, Random ran
             var request = new DeleteTopicsRequest { Topics = [byName ? new() { Name = topic.Name } : new() { TopicId = topic.Id }], TimeoutMs = 60_000 };
             var answer = (await connection.AskAsync(request, DeleteVersion)).Responses[0];
             var isGone = answer.ErrorCode is ErrorCode.UnknownTopicId or ErrorCode.UnknownTopicOrPartition && wasRepeated;
-            if (answer.ErrorCode != ErrorCode.None && !isGone && !Load.IsPassing(answer.ErrorCode))
+            if (answer.ErrorCode != ErrorCode.None && !isGone && !load.IsPassing(answer.ErrorCode))
             {
                 load.Report(Wrong.Refused, $"{topic.Name} to be deleted", $"{answer.ErrorCode}: {answer.ErrorMessage}");
             }

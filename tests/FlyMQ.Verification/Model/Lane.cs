@@ -116,6 +116,16 @@ internal sealed class Lane(PartitionLedger ledger, int producer, Promise promise
         }
     }
 
+    /// <summary>The reader has read these offsets. A batch that was acknowledged with one of them had to be there.</summary>
+    public void SettleRead(long start, long end)
+    {
+        foreach (var batch in _unsettled.FindAll(b => b.Outcome == Outcome.Acknowledged && b.Offset >= start && b.Offset < end))
+        {
+            _unsettled.Remove(batch);
+            ReportLost(batch, "other records there");
+        }
+    }
+
     /// <summary>Retention deleted what nobody had read.</summary>
     /// <returns>The first of those batches that it may not have deleted yet.</returns>
     public SentBatch? DeleteBefore(long start, long youngestMs)
@@ -127,7 +137,7 @@ internal sealed class Lane(PartitionLedger ledger, int producer, Promise promise
             if (batch.Outcome == Outcome.Acknowledged && batch.Offset >= 0 && batch.Offset < start)
             {
                 _unsettled.RemoveAt(i);
-                early = batch.SentMs > youngestMs ? batch : early;
+                early = batch.SentMs > youngestMs && !Ledger.MayHaveLost(batch) ? batch : early;
             }
         }
 
@@ -156,7 +166,13 @@ internal sealed class Lane(PartitionLedger ledger, int producer, Promise promise
         }
     }
 
-    private void ReportLost(SentBatch batch, string found) => Ledger.Report(Wrong.Lost, batch.Offset, $"{Name(batch)}, acknowledged in life {batch.Life} ({Promise})", found);
+    private void ReportLost(SentBatch batch, string found)
+    {
+        if (!Ledger.TryExcuseLoss(batch))
+        {
+            Ledger.Report(Wrong.Lost, batch.Offset, $"{Name(batch)}, acknowledged in life {batch.Life} ({Promise})", found);
+        }
+    }
 
     private string Name(SentBatch batch) => $"numbers {batch.First} to {batch.First + batch.Count - 1} of producer {Producer}";
 }

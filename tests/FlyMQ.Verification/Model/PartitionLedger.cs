@@ -4,7 +4,7 @@ namespace FlyMQ.Verification.Model;
 /// Everything that is known of one partition: what its producers sent and were told, what was read, and how far its start and end have come. Producers and the
 /// partition's one reader meet here; its lock guards it all, lanes and batches included.
 /// </summary>
-internal sealed class PartitionLedger(TopicModel topic, int index, LoadContext context)
+internal sealed partial class PartitionLedger(TopicModel topic, int index, LoadContext context)
 {
     // Less than the smallest retention.bytes: then retention by size may never delete what was not read.
     private const long MaxUnreadBytes = 1 << 20;
@@ -61,21 +61,30 @@ internal sealed class PartitionLedger(TopicModel topic, int index, LoadContext c
         }
     }
 
-    /// <summary>A new batch; null while readers are too far behind, or the log is as large as it may become.</summary>
-    public SentBatch? Send(Lane lane, int count, long sentMs, int life)
+    /// <summary>A new batch; null while readers are too far behind, or the log is as large as it may become, or another node leads.</summary>
+    public SentBatch? Send(Lane lane, int count, long sentMs, int life, int node = Route.NoNode)
     {
         lock (_gate)
         {
             var hasRoom = !IsOver && _history.Bytes < MaxBytes && lane.UnsettledBatches < MaxUnsettledBatches && _lanes.Values.Sum(l => l.UnreadBytes) < MaxUnreadBytes;
-            return hasRoom ? lane.Send(count, sentMs, life) : null;
+            var batch = hasRoom && _route.Node == node ? lane.Send(count, sentMs, life) : null;
+            batch?.LeaderEpoch = _route.Epoch;
+            return batch;
         }
     }
 
-    public void SendAgain(SentBatch batch, int life)
+    /// <returns>False if another node leads.</returns>
+    public bool TrySendAgain(SentBatch batch, int life, int node)
     {
         lock (_gate)
         {
-            batch.Life = life;
+            if (_route.Node != node)
+            {
+                return false;
+            }
+
+            (batch.Life, batch.LeaderEpoch) = (life, _route.Epoch);
+            return true;
         }
     }
 
@@ -90,9 +99,11 @@ internal sealed class PartitionLedger(TopicModel topic, int index, LoadContext c
 
             Interlocked.Add(ref context.Tally.Acknowledged, batch.Count);
             batch.Lane.Acknowledge(batch, offset, _start, _next);
-            if (offset >= 0)
+            // In a cluster acks=1 is answered before the records are committed.
+            if (offset >= 0 && !(context.IsCluster && batch.Lane.Promise == Promise.KeptByLeader))
             {
                 _end = Math.Max(_end, offset + batch.Count);
+                SeeInEpoch(batch.LeaderEpoch, start: 0, offset + batch.Count);
             }
 
             DropWhenSettled(batch.Lane);
@@ -116,7 +127,7 @@ internal sealed class PartitionLedger(TopicModel topic, int index, LoadContext c
             if (_readLife != life)
             {
                 _readLife = life;
-                _cursor = _history.Count == 0 ? _next : _history[Math.Max(0, _history.Count - BatchesReadAgainAfterStart)].Base;
+                _cursor = context.IsCluster ? _start : _history.Count == 0 ? _next : _history[Math.Max(0, _history.Count - BatchesReadAgainAfterStart)].Base;
             }
             else if (_cursor == _next && _next > _start && random.Next(200) == 0)
             {
@@ -124,7 +135,7 @@ internal sealed class PartitionLedger(TopicModel topic, int index, LoadContext c
             }
 
             _cursor = Math.Max(_cursor, _start);
-            return new FetchPlan(this, _cursor, _start, _end, life);
+            return context.IsCluster ? Plan(life) with { KnownEnd = _endInEpoch, MayLag = true } : Plan(life);
         }
     }
 
@@ -196,7 +207,7 @@ internal sealed class PartitionLedger(TopicModel topic, int index, LoadContext c
     {
         lock (_gate)
         {
-            return new FetchPlan(this, _cursor, _start, _end, life);
+            return Plan(life);
         }
     }
 
@@ -221,7 +232,13 @@ internal sealed class PartitionLedger(TopicModel topic, int index, LoadContext c
             }
 
             _end = Math.Max(_end, end);
-            if (_cursor == end && _next == end)
+            SeeInEpoch(plan.Route.Epoch, start, end);
+            if (context.IsCluster)
+            {
+                SettleRead();
+            }
+
+            if (_cursor == end && _next == end && !plan.MayLag)
             {
                 SettleLivesBefore(plan.Life);
             }
@@ -258,6 +275,7 @@ internal sealed class PartitionLedger(TopicModel topic, int index, LoadContext c
             }
 
             Interlocked.Add(ref context.Tally.RecordsDeleted, Math.Max(0, lowWatermark - _start));
+            _startOfAllReplicas = Math.Max(_startOfAllReplicas, lowWatermark);
             SeeStart(_start, Math.Max(_start, lowWatermark));
         }
     }
@@ -298,6 +316,9 @@ internal sealed class PartitionLedger(TopicModel topic, int index, LoadContext c
             context.Findings.Add(new Finding(kind, Topic.Name, Index, offset, expected, found));
         }
     }
+
+    private FetchPlan Plan(int life)
+        => new(this, _cursor, context.IsCluster ? Math.Max(_startInEpoch, _startOfAllReplicas) : _start, _end, life) { Route = _route };
 
     private void FindAgain(in ReadBatch batch)
     {
@@ -370,6 +391,7 @@ internal sealed class PartitionLedger(TopicModel topic, int index, LoadContext c
 
     private void SettleLivesBefore(int life)
     {
+        _settledLife = life;
         foreach (var lane in _lanes.Values.ToList())
         {
             lane.SettleLivesBefore(life, _next);

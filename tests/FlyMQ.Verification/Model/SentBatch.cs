@@ -11,6 +11,8 @@ internal sealed class SentBatch(Lane lane, long first, int count, long sentMs, i
     public int Bytes { get; set; }
     /// <summary>The life of the broker in which it was sent last.</summary>
     public int Life { get; set; } = life;
+    /// <summary>The leader epoch that its producer knew when it sent the batch last.</summary>
+    public int LeaderEpoch { get; set; } = Route.None.Epoch;
     public Outcome Outcome { get; set; }
     /// <summary>The offset in the acknowledgement; −1 if it had none.</summary>
     public long Offset { get; set; } = -1;

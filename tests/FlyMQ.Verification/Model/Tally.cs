@@ -19,4 +19,10 @@ internal sealed class Tally
     /// <summary>Offsets that groups committed.</summary>
     public long Commits;
     public long FullDisks;
+    /// <summary>New leader epochs of the load's partitions.</summary>
+    public long LeaderChanges;
+    /// <summary>Records that were acknowledged with acks=1, and went with their leader.</summary>
+    public long LostWithLeader;
+    /// <summary>Records that all three stopped nodes have, with the same bytes.</summary>
+    public long Compared;
 }

@@ -6,6 +6,7 @@ internal sealed class TopicModel
     private readonly Lock _gate = new();
     private int _requestsByName;
     private bool _isClosing;
+    private int _knownBy;
 
     public TopicModel(int number, string name, int incarnation, Guid id, TopicProfile profile, LoadContext context)
     {
@@ -56,6 +57,12 @@ internal sealed class TopicModel
             return _requestsByName == 0;
         }
     }
+
+    /// <summary>A node's metadata shows this incarnation.</summary>
+    public void SeeAt(int node) => Interlocked.Or(ref _knownBy, 1 << node);
+
+    /// <summary>False while the topic's name may still mean the previous incarnation to a node.</summary>
+    public bool IsKnownBy(int node) => node == Route.NoNode || (Volatile.Read(ref _knownBy) & (1 << node)) != 0;
 
     public void Delete() => IsGone = true;
 }

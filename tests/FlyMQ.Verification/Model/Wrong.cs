@@ -41,4 +41,10 @@ internal enum Wrong
     Unanswered,
     /// <summary>A broker that ended by itself, did not start, or did not stop.</summary>
     Process,
+    /// <summary>Two leaders of a partition in one leader epoch.</summary>
+    Leader,
+    /// <summary>A cluster that does not replace a leader, or does not get its replicas in sync again.</summary>
+    Unhealed,
+    /// <summary>A replica that differs from the others, or from what was read.</summary>
+    Replica,
 }

@@ -12,7 +12,7 @@ namespace FlyMQ.Verification.Running;
 /// </summary>
 internal sealed partial class BrokerUnderTest : IAsyncDisposable
 {
-    private const int SigKill = 9, SigTerm = 15;
+    private const int SigKill = 9, SigTerm = 15, SigContinue = 18, SigStop = 19;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
 
     private readonly Lock _gate = new();
@@ -20,16 +20,19 @@ internal sealed partial class BrokerUnderTest : IAsyncDisposable
     private TaskCompletionSource<int> _up = NewSignal();
     private Process? _process;
 
-    public BrokerUnderTest(string binary)
+    public BrokerUnderTest(string binary, string? folder = null, string host = "127.0.0.1")
     {
         _binary = binary;
-        Folder = Directory.CreateTempSubdirectory("flymq-verify-").FullName;
+        Folder = (folder is null ? Directory.CreateTempSubdirectory("flymq-verify-") : Directory.CreateDirectory(folder)).FullName;
+        Host = host;
         Port = FreePorts.Take(4);
     }
 
     /// <summary>Holds the data folder and the broker's log.</summary>
     public string Folder { get; }
     public string LogFile => Path.Combine(Folder, "broker.log");
+    public string Host { get; }
+    /// <summary>The port for clients. The next one is for other nodes.</summary>
     public int Port { get; }
 
     /// <summary>The number of the present life, or of the last one.</summary>
@@ -64,8 +67,8 @@ internal sealed partial class BrokerUnderTest : IAsyncDisposable
         Dictionary<string, string> flags = new(settings)
         {
             ["data_dir"] = Path.Combine(DataFolder, "data"),
-            ["listeners"] = Invariant($"clients=127.0.0.1:{Port}"),
-            ["metadata.listen"] = Invariant($"127.0.0.1:{Port + 1}"),
+            ["listeners"] = Invariant($"clients={Host}:{Port}"),
+            ["metadata.listen"] = Invariant($"{Host}:{Port + 1}"),
             ["health.listen"] = Invariant($"127.0.0.1:{Port + 2}"),
             ["observability.metrics.listen"] = Invariant($"127.0.0.1:{Port + 3}"),
             ["admin.listen"] = "127.0.0.1:0",
@@ -116,6 +119,11 @@ internal sealed partial class BrokerUnderTest : IAsyncDisposable
         Signal(SigKill);
         await _process!.WaitForExitAsync();
     }
+
+    /// <summary>SIGSTOP: the process hangs, and its connections stay open.</summary>
+    public void Pause() => Signal(SigStop);
+
+    public void Resume() => Signal(SigContinue);
 
     /// <summary>SIGTERM and a clean end.</summary>
     /// <returns>Null, or what went wrong.</returns>

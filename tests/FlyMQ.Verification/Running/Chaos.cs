@@ -3,7 +3,7 @@ using FlyMQ.Verification.Model;
 namespace FlyMQ.Verification.Running;
 
 /// <summary>Starts the broker, and kills it, stops it, and kills it while it recovers, until the time is over. An interrupt cancels whatever it waits for.</summary>
-internal sealed class Chaos(BrokerUnderTest broker, SmallDisk? disk, Load load, LoadOptions options, Random random, CancellationToken interrupt)
+internal sealed class Chaos(BrokerUnderTest broker, SmallDisk? disk, Load load, LoadOptions options, Random random, CancellationToken interrupt) : IChaos
 {
     // Sizes of a journal's file and of the whole journal: small ones are written anew all the time.
     private static readonly (int File, int Journal)[] Journals = [(1 << 20, 2 << 20), (4 << 20, 16 << 20), (64 << 20, 256 << 20)];

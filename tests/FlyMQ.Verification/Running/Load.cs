@@ -1,5 +1,6 @@
 using FlyMQ.Protocol;
 using FlyMQ.Verification.Actors;
+using FlyMQ.Verification.Clusters;
 using FlyMQ.Verification.Model;
 using FlyMQ.Verification.Wire;
 
@@ -13,37 +14,62 @@ internal sealed class Load : IAsyncDisposable
     private static readonly TimeSpan Ending = TimeSpan.FromSeconds(120);
 
     private readonly LoadOptions _options;
-    private readonly BrokerUnderTest _broker;
+    private readonly BrokerUnderTest? _broker;
     private SmallDisk? _disk;
     private int _lastProducer;
 
     public Load(LoadOptions options, Action<Finding> found)
     {
         _options = options;
-        _broker = new BrokerUnderTest(options.Binary);
         Topics = new Topics(options.Topics);
-        Findings = new Findings(() => $"{DateTime.UtcNow:HH:mm:ss.fff} life {_broker.Life} sync={_broker.Sync}") { Found = found };
-        Context = new LoadContext(Findings, Tally);
+        Cluster = options.IsCluster ? new ClusterUnderTest(options, Topics) : null;
+        _broker = options.IsCluster ? null : new BrokerUnderTest(options.Binary);
+        Findings = new Findings(() => $"{DateTime.UtcNow:HH:mm:ss.fff} {Cluster?.Situation ?? $"life {_broker!.Life} sync={_broker.Sync}"}") { Found = found };
+        Context = new LoadContext(Findings, Tally, options.IsCluster);
     }
 
     public bool TopicsMayExpire => !_options.Avoid.HasFlag(Avoid.Retention);
 
+    /// <summary>Null for a single node.</summary>
+    public ClusterUnderTest? Cluster { get; }
     public Topics Topics { get; }
     public Tally Tally { get; } = new();
     public Findings Findings { get; }
     public LoadContext Context { get; }
 
     /// <summary>Data and log of the broker; deleted at the end unless something is wrong in them.</summary>
-    public string Folder => _broker.Folder;
+    public string Folder => Cluster?.Folder ?? _broker!.Folder;
 
     /// <summary>Errors that a client meets while a broker starts, ends, or has no room, and after which it tries again.</summary>
-    public static bool IsPassing(ErrorCode error) => error is ErrorCode.KafkaStorageError or ErrorCode.LeaderNotAvailable or ErrorCode.NotLeaderOrFollower
-        or ErrorCode.UnknownTopicOrPartition or ErrorCode.UnknownTopicId or ErrorCode.RequestTimedOut or ErrorCode.NotEnoughReplicas or ErrorCode.NotController;
+    public bool IsPassing(ErrorCode error) => error is ErrorCode.KafkaStorageError or ErrorCode.LeaderNotAvailable or ErrorCode.NotLeaderOrFollower
+        or ErrorCode.UnknownTopicOrPartition or ErrorCode.UnknownTopicId or ErrorCode.RequestTimedOut or ErrorCode.NotEnoughReplicas or ErrorCode.NotController
+        || (Cluster is not null && error is ErrorCode.NotEnoughReplicasAfterAppend or ErrorCode.FencedLeaderEpoch or ErrorCode.UnknownLeaderEpoch
+            or ErrorCode.OffsetNotAvailable or ErrorCode.NotCoordinator or ErrorCode.CoordinatorNotAvailable or ErrorCode.CoordinatorLoadInProgress);
 
-    public async Task<BrokerConnection> ConnectAsync(string clientId)
+    /// <summary>Reports an error of a cluster after which a client would not ask again.</summary>
+    public void RequireRetriable(ErrorCode error, string wanted)
     {
-        var connection = await BrokerConnection.OpenAsync(_broker, clientId, CancellationToken.None);
-        Interlocked.Increment(ref Tally.Connections);
+        if (Cluster is not null && error != ErrorCode.None && !IsPassing(error))
+        {
+            Report(Wrong.Refused, wanted, $"{error}");
+        }
+    }
+
+    public int AnyNode(Random random) => Cluster is null ? Route.NoNode : random.Next(1, ClusterUnderTest.Size + 1);
+
+    /// <summary>Keeps the load of a cluster light.</summary>
+    /// <param name="times">The mean rest as a multiple of <see cref="LoadOptions.RestMs"/>.</param>
+    /// <param name="stop">Ends the rest early.</param>
+    public Task RestAsync(Random random, int times, CancellationToken stop)
+        => _options.RestMs == 0 ? Task.CompletedTask : Task.WhenAny(Task.Delay(random.Next(2 * times * _options.RestMs), stop));
+
+    public Task RestAsync(Random random, int times = 1) => RestAsync(random, times, CancellationToken.None);
+
+    /// <summary>Waits for a single node. Null if a node of a cluster is away.</summary>
+    public async Task<BrokerConnection?> ConnectAsync(string clientId, int node)
+    {
+        var connection = Cluster is null ? await BrokerConnection.OpenAsync(_broker!, clientId, CancellationToken.None) : await Cluster.TryConnectAsync(node, clientId);
+        Interlocked.Add(ref Tally.Connections, connection is null ? 0 : 1);
         return connection;
     }
 
@@ -65,13 +91,14 @@ internal sealed class Load : IAsyncDisposable
 
     private async Task RunToTheEndAsync(CancellationToken interrupt)
     {
-        if (_options.DiskMegabytes > 0)
+        if (_broker is not null && _options.DiskMegabytes > 0)
         {
             _disk = await SmallDisk.MountAsync(_broker.DataFolder, _options.DiskMegabytes)
                 ?? throw new NotSupportedException("this user may not mount a file system in a namespace of its own");
         }
 
-        var chaos = new Chaos(_broker, _disk, this, _options, new Random(_options.Seed), interrupt);
+        var random = new Random(_options.Seed);
+        IChaos chaos = Cluster is null ? new Chaos(_broker!, _disk, this, _options, random, interrupt) : new ClusterChaos(Cluster, this, _options, random, interrupt);
         if (!await chaos.StartAsync())
         {
             return;
@@ -97,9 +124,11 @@ internal sealed class Load : IAsyncDisposable
                 await stopProducing.CancelAsync();
                 await Task.WhenAll(others).WaitAsync(Ending, interrupt);
                 // In a new life nothing is under way any more: what is not read now is not there.
-                if (await chaos.KillAndStartAsync())
+                if (await chaos.KillAndStartAsync() && await ReadTheRestAsync(interrupt) && chaos is ClusterChaos ofCluster)
                 {
-                    await ReadTheRestAsync(interrupt);
+                    await stopReading.CancelAsync();
+                    await Task.WhenAll(readers).WaitAsync(Ending, interrupt);
+                    await ofCluster.StopAndCompareAsync();
                 }
             }
         }
@@ -116,7 +145,7 @@ internal sealed class Load : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _broker.DisposeAsync();
+        await (Cluster?.EndAsync(keep: Findings.Count > 0) ?? _broker!.DisposeAsync());
         if (_disk is not null)
         {
             await _disk.DisposeAsync(keep: Findings.Count > 0);
@@ -148,19 +177,21 @@ internal sealed class Load : IAsyncDisposable
         }
     }
 
-    private async Task ReadTheRestAsync(CancellationToken interrupt)
+    private async Task<bool> ReadTheRestAsync(CancellationToken interrupt)
     {
         var end = DateTime.UtcNow + Ending;
-        while (Topics.Present.SelectMany(t => t.Partitions).FirstOrDefault(p => !p.IsSettled) is { } behind)
+        while (Topics.Present.SelectMany(t => t.Partitions).FirstOrDefault(p => !p.IsSettled || (Cluster is not null && !p.IsReadIn(Cluster.Life))) is { } behind)
         {
             if (DateTime.UtcNow > end)
             {
                 behind.Report(Wrong.Unanswered, -1, "all records to be read", $"some missing after {Ending.TotalSeconds} s");
-                return;
+                return false;
             }
 
             await Task.Delay(20, interrupt);
         }
+
+        return true;
     }
 
     private Random RandomOf(int actor) => new(unchecked((_options.Seed * 1_000_003) + actor));

@@ -1,3 +1,5 @@
+using FlyMQ.Verification.Clusters;
+
 namespace FlyMQ.Verification.Running;
 
 /// <summary>The options of a run.</summary>
@@ -23,6 +25,14 @@ internal sealed record LoadOptions
     public int MaxFindings { get; init; } = 100;
     /// <summary>The size of a file system in memory for the broker's data, which is filled now and then; 0 for the machine's own disk, which is not.</summary>
     public int DiskMegabytes { get; init; }
+    /// <summary>Three nodes in place of one.</summary>
+    public bool IsCluster { get; init; }
+    /// <summary>Each node has a network namespace. This process must be in one of its own.</summary>
+    public bool HasPrivateNetwork { get; init; }
+    /// <summary>The faults of a cluster in their order, however long they take. Null for all kinds, until the time is over.</summary>
+    public IReadOnlyList<Fault>? Faults { get; init; }
+    /// <summary>The mean time that a cluster's clients rest between their requests.</summary>
+    public int RestMs { get; init; }
     /// <summary>The broker's program.</summary>
     public required string Binary { get; init; }
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using FlyMQ.Verification.Clusters;
 using FlyMQ.Verification.Model;
 
 namespace FlyMQ.Verification.Running;
@@ -21,7 +22,7 @@ internal static class Soak
         var running = load.RunAsync(interrupt);
         while (await Task.WhenAny(running, Task.Delay(BetweenLines)) != running)
         {
-            await output.WriteLineAsync(Progress(load.Tally, clock.Elapsed, load.Findings.Count));
+            await output.WriteLineAsync(Progress(load, clock.Elapsed));
         }
 
         await running;
@@ -30,8 +31,8 @@ internal static class Soak
             await output.WriteLineAsync("interrupted: records that nobody has read yet are not verified");
         }
 
-        await output.WriteLineAsync(Progress(load.Tally, clock.Elapsed, load.Findings.Count));
-        await output.WriteLineAsync(Table(load.Tally, load.Findings));
+        await output.WriteLineAsync(Progress(load, clock.Elapsed));
+        await output.WriteLineAsync(Table(load));
         if (load.Findings.Count == 0)
         {
             return 0;
@@ -41,18 +42,30 @@ internal static class Soak
         return 1;
     }
 
+    private static string Progress(Load load, TimeSpan elapsed) => load.Cluster is { } cluster
+        ? Invariant($"{elapsed:hh\\:mm\\:ss}  acknowledged {load.Tally.Acknowledged:#,0}  verified {load.Tally.Verified:#,0}  wrong {load.Findings.Count}  {cluster.Situation}")
+        : Progress(load.Tally, elapsed, load.Findings.Count);
+
     private static string Progress(Tally tally, TimeSpan elapsed, int wrong) => Invariant(
         $"{elapsed:hh\\:mm\\:ss}  acknowledged {Millions(tally.Acknowledged)}  verified {Millions(tally.Verified)}  read again {Millions(tally.ReadAgain)}  kills {tally.Kills}  stops {tally.Stops}  topics {tally.TopicsCreated}  connections {tally.Connections}  wrong {wrong}");
 
-    public static string Table(Tally tally, Findings findings)
+    public static string Table(Load load)
     {
+        var (tally, findings) = (load.Tally, load.Findings);
+        (string, long)[] faults = load.Cluster is { } cluster
+            ?
+            [
+                ("records equal on three replicas", tally.Compared), ("acks=1 records gone with a leader", tally.LostWithLeader), ("new leader epochs", tally.LeaderChanges),
+                ("faults", cluster.Faults.Sum()), .. Enum.GetValues<Fault>().Select(f => ($"  {f}", cluster.Faults[(int)f])),
+            ]
+            : [("kills", tally.Kills), ("of these during recovery", tally.RecoveryKills), ("stops", tally.Stops), ("full disks", tally.FullDisks)];
         List<(string What, long Count)> rows =
         [
             ("records acknowledged", tally.Acknowledged), ("records verified", tally.Verified), ("records read again", tally.ReadAgain),
             ("records deleted", tally.RecordsDeleted), ("lookups by time", tally.TimeLookups),
             ("offsets committed by groups", tally.Commits),
             ("topics created", tally.TopicsCreated), ("connections", tally.Connections),
-            ("kills", tally.Kills), ("of these during recovery", tally.RecoveryKills), ("stops", tally.Stops), ("full disks", tally.FullDisks), ("wrong", findings.Count),
+            .. faults, ("wrong", findings.Count),
             .. findings.Counts.Select(c => ($"  {c.Key}", (long)c.Value)),
         ];
         return string.Join('\n', rows.Select(r => Invariant($"  {r.What,-36}{r.Count,14:#,0}")));

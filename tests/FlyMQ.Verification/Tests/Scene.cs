@@ -10,10 +10,10 @@ internal sealed class Scene
     private readonly Random _random = new(1);
     private readonly TopicModel _topic;
 
-    public Scene(TopicProfile? profile = null)
+    public Scene(TopicProfile? profile = null, bool isCluster = false)
     {
         Findings = new Findings(() => "");
-        var context = new LoadContext(Findings, Tally);
+        var context = new LoadContext(Findings, Tally, isCluster);
         _topic = new TopicModel(1, "orders", 1, Guid.NewGuid(), profile ?? new TopicProfile(2, -1, -1, 1000), context);
         Partition = _topic.Partitions[0];
         Other = _topic.Partitions[1];
@@ -30,7 +30,7 @@ internal sealed class Scene
 
     public SentBatch Send(Lane lane, int count = 3, long? sentMs = null)
     {
-        var batch = lane.Ledger.Send(lane, count, sentMs ?? DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), Life);
+        var batch = lane.Ledger.Send(lane, count, sentMs ?? DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), Life, lane.Ledger.Route.Node);
         Assert.NotNull(batch);
         batch.Bytes = 1000;
         return batch;

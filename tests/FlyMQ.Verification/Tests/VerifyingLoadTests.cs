@@ -69,7 +69,7 @@ public sealed class VerifyingLoadTests
     {
         await using var load = new Load(options, _ => { });
         await load.RunAsync();
-        TestContext.Current.TestOutputHelper?.WriteLine($"seed {options.Seed}\n{Soak.Table(load.Tally, load.Findings)}");
+        TestContext.Current.TestOutputHelper?.WriteLine($"seed {options.Seed}\n{Soak.Table(load)}");
         Assert.True(load.Findings.Count == 0, $"seed {options.Seed}, evidence in {load.Folder}\n{string.Join('\n', load.Findings.Kept)}");
         Assert.True(load.Tally.Verified > 1000, $"only {load.Tally.Verified} records were verified: that is no load");
     }

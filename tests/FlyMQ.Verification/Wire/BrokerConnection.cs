@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
 using FlyMQ.Protocol.Messages;
+using FlyMQ.Verification.Model;
 using FlyMQ.Verification.Running;
 
 namespace FlyMQ.Verification.Wire;
@@ -30,6 +31,29 @@ internal sealed class BrokerConnection : IDisposable
 
     /// <summary>The life of the broker that it leads to.</summary>
     public int Life { get; }
+
+    /// <summary>The node of a cluster that it leads to.</summary>
+    public int Node { get; private init; } = Route.NoNode;
+
+    /// <summary>After this time without an answer the connection counts as broken. Null for a client that waits.</summary>
+    public TimeSpan? GivesUpAfter { get; set; }
+
+    /// <summary>Connects to a node of a cluster; null if it takes no connection now.</summary>
+    public static async Task<BrokerConnection?> TryOpenAsync(IPEndPoint address, int node, int life, string clientId)
+    {
+        var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(3));
+        try
+        {
+            await socket.ConnectAsync(address, timeout.Token);
+            return new BrokerConnection(socket, clientId, life) { Node = node };
+        }
+        catch (Exception away) when (away is SocketException or OperationCanceledException)
+        {
+            socket.Dispose();
+            return null;
+        }
+    }
 
     /// <summary>Waits until the broker is up, then connects.</summary>
     public static async Task<BrokerConnection> OpenAsync(BrokerUnderTest broker, string clientId, CancellationToken cancel)
@@ -83,7 +107,7 @@ internal sealed class BrokerConnection : IDisposable
         }
         catch (OperationCanceledException)
         {
-            throw new UnansweredException($"{TRequest.Api.Name}: the broker did not take the request within {Patience.TotalSeconds} s");
+            throw Silence($"{TRequest.Api.Name}: the broker did not take the request");
         }
     }
 
@@ -106,7 +130,7 @@ internal sealed class BrokerConnection : IDisposable
         }
         catch (OperationCanceledException)
         {
-            throw new UnansweredException($"{TResponse.Api.Name}: no answer within {Patience.TotalSeconds} s");
+            throw Silence($"{TResponse.Api.Name}: no answer");
         }
     }
 
@@ -119,6 +143,10 @@ internal sealed class BrokerConnection : IDisposable
     // Long, for the machine may be busy with other work: only a broker that has stopped answering takes so much.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
 
+    private Exception Silence(string what) => GivesUpAfter is null
+        ? new UnansweredException($"{what} within {Patience.TotalSeconds} s{(Node == Route.NoNode ? "" : $" (node {Node})")}")
+        : new IOException(what);
+
     private CancellationToken BeginWaiting()
     {
         if (!_patience.TryReset())
@@ -127,7 +155,7 @@ internal sealed class BrokerConnection : IDisposable
             _patience = new CancellationTokenSource();
         }
 
-        _patience.CancelAfter(Patience);
+        _patience.CancelAfter(GivesUpAfter ?? Patience);
         return _patience.Token;
     }
 

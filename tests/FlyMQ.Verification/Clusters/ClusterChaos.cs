@@ -1,0 +1,343 @@
+using System.Diagnostics;
+using FlyMQ.Protocol.Messages.Cluster;
+using FlyMQ.Verification.Model;
+using FlyMQ.Verification.Running;
+
+namespace FlyMQ.Verification.Clusters;
+
+/// <summary>
+/// Makes one fault after the other, and holds the cluster to replacing leaders and to healing without help. A fault may
+/// follow before the last one has healed. A wipe stands alone, because the cluster survives one lost folder at a time.
+/// </summary>
+internal sealed class ClusterChaos(
+    ClusterUnderTest cluster,
+    Load load,
+    LoadOptions options,
+    Random random,
+    CancellationToken interrupt
+) : IChaos
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
+
+    private readonly HashSet<int> _running = [];
+    private Task[] _routes = [];
+    private Func<Task?> _failedClient = () => null;
+    private bool _isHealed;
+
+    private bool IsScripted => options.Faults is not null;
+
+    public Task<bool> StartAsync() =>
+        TryAsync(async () =>
+        {
+            await cluster.PrepareAsync();
+            StartAll();
+            _routes = [.. ClusterUnderTest.Ids.Select(cluster.Routes.FollowAsync)];
+            await HealAsync();
+        });
+
+    public Task<bool> DisturbAsync(Func<Task?> fault) =>
+        TryAsync(async () =>
+        {
+            _failedClient = fault;
+            await ProgressAsync();
+            var clock = Stopwatch.StartNew();
+            foreach (var next in options.Faults ?? AllKinds().TakeWhile(_ => clock.Elapsed < options.Duration))
+            {
+                // A node that is still starting may end with any code after SIGTERM.
+                if (next is Fault.Wipe or Fault.Stop)
+                {
+                    await HealAsync();
+                }
+
+                await MakeAsync(next);
+                if (next == Fault.Wipe || IsScripted || random.Next(4) > 0)
+                {
+                    await HealAsync();
+                    await ProgressAsync();
+                }
+
+                await HoldAsync(0, IsScripted ? 1000 : 3000 + (40 * options.RestMs));
+            }
+
+            await HealAsync();
+        });
+
+    public Task<bool> KillAndStartAsync() =>
+        TryAsync(async () =>
+        {
+            cluster.Note("all killed for the last reading");
+            await KillAllAsync();
+            await HealAsync();
+        });
+
+    /// <summary>Stops all nodes, and compares their files.</summary>
+    public async Task StopAndCompareAsync()
+    {
+        cluster.Note("all stopped for the comparison");
+        _running.Clear();
+        if ((await Task.WhenAll(ClusterUnderTest.Ids.Select(StopAsync))).All(isClean => isClean))
+        {
+            ReplicaComparison.Compare([.. ClusterUnderTest.Ids.Select(cluster.DataOf)], load.Topics, load.Context);
+        }
+    }
+
+    private static async Task<bool> TryAsync(Func<Task> steps)
+    {
+        try
+        {
+            await steps();
+            return true;
+        }
+        catch (RunIsOverException)
+        {
+            return false;
+        }
+    }
+
+    private static IEnumerable<int> OthersThan(int node) => ClusterUnderTest.Ids.Where(id => id != node);
+
+    private static string? FirstPartition(
+        MetadataResponse told,
+        Func<MetadataResponse.MetadataResponsePartition, bool> isWrong
+    ) =>
+        (
+            from topic in told.Topics
+            from partition in topic.Partitions
+            where isWrong(partition)
+            select $"{topic.Name}-{partition.PartitionIndex} with leader {partition.LeaderId} "
+                + $"and ISR {string.Join(',', partition.IsrNodes)}"
+        ).FirstOrDefault();
+
+    /// <summary>Each kind once in any order, again and again.</summary>
+    private IEnumerable<Fault> AllKinds()
+    {
+        Fault[] kinds = [.. Enum.GetValues<Fault>().Where(f => f != Fault.FullDisk || options.DiskMegabytes > 0)];
+        while (true)
+        {
+            random.Shuffle(kinds);
+            foreach (var kind in kinds)
+            {
+                yield return kind;
+            }
+        }
+    }
+
+    private async Task MakeAsync(Fault fault)
+    {
+        // Every node leads partitions. One of them also leads the quorum.
+        var takesController = random.Next(2) == 0 || (IsScripted && fault == Fault.Kill);
+        var (any, controller) = (load.AnyNode(random), cluster.Routes.Controller);
+        var node = takesController && ClusterUnderTest.Ids.Contains(controller) ? controller : any;
+        // Some faults are over before the others have noticed.
+        var lasts = (random.Next(3) > 0 || IsScripted) && _isHealed;
+        _isHealed = false;
+        cluster.Faults[(int)fault]++;
+        cluster.Note(fault == Fault.KillAll ? $"{fault}" : $"{fault} of node {node}, controller {controller}");
+        switch (fault)
+        {
+            case Fault.Kill or Fault.Stop or Fault.Wipe:
+                await RestartAsync(node, fault, lasts);
+                break;
+            case Fault.Pause:
+                cluster[node].Pause();
+                await (lasts ? FailoverAsync(node) : Task.CompletedTask);
+                await HoldAsync(100, 4000);
+                cluster[node].Resume();
+                break;
+            case Fault.FullDisk:
+                await FillDiskAsync(node);
+                break;
+            case Fault.KillAll:
+                await KillAllAsync();
+                break;
+            default:
+                await CutAsync(node, fault, lasts);
+                break;
+        }
+
+        cluster.Note($"after {fault}{(fault == Fault.KillAll ? "" : $" of node {node}")}");
+    }
+
+    private async Task RestartAsync(int node, Fault fault, bool lasts)
+    {
+        _running.Remove(node);
+        await (fault == Fault.Stop ? StopAsync(node) : cluster[node].KillAsync());
+        if (fault == Fault.Wipe)
+        {
+            Directory.Delete(cluster.DataOf(node), recursive: true);
+        }
+
+        if (lasts)
+        {
+            await FailoverAsync(node);
+            await ProgressAsync();
+        }
+
+        Start(node);
+        if (!IsScripted && random.Next(4) == 0)
+        {
+            // While it recovers or copies.
+            await HoldAsync(500, 5000);
+            cluster.Faults[(int)Fault.Kill]++;
+            cluster.Note($"{Fault.Kill} of the starting node {node}");
+            await RestartAsync(node, Fault.Kill, lasts: false);
+        }
+    }
+
+    private async Task CutAsync(int node, Fault fault, bool lasts)
+    {
+        var others = OthersThan(node).ToList();
+        var peers = fault is Fault.CutPair or Fault.CutPairOneWay ? [others[random.Next(others.Count)]] : others;
+        var isOneWay = fault is Fault.CutPairOneWay or Fault.CutOffOneWay;
+        var (isOutward, sparesAnswers) = (random.Next(2) == 0, random.Next(2) == 0 && isOneWay);
+        List<(int From, int To)> ways =
+        [
+            .. peers.Where(_ => !isOneWay || isOutward).Select(peer => (node, peer)),
+            .. peers.Where(_ => !isOneWay || !isOutward).Select(peer => (peer, node)),
+        ];
+        foreach (var (from, to) in ways)
+        {
+            await cluster.Network!.CutAsync(from, to, sparesAnswers ? cluster.ClusterPortOf(to) : null);
+        }
+
+        var cuts = string.Join(' ', ways.Select(way => $"{way.From}>{way.To}"));
+        cluster.Note($"{fault} {cuts}{(sparesAnswers ? ", only connections of the first" : "")}");
+        if (lasts && peers.Count > 1 && !sparesAnswers)
+        {
+            await FailoverAsync(node);
+            await HoldAsync(100, 4000);
+        }
+        else
+        {
+            // A follower leaves the ISR after ten seconds.
+            await HoldAsync(500, lasts ? 16_000 : 3000);
+        }
+
+        await cluster.Network!.MendAsync();
+    }
+
+    private async Task FillDiskAsync(int node)
+    {
+        var disk = cluster.DiskOf(node)!;
+        disk.Fill();
+        await HoldAsync(1000, 8000);
+        if (random.Next(3) == 0)
+        {
+            cluster.Faults[(int)Fault.Kill]++;
+            cluster.Note($"{Fault.Kill} of node {node} on its full disk");
+            await RestartAsync(node, Fault.Kill, lasts: false);
+            await HoldAsync(1000, 8000);
+        }
+
+        disk.MakeRoom();
+    }
+
+    private async Task KillAllAsync()
+    {
+        _isHealed = false;
+        await cluster.KillAllAsync();
+        StartAll();
+    }
+
+    private void StartAll() => ClusterUnderTest.Ids.ToList().ForEach(Start);
+
+    private void Start(int node)
+    {
+        cluster.Start(node, random);
+        _running.Add(node);
+    }
+
+    private async Task<bool> StopAsync(int node)
+    {
+        if (await cluster[node].StopAsync() is not { } wrong)
+        {
+            return true;
+        }
+
+        load.Report(Wrong.Process, $"a clean end of node {node}", $"{wrong}\n{cluster[node].LogTail()}");
+        return false;
+    }
+
+    private async Task HealAsync()
+    {
+        await UntilToldAsync(ClusterUnderTest.Ids, "leaders and full ISRs for all partitions", Flaw);
+        _isHealed = true;
+        cluster.NoteHealed();
+
+        string? Flaw(MetadataResponse told) =>
+            told.Brokers.Count < ClusterUnderTest.Size ? $"only {told.Brokers.Count} brokers"
+            : load.Topics.Present.FirstOrDefault(t => !t.IsGone && !told.Topics.Exists(o => o.TopicId == t.Id))
+                is { } missing
+                ? $"no topic {missing.Name}"
+            : FirstPartition(told, p => p.LeaderId < 0 || p.IsrNodes.Count < ClusterUnderTest.Size);
+    }
+
+    private async Task FailoverAsync(int node)
+    {
+        await UntilToldAsync([.. OthersThan(node)], $"other leaders than node {node}", told =>
+            FirstPartition(told, p => p.LeaderId < 0 || p.LeaderId == node)
+        );
+        cluster.Note($"node {node} is replaced");
+    }
+
+    private Task ProgressAsync()
+    {
+        var before = Interlocked.Read(ref load.Tally.Verified);
+        return UntilAsync("new records", () =>
+            Interlocked.Read(ref load.Tally.Verified) - before is < 1000 and var few ? $"only {few}" : null
+        );
+    }
+
+    private Task UntilToldAsync(IReadOnlyList<int> nodes, string wanted, Func<MetadataResponse, string?> flaw)
+    {
+        var since = Stopwatch.GetTimestamp();
+        return UntilAsync(wanted, () => nodes.Select(FlawAt).FirstOrDefault(found => found is not null));
+
+        string? FlawAt(int node) =>
+            (cluster.Routes.ToldBy(node, since) is { } told ? flaw(told) : "no answer") is { } found
+                ? $"{found} at node {node}"
+                : null;
+    }
+
+    /// <param name="flaw">Null once all is as wanted.</param>
+    private async Task UntilAsync(string wanted, Func<string?> flaw)
+    {
+        for (var clock = Stopwatch.StartNew(); flaw() is { } found; await WatchAsync())
+        {
+            if (clock.Elapsed > Patience)
+            {
+                load.Report(Wrong.Unhealed, wanted, $"{found} after {Patience.TotalSeconds} s");
+                throw new RunIsOverException();
+            }
+        }
+    }
+
+    private async Task HoldAsync(int leastMs, int mostMs)
+    {
+        var (clock, ms) = (Stopwatch.StartNew(), random.Next(leastMs, mostMs));
+        while (clock.ElapsedMilliseconds < ms)
+        {
+            await WatchAsync();
+        }
+    }
+
+    /// <summary>Waits a moment, and ends the run if it cannot go on.</summary>
+    private async Task WatchAsync()
+    {
+        await Task.Delay(100, interrupt);
+        await (_failedClient() ?? Array.Find(_routes, task => task.IsFaulted) ?? Task.CompletedTask);
+        var ended = _running.Where(node => cluster[node].HasEnded).ToList();
+        foreach (var node in ended)
+        {
+            load.Report(Wrong.Process, $"node {node} to run", $"that it ended by itself\n{cluster[node].LogTail()}");
+        }
+
+        if (ended.Count > 0 || load.Findings.Count >= options.MaxFindings)
+        {
+            throw new RunIsOverException();
+        }
+    }
+
+    /// <summary>The reason has been reported.</summary>
+    private sealed class RunIsOverException : Exception;
+}

@@ -1,0 +1,178 @@
+using System.Net;
+using System.Security.Cryptography;
+using FlyMQ.Verification.Model;
+using FlyMQ.Verification.Running;
+using FlyMQ.Verification.Wire;
+
+namespace FlyMQ.Verification.Clusters;
+
+/// <summary>Three broker processes with their folders, disks and network. One task changes them, and all may connect.</summary>
+internal sealed class ClusterUnderTest
+{
+    public const int Size = 3;
+
+    private static readonly (int File, int Journal)[] Journals = [(1 << 20, 2 << 20), (4 << 20, 16 << 20)];
+
+    private readonly LoadOptions _options;
+    private readonly Dictionary<int, BrokerUnderTest> _nodes;
+    private readonly Dictionary<int, SmallDisk> _disks = [];
+    private readonly string _secret = RandomNumberGenerator.GetHexString(64);
+    private volatile bool _hasEnded;
+    private volatile int _life = 1;
+    private volatile int _healedLife;
+    private volatile string _lastNote = "start";
+
+    public ClusterUnderTest(LoadOptions options, Topics topics)
+    {
+        _options = options;
+        Folder = Directory.CreateTempSubdirectory("flymq-verify-").FullName;
+        Network = options.HasPrivateNetwork ? new PrivateNetwork() : null;
+        _nodes = Ids.ToDictionary(
+            id => id,
+            id => new BrokerUnderTest(
+                options.Binary,
+                Path.Combine(Folder, $"node-{id}"),
+                Network is null ? "127.0.0.1" : PrivateNetwork.HostOf(id)
+            )
+        );
+        Routes = new Routes(this, topics);
+    }
+
+    public static IReadOnlyList<int> Ids { get; } = [.. Enumerable.Range(1, Size)];
+
+    /// <summary>Holds a folder for each node, and <c>faults.log</c>.</summary>
+    public string Folder { get; }
+
+    /// <summary>Null on loopback.</summary>
+    public PrivateNetwork? Network { get; }
+
+    public Routes Routes { get; }
+
+    /// <summary>How often each <see cref="Fault"/> was made.</summary>
+    public long[] Faults { get; } = new long[Enum.GetValues<Fault>().Length];
+
+    /// <summary>A life of the cluster ends when all three nodes are dead. No request outlasts that.</summary>
+    public int Life => _life;
+
+    /// <summary>The last life in which all replicas were in sync. Earlier lives' records are committed or gone for good.</summary>
+    public int HealedLife => _healedLife;
+
+    public bool HasEnded => _hasEnded;
+
+    public string Situation => $"life {Life}, fault {Faults.Sum()}: {_lastNote}";
+
+    public BrokerUnderTest this[int node] => _nodes[node];
+
+    /// <summary>Null if the nodes use the machine's disk.</summary>
+    public SmallDisk? DiskOf(int node) => _disks.GetValueOrDefault(node);
+
+    /// <summary>A node's data folder, as this process sees it.</summary>
+    public string DataOf(int node) => Path.Combine(DiskOf(node)?.Seen ?? this[node].DataFolder, "data");
+
+    public int ClusterPortOf(int node) => this[node].Port + 1;
+
+    public async Task PrepareAsync()
+    {
+        foreach (var node in Ids)
+        {
+            await (Network?.AddAsync(node) ?? Task.CompletedTask);
+            if (_options.DiskMegabytes > 0)
+            {
+                _disks[node] = await SmallDisk.MountAsync(this[node].DataFolder, _options.DiskMegabytes)
+                    ?? throw new NotSupportedException(
+                        "this user may not mount a file system in a namespace of its own"
+                    );
+            }
+        }
+    }
+
+    /// <summary>Starts a node and does not wait for it.</summary>
+    public void Start(int node, Random random)
+    {
+        var (file, journal) = Journals[random.Next(Journals.Length)];
+        this[node]
+            .Start(
+                [.. DiskOf(node)?.Enter ?? [], .. Network?.Enter(node) ?? []],
+                _options.SyncModes[random.Next(_options.SyncModes.Count)],
+                new Dictionary<string, string>
+                {
+                    ["node.id"] = $"{node}",
+                    ["cluster.nodes"] = string.Join(',', Ids.Select(id => $"{id}={this[id].Host}:{ClusterPortOf(id)}")),
+                    ["cluster.secret"] = _secret,
+                    ["security.allow_anonymous"] = Network is null ? "false" : "true",
+                    ["storage.journal_file_bytes"] = $"{file}",
+                    ["storage.journal_bytes"] = $"{journal}",
+                    ["storage.retention_check_interval_ms"] = "2000",
+                    ["storage.min_free_bytes"] = random.Next(2) == 0 ? "0" : "16777216",
+                    // With few commands between snapshots, a node that returns is sent one.
+                    ["metadata.snapshot_every_commands"] = random.Next(2) == 0 ? "20" : "10000",
+                    ["audit.on_failure"] = DiskOf(node) is null ? "block" : "continue",
+                    ["groups.initial_rebalance_delay_ms"] = "0",
+                    ["offsets.topic_num_partitions"] = "5",
+                }
+            );
+    }
+
+    public async Task KillAllAsync()
+    {
+        await Task.WhenAll(Ids.Select(node => this[node].KillAsync()));
+        Interlocked.Increment(ref _life);
+    }
+
+    public void NoteHealed()
+    {
+        _healedLife = Life;
+        Note("healed");
+    }
+
+    /// <summary>Writes a line to <c>faults.log</c>. Findings name the last one.</summary>
+    public void Note(string what)
+    {
+        _lastNote = what;
+        File.AppendAllText(Path.Combine(Folder, "faults.log"), $"{DateTime.UtcNow:HH:mm:ss.fff} {Situation}\n");
+    }
+
+    /// <returns>Null if the node is away.</returns>
+    /// <exception cref="OperationCanceledException">The run is over, and the ports may be somebody else's.</exception>
+    public async Task<BrokerConnection?> TryConnectAsync(int node, string clientId)
+    {
+        if (HasEnded)
+        {
+            throw new OperationCanceledException();
+        }
+
+        if (node == Route.NoNode)
+        {
+            return null;
+        }
+
+        var (life, address) = (Life, new IPEndPoint(IPAddress.Parse(this[node].Host), this[node].Port));
+        var connection = await BrokerConnection.TryOpenAsync(address, node, life, clientId);
+        if (Life == life)
+        {
+            return connection;
+        }
+
+        connection?.Dispose();
+        return null;
+    }
+
+    /// <summary>Ends the processes. The folder stays.</summary>
+    /// <param name="keep">Whether the files of the disks in memory are copied into the folder.</param>
+    public async ValueTask EndAsync(bool keep)
+    {
+        _hasEnded = true;
+        foreach (var node in Ids)
+        {
+            await this[node].DisposeAsync();
+        }
+
+        foreach (var disk in _disks.Values)
+        {
+            disk.MakeRoom();
+            await disk.DisposeAsync(keep);
+        }
+
+        await (Network?.DisposeAsync() ?? ValueTask.CompletedTask);
+    }
+}

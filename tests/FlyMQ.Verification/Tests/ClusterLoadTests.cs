@@ -1,0 +1,58 @@
+using System.Diagnostics;
+using FlyMQ.Verification.Clusters;
+using FlyMQ.Verification.Running;
+
+namespace FlyMQ.Verification.Tests;
+
+/// <summary>Three broker processes under the verifying load.</summary>
+[Trait("needs", "processes")]
+public sealed class ClusterLoadTests
+{
+    [Fact]
+    public async Task Every_record_is_in_its_place_after_a_leader_is_killed_and_a_node_is_wiped()
+    {
+        var options = new LoadOptions
+        {
+            IsCluster = true,
+            Faults = [Fault.Kill, Fault.Wipe],
+            Duration = TimeSpan.Zero,
+            Seed = Random.Shared.Next(1_000_000),
+            SyncModes = ["commit"],
+            Topics = 8,
+            Producers = 6,
+            Groups = 3,
+            Readers = 2,
+            RestMs = 40,
+            Binary = BrokerBinary.Path,
+        };
+        await using var load = new Load(options, _ => { });
+        await load.RunAsync(TestContext.Current.CancellationToken);
+        TestContext.Current.TestOutputHelper?.WriteLine($"seed {options.Seed}\n{Soak.Table(load)}");
+        Assert.True(
+            load.Findings.Count == 0,
+            $"seed {options.Seed}, evidence in {load.Folder}\n{string.Join('\n', load.Findings.Kept)}"
+        );
+        Assert.True(load.Tally is { Verified: > 1000, LeaderChanges: > 0, Compared: > 0 }, Soak.Table(load));
+    }
+
+    /// <summary>The soak as people run it. It makes every kind of fault before it repeats one.</summary>
+    [Fact]
+    [Trait("long", "cluster")]
+    public async Task Every_record_is_in_its_place_after_faults_of_processes_network_and_disks()
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        var start = new ProcessStartInfo(Environment.ProcessPath!, ["soak", "150", "--cluster"])
+        {
+            RedirectStandardOutput = true,
+        };
+        using var soak = Process.Start(start)!;
+        // The inner process cleans up when the outer one is gone.
+        using var ended = cancellation.Register(soak.Kill);
+        var output = await soak.StandardOutput.ReadToEndAsync(cancellation);
+        await soak.WaitForExitAsync(cancellation);
+        Assert.SkipWhen(soak.ExitCode == PrivateNetwork.Skipped, output);
+        TestContext.Current.TestOutputHelper?.WriteLine(output);
+        Assert.True(soak.ExitCode == 0, output);
+        Assert.Matches("records equal on three replicas +[1-9]", output);
+    }
+}
