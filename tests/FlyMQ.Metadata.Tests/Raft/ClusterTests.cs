@@ -205,7 +205,7 @@ public sealed class ClusterTests
         Assert.Equal(["k"], cluster.KeysOf(2));
     }
 
-    [Fact]
+    [Fact, Trait("long", "quorum")]
     public async Task A_node_with_a_full_disk_gives_up_the_lead_and_catches_up_when_there_is_room()
     {
         await using var cluster = new TestCluster();

@@ -76,7 +76,7 @@ public sealed class FormationTests
         Assert.Equal(["later", "ours"], cluster.KeysOf(1));
     }
 
-    [Fact]
+    [Fact, Trait("long", "quorum")]
     public async Task Two_empty_nodes_beside_a_used_one_wait_until_they_get_a_copy_of_its_folder()
     {
         await using var cluster = await FoundedAsync("kept");

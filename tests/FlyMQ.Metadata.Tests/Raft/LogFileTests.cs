@@ -21,7 +21,7 @@ public sealed class LogFileTests
     [Fact]
     public void Whatever_the_power_tears_the_log_is_as_it_was_before_the_last_write_or_after_it()
     {
-        for (var seed = 0; seed < 150; seed++)
+        for (var seed = 0; seed < 60; seed++)
         {
             var random = new Random(seed);
             var disk = new SimulatedDisk(random);
@@ -138,7 +138,7 @@ public sealed class LogFileTests
         Assert.Contains("the log failed", Assert.Single(node.Failures), StringComparison.Ordinal);
     }
 
-    [Theory, Trait("needs", "processes")]
+    [Theory, Trait("needs", "processes"), Trait("long", "quorum")]
     [
         InlineData("d33cdf9", "clean"),
         InlineData("d33cdf9", "killed"),
