@@ -51,6 +51,9 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     // Requests read these two: the partitions of the image that the loop has applied, and those of deleted topics whose logs are still there.
     private long _followedPartitions;
     private long _leavingPartitions;
+
+    // The image by which the start has kept or left its logs. Null once the first change has come.
+    private ClusterImage? _sortedBy;
     private IDisposable? _subscription;
     private Task _following = Task.CompletedTask;
 
@@ -91,7 +94,8 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     {
         // The image may be shown before everything committed is applied, and what it lacks would look like a stray.
         await _metadata.ReadBarrierAsync(cancellation).ConfigureAwait(false);
-        await LeaveUnknownLogsAsync(_metadata.Image).ConfigureAwait(false);
+        _sortedBy = _metadata.Image;
+        await LeaveUnknownLogsAsync(_sortedBy).ConfigureAwait(false);
         _subscription = _metadata.Subscribe(OnChange);
         _following = FollowAsync();
         await _progress.WaitForAsync(_metadata.Image.Version, cancellation).ConfigureAwait(false);
@@ -157,6 +161,13 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
 
     private void OnChange(ClusterChange change)
     {
+        // A subscription begins with the image of its moment. It does not tell of topics that were deleted since the logs were sorted.
+        if (_sortedBy is { } sortedBy)
+        {
+            change = ClusterChange.Between(sortedBy, change.After).Then(change);
+            _sortedBy = null;
+        }
+
         if (_changes.Add(change))
         {
             Post(() => Apply(_changes.Take()));

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Reflection;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
@@ -59,6 +60,14 @@ public sealed class UnknownLogsTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Topic_that_is_created_anew_while_the_node_starts_gets_the_folders_of_its_name()
+    {
+        var metadata = await MetadataAsync(Topic(Orders, "orders", partitions: 2));
+        await StartAsync(LateSubscription.Of(metadata, new DeleteTopics(Guid.NewGuid(), [Orders]), new CreateTopics(Guid.NewGuid(), [Topic(Bills, "orders", partitions: 1)])));
+        Assert.Equal([new TopicIdPartition(Bills, 0)], _logs.Logs.Select(l => l.Id));
+    }
+
+    [Fact]
     public async Task Retention_leaves_a_log_alone_while_the_metadata_does_not_know_it()
     {
         var image = (await MetadataAsync(Topic(Bills, "bills", partitions: 1))).Image;
@@ -76,11 +85,35 @@ public sealed class UnknownLogsTests : IAsyncLifetime
         return metadata;
     }
 
-    private async Task StartAsync(InMemoryMetadataQuorum metadata)
+    private async Task StartAsync(IMetadataQuorum metadata)
     {
         var configs = new ConfigResolver(1, new Dictionary<string, string>());
         await using var local = new LocalPartitions(
             1, metadata, _logs, new PartitionSet(), configs, new ProducerOptions(), TimeProvider.System, NullLoggerFactory.Instance, reason => throw new InvalidOperationException(reason));
         await local.StartAsync(CancellationToken.None);
+    }
+
+    /// <summary>A quorum that commits other nodes' commands just before a subscription begins.</summary>
+    public class LateSubscription : DispatchProxy
+    {
+        private IMetadataQuorum _quorum = null!;
+        private MetadataCommand[] _commands = [];
+
+        public static IMetadataQuorum Of(IMetadataQuorum quorum, params MetadataCommand[] commands)
+        {
+            var proxy = Create<IMetadataQuorum, LateSubscription>();
+            (((LateSubscription)proxy)._quorum, ((LateSubscription)proxy)._commands) = (quorum, commands);
+            return proxy;
+        }
+
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
+        {
+            foreach (var command in targetMethod!.Name == nameof(IMetadataQuorum.Subscribe) ? _commands : [])
+            {
+                Assert.True(_quorum.ProposeAsync(command, CancellationToken.None).AsTask().GetAwaiter().GetResult().IsOk);
+            }
+
+            return targetMethod.Invoke(_quorum, args);
+        }
     }
 }
