@@ -87,7 +87,7 @@ public sealed partial class Partition
         }
     }
 
-    /// <summary>None once the log of every in-sync replica starts at an offset or later (KIP-107).</summary>
+    /// <summary>None once the log of every replica that may be elected starts at an offset or later (KIP-107).</summary>
     public ValueTask<ErrorCode> WaitForDeletionAsync(Offset start, int timeoutMs, CancellationToken abandoned)
     {
         lock (_gate)

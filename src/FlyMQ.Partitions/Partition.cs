@@ -698,6 +698,8 @@ public sealed partial class Partition : ILogListener
         _ when !_view.IsLeader => ErrorCode.NotLeaderOrFollower,
         _ when _fenceReason is not null => ErrorCode.KafkaStorageError,
         _ when _rules is { Compact: true, Delete: false } && origin == AppendOrigin.Client => ErrorCode.PolicyViolation,
+        // KIP-207: the former leader may have committed these records. Clients ask again after this error.
+        _ when start > _view.HighWatermark && start <= _view.EpochStartOffset => ErrorCode.LeaderNotAvailable,
         _ when start < Offset.Zero || start > _view.HighWatermark => ErrorCode.OffsetOutOfRange,
         _ => ErrorCode.None,
     };

@@ -60,12 +60,12 @@ internal sealed class InSyncReplicas
         return flushed;
     }
 
-    /// <summary>The lowest start offset in the ISR (KIP-107).</summary>
+    /// <summary>The lowest start offset of the replicas that may be elected (KIP-107).</summary>
     public Offset LowWatermark(Offset start)
     {
         foreach (var follower in _followers)
         {
-            start = follower.IsInSync ? Offset.Min(start, follower.Start) : start;
+            start = MayBeElected(follower) ? Offset.Min(start, follower.Start) : start;
         }
 
         return start;
@@ -107,7 +107,7 @@ internal sealed class InSyncReplicas
     public bool TryRelease(Follower follower)
     {
         follower.JoinsUntilMs = null;
-        if (follower.IsInSync || follower.IsProposed || _assignment.Eligible.Contains(follower.Id))
+        if (MayBeElected(follower))
         {
             return false;
         }
@@ -163,6 +163,9 @@ internal sealed class InSyncReplicas
                 follower.Flushed >= view.EndOffset ? 0 : nowMs - follower.Goal.SetAtMs
             )),
         ];
+
+    private bool MayBeElected(Follower follower) =>
+        follower.IsInSync || follower.IsProposed || _assignment.Eligible.Contains(follower.Id);
 
     private IsrProposal Propose(ReadView view, long maxLagMs, long nowMs)
     {
