@@ -178,6 +178,13 @@ public sealed partial class Partition
 
     private async Task CutAsync(LeaderEpoch epoch, Offset end, Func<Offset, ValueTask> cut)
     {
+        if (!Log.HasRoomToCut)
+        {
+            // A leader that hands over for want of room comes here at once. Its next fetch gets the same answer.
+            SayCannotFollow("The disk is too full to cut the log.");
+            return;
+        }
+
         ReadView before;
         lock (_gate)
         {

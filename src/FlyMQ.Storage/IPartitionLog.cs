@@ -90,6 +90,9 @@ public interface IPartitionLog
     /// <remarks>The partition has to resign first. A leader would still remember the batches that are cut, and put them into its snapshots.</remarks>
     ValueTask TruncateAsync(Offset offset);
 
+    /// <summary>False while the disk may be too full for the checkpoint of a truncation. Without that checkpoint the whole store fails. Asks the file system.</summary>
+    bool HasRoomToCut => true;
+
     /// <summary>Writer. Has a log that ends at offset 0 begin and end at a later one, where its leader's log begins. Durable when it returns.</summary>
     ValueTask SkipToAsync(Offset start) => throw new NotSupportedException("This log cannot follow a leader.");
 

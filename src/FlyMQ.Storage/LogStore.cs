@@ -18,6 +18,7 @@ namespace FlyMQ.Storage;
 public sealed class LogStore : ILogStore
 {
     private const string TopicsFolder = "topics";
+    private const long CheckpointMarginBytes = 4 << 20;
 
     private readonly LogStoreOptions _options;
     private readonly ConcurrentDictionary<TopicIdPartition, PartitionLog> _logs = new();
@@ -347,6 +348,9 @@ public sealed class LogStore : ILogStore
 
     /// <inheritdoc cref="Checkpoints.TryWrite"/>
     internal bool TryCheckpoint(bool whole = false, bool withIndexes = false) => _checkpoints.TryWrite(whole, withIndexes);
+
+    /// <summary>True when the disk has room for all tails and a checkpoint, even if the journal makes its next file meanwhile. Any thread.</summary>
+    internal bool HasRoomForWholeCheckpoint => !LacksRoom && _space.FreeBytes() > _chunks.BytesOut + _options.JournalFileBytes + CheckpointMarginBytes;
 
     /// <summary>Settler. Writes a checkpoint that covers the whole journal.</summary>
     internal void RequireWholeCheckpoint()

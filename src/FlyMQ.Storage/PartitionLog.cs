@@ -219,6 +219,8 @@ internal sealed class PartitionLog : IPartitionLog
         }
     }
 
+    public bool HasRoomToCut => _store.HasRoomForWholeCheckpoint;
+
     public async ValueTask TruncateAsync(Offset offset)
     {
         if (offset >= EndOffset)
