@@ -47,6 +47,9 @@ internal sealed class SimulatedDisk(Random random) : IFiles
     /// <summary>Opened since the last start.</summary>
     public List<string> Opened { get; } = [];
 
+    /// <summary>The power went in the middle of a change, and every call fails until the next start.</summary>
+    public bool IsOff => _off;
+
     public bool HasFailedFlush { get; private set; }
 
     public bool WasFull { get; private set; }
@@ -201,19 +204,24 @@ internal sealed class SimulatedDisk(Random random) : IFiles
         Step(from);
         var (folder, name) = Resolve(from);
         var (target, newName) = Resolve(to);
-        if (folder != target)
-        {
-            throw new NotSupportedException("Renaming across folders.");
-        }
-
         if (!folder.Entries.TryGetValue(name, out var inode))
         {
             throw new FileNotFoundException($"rename {from}: no such file", from);
         }
 
-        if (!folder.Entries.ContainsKey(newName))
+        if (!target.Entries.ContainsKey(newName))
         {
             CheckRoom(FileInode.Page, to);
+        }
+
+        if (folder != target)
+        {
+            // Both folders change or neither does. Two unsynced changes could not say that.
+            folder.Entries.Remove(name);
+            target.Entries[newName] = inode;
+            folder.Sync();
+            target.Sync();
+            return;
         }
 
         folder.Change(entries =>

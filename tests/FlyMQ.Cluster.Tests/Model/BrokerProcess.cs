@@ -1,0 +1,246 @@
+using FlyMQ.Broker.Replication;
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Commands;
+using FlyMQ.Metadata.Configs;
+using FlyMQ.Partitions.Replication;
+using FlyMQ.Simulation.Disk;
+using Microsoft.Extensions.Logging;
+using Xunit.Sdk;
+
+namespace FlyMQ.Cluster.Tests.Model;
+
+/// <summary>One life of a broker. It takes the steps of <c>BrokerLifecycle</c> and <c>Replicas</c>, in their order.</summary>
+internal sealed class BrokerProcess : Actor
+{
+    private const int UpkeepMs = 200;
+    private const int HandoverMs = 3000;
+    private const int MinInSyncReplicas = 2;
+
+    public BrokerProcess(SimulatedCluster cluster, Node node)
+        : base(cluster.World, node.Id)
+    {
+        (Cluster, Node, Disk, DirectoryId) = (cluster, node, node.Disk, node.DirectoryId);
+        (Clock, Log) = (new ActorClock(this), new StoryLog(World, node.Id));
+        Configs = new ConfigResolver(node.Id, new Dictionary<string, string> { ["min.insync.replicas"] = $"{MinInSyncReplicas}" });
+        (Logs, Local) = (new StoreLoops(this), new HostedPartitions(this));
+        (Fetches, Control) = (new FetchLoops(this), new ControlLoops(this));
+        Start(FollowMetadata());
+        Start(Join());
+    }
+
+    public SimulatedCluster Cluster { get; }
+
+    public Node Node { get; }
+
+    public SimulatedDisk Disk { get; }
+
+    public TimeProvider Clock { get; }
+
+    public ILogger Log { get; }
+
+    public ConfigResolver Configs { get; }
+
+    public StoreLoops Logs { get; }
+
+    public HostedPartitions Local { get; }
+
+    public FetchLoops Fetches { get; }
+
+    public ControlLoops Control { get; }
+
+    public ClusterImage Image { get; private set; } = ClusterImage.Empty;
+
+    /// <summary>−1 before the registration.</summary>
+    public long BrokerEpoch { get; private set; } = -1;
+
+    /// <summary>The logs are checked, and the cluster knows which of them are of no use.</summary>
+    public bool IsReady { get; private set; }
+
+    /// <summary>Clients can connect.</summary>
+    public bool Serves { get; private set; }
+
+    public bool IsLeaving { get; private set; }
+
+    private Guid DirectoryId { get; }
+
+    /// <summary>Proposes commands one after the other, up to the first that fails.</summary>
+    /// <param name="onFailure">Called when a command was refused or has timed out.</param>
+    public IEnumerable<Wait> Propose(IEnumerable<MetadataCommand> commands, Action onFailure)
+    {
+        foreach (var command in commands)
+        {
+            var proposal = Cluster.Quorum.Propose(this, command);
+            yield return Wait.Until(() => Shows(proposal), Quorum.ProposalTimeoutMs);
+            if (!Shows(proposal) || !proposal.Result!.IsOk)
+            {
+                onFailure();
+                yield break;
+            }
+        }
+    }
+
+    /// <summary>Proposes a command again and again, until it has an outcome.</summary>
+    public IEnumerable<Wait> Insist(MetadataCommand command, Action<CommandResult> then)
+    {
+        Proposal proposal;
+        do
+        {
+            proposal = Cluster.Quorum.Propose(this, command);
+            yield return Wait.Until(() => Shows(proposal), Quorum.ProposalTimeoutMs);
+        } while (!Shows(proposal));
+        then(proposal.Result!);
+    }
+
+    /// <summary>A controlled shutdown.</summary>
+    public void Stop()
+    {
+        if (Serves && !IsLeaving)
+        {
+            IsLeaving = true;
+            Start(Leave());
+        }
+    }
+
+    public void Exit(string how, bool losesPower)
+    {
+        if (!IsAlive)
+        {
+            return;
+        }
+
+        World.Tell($"Node {Machine} {how}.");
+        End(closesConnections: !losesPower);
+        Cluster.Processes.Remove(this);
+        if (losesPower)
+        {
+            Disk.LosePower();
+        }
+        else
+        {
+            Disk.Kill();
+        }
+
+        if (Node.Process == this)
+        {
+            Node.OnExit(losesPower);
+        }
+    }
+
+    protected override void Take(Action step)
+    {
+        try
+        {
+            step();
+        }
+        catch (Exception e) when (Disk.IsOff && e is not XunitException)
+        {
+            World.Details?.Tell($"Node {Machine} fails with its disk: {e.Message}");
+        }
+
+        if (Disk.IsOff)
+        {
+            World.Count(Happening.CrashInsideWrite);
+            Exit(Node.CrashLosesPower ? "loses power inside a write" : "is killed inside a write", Node.CrashLosesPower);
+        }
+        else if (IsAlive)
+        {
+            Cluster.Invariants.Check(this);
+        }
+    }
+
+    private bool Shows(Proposal proposal) => Image.Version >= proposal.Version;
+
+    private IEnumerable<Wait> FollowMetadata()
+    {
+        var quorum = Cluster.Quorum;
+        while (true)
+        {
+            yield return Wait.Until(() => quorum.Image.Version > Image.Version && quorum.Feeds(Machine));
+            var committed = quorum.Image;
+            yield return Wait.For(World.Chance(20 * World.SlowShare) ? World.Random.Next(2000) : World.Delay(10));
+            (var before, Image) = (Image, committed);
+            if (BrokerEpoch >= 0 && Image.Brokers[Machine].Epoch != BrokerEpoch)
+            {
+                World.Count(Happening.ReplacedProcessEnds);
+                Exit("finds that another process has registered", losesPower: false);
+            }
+            else if (!ReferenceEquals(before.Brokers, Image.Brokers))
+            {
+                Control.BeatNow();
+            }
+        }
+    }
+
+    private IEnumerable<Wait> Join()
+    {
+        var barrier = Cluster.Quorum.Image.Version;
+        yield return Wait.Until(() => Image.Version >= barrier);
+        Logs.Open();
+        yield return Wait.Until(() => Logs.IsOpen);
+        Start(Control.Decide());
+        var registration = new RegisterBroker(World.NewId(), Machine, World.NewId(), [], Rack: null, StartFenced: true)
+        {
+            DirectoryId = Cluster.Settings.Fault == PlantedFault.EmptyReplicaStaysInSync ? Guid.Empty : DirectoryId,
+            MinInSyncReplicas = MinInSyncReplicas,
+        };
+        Start(Insist(registration, result => BrokerEpoch = result.Value));
+        yield return Wait.Until(() => BrokerEpoch >= 0);
+        Control.StartHeartbeats();
+        Local.Start();
+        yield return Wait.Until(() => Local.IsIdle);
+        Assert.False(new LogScrubber(Local.Partitions.All).Scrub(long.MaxValue));
+        var upkeep = new ReplicaUpkeep(Machine, Local.Partitions, Logs.Store, Cluster.Settings.MaxLagMs, World.NewId);
+        while (true)
+        {
+            var hasFailed = false;
+            foreach (var wait in Propose(upkeep.Plan(Image, BrokerEpoch), () => hasFailed = true))
+            {
+                yield return wait;
+            }
+
+            if (!hasFailed && !IsReady)
+            {
+                BecomeReady();
+            }
+
+            yield return Wait.For(UpkeepMs);
+        }
+    }
+
+    private void BecomeReady()
+    {
+        World.Tell($"Node {Machine} is ready under epoch {BrokerEpoch}.");
+        IsReady = true;
+        Node.IsHarmed &= Node.Process != this;
+        Fetches.Start();
+        Control.BeatNow();
+        Start(OpenListeners());
+    }
+
+    private IEnumerable<Wait> OpenListeners()
+    {
+        yield return Wait.Until(() => Image.Brokers[Machine].IsActive);
+        Serves = true;
+    }
+
+    private IEnumerable<Wait> Leave()
+    {
+        var endMs = World.NowMs + HandoverMs;
+        var command = new ChangeBrokerState(World.NewId(), Machine, BrokerEpoch, Fenced: true, InControlledShutdown: true);
+        var proposal = Cluster.Quorum.Propose(this, command);
+        yield return Wait.Until(() => Shows(proposal), HandoverMs);
+        var image = Image;
+        yield return Wait.Until(
+            () => Local.Version >= image.Version && Control.HaveAllApplied(image),
+            Math.Max(0, endMs - World.NowMs)
+        );
+        foreach (var partition in Local.Partitions.All)
+        {
+            partition.Close();
+        }
+
+        Logs.CloseCleanly();
+        World.Count(Happening.CleanStop);
+        Exit("has stopped", losesPower: false);
+    }
+}

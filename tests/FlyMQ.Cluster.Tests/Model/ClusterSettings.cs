@@ -1,0 +1,36 @@
+using FlyMQ.Metadata.Control;
+
+namespace FlyMQ.Cluster.Tests.Model;
+
+/// <summary>What stays the same during a run. Times are shorter than in production, so that more happens in a second.</summary>
+internal sealed record ClusterSettings
+{
+    public int Partitions { get; init; } = 1;
+
+    public int SegmentBytes { get; init; } = 500;
+
+    public int MaxLagMs { get; init; } = 60_000;
+
+    /// <summary>The usual time that a flush of the journal takes at most.</summary>
+    public int FlushMs { get; init; } = 5;
+
+    /// <summary>The share of the settler's turns that write a checkpoint.</summary>
+    public double CheckpointShare { get; init; }
+
+    /// <summary>The share of the settler's turns that apply retention.</summary>
+    public double RetentionShare { get; init; }
+
+    public ControllerOptions Controller { get; init; } =
+        new()
+        {
+            HeartbeatIntervalMs = 300,
+            SessionTimeoutMs = 1200,
+            BalanceDelayMs = 1500,
+            BalancesLeaders = false,
+        };
+
+    public PlantedFault Fault { get; init; }
+
+    /// <summary>False leaves a loss to be found when it happens, and not as soon as it is possible.</summary>
+    public bool ChecksElectable { get; init; } = true;
+}

@@ -1,0 +1,33 @@
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Commands;
+
+namespace FlyMQ.Cluster.Tests.Model;
+
+/// <summary>Metadata in a few words, for stories and transcripts.</summary>
+internal static class Describe
+{
+    public static string Topic(TopicImage? topic) =>
+        string.Join(" | ", topic?.Partitions.Select(p => $"epoch {p.LeaderEpoch}.{p.PartitionEpoch}, {Partition(p)}") ?? []);
+
+    public static string Partition(PartitionImage partition) =>
+        $"leader {(partition.HasLeader ? partition.Leader : "none")}, isr {Ids(partition.Isr)}"
+        + (partition.Eligible.IsEmpty ? "" : $", eligible {Ids(partition.Eligible)}")
+        + (partition.Incomplete.IsEmpty ? "" : $", incomplete {Ids(partition.Incomplete)}");
+
+    public static string Command(MetadataCommand command) =>
+        command switch
+        {
+            RegisterBroker c => $"Register {c.BrokerId}.",
+            ChangeBrokerState { InControlledShutdown: true } c => $"Shut down {c.BrokerId}.",
+            ChangeBrokerState c => $"{(c.Fenced ? "Fence" : "Unfence")} {c.BrokerId}.",
+            AlterPartition c =>
+                $"{c.BrokerId} asks for {string.Join(", ", c.Changes.Select(p => $"isr {Ids(p.NewIsr)} in {p.Partition}"))}.",
+            WithdrawReplicas c =>
+                $"{c.BrokerId} withdraws from {Ids(c.Partitions.Select(p => p.Partition))}: {c.Trouble}.",
+            ElectLeaders c => $"Elect {(c.Unclean ? "any" : "preferred")} in {Ids(c.Partitions.Select(p => p.Partition))}.",
+            AlterConfigs { Changes: [{ Entries: [var entry] }] } => $"Set {entry.Key}={entry.Value}.",
+            _ => $"{command.GetType().Name}.",
+        };
+
+    private static string Ids(IEnumerable<int> ids) => $"[{string.Join(' ', ids.Order())}]";
+}

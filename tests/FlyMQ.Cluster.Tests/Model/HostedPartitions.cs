@@ -1,0 +1,165 @@
+using FlyMQ.Metadata;
+using FlyMQ.Partitions;
+using FlyMQ.Partitions.Replication;
+using FlyMQ.Records;
+using FlyMQ.Storage;
+
+namespace FlyMQ.Cluster.Tests.Model;
+
+/// <summary>Stands for <c>LocalPartitions</c>: creates, assigns and discards partitions, some time after the image.</summary>
+internal sealed class HostedPartitions(BrokerProcess process)
+{
+    private const int RetryMs = 1000;
+
+    private readonly World _world = process.World;
+    private readonly HashSet<int> _underWay = [];
+    private TopicImage? _topic;
+    private PartitionRules _rules = new();
+
+    public PartitionSet Partitions { get; } = new();
+
+    /// <summary>By their index; null for those that are not open.</summary>
+    public Partition?[] Open { get; } = new Partition?[process.Cluster.Settings.Partitions];
+
+    /// <summary>The version of the image that the partitions show.</summary>
+    public long Version { get; private set; }
+
+    public bool IsIdle => _underWay.Count == 0;
+
+    private LogStore Store => process.Logs.Store;
+
+    public void Start()
+    {
+        Apply();
+        process.Start(Follow());
+    }
+
+    public void Discard(Partition partition, LeaderEpoch epoch) =>
+        process.After(
+            _world.Delay(5),
+            () =>
+            {
+                var index = partition.Id.Partition;
+                if (Open[index] != partition || partition.View.LeaderEpoch != epoch || Store.Failure is not null)
+                {
+                    return;
+                }
+
+                _world.Count(Happening.Discard);
+                _world.Tell($"Node {process.Machine} discards partition {index}.");
+                Open[index] = null;
+                Partitions.Remove(partition);
+                process.Fetches.OnAssigned(partition, PartitionImage.NoLeader);
+                partition.Close();
+                ChangeFiles(index, () => Store.DiscardAsync([partition.Id]).Done());
+            }
+        );
+
+    private IEnumerable<Wait> Follow()
+    {
+        while (true)
+        {
+            yield return Wait.Until(() => process.Image.Version > Version);
+            yield return Wait.For(_world.Chance(20 * _world.SlowShare) ? _world.Random.Next(500) : _world.Delay(3));
+            Apply();
+        }
+    }
+
+    private void Apply()
+    {
+        var (image, before) = (process.Image, _topic);
+        (Version, _topic) = (image.Version, image.TopicOrNull(SimulatedCluster.TopicId));
+        if (_topic is null)
+        {
+            return;
+        }
+
+        _rules = _rules with { MinInSyncReplicas = process.Configs.TopicConfig(image, _topic).MinInsyncReplicas };
+        foreach (var partition in Open)
+        {
+            partition?.Rules = _rules;
+        }
+
+        if (!ReferenceEquals(before, _topic))
+        {
+            Update();
+        }
+    }
+
+    private void Update()
+    {
+        foreach (var index in Enumerable.Range(0, Open.Length).Where(index => !_underWay.Contains(index)))
+        {
+            var id = SimulatedCluster.IdOf(index);
+            if (Store.Find(id) is { } log)
+            {
+                Assign(Open[index] ??= OpenOn(log), _topic!.Partitions[index]);
+                continue;
+            }
+
+            ChangeFiles(
+                index,
+                () => Store.CreateAsync(SimulatedCluster.TopicName, [id], process.Logs.Config).Done(),
+                repeatsItself: false
+            );
+        }
+    }
+
+    /// <param name="repeatsItself">Whether the partition stays under way while a failed change waits for its retry.</param>
+    private void ChangeFiles(int index, Action change, bool repeatsItself = true)
+    {
+        _underWay.Add(index);
+        process.After(_world.Delay(20), Try);
+
+        void Try()
+        {
+            try
+            {
+                change();
+                _underWay.Remove(index);
+                Update();
+            }
+            catch (IOException e) when (process.Disk.Capacity != long.MaxValue || process.Disk.WasFull)
+            {
+                _world.Tell($"Node {process.Machine} cannot change partition {index} now: {e.Message}");
+                if (!repeatsItself)
+                {
+                    _underWay.Remove(index);
+                }
+
+                process.After(RetryMs, repeatsItself ? Try : Update);
+            }
+        }
+    }
+
+    private Partition OpenOn(IPartitionLog log)
+    {
+        if (process.Cluster.Settings.Fault == PlantedFault.TruncatesToWatermark && log.FenceReason is null)
+        {
+            log.TruncateAsync(Offset.Max(log.HighWatermark, log.StartOffset)).Done();
+        }
+
+        var partition = new Partition(new SlowLog(log, process), _rules, new ProducerOptions(), process.Clock, process.Log);
+        Partitions.Add(partition);
+        return partition;
+    }
+
+    private void Assign(Partition partition, PartitionImage state)
+    {
+        var assignment = new ReplicaAssignment(
+            process.Machine,
+            state.Leader,
+            state.LeaderEpoch,
+            state.PartitionEpoch,
+            state.Replicas,
+            state.Isr,
+            state.Eligible
+        );
+        if (!partition.Assign(assignment))
+        {
+            process.After(RetryMs, Update);
+        }
+
+        process.Fetches.OnAssigned(partition, state.Leader);
+    }
+}

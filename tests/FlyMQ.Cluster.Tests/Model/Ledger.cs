@@ -1,0 +1,161 @@
+using FlyMQ.Records;
+
+namespace FlyMQ.Cluster.Tests.Model;
+
+/// <summary>
+/// The history of one partition as the outside has seen it. Whatever any replica shows below its high watermark is
+/// entered, or has to be what was entered before.
+/// </summary>
+internal sealed class Ledger(World world, int partition)
+{
+    /// <summary>A produce request arrives within this time or not at all.</summary>
+    public const int RequestLifeMs = 1500;
+
+    private readonly Dictionary<(long Producer, short Epoch, int Sequence), Batch> _made = [];
+    private readonly Dictionary<long, Batch> _lastOf = [];
+    private readonly Queue<Batch> _open = [];
+
+    // One entry for each offset.
+    private readonly List<Batch> _records = [];
+
+    public int Partition => partition;
+
+    public Offset End => new(_records.Count);
+
+    public LeaderEpoch LastEpoch => _records[^1].LeaderEpoch;
+
+    public IEnumerable<Batch> Committed => _records.Distinct();
+
+    /// <summary>No replica may start above it: nobody has asked for more to be deleted.</summary>
+    public Offset MayStartAt { get; private set; }
+
+    /// <summary>No later leader may start below it: DeleteRecords has been answered.</summary>
+    public Offset DeletedBelow { get; set; }
+
+    public Batch Make(long producerId, short epoch, int sequence, int number, int records, short acks)
+    {
+        using var builder = new RecordBatchBuilder
+        {
+            ProducerId = producerId,
+            ProducerEpoch = epoch,
+            BaseSequence = sequence,
+        };
+        for (var i = 0; i < records; i++)
+        {
+            var value = new byte[world.Random.Next(8, 60)];
+            BitConverter.TryWriteBytes(value, world.Random.NextInt64());
+            builder.Append(World.StartUnixMs + world.NowMs, null, value);
+        }
+
+        var batch = new Batch
+        {
+            ProducerId = producerId,
+            Number = number,
+            Acks = acks,
+            Records = records,
+            CreatedAtMs = world.NowMs,
+            Bytes = builder.Build(),
+        };
+        _made.Add((producerId, epoch, sequence), batch);
+        _open.Enqueue(batch);
+        return batch;
+    }
+
+    /// <summary>Enters or compares batches that a node has shown as committed.</summary>
+    /// <param name="from">The offset that was asked for.</param>
+    /// <returns>The offset after the last of them.</returns>
+    public Offset Show(int node, ReadOnlyMemory<byte> batches, Offset from)
+    {
+        foreach (var bytes in new RecordBatchReader(batches))
+        {
+            RecordBatchHeader.TryRead(bytes.Span, out var header);
+            var batch = _made.GetValueOrDefault((header.ProducerId, header.ProducerEpoch, header.BaseSequence));
+            if (batch is null || !bytes.Span[16..].SequenceEqual(batch.Bytes.AsSpan(16)))
+            {
+                Fail($"Node {node} shows bytes at offset {from} that nobody has produced.");
+            }
+            else if (header.BaseOffset > from || header.NextOffset <= from || header.BaseOffset > End)
+            {
+                Fail($"Lost: node {node} shows offset {header.BaseOffset} for {from}. The ledger ends at {End}.");
+            }
+            else if (header.BaseOffset == End)
+            {
+                Enter(node, batch, header);
+            }
+            else if (batch.CommittedAt != header.BaseOffset || batch.LeaderEpoch != header.LeaderEpoch)
+            {
+                var entered = _records[(int)from.Value];
+                Fail(
+                    $"Lost: offset {from} had {entered} in epoch {entered.LeaderEpoch}, "
+                        + $"and node {node} shows {batch} in epoch {header.LeaderEpoch}."
+                );
+            }
+
+            from = header.NextOffset;
+        }
+
+        return from;
+    }
+
+    public void Acknowledge(Batch batch, Offset offset)
+    {
+        world.Count(Happening.Acknowledgement);
+        if (batch.Acks == -1 && batch.CommittedAt != offset)
+        {
+            Fail($"Lost: {batch} is acknowledged at offset {offset}, and committed at [{batch.CommittedAt}].");
+        }
+    }
+
+    /// <summary>
+    /// Records may go once nobody can send them again. A replica that begins at its leader's start offset knows nothing
+    /// of older batches, so a cluster needs a retention that is longer than its clients' retries.
+    /// </summary>
+    /// <returns>The first offset that has to stay.</returns>
+    public Offset KeptFrom(out long keptSinceMs)
+    {
+        while (_open.TryPeek(out var oldest) && oldest.ClosedAtMs + RequestLifeMs < world.NowMs)
+        {
+            _open.Dequeue();
+        }
+
+        var sinceMs = keptSinceMs = _open.TryPeek(out var open) ? open.CreatedAtMs : world.NowMs;
+        var index = _records.FindIndex((int)MayStartAt.Value, batch => batch.CreatedAtMs >= sinceMs);
+        return index < 0 ? End : new Offset(index);
+    }
+
+    /// <returns>The time from which on records have to stay.</returns>
+    public long AllowRetention()
+    {
+        AllowDeletion(KeptFrom(out var keptSinceMs));
+        return keptSinceMs;
+    }
+
+    public void AllowDeletion(Offset below) => MayStartAt = Offset.Max(MayStartAt, below);
+
+    /// <summary>Whether the last answered DeleteRecords has ended inside the batch that begins at an offset.</summary>
+    public bool IsCutByDeletion(Offset offset) =>
+        offset < DeletedBelow && DeletedBelow < End && _records[(int)DeletedBelow.Value].CommittedAt == offset;
+
+    /// <summary>An unclean election may lose the records from an offset on.</summary>
+    public void GiveUpFrom(Offset offset) => _records.RemoveRange((int)offset.Value, (int)(End - offset));
+
+    public void Fail(string finding) => Assert.Fail($"{finding} (Partition {partition}, {world.NowMs} ms.)");
+
+    private void Enter(int node, Batch batch, in RecordBatchHeader header)
+    {
+        var last = _lastOf.GetValueOrDefault(batch.ProducerId)?.Number ?? -1;
+        if (batch.CommittedAt is { } first)
+        {
+            Fail($"Doubled: node {node} has {batch} at offset {End}, and it is at {first}.");
+        }
+
+        // With acks=1 a change of leader may take batches away.
+        if (batch.Acks == -1 ? batch.Number != last + 1 : batch.Number <= last)
+        {
+            Fail($"Reordered: node {node} has {batch} at offset {End}, after batch {last}.");
+        }
+
+        (batch.CommittedAt, batch.LeaderEpoch, _lastOf[batch.ProducerId]) = (End, header.LeaderEpoch, batch);
+        _records.AddRange(Enumerable.Repeat(batch, batch.Records));
+    }
+}

@@ -1,0 +1,74 @@
+namespace FlyMQ.Cluster.Tests.Model;
+
+/// <summary>The links between machines. A cut link holds messages, as TCP does, and delivers them when it is mended.</summary>
+internal sealed class Network(World world)
+{
+    /// <summary>The machine of all clients.</summary>
+    public const int Clients = 0;
+
+    private const int Machines = 4;
+
+    private readonly Traffic[] _cut = new Traffic[Machines * Machines];
+    private readonly List<Action> _held = [];
+
+    public long Connections { get; set; }
+
+    public bool IsCut(int from, int to, Traffic traffic) => (_cut[(from * Machines) + to] & traffic) != 0;
+
+    public void Cut(int from, int to, Traffic traffic = Traffic.All) => _cut[(from * Machines) + to] |= traffic;
+
+    public void Mend(int from, int to, Traffic traffic = Traffic.All)
+    {
+        _cut[(from * Machines) + to] &= ~traffic;
+        Retransmit();
+    }
+
+    public void MendAll()
+    {
+        Array.Clear(_cut);
+        Retransmit();
+    }
+
+    /// <summary>One direction of a connection: messages arrive in their order, or not at all from some point on.</summary>
+    public Action<Action> Pipe(int from, int to, Traffic traffic)
+    {
+        var (queue, isBroken) = (new Queue<(long DueMs, Action Deliver)>(), false);
+        return deliver =>
+        {
+            isBroken |= world.Chance(world.LostShare);
+            if (!isBroken)
+            {
+                queue.Enqueue((world.NowMs + world.Delay(3), deliver));
+                if (queue.Count == 1)
+                {
+                    ScheduleFirst();
+                }
+            }
+        };
+
+        void ScheduleFirst() => world.After(Math.Max(0, queue.Peek().DueMs - world.NowMs), DeliverFirst);
+
+        void DeliverFirst()
+        {
+            if (IsCut(from, to, traffic))
+            {
+                _held.Add(DeliverFirst);
+                return;
+            }
+
+            var (_, deliver) = queue.Dequeue();
+            if (queue.Count > 0)
+            {
+                ScheduleFirst();
+            }
+
+            deliver();
+        }
+    }
+
+    private void Retransmit()
+    {
+        _held.ForEach(deliver => world.After(world.Delay(30), deliver));
+        _held.Clear();
+    }
+}

@@ -1,0 +1,121 @@
+using FlyMQ.Files;
+using FlyMQ.Simulation.Disk;
+
+namespace FlyMQ.Cluster.Tests.Model;
+
+/// <summary>A machine with its disk and its latest broker process, and all that can be done to them.</summary>
+internal sealed class Node(SimulatedCluster cluster, int id)
+{
+    public const string DataDir = "/data";
+    public const long ReserveBytes = 64 << 20;
+
+    private readonly World _world = cluster.World;
+
+    public int Id => id;
+
+    public SimulatedDisk Disk { get; private set; } = new(cluster.World.Random);
+
+    public Guid DirectoryId { get; private set; } = cluster.World.NewId();
+
+    public BrokerProcess Process { get; private set; } = null!;
+
+    public bool HasPower { get; private set; } = true;
+
+    public bool IsRunning => Process is { IsAlive: true, IsPaused: false };
+
+    /// <summary>Records were taken from the disk, and no process has finished its start since.</summary>
+    public bool IsHarmed { get; set; }
+
+    /// <summary>The journal's writer stands still.</summary>
+    public bool HoldsFlushes { get; set; }
+
+    /// <summary>What <see cref="CrashAfter"/> has asked for.</summary>
+    public bool CrashLosesPower { get; private set; }
+
+    public void Start()
+    {
+        if (Process is not { IsAlive: true })
+        {
+            StartProcess();
+        }
+    }
+
+    public void Kill() => Process.Exit("is killed", losesPower: false);
+
+    public void LosePower() => Process.Exit("loses power", losesPower: true);
+
+    /// <summary>Ends the process in the middle of a change of the disk, after so many whole ones.</summary>
+    public void CrashAfter(int changes, bool losesPower)
+    {
+        CrashLosesPower = losesPower;
+        Disk.LosePowerAfter(changes);
+    }
+
+    public void OnExit(bool lostPower)
+    {
+        HasPower = !lostPower;
+        cluster.OnExit(this);
+    }
+
+    /// <summary>Another machine with an empty folder takes the node's id, while the former process lives on.</summary>
+    public void Replace()
+    {
+        Wipe();
+        StartProcess();
+    }
+
+    public void Wipe()
+    {
+        _world.Tell($"Node {id} gets an empty folder.");
+        (Disk, DirectoryId, IsHarmed) = (new SimulatedDisk(_world.Random), _world.NewId(), true);
+    }
+
+    public void RemoveLog(int partition)
+    {
+        _world.Tell($"Node {id} loses the folder of partition {partition}.");
+        IsHarmed = true;
+        if (Disk.FolderExists(FolderOf(partition)))
+        {
+            Disk.DeleteFolder(FolderOf(partition));
+            Disk.SyncFolder($"{DataDir}/topics");
+        }
+    }
+
+    /// <summary>The files of a partition that hold something, in the order of their offsets.</summary>
+    public string[] FilesOf(int partition, string extension) =>
+        [
+            .. Disk.Paths.Where(path =>
+                path.StartsWith($"{FolderOf(partition)}/", StringComparison.Ordinal)
+                && path.EndsWith(extension, StringComparison.Ordinal)
+            ),
+        ];
+
+    public void FlipBit(string path)
+    {
+        _world.Tell($"Node {id}: a bit flips in {path}.");
+        IsHarmed = true;
+        Disk.Damage(path);
+    }
+
+    /// <param name="lengthOf">Gets the file's bytes, and returns its new length.</param>
+    public void Shorten(string path, Func<byte[], int> lengthOf)
+    {
+        IsHarmed = true;
+        using var file = Disk.Open(path, FileOpenMode.Existing, FileAccessHint.Buffered);
+        var bytes = new byte[file.Length];
+        file.Read(bytes, 0);
+        file.Truncate(lengthOf(bytes));
+        file.Flush();
+        _world.Tell($"Node {id}: {path} is shortened from {bytes.Length} to {file.Length} bytes.");
+    }
+
+    private static string FolderOf(int partition) => $"{DataDir}/topics/{SimulatedCluster.TopicName}-{partition}";
+
+    private void StartProcess()
+    {
+        _world.Tell($"Node {id} starts.");
+        HasPower = true;
+        Process = new BrokerProcess(cluster, this);
+        cluster.Processes.Add(Process);
+    }
+}

@@ -1,0 +1,16 @@
+namespace FlyMQ.Cluster.Tests.Model;
+
+/// <summary>Mistakes that the simulated nodes can make around the real code. Runs have to notice each.</summary>
+public enum PlantedFault
+{
+    None,
+
+    /// <summary>A follower fetches at once, and says that all it has is flushed.</summary>
+    ReportsBeforeFlush,
+
+    /// <summary>A starting node cuts its logs to their high watermarks.</summary>
+    TruncatesToWatermark,
+
+    /// <summary>A node says nothing of its lost logs or its new folder.</summary>
+    EmptyReplicaStaysInSync,
+}

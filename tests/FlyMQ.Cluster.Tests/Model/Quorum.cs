@@ -1,0 +1,123 @@
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Commands;
+
+namespace FlyMQ.Cluster.Tests.Model;
+
+/// <summary>
+/// Stands for Raft: one order of commands over the real state machine and encoding. A proposal may be lost, or take
+/// effect long after its sender has given up or died.
+/// </summary>
+internal sealed class Quorum(SimulatedCluster cluster)
+{
+    public const int ProposalTimeoutMs = 1500;
+
+    private const int TickMs = 100;
+
+    private readonly World _world = cluster.World;
+
+    public ClusterImage Image { get; private set; } = ClusterImage.Empty;
+
+    /// <summary>The committed state of the run's one topic; null before its creation.</summary>
+    public TopicImage? Topic { get; private set; }
+
+    public Node? Leader { get; private set; }
+
+    /// <summary>False lets a single node commit. More can then happen while two nodes are away.</summary>
+    public bool NeedsMajority { get; set; }
+
+    /// <summary>The nodes whose proposals wait on their way.</summary>
+    public HashSet<int> HoldsProposalsOf { get; } = [];
+
+    /// <summary>The nodes that learn of no further command.</summary>
+    public HashSet<int> HoldsImagesOf { get; } = [];
+
+    /// <summary>Every proposal of a node, in the order of their sending.</summary>
+    public List<Proposal> Proposals { get; } = [];
+
+    /// <summary>Whether a node gets what is committed now.</summary>
+    public bool Feeds(int node) => Reaches(node) && !HoldsImagesOf.Contains(node);
+
+    public void Tick()
+    {
+        if (Leader is not null && !CanLead(Leader))
+        {
+            Depose();
+        }
+        else if (Leader is null && _world.Any(cluster.Nodes) is var candidate && CanLead(candidate))
+        {
+            Leader = candidate;
+            _world.Count(Happening.NewController);
+            _world.Tell($"Node {candidate.Id} leads the quorum.");
+        }
+
+        PokeThoseBehind();
+        _world.After(TickMs, Tick);
+    }
+
+    public void Depose() => Leader = null;
+
+    public Proposal Propose(BrokerProcess sender, MetadataCommand command)
+    {
+        var proposal = new Proposal(command);
+        Proposals.Add(proposal);
+        var deadlineMs = _world.NowMs + ProposalTimeoutMs;
+        // Proposals are few, so they meet trouble more often than other messages.
+        if (!_world.Chance(20 * _world.LostShare))
+        {
+            _world.After(_world.Chance(20 * _world.SlowShare) ? _world.Random.Next(3000) : _world.Delay(10), Arrive);
+        }
+
+        return proposal;
+
+        void Arrive()
+        {
+            var isHeld = HoldsProposalsOf.Contains(sender.Machine);
+            if (!isHeld && Reaches(sender.Machine))
+            {
+                (proposal.Result, proposal.Version) = (Commit(command), Image.Version);
+                sender.Poke();
+            }
+            else if (isHeld || (sender.IsAlive && _world.NowMs < deadlineMs))
+            {
+                _world.After(TickMs / 2, Arrive);
+            }
+        }
+    }
+
+    public CommandResult Commit(MetadataCommand command)
+    {
+        Assert.Null(CommandCodec.TryEncode(command, ImageLimits.Plenty, out var bytes));
+        var before = Image;
+        (Image, var result) = MetadataStateMachine.Apply(before, CommandCodec.Decode(bytes));
+        Topic = Image.TopicOrNull(SimulatedCluster.TopicId);
+        if (Image.Version != before.Version)
+        {
+            _world.Tell($"Version {Image.Version}: {Describe.Command(command)} {Describe.Topic(Topic)}");
+            cluster.Invariants.OnCommitted(before, command, result);
+            PokeThoseBehind();
+        }
+
+        return result;
+    }
+
+    private void PokeThoseBehind()
+    {
+        foreach (var process in cluster.Processes)
+        {
+            if (process.Image.Version < Image.Version && !process.IsPaused)
+            {
+                process.Poke();
+            }
+        }
+    }
+
+    private bool Reaches(int node) =>
+        Leader is { } leader && CanLead(leader) && (!NeedsMajority || AreLinked(leader.Id, node));
+
+    private bool CanLead(Node node) =>
+        node.IsRunning
+        && (!NeedsMajority || cluster.Nodes.Any(other => other != node && other.IsRunning && AreLinked(node.Id, other.Id)));
+
+    private bool AreLinked(int one, int other) =>
+        !cluster.Network.IsCut(one, other, Traffic.Raft) && !cluster.Network.IsCut(other, one, Traffic.Raft);
+}

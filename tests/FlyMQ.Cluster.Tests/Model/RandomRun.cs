@@ -1,0 +1,206 @@
+using FlyMQ.Metadata;
+using FlyMQ.Records;
+
+namespace FlyMQ.Cluster.Tests.Model;
+
+/// <summary>One seed: clients and faults at random for a while, then the cluster has to recover.</summary>
+internal sealed class RandomRun
+{
+    private const int FaultyMs = 12_000;
+
+    private readonly SimulatedCluster _cluster;
+    private readonly ConfigResource _configured;
+    private int _minInSync = 2;
+    private bool _hasEnded;
+
+    public RandomRun(int seed, List<string> story, PlantedFault fault = PlantedFault.None, bool checksElectable = true)
+    {
+        World = new World(seed, story);
+        var usual = new ClusterSettings();
+        var settings = usual with
+        {
+            Partitions = World.Any(1, 2, 2),
+            SegmentBytes = World.Any(700, 2000, 5000),
+            MaxLagMs = World.Any(500, 1500, 4000),
+            FlushMs = World.Any(3, 15, 60),
+            CheckpointShare = World.Any(0.03, 0.1, 0.4),
+            RetentionShare = World.Any(0, 0, 0.2),
+            Controller = usual.Controller with { BalancesLeaders = World.Chance(0.7) },
+            Fault = fault,
+            ChecksElectable = checksElectable,
+        };
+        _cluster = new SimulatedCluster(World, settings);
+        _configured = World.Any(ConfigResource.Topic(SimulatedCluster.TopicName), ConfigResource.AllBrokers);
+    }
+
+    public World World { get; }
+
+    public void Go()
+    {
+        (World.SlowShare, World.LostShare) = (World.Any(0, 0.0005, 0.003), World.Any(0, 0.0003, 0.002));
+        (_cluster.Quorum.NeedsMajority, _cluster.ReadBytes) = (World.Chance(0.5), World.Any(600, int.MaxValue));
+        _cluster.DownMs = () => World.Random.Next(World.Any(50, 800, 3000));
+        foreach (var ledger in _cluster.Ledgers)
+        {
+            _cluster.Producers.Add(new Producer(_cluster, ledger, id: 10 + ledger.Partition, acks: -1));
+        }
+
+        _cluster.Producers.Add(new Producer(_cluster, _cluster.Ledgers[0], id: 20, acks: 1));
+        var longestCalmMs = World.Any(600, 1200, 2500);
+        Repeat(longestCalmMs, Strike);
+        Repeat(200, () => AtAnyNode((process, ledger) => process.After(0, () => Readers.Read(process, ledger))));
+        Repeat(World.Any(500, 1500, 100_000), () => AtAnyNode(Delete));
+        // A producer that begins in the midst of it is unknown to all replicas.
+        World.After(
+            World.Random.Next(FaultyMs - 1000),
+            () => _cluster.Producers.Add(new Producer(_cluster, World.Any(_cluster.Ledgers), id: 30, acks: -1))
+        );
+        World.Run(FaultyMs);
+        _hasEnded = true;
+        _cluster.Recover();
+    }
+
+    private void Repeat(int longestPauseMs, Action step) =>
+        World.After(
+            World.Random.Next(longestPauseMs),
+            () =>
+            {
+                if (!_hasEnded)
+                {
+                    step();
+                    Repeat(longestPauseMs, step);
+                }
+            }
+        );
+
+    private void AtAnyNode(Action<BrokerProcess, Ledger> ask)
+    {
+        if (World.Any(_cluster.Nodes).Process is { Serves: true } process)
+        {
+            ask(process, World.Any(_cluster.Ledgers));
+        }
+    }
+
+    private void Delete(BrokerProcess process, Ledger ledger)
+    {
+        var before = Math.Max(0, ledger.KeptFrom(out _).Value - World.Any(0, 1, 2, 10));
+        process.Start(Readers.Delete(process, ledger, new Offset(before)));
+    }
+
+    private void Strike()
+    {
+        var leader = World.Any(_cluster.Quorum.Topic!.Partitions).Leader;
+        var node = leader > 0 && World.Chance(0.4) ? _cluster.Nodes[leader - 1] : World.Any(_cluster.Nodes);
+        var (process, lastsMs) = (node.Process, World.Random.Next(100, 4000));
+        switch (World.Random.Next(100))
+        {
+            case < 10:
+                node.Kill();
+                break;
+            case < 20:
+                node.LosePower();
+                break;
+            case < 24:
+                Array.ForEach(_cluster.Nodes, each => each.LosePower());
+                break;
+            case < 34:
+                node.CrashAfter(World.Random.Next(World.Any(10, 100)), losesPower: World.Chance(0.6));
+                break;
+            case < 42:
+                World.Tell($"Node {node.Id} pauses for {lastsMs} ms.");
+                process.Pause();
+                World.After(lastsMs, process.Resume);
+                break;
+            case < 62:
+                Cut(node, lastsMs);
+                break;
+            case < 69:
+                Fill(node, lastsMs);
+                break;
+            case < 85:
+                Harm(node, lastsMs);
+                break;
+            case < 90:
+                process.Stop();
+                break;
+            case < 94:
+                _cluster.Quorum.Depose();
+                break;
+            default:
+                ChangeMinInSync();
+                break;
+        }
+    }
+
+    private void Cut(Node node, int lastsMs)
+    {
+        var others = _cluster.Nodes.Where(other => other != node).Select(other => other.Id).ToArray();
+        int[] peers = World.Any<int[]>(others, [World.Any(others)], [.. others, Network.Clients], [Network.Clients]);
+        var (outward, inward) = World.Any((true, true), (true, true), (true, false), (false, true));
+        var traffic = World.Chance(0.3) ? Traffic.Fetch | Traffic.FetchAnswer : Traffic.All;
+        var links = peers.Where(_ => outward).Select(peer => (From: node.Id, To: peer)).ToList();
+        links.AddRange(peers.Where(_ => inward).Select(peer => (peer, node.Id)));
+        World.Tell($"{traffic} is cut for {lastsMs} ms: {string.Join(' ', links)}.");
+        links.ForEach(link => _cluster.Network.Cut(link.From, link.To, traffic));
+        World.After(lastsMs, () => links.ForEach(link => _cluster.Network.Mend(link.From, link.To, traffic)));
+    }
+
+    // The disk is down to its reserve, or another program takes that too.
+    private void Fill(Node node, int lastsMs)
+    {
+        var disk = node.Disk;
+        var freeBytes = World.Chance(0.6) ? Node.ReserveBytes * 3 / 4 : World.Random.Next(20_000);
+        World.Tell($"Node {node.Id} has {freeBytes} bytes free for {lastsMs} ms.");
+        disk.Capacity = disk.UsedBytes + freeBytes;
+        World.After(lastsMs, () => disk.Capacity = long.MaxValue);
+    }
+
+    // The promise holds while another replica that may be elected keeps its folder. With min.insync.replicas=1 the ISR
+    // may shrink to the harmed one before the cluster knows.
+    private void Harm(Node node, int lastsMs)
+    {
+        var hasOthers = _cluster.Quorum.Topic!.Partitions.All(p => p.Isr.Union(p.Eligible).Any(id => id != node.Id));
+        if (!hasOthers || _minInSync < 2 || _cluster.Nodes.Any(each => each.IsHarmed))
+        {
+            return;
+        }
+
+        var (kind, partition, process) = (World.Random.Next(100), World.Any(_cluster.Ledgers).Partition, node.Process);
+        if (kind < 10)
+        {
+            process.Pause();
+            World.After(lastsMs, process.Resume);
+            node.Replace();
+            return;
+        }
+
+        process.Exit("goes down", losesPower: World.Chance(0.5));
+        node.Disk.LosePowerAfter(-1);
+        var segments = node.FilesOf(partition, ".log");
+        if (kind < 35 || segments.Length == 0)
+        {
+            node.Wipe();
+        }
+        else if (kind < 50)
+        {
+            node.RemoveLog(partition);
+        }
+        else if (kind < 75)
+        {
+            node.FlipBit(World.Any(segments));
+        }
+        else
+        {
+            node.Shorten(World.Any(segments), bytes => World.Random.Next(bytes.Length));
+        }
+    }
+
+    private void ChangeMinInSync()
+    {
+        var replicas = _minInSync == 2 ? World.Any(1, 3) : World.Any(1, 2, 2, 3);
+        if (replicas > 1 || !_cluster.Nodes.Any(node => node.IsHarmed))
+        {
+            _cluster.SetMinInSync(_configured, _minInSync = replicas);
+        }
+    }
+}

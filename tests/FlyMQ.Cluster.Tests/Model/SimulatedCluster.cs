@@ -1,0 +1,124 @@
+using System.Collections.Immutable;
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Commands;
+using FlyMQ.Partitions.Replication;
+using FlyMQ.Records;
+
+namespace FlyMQ.Cluster.Tests.Model;
+
+/// <summary>Three nodes with one topic, their network and their quorum, and the ledgers that they are held to.</summary>
+internal sealed class SimulatedCluster
+{
+    public const string TopicName = "orders";
+
+    public static readonly Guid TopicId = new(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1);
+
+    private const int RecoveryMs = 40_000;
+
+    public SimulatedCluster(World world, ClusterSettings settings)
+    {
+        (World, Settings, Network) = (world, settings, new Network(world));
+        (Quorum, Invariants) = (new Quorum(this), new Invariants(this));
+        Ledgers = [.. Enumerable.Range(0, settings.Partitions).Select(index => new Ledger(world, index))];
+        Nodes = [new Node(this, 1), new Node(this, 2), new Node(this, 3)];
+        Array.ForEach(Nodes, node => node.Start());
+        Quorum.Tick();
+        Assert.True(world.RunUntil(() => Processes.TrueForAll(p => p.Serves), RecoveryMs), "The cluster does not form.");
+        var replicas = Ledgers.Select(l => Enumerable.Range(l.Partition, 3).Select(i => 1 + (i % 3)).ToImmutableArray());
+        var topic = new NewTopic(TopicId, TopicName, false, [.. replicas], ImmutableSortedDictionary<string, string>.Empty);
+        Assert.True(Quorum.Commit(new CreateTopics(world.NewId(), [topic])).IsOk);
+    }
+
+    public World World { get; }
+
+    public ClusterSettings Settings { get; }
+
+    public Network Network { get; }
+
+    public Quorum Quorum { get; }
+
+    public Invariants Invariants { get; }
+
+    public Node[] Nodes { get; }
+
+    public Ledger[] Ledgers { get; }
+
+    /// <summary>All that are alive, replaced ones too.</summary>
+    public List<BrokerProcess> Processes { get; } = [];
+
+    public List<Producer> Producers { get; } = [];
+
+    /// <summary>False leaves all fencing and all elections to a script.</summary>
+    public bool RunsController { get; set; } = true;
+
+    /// <summary>Says when a process that has ended is started again. Null leaves that to a script.</summary>
+    public Func<int>? DownMs { get; set; }
+
+    /// <summary>The most bytes that one read of a log returns. Few make followers catch up in many steps.</summary>
+    public int ReadBytes { get; set; } = int.MaxValue;
+
+    /// <summary>Whether a follower has to wait before it applies an answer that begins so.</summary>
+    public Func<Node, ReplicaAnswer, bool>? HoldsAnswer { get; set; }
+
+    private bool IsWhole =>
+        Processes.Count == Nodes.Length
+        && Producers.TrueForAll(producer => producer.IsIdle)
+        && Quorum.Topic!.Partitions.All(p => p is { HasLeader: true, Isr.Length: 3, Eligible: [], Incomplete: [] })
+        && Processes.TrueForAll(p => p.Serves && !p.IsLeaving && p.Local.Version == Quorum.Image.Version)
+        && Processes.TrueForAll(p =>
+            Array.TrueForAll(
+                Ledgers,
+                l =>
+                    p.Local.Open[l.Partition] is { Log.FenceReason: null, View: var view }
+                    && view.HighWatermark == view.EndOffset
+                    && view.EndOffset == LeaderOf(l).Process.Local.Open[l.Partition]?.View.EndOffset
+            )
+        );
+
+    public static TopicIdPartition IdOf(int partition) => new(TopicId, partition);
+
+    public Node LeaderOf(Ledger ledger) => Nodes[Quorum.Topic!.Partitions[ledger.Partition].Leader - 1];
+
+    public void SetMinInSync(ConfigResource resource, int replicas)
+    {
+        var entry = new ConfigEntryChange("min.insync.replicas", ConfigOperation.Set, $"{replicas}");
+        Quorum.Commit(new AlterConfigs(World.NewId(), [new ConfigChange(resource, ReplaceAll: false, [entry])]));
+    }
+
+    public void OnExit(Node node)
+    {
+        if (DownMs is { } downMs)
+        {
+            World.After(downMs(), node.Start);
+        }
+    }
+
+    /// <summary>Ends all faults. The cluster has to become whole by itself, with every record of the ledgers.</summary>
+    public void Recover()
+    {
+        World.Tell("The faults end.");
+        (World.SlowShare, World.LostShare, RunsController, HoldsAnswer, DownMs) = (0, 0, true, null, () => 200);
+        Network.MendAll();
+        Quorum.HoldsImagesOf.Clear();
+        Quorum.HoldsProposalsOf.Clear();
+        Processes.ToList().ForEach(process => process.Resume());
+        Producers.ForEach(producer => producer.MakesBatches = false);
+        foreach (var node in Nodes)
+        {
+            (node.Disk.Capacity, node.HoldsFlushes) = (long.MaxValue, false);
+            node.Disk.LosePowerAfter(-1);
+            node.Start();
+        }
+
+        for (var endMs = World.NowMs + RecoveryMs; !IsWhole; World.Run(100))
+        {
+            if (World.NowMs > endMs)
+            {
+                var views = Processes.SelectMany(p => p.Local.Open.Select(o => $"{p.Machine}: {o?.View} {o?.Log.FenceReason}"));
+                Assert.Fail($"The cluster does not recover: {Describe.Topic(Quorum.Topic)}\n{string.Join('\n', views)}");
+            }
+        }
+
+        Invariants.CheckContents();
+    }
+}

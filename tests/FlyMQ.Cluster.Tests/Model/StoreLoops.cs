@@ -1,0 +1,138 @@
+using FlyMQ.Files;
+using FlyMQ.Hosting.Composition;
+using FlyMQ.Storage;
+
+namespace FlyMQ.Cluster.Tests.Model;
+
+/// <summary>Opens a process's log store, and stands for the journal's writer and the settler.</summary>
+internal sealed class StoreLoops(BrokerProcess process)
+{
+    private readonly World _world = process.World;
+    private readonly ClusterSettings _settings = process.Cluster.Settings;
+
+    public LogStore Store { get; private set; } = null!;
+
+    public bool IsOpen => Store is not null;
+
+    public LogConfig Config =>
+        field ??= LogConfig.Default with
+        {
+            SegmentBytes = _settings.SegmentBytes,
+            IndexIntervalBytes = 400,
+            RetentionMs = -1,
+        };
+
+    private bool HasUnflushed => Store.Progress is var (appended, flushed, _) && appended > flushed;
+
+    public void Open() => process.Start(OpenAndSettle());
+
+    /// <summary>Waits for the flush of all that is appended now.</summary>
+    public Wait Flushed(int limitMs)
+    {
+        var (appended, _, _) = Store.Progress;
+        return Wait.Until(() => Store.Progress is var (_, flushed, _) && flushed >= appended, limitMs);
+    }
+
+    public void CloseCleanly()
+    {
+        Store.CloseCleanlyAsync(CancellationToken.None).Done();
+        Store.DisposeAsync().Done();
+    }
+
+    private IEnumerable<Wait> OpenAndSettle()
+    {
+        var (disk, clock, log) = (process.Disk, process.Clock, process.Log);
+        var options = new LogStoreOptions
+        {
+            DataDir = Node.DataDir,
+            Threads = false,
+            MinFreeBytes = Node.ReserveBytes,
+            ChunkBytes = 8 << 10,
+            JournalFileBytes = 64 << 10,
+            JournalBytes = 256 << 10,
+            FlushedTogether = _world.Any(3, 16),
+            NewSecret = disk.NewSecret,
+        };
+        var opening = new ReplicaStore(process.Machine, new StartingQuorum(process), disk, Node.DataDir, clock, log)
+            .OpenAsync(topicOf => LogStore.Open(disk, options, _ => Config, clock, log, topicOf: topicOf), default);
+        yield return Wait.Until(() => opening.IsCompleted);
+        if (opening.Exception?.InnerException is IOException error && disk.WasFull)
+        {
+            process.Exit($"cannot start: {error.Message}", losesPower: false);
+            yield break;
+        }
+
+        Store = opening.Done();
+        process.Start(Flush());
+        while (Store.Failure is null)
+        {
+            yield return Wait.For(_world.Random.Next(100, 700));
+            Settle();
+        }
+
+        Assert.True(disk.WasFull, $"The store of node {process.Machine} has failed by itself: {Store.Failure}");
+        _world.Count(Happening.StoreFailure);
+        // The health check asks for a restart once the disk has room.
+        do
+        {
+            yield return Wait.For(500);
+        } while (disk.Capacity != long.MaxValue);
+        process.Exit("is restarted for its failed store", losesPower: false);
+    }
+
+    private IEnumerable<Wait> Flush()
+    {
+        while (Store.Failure is null)
+        {
+            yield return Wait.Until(() => HasUnflushed);
+            yield return Wait.For(Store.LacksRoom ? 100 : 1 + _world.Delay(_settings.FlushMs));
+            if (!process.Node.HoldsFlushes)
+            {
+                Store.FlushOnce();
+            }
+        }
+    }
+
+    private void Settle()
+    {
+        if (Store.Failure is not null)
+        {
+            return;
+        }
+
+        try
+        {
+            Store.SettleOnce();
+            Store.WatchSpaceOnce();
+            Store.CountRecordsOnce();
+            Store.PrepareJournalOnce();
+            Store.DeleteLeftFoldersOnce();
+            if (_world.Chance(_settings.RetentionShare))
+            {
+                ApplyRetention();
+            }
+            else if (Store.LacksRoom || _world.Chance(_settings.CheckpointShare))
+            {
+                Store.CheckpointOnce();
+            }
+        }
+        catch (StorageShortageException e)
+        {
+            _world.Tell($"The settler of node {process.Machine} tries again: {e.Message}");
+        }
+    }
+
+    private void ApplyRetention()
+    {
+        foreach (var log in Store.Logs)
+        {
+            var keptSinceMs = process.Cluster.Ledgers[log.Id.Partition].AllowRetention();
+            log.Config = Config with { RetentionMs = _world.NowMs - keptSinceMs };
+            if (log.ApplyRetention() > 0)
+            {
+                _world.Count(Happening.Retention);
+                _world.Tell($"Node {process.Machine}: retention starts partition {log.Id.Partition} at {log.StartOffset}.");
+            }
+        }
+    }
+}
