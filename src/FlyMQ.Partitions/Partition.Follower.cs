@@ -194,7 +194,7 @@ public sealed partial class Partition
             }
 
             // They remember batches that are about to go, and are read again afterwards.
-            _producers.End();
+            _producers.EndForCut(end, NowMs());
             (before, _isBusy) = (_view, true);
             _cuts++;
         }

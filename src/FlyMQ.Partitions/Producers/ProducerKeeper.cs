@@ -101,6 +101,16 @@ internal sealed class ProducerKeeper(IPartitionLog log, ProducerOptions options)
         (_states, _awaited) = (null, null);
     }
 
+    /// <summary>
+    /// The log is about to be cut, and its producers are read again afterwards. One that is unknown then could begin
+    /// anywhere, so its next batch in flight would overtake the one that was cut or refused.
+    /// </summary>
+    public void EndForCut(Offset end, long nowMs)
+    {
+        _states!.KeepOnlyAwaited(end, nowMs);
+        (_states, _awaited) = (null, _states);
+    }
+
     private void TakeSnapshot(ProducerStates states, Offset offset)
     {
         log.TakeProducerSnapshot(offset, states.Snapshot());

@@ -82,6 +82,20 @@ internal sealed class ProducerState(long producerId)
     /// <param name="nowMs">A refusal counts like an append here. If the producer expired now, its next batch in flight would be taken for its first.</param>
     public void Await(AwaitedBatch? refused, long nowMs) => (_awaited, LastAppendMs) = (refused, nowMs);
 
+    /// <summary>The oldest remembered batch that a log lacks once it ends at an offset; null if it lacks none.</summary>
+    public AwaitedBatch? FirstCutAt(Offset end)
+    {
+        for (var age = _window.Count - 1; age >= 0; age--)
+        {
+            if (_window[age].NextOffset > end)
+            {
+                return new AwaitedBatch(Epoch, _window[age].FirstSequence, ErrorCode.NotLeaderOrFollower, refusedOn: 0);
+            }
+        }
+
+        return null;
+    }
+
     /// <summary>This broker's own batch: it may be a marker without sequences, but not of an epoch that was fenced.</summary>
     public ProducerVerdict JudgeOwn(in RecordBatchHeader batch) => batch.ProducerEpoch < Epoch ? StaleEpoch(batch) : ProducerVerdict.Accept;
 

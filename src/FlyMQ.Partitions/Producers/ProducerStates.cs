@@ -247,6 +247,20 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
         }
     }
 
+    /// <summary>Forgets all that the log can tell again after a cut. Awaited producers stay, and those whose batches are cut become awaited.</summary>
+    public void KeepOnlyAwaited(Offset end, long nowMs)
+    {
+        SetCounted(false);
+        foreach (var state in _states.Values.Where(state => !state.IsAwaited).ToList())
+        {
+            Forget(state);
+            if (state.FirstCutAt(end) is { } first)
+            {
+                Append(ProducerState.Awaited(state.ProducerId, first, nowMs), state.Payer);
+            }
+        }
+    }
+
     public void Expire(long nowMs)
     {
         while (_oldest is { } state && nowMs - state.LastAppendMs is var silentMs && (silentMs >= ExpirationMs || (silentMs >= options.RetryTime.TotalMilliseconds && IsCrowded)))
