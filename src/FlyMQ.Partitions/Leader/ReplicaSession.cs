@@ -228,7 +228,7 @@ public sealed class ReplicaSession(int replica, PartitionSet partitions, Action 
             {
                 var size = ReplicaAnswer.Size + records.Length;
                 var bytes = answer.GetMemory(size)[..size];
-                var fault = _copier.CopyAndCheck(log, read, from, bytes[ReplicaAnswer.Size..]);
+                var fault = _copier.CopyAndCheck(partition, read, from, bytes[ReplicaAnswer.Size..]);
                 // A node that has stopped leading may have cut its log, and filled it with other records.
                 var stillLeads = partition.View is { IsLeader: true } now && now.LeaderEpoch == said.LeaderEpoch;
                 if (stillLeads && fault is null)

@@ -43,6 +43,25 @@ internal static class BatchChecks
         return null;
     }
 
+    /// <summary>Finds offsets without a batch. A segment that has lost its end between two batches shows nothing else.</summary>
+    /// <param name="batches">Whole ones, which were read for the offsets <paramref name="from"/> to <paramref name="upTo"/>.</param>
+    public static string? FindGap(ReadOnlyMemory<byte> batches, Offset from, Offset upTo, Partition partition)
+    {
+        for (var reader = new RecordBatchReader(batches); reader.MoveNext() && reader.Header.BaseOffset <= from; )
+        {
+            from = reader.Header.NextOffset;
+        }
+
+        return from < upTo && !MayHaveGaps(partition) ? $"the batch at offset {from} is missing" : null;
+    }
+
+    // In this order, so that a start or an end that rises meanwhile makes no whole log look damaged.
+    private static bool MayHaveGaps(Partition partition)
+    {
+        var (start, records, end) = (partition.Log.StartOffset, partition.Log.RecordCount, partition.Log.EndOffset);
+        return partition.Rules.Compact && records < end - start;
+    }
+
     // In this order, because the epochs of deleted records are forgotten after the start has risen.
     private static bool Fits(in RecordBatchHeader header, IPartitionLog? log) =>
         log is null
@@ -57,13 +76,16 @@ internal sealed class RecordsCopier : IBufferWriter<byte>
 
     /// <returns>Null when the batches are whole; else what is wrong with them.</returns>
     /// <exception cref="StorageShortageException">The process has no file handle left.</exception>
-    public string? CopyAndCheck(IPartitionLog log, in LogRead read, Offset from, Memory<byte> destination)
+    public string? CopyAndCheck(Partition partition, in LogRead read, Offset from, Memory<byte> destination)
     {
         try
         {
             _rest = destination;
             read.Records!.CopyTo(this);
-            return read.ReadsFiles ? BatchChecks.FindFault(destination, from, log) : null;
+            return read.ReadsFiles
+                ? BatchChecks.FindFault(destination, from, partition.Log)
+                    ?? BatchChecks.FindGap(destination, from, read.NextOffset, partition)
+                : null;
         }
         catch (IOException e) when (e is not StorageShortageException)
         {

@@ -1,6 +1,7 @@
 using System.Buffers;
 using FlyMQ.Files;
 using FlyMQ.Records;
+using FlyMQ.Storage;
 
 namespace FlyMQ.Partitions.Replication;
 
@@ -51,13 +52,20 @@ public sealed class LogScrubber(IEnumerable<Partition> partitions)
         using var records = read.Records;
         if (records is null)
         {
+            // After a cut the end may lie inside a batch. Before, only segments without their records read as nothing.
+            var isUncut = partition.Cuts == 0 && read.Fault == LogFault.None && log.FenceReason is null;
+            if (isUncut && BatchChecks.FindGap(default, from, end, partition) is { } gap)
+            {
+                log.Fence($"A segment is damaged: {gap}.");
+            }
+
             return 0;
         }
 
         var buffer = ArrayPool<byte>.Shared.Rent(records.Length);
         try
         {
-            var fault = _copier.CopyAndCheck(log, read, from, buffer.AsMemory(0, records.Length));
+            var fault = _copier.CopyAndCheck(partition, read, from, buffer.AsMemory(0, records.Length));
             // A log that was cut meanwhile only looks damaged.
             if (fault is not null && cuts % 2 == 0 && cuts == partition.Cuts)
             {
