@@ -98,7 +98,7 @@ public class LeadershipTests
     }
 
     [Fact]
-    public void A_damaged_replica_leaves_unless_all_others_have_lost_records_too()
+    public void A_damaged_replica_leaves_unless_it_is_the_last_with_all_committed_records()
     {
         var scene = new MetadataScene();
 
