@@ -150,7 +150,7 @@ public sealed partial class Partition
                 return default;
             }
 
-            answer = Compare(position, first);
+            answer = Compare(position, first, hasAllCommitted: isr.MayBeElected(follower));
             if (answer.Kind != ReplicaAnswerKind.Records)
             {
                 follower.JoinsUntilMs = null;
@@ -173,10 +173,14 @@ public sealed partial class Partition
     }
 
     /// <summary>Under the lock.</summary>
-    private ReplicaAnswer Compare(in ReplicaPosition position, Offset first)
+    private ReplicaAnswer Compare(in ReplicaPosition position, Offset first, bool hasAllCommitted)
     {
         var answer = new ReplicaAnswer(Id, ReplicaAnswerKind.Records, _view.LeaderEpoch, first, _view.LogStartOffset);
-        if (position.State == FollowerState.Broken || position.LastEpoch > _view.LeaderEpoch)
+        if (
+            position.State == FollowerState.Broken
+            || position.LastEpoch > _view.LeaderEpoch
+            || (!hasAllCommitted && IsDeleted(position.LastEpoch))
+        )
         {
             return answer with { Kind = ReplicaAnswerKind.Restart };
         }
@@ -192,6 +196,22 @@ public sealed partial class Partition
 
         var isOutside = position.End < first || position.End > _view.EndOffset;
         return isOutside ? answer with { Kind = ReplicaAnswerKind.Restart } : answer;
+    }
+
+    /// <summary>
+    /// Under the lock. Nothing tells where such an epoch has ended. A follower would keep records that were never
+    /// committed, and take their producers' retries for duplicates.
+    /// </summary>
+    private bool IsDeleted(LeaderEpoch epoch)
+    {
+        var start = Log.StartOffset;
+        if (epoch == LeaderEpoch.None || start == Offset.Zero)
+        {
+            return false;
+        }
+
+        var oldest = Log.EpochAt(start);
+        return epoch < (oldest == LeaderEpoch.None ? _view.LeaderEpoch : oldest);
     }
 
     /// <summary>Under the lock. Waiting fetches read again for each new view, so none is made in vain.</summary>

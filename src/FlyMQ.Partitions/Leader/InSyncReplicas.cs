@@ -103,6 +103,10 @@ internal sealed class InSyncReplicas
         return null;
     }
 
+    /// <summary>Such a follower has all committed records.</summary>
+    public bool MayBeElected(Follower follower) =>
+        follower.IsInSync || follower.IsProposed || _assignment.Eligible.Contains(follower.Id);
+
     /// <summary>Whether a follower may delete its log: nobody can elect it before it has fetched again.</summary>
     public bool TryRelease(Follower follower)
     {
