@@ -13,7 +13,7 @@ public enum ReplicaTrouble
     /// <summary>Some of its records cannot be read. It stays unless another one has all committed records.</summary>
     Damaged,
 
-    /// <summary>Its log is gone.</summary>
+    /// <summary>Its log is gone. Only a process that has not registered yet says so.</summary>
     Lost,
 }
 
@@ -62,6 +62,12 @@ public sealed record WithdrawReplicas(
 
     internal override CommandResult Apply(ImageEdit edit)
     {
+        // A leader may still have a fetch of the last process, and would put the replica back into the ISR for it.
+        if (Trouble == ReplicaTrouble.Lost && edit.Image.BrokerOrNull(BrokerId) is { } broker)
+        {
+            edit.Put(broker with { Epoch = edit.Image.Version });
+        }
+
         PartitionEdits.Apply(
             edit,
             Partitions,
