@@ -18,7 +18,21 @@ public class SimulationTests(ITestOutputHelper output)
             (seed, story) =>
             {
                 var run = new RandomRun(seed, story);
-                run.Go();
+                var hasPassed = false;
+                try
+                {
+                    run.Go();
+                    hasPassed = true;
+                }
+                finally
+                {
+                    // A long run shows these with -showLiveOutput.
+                    if (!hasPassed || seed % 250 == 249)
+                    {
+                        output.WriteLine($"Seed {seed} has {(hasPassed ? "passed" : "failed")}.");
+                    }
+                }
+
                 foreach (var happening in Enum.GetValues<Happening>())
                 {
                     counts.AddOrUpdate(happening, run.World[happening], (_, sum) => sum + run.World[happening]);

@@ -159,15 +159,20 @@ internal sealed class BrokerProcess : Actor
             var committed = quorum.Image;
             yield return Wait.For(World.Chance(20 * World.SlowShare) ? World.Random.Next(2000) : World.Delay(10));
             (var before, Image) = (Image, committed);
-            if (BrokerEpoch >= 0 && Image.Brokers[Machine].Epoch != BrokerEpoch)
+            if (!ReferenceEquals(before.Brokers, Image.Brokers))
             {
-                World.Count(Happening.ReplacedProcessEnds);
-                Exit("finds that another process has registered", losesPower: false);
+                OnBrokersChanged();
             }
-            else if (!ReferenceEquals(before.Brokers, Image.Brokers))
-            {
-                Control.BeatNow();
-            }
+        }
+    }
+
+    private void OnBrokersChanged()
+    {
+        Control.BeatNow();
+        if (BrokerEpoch >= 0 && Image.Brokers[Machine].Epoch != BrokerEpoch)
+        {
+            World.Count(Happening.ReplacedProcessEnds);
+            Exit("finds that another process has registered", losesPower: false);
         }
     }
 
@@ -185,6 +190,7 @@ internal sealed class BrokerProcess : Actor
         };
         Start(Insist(registration, result => BrokerEpoch = result.Value));
         yield return Wait.Until(() => BrokerEpoch >= 0);
+        After(0, OnBrokersChanged);
         Control.StartHeartbeats();
         Local.Start();
         yield return Wait.Until(() => Local.IsIdle);

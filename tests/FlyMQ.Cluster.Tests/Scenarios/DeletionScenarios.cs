@@ -39,6 +39,26 @@ public sealed class DeletionScenarios : Scenario
         Finish(first);
     }
 
+    [Fact]
+    public void A_follower_that_has_parted_below_its_leaders_start_takes_no_lost_batch_for_a_stored_one()
+    {
+        var first = Begin();
+        HoldFetchesOf(A, B, C);
+        var lost = Write(A);
+        Fence(A);
+        ReleaseFetchesOf(C);
+        ProduceRequest[] later = [Commit(B), Commit(B)];
+        Assert.Equal(ErrorCode.None, Delete(B, EndOf(later[0])));
+        B.Process.Enter(B.Process.Logs.Store.CheckpointOnce);
+
+        Unfence(A);
+        Cluster.Network.MendAll();
+        Until(() => State.Isr.Length == 3);
+        Elect();
+
+        Finish([first, .. later, Commit(A, lost.Batch)]);
+    }
+
     private ErrorCode Delete(Node node, Offset before)
     {
         ErrorCode? answer = null;

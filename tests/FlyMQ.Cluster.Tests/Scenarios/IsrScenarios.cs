@@ -49,6 +49,25 @@ public sealed class IsrScenarios : Scenario
     }
 
     [Fact]
+    public void A_late_fetch_of_the_last_process_does_not_add_a_replica_that_has_reported_its_log_lost()
+    {
+        var first = Begin();
+        HoldFetchesOf(B);
+        B.LosePower();
+        B.RemoveLog(0);
+        B.Start();
+        Until(() => !State.Incomplete.IsEmpty);
+        Quorum.HoldsProposalsOf.Add(B.Id);
+        Until(() => Of(A).Replicas.InSync == 2);
+
+        ReleaseFetchesOf(B);
+        World.Run(1000);
+
+        Assert.Equal("leader 1, isr [1 3], incomplete [2]", Roles);
+        Finish(first);
+    }
+
+    [Fact]
     public void The_high_watermark_waits_for_a_replica_from_its_proposal_on()
     {
         var first = Begin();
