@@ -20,8 +20,24 @@ public class CodecTests
         for (var round = 0; round < 100; round++)
         {
             var head = new ReplicaFetchHead(AnyLong(), AnyLong(), _chance.Chance(0.5));
-            var position = new ReplicaPosition(AnyId(), Any<FollowerState>(), AnyEpoch(), AnyOffset(), AnyOffset(), AnyOffset(), AnyEpoch());
-            var answer = new ReplicaAnswer(AnyId(), Any<ReplicaAnswerKind>(), AnyEpoch(), AnyOffset(), AnyOffset(), AnyEpoch(), _chance.Random.Next());
+            var position = new ReplicaPosition(
+                AnyId(),
+                Any<FollowerState>(),
+                AnyEpoch(),
+                AnyOffset(),
+                AnyOffset(),
+                AnyOffset(),
+                AnyEpoch()
+            );
+            var answer = new ReplicaAnswer(
+                AnyId(),
+                Any<ReplicaAnswerKind>(),
+                AnyEpoch(),
+                AnyOffset(),
+                AnyOffset(),
+                AnyEpoch(),
+                _chance.Random.Next()
+            );
             var heartbeat = new BrokerHeartbeat(AnyLong(), AnyLong(), Any<BrokerCondition>());
 
             Assert.Equal(head, ReplicaFetchHead.Read(Written(head.Write)));
@@ -60,8 +76,14 @@ public class CodecTests
 
         var image = ImageCodec.Decode(ImageCodec.Encode(scene.Image).Span);
 
-        Assert.Equal("leader 3, isr [3], eligible [2], incomplete [1]", Describe.Partition(image.PartitionOrNull(MetadataScene.Id)!));
-        Assert.Equal((scene.Registration(2).DirectoryId, 2), (image.Brokers[2].DirectoryId, image.Brokers[2].MinInSyncReplicas));
+        Assert.Equal(
+            "leader 3, isr [3], eligible [2], incomplete [1]",
+            Describe.Partition(image.PartitionOrNull(MetadataScene.Id)!)
+        );
+        Assert.Equal(
+            (scene.Registration(2).DirectoryId, 2),
+            (image.Brokers[2].DirectoryId, image.Brokers[2].MinInSyncReplicas)
+        );
     }
 
     private static byte[] Written(Action<IBufferWriter<byte>> write)

@@ -80,7 +80,12 @@ public class RestartedLogTests
     }
 
     /// <param name="states">The log before the steps, and after each but the last, which changes nothing.</param>
-    private static void CrashAtEachWrite(bool losesPower, int recordsBefore, string[] states, params Action<LogStore>[] steps)
+    private static void CrashAtEachWrite(
+        bool losesPower,
+        int recordsBefore,
+        string[] states,
+        params Action<LogStore>[] steps
+    )
     {
         HashSet<string> found = [];
         for (int writes = 0, done = 0; done < steps.Length; writes++)
@@ -160,9 +165,15 @@ public class RestartedLogTests
     private static void Append(LogStore store, TopicIdPartition id, string value)
     {
         using var builder = new RecordBatchBuilder();
-        var (log, batch) = (store.Find(id)!, builder.Append(1000, null, System.Text.Encoding.ASCII.GetBytes(value)).Build());
+        var (log, batch) = (
+            store.Find(id)!,
+            builder.Append(1000, null, System.Text.Encoding.ASCII.GetBytes(value)).Build()
+        );
         RecordBatchHeader.TryRead(batch, out var header);
-        Assert.Equal(LogFault.None, log.Append(new ReadOnlySequence<byte>(batch), header, log.EndOffset, new LeaderEpoch(1)).Fault);
+        Assert.Equal(
+            LogFault.None,
+            log.Append(new ReadOnlySequence<byte>(batch), header, log.EndOffset, new LeaderEpoch(1)).Fault
+        );
         store.FlushOnce();
     }
 

@@ -57,7 +57,9 @@ public sealed class SharedCutsTests : ILogListener, IDisposable
         }
 
         await using var again = Open();
-        Assert.All(ids, id => Assert.Equal((id.Partition % 3, null), ((int)again.Find(id)!.EndOffset.Value, again.Find(id)!.FenceReason)));
+        Assert.All(ids, id =>
+            Assert.Equal((id.Partition % 3, null), ((int)again.Find(id)!.EndOffset.Value, again.Find(id)!.FenceReason))
+        );
         Assert.Equal(new Offset(7), again.Find(SimulatedCluster.IdOf(Logs))!.StartOffset);
     }
 
@@ -81,13 +83,21 @@ public sealed class SharedCutsTests : ILogListener, IDisposable
         using var builder = new RecordBatchBuilder();
         var batch = builder.Append(1000, null, new byte[10]).Build();
         RecordBatchHeader.TryRead(batch, out var header);
-        Assert.Equal(LogFault.None, log.Append(new ReadOnlySequence<byte>(batch), header, log.EndOffset, new LeaderEpoch(1)).Fault);
+        Assert.Equal(
+            LogFault.None,
+            log.Append(new ReadOnlySequence<byte>(batch), header, log.EndOffset, new LeaderEpoch(1)).Fault
+        );
     }
 
     private LogStore Open() =>
         LogStore.Open(
             OsFiles.Instance,
-            new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0, JournalFileBytes = 1 << 20 },
+            new LogStoreOptions
+            {
+                DataDir = _folder,
+                MinFreeBytes = 0,
+                JournalFileBytes = 1 << 20,
+            },
             _ => LogConfig.Default,
             TimeProvider.System,
             NullLogger.Instance

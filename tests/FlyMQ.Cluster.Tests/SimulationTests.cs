@@ -13,34 +13,33 @@ public class SimulationTests(ITestOutputHelper output)
     {
         var counts = new ConcurrentDictionary<Happening, int>();
 
-        var seeds = await Seeds.RunAsync(
-            TestSize.Of(100, 5000),
-            (seed, story) =>
+        var seeds = await Seeds.RunAsync(TestSize.Of(100, 5000), (seed, story) =>
+        {
+            var run = new RandomRun(seed, story);
+            var hasPassed = false;
+            try
             {
-                var run = new RandomRun(seed, story);
-                var hasPassed = false;
-                try
+                run.Go();
+                hasPassed = true;
+            }
+            finally
+            {
+                // A long run shows these with -showLiveOutput.
+                if (!hasPassed || seed % 250 == 249)
                 {
-                    run.Go();
-                    hasPassed = true;
-                }
-                finally
-                {
-                    // A long run shows these with -showLiveOutput.
-                    if (!hasPassed || seed % 250 == 249)
-                    {
-                        output.WriteLine($"Seed {seed} has {(hasPassed ? "passed" : "failed")}.");
-                    }
-                }
-
-                foreach (var happening in Enum.GetValues<Happening>())
-                {
-                    counts.AddOrUpdate(happening, run.World[happening], (_, sum) => sum + run.World[happening]);
+                    output.WriteLine($"Seed {seed} has {(hasPassed ? "passed" : "failed")}.");
                 }
             }
-        );
 
-        output.WriteLine($"{seeds} seeds: {string.Join(", ", counts.OrderBy(c => c.Key).Select(c => $"{c.Key} {c.Value}"))}");
+            foreach (var happening in Enum.GetValues<Happening>())
+            {
+                counts.AddOrUpdate(happening, run.World[happening], (_, sum) => sum + run.World[happening]);
+            }
+        });
+
+        output.WriteLine(
+            $"{seeds} seeds: {string.Join(", ", counts.OrderBy(c => c.Key).Select(c => $"{c.Key} {c.Value}"))}"
+        );
         // A store fails only if a cut meets a disk without any room, which few seeds bring about.
         Assert.DoesNotContain(counts, count => seeds >= 100 && count is { Value: 0, Key: not Happening.StoreFailure });
     }

@@ -95,7 +95,9 @@ public class ControllerStateTests
     [Fact]
     public void A_broker_that_shuts_down_stays_fenced()
     {
-        _scene.Apply(new ChangeBrokerState(Guid.NewGuid(), 1, _scene.EpochOf(1), Fenced: true, InControlledShutdown: true));
+        _scene.Apply(
+            new ChangeBrokerState(Guid.NewGuid(), 1, _scene.EpochOf(1), Fenced: true, InControlledShutdown: true)
+        );
 
         Assert.Empty(Run(5000));
     }
@@ -148,7 +150,9 @@ public class ControllerStateTests
             }
 
             var commands = _state.Tick(_scene.Image, isController, mayPropose: true, _nowMs);
-            transcript.AddRange(commands.Select(command => $"{_nowMs} {Describe.Command(command)} {_scene.Apply(command)}"));
+            transcript.AddRange(
+                commands.Select(command => $"{_nowMs} {Describe.Command(command)} {_scene.Apply(command)}")
+            );
         }
 
         return transcript;

@@ -48,9 +48,11 @@ internal sealed class MetadataScene
             MinInSyncReplicas = MinInSync,
         };
 
-    public string Fence(int broker) => Apply(new ChangeBrokerState(Guid.NewGuid(), broker, EpochOf(broker), true, false));
+    public string Fence(int broker) =>
+        Apply(new ChangeBrokerState(Guid.NewGuid(), broker, EpochOf(broker), true, false));
 
-    public string Unfence(int broker) => Apply(new ChangeBrokerState(Guid.NewGuid(), broker, EpochOf(broker), false, false));
+    public string Unfence(int broker) =>
+        Apply(new ChangeBrokerState(Guid.NewGuid(), broker, EpochOf(broker), false, false));
 
     public string Withdraw(int broker, ReplicaTrouble trouble) =>
         Apply(new WithdrawReplicas(Guid.NewGuid(), broker, trouble, [Id]));
@@ -63,7 +65,12 @@ internal sealed class MetadataScene
             Guid.NewGuid(),
             State.Leader,
             EpochOf(State.Leader),
-            [new(Id.TopicId, 0, State.LeaderEpoch, State.PartitionEpoch, isr) { BrokerEpochs = [.. isr.Select(EpochOf)] }]
+            [
+                new(Id.TopicId, 0, State.LeaderEpoch, State.PartitionEpoch, isr)
+                {
+                    BrokerEpochs = [.. isr.Select(EpochOf)],
+                },
+            ]
         );
 
     public string Set(ConfigResource resource, string key, string value) =>

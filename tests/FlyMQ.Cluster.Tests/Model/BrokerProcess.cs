@@ -21,7 +21,10 @@ internal sealed class BrokerProcess : Actor
     {
         (Cluster, Node, Disk, DirectoryId) = (cluster, node, node.Disk, node.DirectoryId);
         (Clock, Log) = (new ActorClock(this), new StoryLog(World, node.Id));
-        Configs = new ConfigResolver(node.Id, new Dictionary<string, string> { ["min.insync.replicas"] = $"{MinInSyncReplicas}" });
+        Configs = new ConfigResolver(
+            node.Id,
+            new Dictionary<string, string> { ["min.insync.replicas"] = $"{MinInSyncReplicas}" }
+        );
         (Logs, Local) = (new StoreLoops(this), new HostedPartitions(this));
         (Fetches, Control) = (new FetchLoops(this), new ControlLoops(this));
         Start(FollowMetadata());
@@ -140,7 +143,10 @@ internal sealed class BrokerProcess : Actor
         if (Disk.IsOff)
         {
             World.Count(Happening.CrashInsideWrite);
-            Exit(Node.CrashLosesPower ? "loses power inside a write" : "is killed inside a write", Node.CrashLosesPower);
+            Exit(
+                Node.CrashLosesPower ? "loses power inside a write" : "is killed inside a write",
+                Node.CrashLosesPower
+            );
         }
         else if (IsAlive)
         {
@@ -232,7 +238,13 @@ internal sealed class BrokerProcess : Actor
     private IEnumerable<Wait> Leave()
     {
         var endMs = World.NowMs + HandoverMs;
-        var command = new ChangeBrokerState(World.NewId(), Machine, BrokerEpoch, Fenced: true, InControlledShutdown: true);
+        var command = new ChangeBrokerState(
+            World.NewId(),
+            Machine,
+            BrokerEpoch,
+            Fenced: true,
+            InControlledShutdown: true
+        );
         var proposal = Cluster.Quorum.Propose(this, command);
         yield return Wait.Until(() => Shows(proposal), HandoverMs);
         var image = Image;

@@ -12,7 +12,11 @@ internal sealed class ControlLoops(BrokerProcess process)
     private readonly World _world = process.World;
     private readonly SimulatedCluster _cluster = process.Cluster;
     private readonly ControllerOptions _options = process.Cluster.Settings.Controller;
-    private readonly ControllerState _state = new(process.Cluster.Settings.Controller, process.Configs, process.World.NewId);
+    private readonly ControllerState _state = new(
+        process.Cluster.Settings.Controller,
+        process.Configs,
+        process.World.NewId
+    );
     private int _urges;
     private bool _isProposing;
 
@@ -35,8 +39,15 @@ internal sealed class ControlLoops(BrokerProcess process)
         {
             yield return Wait.For(TickMs);
             // A node that is cut off goes on believing what it knew.
-            isController = _cluster.Quorum.Feeds(process.Machine) ? _cluster.Quorum.Leader == process.Node : isController;
-            var commands = _state.Tick(process.Image, isController && _cluster.RunsController, !_isProposing, _world.NowMs);
+            isController = _cluster.Quorum.Feeds(process.Machine)
+                ? _cluster.Quorum.Leader == process.Node
+                : isController;
+            var commands = _state.Tick(
+                process.Image,
+                isController && _cluster.RunsController,
+                !_isProposing,
+                _world.NowMs
+            );
             if (commands.Count > 0)
             {
                 _isProposing = true;
@@ -82,7 +93,13 @@ internal sealed class ControlLoops(BrokerProcess process)
         Connection? open = null;
         while (true)
         {
-            var connection = open ??= new Connection(_cluster.Network, process, voter, Traffic.Heartbeat, Traffic.Heartbeat);
+            var connection = open ??= new Connection(
+                _cluster.Network,
+                process,
+                voter,
+                Traffic.Heartbeat,
+                Traffic.Heartbeat
+            );
             var (urges, heartbeat, isAnswered) = (_urges, Current(), false);
             connection.Ask(() =>
             {

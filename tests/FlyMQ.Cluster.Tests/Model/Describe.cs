@@ -7,7 +7,10 @@ namespace FlyMQ.Cluster.Tests.Model;
 internal static class Describe
 {
     public static string Topic(TopicImage? topic) =>
-        string.Join(" | ", topic?.Partitions.Select(p => $"epoch {p.LeaderEpoch}.{p.PartitionEpoch}, {Partition(p)}") ?? []);
+        string.Join(
+            " | ",
+            topic?.Partitions.Select(p => $"epoch {p.LeaderEpoch}.{p.PartitionEpoch}, {Partition(p)}") ?? []
+        );
 
     public static string Partition(PartitionImage partition) =>
         $"leader {(partition.HasLeader ? partition.Leader : "none")}, isr {Ids(partition.Isr)}"
@@ -24,7 +27,8 @@ internal static class Describe
                 $"{c.BrokerId} asks for {string.Join(", ", c.Changes.Select(p => $"isr {Ids(p.NewIsr)} in {p.Partition}"))}.",
             WithdrawReplicas c =>
                 $"{c.BrokerId} withdraws from {Ids(c.Partitions.Select(p => p.Partition))}: {c.Trouble}.",
-            ElectLeaders c => $"Elect {(c.Unclean ? "any" : "preferred")} in {Ids(c.Partitions.Select(p => p.Partition))}.",
+            ElectLeaders c =>
+                $"Elect {(c.Unclean ? "any" : "preferred")} in {Ids(c.Partitions.Select(p => p.Partition))}.",
             AlterConfigs { Changes: [{ Entries: [var entry] }] } => $"Set {entry.Key}={entry.Value}.",
             _ => $"{command.GetType().Name}.",
         };

@@ -71,7 +71,13 @@ internal sealed class FetchLoops(BrokerProcess process)
         Connection? open = null;
         while (true)
         {
-            var connection = open ??= new Connection(_cluster.Network, process, leader, Traffic.Fetch, Traffic.FetchAnswer);
+            var connection = open ??= new Connection(
+                _cluster.Network,
+                process,
+                leader,
+                Traffic.Fetch,
+                Traffic.FetchAnswer
+            );
             writer.ResetWrittenCount();
             fetcher.WriteFetch(writer, process.BrokerEpoch);
             var request = ReportsBeforeFlush ? AsIfFlushed(writer.WrittenSpan) : writer.WrittenSpan.ToArray();
@@ -131,7 +137,10 @@ internal sealed class FetchLoops(BrokerProcess process)
         answer.ResetWrittenCount();
         if (session.Begin(request, answer))
         {
-            while (!session.Collect(answer, IsActive(connection.Client.Machine, session.BrokerEpoch)) && _world.NowMs < endMs)
+            while (
+                !session.Collect(answer, IsActive(connection.Client.Machine, session.BrokerEpoch))
+                && _world.NowMs < endMs
+            )
             {
                 yield return Wait.Until(() => served.IsWoken, endMs - _world.NowMs);
                 served.IsWoken = false;

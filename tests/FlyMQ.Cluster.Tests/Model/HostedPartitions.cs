@@ -34,26 +34,22 @@ internal sealed class HostedPartitions(BrokerProcess process)
         process.Start(Follow());
     }
 
-    public void Discard(Partition partition, LeaderEpoch epoch) =>
-        process.After(
-            _world.Delay(5),
-            () =>
+    public void Discard(Partition partition, LeaderEpoch epoch) => process.After(_world.Delay(5), () =>
+        {
+            var index = partition.Id.Partition;
+            if (Open[index] != partition || partition.View.LeaderEpoch != epoch || Store.Failure is not null)
             {
-                var index = partition.Id.Partition;
-                if (Open[index] != partition || partition.View.LeaderEpoch != epoch || Store.Failure is not null)
-                {
-                    return;
-                }
-
-                _world.Count(Happening.Discard);
-                _world.Tell($"Node {process.Machine} discards partition {index}.");
-                Open[index] = null;
-                Partitions.Remove(partition);
-                process.Fetches.OnAssigned(partition, PartitionImage.NoLeader);
-                partition.Close();
-                ChangeFiles(index, () => Store.DiscardAsync([partition.Id]).Done());
+                return;
             }
-        );
+
+            _world.Count(Happening.Discard);
+            _world.Tell($"Node {process.Machine} discards partition {index}.");
+            Open[index] = null;
+            Partitions.Remove(partition);
+            process.Fetches.OnAssigned(partition, PartitionImage.NoLeader);
+            partition.Close();
+            ChangeFiles(index, () => Store.DiscardAsync([partition.Id]).Done());
+        });
 
     private IEnumerable<Wait> Follow()
     {
@@ -139,7 +135,13 @@ internal sealed class HostedPartitions(BrokerProcess process)
             log.TruncateAsync(Offset.Max(log.HighWatermark, log.StartOffset)).Done();
         }
 
-        var partition = new Partition(new SlowLog(log, process), _rules, new ProducerOptions(), process.Clock, process.Log);
+        var partition = new Partition(
+            new SlowLog(log, process),
+            _rules,
+            new ProducerOptions(),
+            process.Clock,
+            process.Log
+        );
         Partitions.Add(partition);
         return partition;
     }

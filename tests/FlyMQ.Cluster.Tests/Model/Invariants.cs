@@ -53,7 +53,9 @@ internal sealed class Invariants(SimulatedCluster cluster)
                 CheckReplica(process, partition, ledger);
                 if (log.EndOffset != ledger.End || log.CheckedBelow != ledger.End)
                 {
-                    ledger.Fail($"Lost: node {process.Machine} ends at {log.EndOffset}, and the ledger at {ledger.End}.");
+                    ledger.Fail(
+                        $"Lost: node {process.Machine} ends at {log.EndOffset}, and the ledger at {ledger.End}."
+                    );
                 }
             }
         }
@@ -85,7 +87,10 @@ internal sealed class Invariants(SimulatedCluster cluster)
             Assert.Equal(state.Leader, _leaders.GetValueOrDefault((index, state.LeaderEpoch.Value), state.Leader));
             _leaders[(index, state.LeaderEpoch.Value)] = state.Leader;
             Assert.True(!state.HasLeader || state.Isr.Contains(state.Leader), "A leader is not in its ISR.");
-            Assert.True(!state.HasLeader || cluster.Quorum.Image.Brokers[state.Leader].IsActive, "A fenced broker leads.");
+            Assert.True(
+                !state.HasLeader || cluster.Quorum.Image.Brokers[state.Leader].IsActive,
+                "A fenced broker leads."
+            );
             Assert.Empty(state.Isr.Intersect(state.Eligible));
             Assert.Empty(state.Isr.Union(state.Eligible).Intersect(state.Incomplete));
             if (was?.Partitions[index] is { } former && !ReferenceEquals(former, state))
@@ -107,7 +112,10 @@ internal sealed class Invariants(SimulatedCluster cluster)
             ChangeBrokerState changing => (changing.BrokerId, changing.BrokerEpoch),
             _ => (-1, -1),
         };
-        if (before.BrokerOrNull(id) is { } broker && (broker.Epoch != epoch || (broker.Fenced && command is AlterPartition)))
+        if (
+            before.BrokerOrNull(id) is { } broker
+            && (broker.Epoch != epoch || (broker.Fenced && command is AlterPartition))
+        )
         {
             _world.Count(Happening.CommandOfFormerProcess);
             Assert.False(hasChanged, $"A fenced or replaced process of node {id} has changed a partition.");
@@ -157,7 +165,12 @@ internal sealed class Invariants(SimulatedCluster cluster)
         log.CheckedBelow = Offset.Max(log.CheckedBelow, log.StartOffset);
         while (log.CheckedBelow < upTo)
         {
-            var read = log.Read(log.CheckedBelow, log.EndOffset, upTo == log.EndOffset ? int.MaxValue : 1, atLeastOneBatch: true);
+            var read = log.Read(
+                log.CheckedBelow,
+                log.EndOffset,
+                upTo == log.EndOffset ? int.MaxValue : 1,
+                atLeastOneBatch: true
+            );
             if (read.Records is null)
             {
                 ledger.Fail($"Lost: node {node} reads nothing at {log.CheckedBelow}: {read.Fault}, {log.FenceReason}");
@@ -182,7 +195,12 @@ internal sealed class Invariants(SimulatedCluster cluster)
     private void CheckElectable(BrokerProcess process, Ledger ledger)
     {
         var (node, end) = (process.Machine, ledger.End);
-        if (!cluster.Settings.ChecksElectable || !process.IsReady || process.Node.Process != process || end == Offset.Zero)
+        if (
+            !cluster.Settings.ChecksElectable
+            || !process.IsReady
+            || process.Node.Process != process
+            || end == Offset.Zero
+        )
         {
             return;
         }
@@ -194,7 +212,11 @@ internal sealed class Invariants(SimulatedCluster cluster)
         }
 
         var log = process.Local.Open[ledger.Partition]?.Log;
-        if (log is null || log.FlushedOffset < end || (log.StartOffset < end && log.EpochAt(end - 1) != ledger.LastEpoch))
+        if (
+            log is null
+            || log.FlushedOffset < end
+            || (log.StartOffset < end && log.EpochAt(end - 1) != ledger.LastEpoch)
+        )
         {
             ledger.Fail(
                 $"Electable: node {node} may lead and lacks offset {end - 1} of epoch {ledger.LastEpoch}. "

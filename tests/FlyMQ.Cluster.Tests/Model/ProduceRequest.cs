@@ -22,7 +22,8 @@ internal sealed class ProduceRequest(Ledger ledger, Batch batch, int timeoutMs)
     {
         var before = partition.View;
         HasMetCurrentLeader =
-            before.IsLeader && before.LeaderEpoch == process.Cluster.Quorum.Topic!.Partitions[ledger.Partition].LeaderEpoch;
+            before.IsLeader
+            && before.LeaderEpoch == process.Cluster.Quorum.Topic!.Partitions[ledger.Partition].LeaderEpoch;
         var options = new AppendOptions(batch.Acks) { Connection = connection };
         Outcome = partition.Append(new ReadOnlySequence<byte>(batch.Bytes), options);
         if (Outcome.Error != ErrorCode.None)

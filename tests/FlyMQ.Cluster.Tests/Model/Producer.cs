@@ -47,7 +47,10 @@ internal sealed class Producer : Actor
 
             LookUpLeader();
             var isSilent = _flights.Exists(flight => flight.SentAtMs + AnswerTimeoutMs < World.NowMs);
-            if (_connection is { } connection && (connection.IsReset || isSilent || connection.Server.Machine != _known!.Leader))
+            if (
+                _connection is { } connection
+                && (connection.IsReset || isSilent || connection.Server.Machine != _known!.Leader)
+            )
             {
                 Disconnect();
             }
@@ -80,7 +83,13 @@ internal sealed class Producer : Actor
     private void Send(Flight flight)
     {
         var leader = _cluster.Nodes[_known!.Leader - 1];
-        var connection = _connection ??= new Connection(_cluster.Network, this, leader, Traffic.Produce, Traffic.Produce);
+        var connection = _connection ??= new Connection(
+            _cluster.Network,
+            this,
+            leader,
+            Traffic.Produce,
+            Traffic.Produce
+        );
         var (server, sentAtMs, isFirst) = (connection.Server, World.NowMs, flight == _flights[0]);
         var request = new ProduceRequest(_ledger, flight.Batch, BrokerTimeoutMs);
         flight.SentAtMs = sentAtMs;
@@ -94,12 +103,8 @@ internal sealed class Producer : Actor
             }
 
             var waitsAfterMs = World.Chance(0.02) ? World.Random.Next(2000) : 0;
-            request.Handle(
-                server,
-                partition,
-                connection.Number,
-                waitsAfterMs,
-                () => connection.Answer(() => OnAnswer(flight, request, isFirst))
+            request.Handle(server, partition, connection.Number, waitsAfterMs, () =>
+                connection.Answer(() => OnAnswer(flight, request, isFirst))
             );
         });
     }

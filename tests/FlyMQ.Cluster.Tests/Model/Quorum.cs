@@ -116,7 +116,10 @@ internal sealed class Quorum(SimulatedCluster cluster)
 
     private bool CanLead(Node node) =>
         node.IsRunning
-        && (!NeedsMajority || cluster.Nodes.Any(other => other != node && other.IsRunning && AreLinked(node.Id, other.Id)));
+        && (
+            !NeedsMajority
+            || cluster.Nodes.Any(other => other != node && other.IsRunning && AreLinked(node.Id, other.Id))
+        );
 
     private bool AreLinked(int one, int other) =>
         !cluster.Network.IsCut(one, other, Traffic.Raft) && !cluster.Network.IsCut(other, one, Traffic.Raft);

@@ -51,27 +51,22 @@ internal sealed class RandomRun
         Repeat(200, () => AtAnyNode((process, ledger) => process.After(0, () => Readers.Read(process, ledger))));
         Repeat(World.Any(500, 1500, 100_000), () => AtAnyNode(Delete));
         // A producer that begins in the midst of it is unknown to all replicas.
-        World.After(
-            World.Random.Next(FaultyMs - 1000),
-            () => _cluster.Producers.Add(new Producer(_cluster, World.Any(_cluster.Ledgers), id: 30, acks: -1))
+        World.After(World.Random.Next(FaultyMs - 1000), () =>
+            _cluster.Producers.Add(new Producer(_cluster, World.Any(_cluster.Ledgers), id: 30, acks: -1))
         );
         World.Run(FaultyMs);
         _hasEnded = true;
         _cluster.Recover();
     }
 
-    private void Repeat(int longestPauseMs, Action step) =>
-        World.After(
-            World.Random.Next(longestPauseMs),
-            () =>
+    private void Repeat(int longestPauseMs, Action step) => World.After(World.Random.Next(longestPauseMs), () =>
+        {
+            if (!_hasEnded)
             {
-                if (!_hasEnded)
-                {
-                    step();
-                    Repeat(longestPauseMs, step);
-                }
+                step();
+                Repeat(longestPauseMs, step);
             }
-        );
+        });
 
     private void AtAnyNode(Action<BrokerProcess, Ledger> ask)
     {

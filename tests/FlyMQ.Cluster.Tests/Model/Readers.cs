@@ -17,7 +17,14 @@ internal static class Readers
 
         var (world, cluster) = (process.World, process.Cluster);
         var from = new Offset(world.Random.NextInt64(view.LogStartOffset.Value, view.HighWatermark.Value + 1));
-        var request = new PartitionReadRequest(from, 1000, true, ReadCommitted: false, view.LeaderEpoch, LeaderEpoch.None);
+        var request = new PartitionReadRequest(
+            from,
+            1000,
+            true,
+            ReadCommitted: false,
+            view.LeaderEpoch,
+            LeaderEpoch.None
+        );
         var read = partition.Read(request);
         Assert.Equal(ErrorCode.None, read.Error);
         if (read.Records is { } records)
@@ -39,17 +46,26 @@ internal static class Readers
         }
         else if (latest.Offset < ledger.End)
         {
-            ledger.Fail($"Lost: node {process.Machine} tells {latest.Offset} as the latest offset, after {ledger.End}.");
+            ledger.Fail(
+                $"Lost: node {process.Machine} tells {latest.Offset} as the latest offset, after {ledger.End}."
+            );
         }
 
         if (view.LogStartOffset < ledger.DeletedBelow)
         {
-            ledger.Fail($"Node {process.Machine} starts at {view.LogStartOffset}, after a deletion up to {ledger.DeletedBelow}.");
+            ledger.Fail(
+                $"Node {process.Machine} starts at {view.LogStartOffset}, after a deletion up to {ledger.DeletedBelow}."
+            );
         }
     }
 
     /// <summary>Stands for <c>DeleteRecordsHandler</c>.</summary>
-    public static IEnumerable<Wait> Delete(BrokerProcess process, Ledger ledger, Offset before, Action<ErrorCode>? answer = null)
+    public static IEnumerable<Wait> Delete(
+        BrokerProcess process,
+        Ledger ledger,
+        Offset before,
+        Action<ErrorCode>? answer = null
+    )
     {
         if (process.Local.Open[ledger.Partition] is not { View.IsLeader: true } partition)
         {

@@ -23,9 +23,20 @@ internal sealed class SimulatedCluster
         Nodes = [new Node(this, 1), new Node(this, 2), new Node(this, 3)];
         Array.ForEach(Nodes, node => node.Start());
         Quorum.Tick();
-        Assert.True(world.RunUntil(() => Processes.TrueForAll(p => p.Serves), RecoveryMs), "The cluster does not form.");
-        var replicas = Ledgers.Select(l => Enumerable.Range(l.Partition, 3).Select(i => 1 + (i % 3)).ToImmutableArray());
-        var topic = new NewTopic(TopicId, TopicName, false, [.. replicas], ImmutableSortedDictionary<string, string>.Empty);
+        Assert.True(
+            world.RunUntil(() => Processes.TrueForAll(p => p.Serves), RecoveryMs),
+            "The cluster does not form."
+        );
+        var replicas = Ledgers.Select(l =>
+            Enumerable.Range(l.Partition, 3).Select(i => 1 + (i % 3)).ToImmutableArray()
+        );
+        var topic = new NewTopic(
+            TopicId,
+            TopicName,
+            false,
+            [.. replicas],
+            ImmutableSortedDictionary<string, string>.Empty
+        );
         Assert.True(Quorum.Commit(new CreateTopics(world.NewId(), [topic])).IsOk);
     }
 
@@ -66,12 +77,10 @@ internal sealed class SimulatedCluster
         && Quorum.Topic!.Partitions.All(p => p is { HasLeader: true, Isr.Length: 3, Eligible: [], Incomplete: [] })
         && Processes.TrueForAll(p => p.Serves && !p.IsLeaving && p.Local.Version == Quorum.Image.Version)
         && Processes.TrueForAll(p =>
-            Array.TrueForAll(
-                Ledgers,
-                l =>
-                    p.Local.Open[l.Partition] is { Log.FenceReason: null, View: var view }
-                    && view.HighWatermark == view.EndOffset
-                    && view.EndOffset == LeaderOf(l).Process.Local.Open[l.Partition]?.View.EndOffset
+            Array.TrueForAll(Ledgers, l =>
+                p.Local.Open[l.Partition] is { Log.FenceReason: null, View: var view }
+                && view.HighWatermark == view.EndOffset
+                && view.EndOffset == LeaderOf(l).Process.Local.Open[l.Partition]?.View.EndOffset
             )
         );
 
@@ -114,8 +123,12 @@ internal sealed class SimulatedCluster
         {
             if (World.NowMs > endMs)
             {
-                var views = Processes.SelectMany(p => p.Local.Open.Select(o => $"{p.Machine}: {o?.View} {o?.Log.FenceReason}"));
-                Assert.Fail($"The cluster does not recover: {Describe.Topic(Quorum.Topic)}\n{string.Join('\n', views)}");
+                var views = Processes.SelectMany(p =>
+                    p.Local.Open.Select(o => $"{p.Machine}: {o?.View} {o?.Log.FenceReason}")
+                );
+                Assert.Fail(
+                    $"The cluster does not recover: {Describe.Topic(Quorum.Topic)}\n{string.Join('\n', views)}"
+                );
             }
         }
 

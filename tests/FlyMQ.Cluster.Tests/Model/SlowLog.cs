@@ -56,15 +56,11 @@ internal sealed class SlowLog(IPartitionLog log, BrokerProcess process) : IParti
     }
 
     public ValueTask TruncateAsync(Offset offset) =>
-        Later(
-            Happening.Truncation,
-            $"cuts partition {Id.Partition} from {EndOffset} to {offset}",
-            () =>
-            {
-                CheckedBelow = Offset.Min(CheckedBelow, offset);
-                return log.TruncateAsync(offset);
-            }
-        );
+        Later(Happening.Truncation, $"cuts partition {Id.Partition} from {EndOffset} to {offset}", () =>
+        {
+            CheckedBelow = Offset.Min(CheckedBelow, offset);
+            return log.TruncateAsync(offset);
+        });
 
     public ValueTask SkipToAsync(Offset start)
     {
@@ -73,10 +69,8 @@ internal sealed class SlowLog(IPartitionLog log, BrokerProcess process) : IParti
             process.World.Count(Happening.RestartInsideBatch);
         }
 
-        return Later(
-            Happening.RestartAtLeadersStart,
-            $"begins partition {Id.Partition} at {start}",
-            () => log.SkipToAsync(start)
+        return Later(Happening.RestartAtLeadersStart, $"begins partition {Id.Partition} at {start}", () =>
+            log.SkipToAsync(start)
         );
     }
 
@@ -133,24 +127,21 @@ internal sealed class SlowLog(IPartitionLog log, BrokerProcess process) : IParti
     private ValueTask Later(Happening happening, string what, Func<ValueTask> cut)
     {
         var (world, done) = (process.World, new TaskCompletionSource());
-        process.After(
-            world.Delay(30),
-            () =>
+        process.After(world.Delay(30), () =>
+        {
+            world.Count(happening);
+            world.Tell($"Node {process.Machine} {what}.");
+            var work = cut().AsTask();
+            if (work.IsCompleted)
             {
-                world.Count(happening);
-                world.Tell($"Node {process.Machine} {what}.");
-                var work = cut().AsTask();
-                if (work.IsCompleted)
-                {
-                    process.After(world.Delay(3), () => done.SetFromTask(work));
-                }
-                else
-                {
-                    // It would go on in the thread pool, where no seed repeats it.
-                    process.Exit("is killed while a cut waits for room", losesPower: false);
-                }
+                process.After(world.Delay(3), () => done.SetFromTask(work));
             }
-        );
+            else
+            {
+                // It would go on in the thread pool, where no seed repeats it.
+                process.Exit("is killed while a cut waits for room", losesPower: false);
+            }
+        });
         return new ValueTask(done.Task);
     }
 }

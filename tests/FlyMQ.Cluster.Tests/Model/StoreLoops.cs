@@ -53,8 +53,14 @@ internal sealed class StoreLoops(BrokerProcess process)
             FlushedTogether = _world.Any(3, 16),
             NewSecret = disk.NewSecret,
         };
-        var opening = new ReplicaStore(process.Machine, new StartingQuorum(process), disk, Node.DataDir, clock, log)
-            .OpenAsync(topicOf => LogStore.Open(disk, options, _ => Config, clock, log, topicOf: topicOf), default);
+        var opening = new ReplicaStore(
+            process.Machine,
+            new StartingQuorum(process),
+            disk,
+            Node.DataDir,
+            clock,
+            log
+        ).OpenAsync(topicOf => LogStore.Open(disk, options, _ => Config, clock, log, topicOf: topicOf), default);
         yield return Wait.Until(() => opening.IsCompleted);
         if (opening.Exception?.InnerException is IOException error && disk.WasFull)
         {
@@ -131,7 +137,9 @@ internal sealed class StoreLoops(BrokerProcess process)
             if (log.ApplyRetention() > 0)
             {
                 _world.Count(Happening.Retention);
-                _world.Tell($"Node {process.Machine}: retention starts partition {log.Id.Partition} at {log.StartOffset}.");
+                _world.Tell(
+                    $"Node {process.Machine}: retention starts partition {log.Id.Partition} at {log.StartOffset}."
+                );
             }
         }
     }

@@ -157,7 +157,9 @@ public sealed class IsrScenarios : Scenario
         Of(node).ListOffset(ListOffsetsTimestamp.Latest, readCommitted: false, epoch);
 
     private static ErrorCode ErrorOfRead(Node node, int epoch) =>
-        Of(node).Read(new PartitionReadRequest(Offset.Zero, 1, true, false, new LeaderEpoch(epoch), LeaderEpoch.None)).Error;
+        Of(node)
+            .Read(new PartitionReadRequest(Offset.Zero, 1, true, false, new LeaderEpoch(epoch), LeaderEpoch.None))
+            .Error;
 
     // B leads alone, and has not learned that the second batch is committed. C is active and lacks that batch.
     private (ProduceRequest First, ProduceRequest Second) ElectLeaderWhoseWatermarkLags()

@@ -15,7 +15,10 @@ public sealed class ProducerScenarios : Scenario
     public void Five_batches_that_are_sent_again_to_the_next_leader_keep_their_offsets(string leader)
     {
         var first = Begin();
-        var sent = Enumerable.Range(0, 5).Select(i => Send(A, Ledger.Make(100, 0, 3 * i, i, records: 3, acks: -1))).ToList();
+        var sent = Enumerable
+            .Range(0, 5)
+            .Select(i => Send(A, Ledger.Make(100, 0, 3 * i, i, records: 3, acks: -1)))
+            .ToList();
         Assert.All(sent, write => Assert.Equal(ErrorCode.None, AnswerTo(write)));
 
         Cluster.RunsController = true;
@@ -88,7 +91,10 @@ public sealed class ProducerScenarios : Scenario
     public void A_new_producers_second_batch_does_not_overtake_a_first_that_was_refused_or_cut(bool wasAppended)
     {
         var first = Begin();
-        var (one, two) = (Ledger.Make(100, 0, 0, 0, records: 1, acks: -1), Ledger.Make(100, 0, 1, 1, records: 1, acks: -1));
+        var (one, two) = (
+            Ledger.Make(100, 0, 0, 0, records: 1, acks: -1),
+            Ledger.Make(100, 0, 1, 1, records: 1, acks: -1)
+        );
         HoldFetchesOf(A, B, C);
         Write(A);
         var attempt = wasAppended ? Send(A, one) : null;

@@ -97,9 +97,18 @@ public abstract class Scenario : IDisposable
     internal void Unfence(Node node) => SetState(node, fenced: false);
 
     internal void SetState(Node node, bool fenced, bool inControlledShutdown = false) =>
-        Decide(new ChangeBrokerState(World.NewId(), node.Id, Quorum.Image.Brokers[node.Id].Epoch, fenced, inControlledShutdown));
+        Decide(
+            new ChangeBrokerState(
+                World.NewId(),
+                node.Id,
+                Quorum.Image.Brokers[node.Id].Epoch,
+                fenced,
+                inControlledShutdown
+            )
+        );
 
-    internal void Elect(bool unclean = false) => Decide(new ElectLeaders(World.NewId(), unclean, [SimulatedCluster.IdOf(0)]));
+    internal void Elect(bool unclean = false) =>
+        Decide(new ElectLeaders(World.NewId(), unclean, [SimulatedCluster.IdOf(0)]));
 
     /// <summary>Starts a node that is down, and waits until it has checked its logs. It stays fenced.</summary>
     internal void Restart(Node node)
@@ -160,6 +169,8 @@ public abstract class Scenario : IDisposable
     private void AwaitImages()
     {
         var version = Quorum.Image.Version;
-        Until(() => Cluster.Processes.TrueForAll(p => p.Local.Version >= version || Quorum.HoldsImagesOf.Contains(p.Machine)));
+        Until(() =>
+            Cluster.Processes.TrueForAll(p => p.Local.Version >= version || Quorum.HoldsImagesOf.Contains(p.Machine))
+        );
     }
 }
