@@ -49,6 +49,8 @@ internal sealed class SlowLog(IPartitionLog log, BrokerProcess process) : IParti
 
     public string? FenceReason => log.FenceReason;
 
+    public bool HasRoomToCut => log.HasRoomToCut;
+
     public ILogListener? Listener
     {
         get => log.Listener;
