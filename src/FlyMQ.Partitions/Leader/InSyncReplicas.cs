@@ -168,9 +168,6 @@ internal sealed class InSyncReplicas
             )),
         ];
 
-    private bool MayBeElected(Follower follower) =>
-        follower.IsInSync || follower.IsProposed || _assignment.Eligible.Contains(follower.Id);
-
     private IsrProposal Propose(ReadView view, long maxLagMs, long nowMs)
     {
         var members = Array.FindAll(_followers, follower => Belongs(follower, view, maxLagMs, nowMs));
