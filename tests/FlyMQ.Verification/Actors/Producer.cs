@@ -33,8 +33,8 @@ internal sealed class Producer(Load load, ProducerPlan plan, int number, Random 
 
     private short Version => plan.ByName ? ByNameVersion : ByIdVersion;
 
-    // A lane may be full of batches in doubt, so visits without a request count too.
-    private bool HasSentAll => Math.Max(_requests, _visits) >= plan.Requests;
+    // In a cluster it rests after each visit, and its lanes may be full of batches in doubt. Visits count more, so that other producers get their turn.
+    private bool HasSentAll => Math.Max(_requests, 10 * _visits) >= plan.Requests;
 
     public async Task RunAsync(CancellationToken stop)
     {
