@@ -270,7 +270,10 @@ groups:
           max_over_time(topic:flymq_messages_produced:rate5m{job="flymq"}[10m]) == 0
             and max_over_time(topic:flymq_messages_produced_steady:bool{job="flymq"}[1d])
             unless topic:flymq_messages_produced:rate5m{job="flymq"} offset 1d == 0
-            unless on (job, instance, topic) flymq_topic_partitions{job="flymq"} < max_over_time(flymq_topic_partitions{job="flymq"}[1d])
+            unless on (job, instance, topic) (
+              flymq_topic_partitions{job="flymq"} < max_over_time(flymq_topic_partitions{job="flymq"}[1d])
+                and on (job, instance) flymq_cluster_leader_known{job="flymq"}
+            )
             unless on (job, instance) flymq_health_ok{job="flymq", endpoint="health"} == 0
         for: 5m
         labels:

@@ -718,6 +718,8 @@ tests:
         values: '0+600x80 48000x40'
       - series: 'flymq_topic_partitions{job="flymq", instance="a:9094", topic="orders"}'
         values: '1x80 0x40'
+      - series: 'flymq_cluster_leader_known{job="flymq", instance="a:9094"}'
+        values: '1x120'
     alert_rule_test:
       - eval_time: 115m
         alertname: FlyMQProduceStopped
