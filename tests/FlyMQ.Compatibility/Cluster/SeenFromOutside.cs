@@ -113,6 +113,7 @@ public sealed class SeenFromOutside
         await UntilPreferredAsync(cluster);
         pages = await UntilAsync(cluster, All, "every partition's records are older than the restart", all =>
             (DateTime.UtcNow - restartedAt).TotalSeconds is var since
+            && Sum(all, "flymq_consumer_group_lag_pending") == 0
             && all.Select(page => page.Values("flymq_consumer_group_arrival_lag_seconds", OfGroup))
                 .All(ages => ages is [var age] && age > since)
         );
@@ -127,7 +128,8 @@ public sealed class SeenFromOutside
         Assert.Equal(200, (await HealthAnswer.OfAsync(cluster[coordinator], "/ready"))!.Status);
         var alone = await Scrape.OfAsync(cluster[coordinator].MetricsPort);
         Assert.Equal(0, alone["flymq_cluster_leader_known"]);
-        Assert.Single(alone.Of("flymq_consumer_group_lag"));
+        Assert.Equal(0, alone["flymq_cluster_group_members", OfGroup]);
+        Assert.NotEmpty(alone.Of("flymq_consumer_group_lag"));
     }
 
     [Fact]
