@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds FlyMQ and runs its tests; ends with one line "N passed, N failed" over all of them.
 #   ./test.sh                the suite of CI; installs the clients it needs (Debian packages, as root or with sudo; npm packages)
-#   ./test.sh long [PART]    the rest: tests with the trait "long", and those with "scaled" at their full size
+#   ./test.sh long [PART]    the rest: tests with the trait "long", and those with "scaled" at their full size; "long list" prints the parts
 #   ./test.sh only PATTERN   the tests with PATTERN in their Namespace.Class.Method, long ones too
 #   ./test.sh fast           the inner loop: no real clients, no child processes, and no test from tests/slow-tests.txt
 #   ./test.sh times          the same with the slow tests, and writes that list
@@ -57,6 +57,7 @@ case $mode in
     filters=(-trait "long=${wanted:-*}" -trait "scaled=${wanted:-*}") limit=90m
     export FLYMQ_LONG=1
     parts=$(for name in "${projects[@]}"; do parts_of "$name"; done | sort -u | paste -sd ' ')
+    [ "$wanted" != list ] || { echo "$parts"; exit; }
     [ -z "$wanted" ] || keep has_part
     [ ${#projects[@]} -gt 0 ] || { echo "There is no part \"$wanted\". The parts are: $parts" >&2; exit 2; }
     ;;
