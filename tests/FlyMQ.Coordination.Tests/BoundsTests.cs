@@ -15,6 +15,7 @@ public class BoundsTests
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     [Fact]
+    [Trait("long", "sizes")]
     public void Member_ids_that_nobody_uses_make_room_for_later_ones()
     {
         var scene = new Scene();

@@ -6,10 +6,11 @@ namespace FlyMQ.Metadata.Tests;
 
 public sealed class DeterminismTests
 {
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 100)];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, TestSize.Of(10, 100))];
 
     [Theory]
     [MemberData(nameof(Seeds))]
+    [Trait("scaled", "simulation")]
     public void The_same_commands_give_the_same_image_whether_decoded_or_from_a_snapshot_in_between(int seed)
     {
         var commands = RandomCommands.Generate(seed, 300);
@@ -40,6 +41,7 @@ public sealed class DeterminismTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
+    [Trait("scaled", "simulation")]
     public void Every_partition_has_its_leader_in_its_isr_and_epochs_only_grow(int seed)
     {
         var image = ClusterImage.Empty;
@@ -68,6 +70,7 @@ public sealed class DeterminismTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
+    [Trait("scaled", "simulation")]
     public void A_change_names_exactly_what_a_complete_comparison_finds(int seed)
     {
         var image = ClusterImage.Empty;

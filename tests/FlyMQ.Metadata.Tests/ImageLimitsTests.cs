@@ -139,6 +139,7 @@ public sealed class ImageLimitsTests
     }
 
     [Fact]
+    [Trait("long", "sizes")]
     public async Task Resources_with_long_names_that_are_deleted_again_leave_little_behind()
     {
         for (var i = 0; i < 100; i++)

@@ -112,6 +112,7 @@ public sealed class ExcessBytesTests
     [InlineData(CompressionType.Zstd, 22, true)]
     [InlineData(CompressionType.Lz4, 9, false)]
     [InlineData(CompressionType.Lz4, 17, true)]
+    [Trait("long", "sizes")]
     public void Small_batch_that_is_compressed_anew_at_a_slow_level_is_put_off(CompressionType codec, int level, bool isSlow)
     {
         var random = new byte[20_000];
@@ -193,6 +194,7 @@ public sealed class ExcessBytesTests
     [InlineData(1, 2, false)]
     [InlineData(2, 1, false)]
     [InlineData(1, 2, true)]
+    [Trait("long", "sizes")]
     public void A_batch_that_is_too_large_only_at_a_quicker_level_can_be_sent_again(int batchesInMessage, int batchesInSegment, bool sparesWork)
     {
         using var builder = new RecordBatchBuilder { Compression = CompressionType.Gzip };

@@ -245,6 +245,7 @@ public class IdempotenceTests
     [InlineData(2000, 1872, 64, 1, 256)]
     [InlineData(2000, 0, 16, 1, 64)]
     [InlineData(2000, 0, 2, 500, null)]
+    [Trait("long", "sizes")]
     public void The_more_partitions_are_busy_the_sooner_each_takes_a_small_snapshot(int partitions, int resigned, int batchKib, int producers, int? firstSnapshotAt)
     {
         var room = new ProducerRoom();

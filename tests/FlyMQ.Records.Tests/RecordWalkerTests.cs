@@ -10,6 +10,7 @@ public class RecordWalkerTests
 
     // The walker has a quicker way for records that are within one piece.
     [Fact]
+    [Trait("scaled", "simulation")]
     public void Records_in_one_piece_are_judged_like_records_in_pieces_of_a_byte() =>
         Gen.Select(Gen.Select(Gen.Long[0, 1 << 21], Length, Length, Gen.Int[0, 2]).Array[1, 6], Gen.Select(Gen.Int[0, 40], Gen.Byte).Array[0, 2]).Sample(
             (records, changes) =>
@@ -28,7 +29,7 @@ public class RecordWalkerTests
 
                 Assert.Equal(Walk(Pieces.Of(bytes, 1), records.Length), Walk(new ReadOnlySequence<byte>(bytes), records.Length));
             },
-            iter: 2000);
+            iter: TestSize.Of(200, 2000));
 
     [Theory]
     [InlineData(5, RecordBatchFault.None)]

@@ -32,11 +32,12 @@ public sealed class ZstdWindowTests
     [InlineData(17, false)]
     [InlineData(17, true)]
     [InlineData(18, false)]
+    [Trait("scaled", "simulation")]
     public void A_block_reaches_the_window_before_it_and_no_further_whatever_was_read_before(int windowLog, bool afterLargerWindow)
     {
         var (random, window) = (new Random(windowLog), 1 << windowLog);
         Assert.NotNull(Read(Compress(Text(seed: 1, 100), afterLargerWindow ? 21 : 10)));
-        for (var round = 0; round < 40; round++)
+        for (var round = 0; round < TestSize.Of(4, 40); round++)
         {
             var content = new byte[random.Next(window + 1, 7 * window)];
             random.NextBytes(content);
@@ -65,6 +66,7 @@ public sealed class ZstdWindowTests
     }
 
     [Fact]
+    [Trait("long", "simulation")]
     public void The_content_of_a_changed_frame_does_not_depend_on_the_batch_before_it()
     {
         var random = new Random(1);

@@ -139,6 +139,7 @@ public sealed class DirectWriteTests : IDisposable
     [InlineData(false, 200_000, 0, false)]
     [InlineData(true, 300_000, 0, false)]
     [InlineData(true, 200_000, 1000, false)]
+    [Trait("long", "sizes")]
     public async Task A_settler_sleeps_for_the_journal_only_if_it_is_busy_with_small_pieces_and_its_turn_is_young(bool isBusy, int pieceBytes, int turnMs, bool sleeps)
     {
         await using var store = LogStore.Open(OsFiles.Instance, new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0 }, _ => LogConfig.Default, _time, NullLogger.Instance);

@@ -20,6 +20,7 @@ public sealed class DiskWorkTests : IDisposable
     [InlineData(1)]
     [InlineData(100)]
     [InlineData(1000)]
+    [Trait("long", "sizes")]
     public async Task The_number_of_partitions_adds_no_flush_and_hardly_a_byte(int partitions)
     {
         var files = new CountedFiles();
@@ -46,6 +47,7 @@ public sealed class DiskWorkTests : IDisposable
     [InlineData(1, 44, true)]
     [InlineData(100, 300, true)]
     [InlineData(1000, 1000, false)]
+    [Trait("long", "sizes")]
     public async Task A_busy_store_makes_few_writes_and_hands_each_byte_to_the_kernel_twice(int partitions, int segmentWrites, bool isDirect)
     {
         ThreadCounters.SkipUnlessCountedIn(_folder);
@@ -79,6 +81,7 @@ public sealed class DiskWorkTests : IDisposable
     }
 
     [Fact]
+    [Trait("long", "sizes")]
     public async Task A_start_after_a_crash_does_not_flush_each_log_that_it_has_written()
     {
         const int partitions = 100;

@@ -12,6 +12,7 @@ public sealed class NothingBesideIndexMemory;
 
 /// <summary>Indexes need little memory, however long segments are, and whatever the number of logs. Entries that memory lacks are found in the index files.</summary>
 [Collection(nameof(IndexMemoryTests))]
+[Trait("long", "limits")]
 public sealed class IndexMemoryTests : IDisposable
 {
     private const int Logs = 40, BatchesOfEach = 10_000, MaxBytes = 4 << 20;

@@ -25,6 +25,7 @@ public sealed class RecoveryWorkTests : IDisposable
     [InlineData(LogStoreOptions.ManyLogFiles, false)]
     [InlineData(LogStoreOptions.ManyLogFiles, true)]
     [InlineData(16, false)]
+    [Trait("long", "sizes")]
     public async Task Many_logs_are_opened_and_indexed_at_once_and_have_all_their_records(int openLogFiles, bool meetsAtReads)
     {
         const int partitions = 200;
@@ -45,6 +46,7 @@ public sealed class RecoveryWorkTests : IDisposable
     [Theory]
     [InlineData(60)]
     [InlineData(200)]
+    [Trait("long", "sizes")]
     public async Task The_headers_of_large_batches_are_not_read_again_long_after_their_checkpoint(int checkpointed)
     {
         await CrashAsync(partitions: 1, checkpointed, later: 1, valueBytes: 64 << 10);
@@ -94,6 +96,7 @@ public sealed class RecoveryWorkTests : IDisposable
     [Theory]
     [InlineData(8)]
     [InlineData(4)]
+    [Trait("long", "sizes")]
     public async Task Samples_do_not_hide_that_the_last_entry_of_an_index_file_is_wrong(int fromEnd)
     {
         var options = new LogStoreOptions { DataDir = _folder, Threads = false };

@@ -339,6 +339,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
     }
 
     [Fact]
+    [Trait("long", "limits")]
     public async Task A_request_that_becomes_gigabytes_is_taken_in_parts_and_what_is_left_is_taken_when_it_is_sent_again()
     {
         await using var client = await broker.ConnectAsync();
@@ -374,6 +375,7 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
 
     /// <summary>Of sixty honest producers on one host, a third were refused. Those without acks lost records, and those with acks=1 changed their order.</summary>
     [Fact]
+    [Trait("long", "limits")]
     public async Task Large_requests_wait_for_a_place_however_many_they_are()
     {
         var scene = new Scene();

@@ -31,6 +31,7 @@ public sealed class ThreadSharesTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("long", "sizes")]
     public async Task No_connection_is_left_waiting_when_lines_come_and_go(bool hasOwnThreads)
     {
         var busy = new ThreadShares(places: 2, hasOwnThreads ? new WorkThreads("shared", maxThreads: 3) : null);

@@ -149,6 +149,7 @@ public sealed class GroupApisTests(TestBroker broker) : IClassFixture<TestBroker
 
     /// <summary>A few bytes of the request can ask for all offsets of a group, and for kilobytes of metadata with each.</summary>
     [Fact]
+    [Trait("long", "sizes")]
     public async Task Groups_whose_offsets_do_not_fit_one_answer_are_answered_when_the_client_asks_again()
     {
         const int groups = 250, partitions = 25, limit = 16 << 20;

@@ -328,6 +328,7 @@ public sealed class GroupCoordinatorTests
     [Theory]
     [InlineData(32_000, 6)]
     [InlineData(1, 32_000)]
+    [Trait("long", "sizes")]
     public async Task Offsets_of_many_partitions_are_fetched_without_looking_for_each(int groupLength, int topicLength)
     {
         const int partitions = 1_000_000;
@@ -365,6 +366,7 @@ public sealed class GroupCoordinatorTests
     [Theory]
     [InlineData(7)]
     [InlineData(9)]
+    [Trait("long", "sizes")]
     public async Task Many_offsets_are_fetched_only_while_unfinished_answers_leave_room(short version)
     {
         await using var scene = new ShardScene();

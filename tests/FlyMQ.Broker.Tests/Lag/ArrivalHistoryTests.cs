@@ -18,6 +18,7 @@ public sealed class ArrivalHistoryTests
 
     [Theory]
     [InlineData("steady", 0.01), InlineData("day and night", 0.1), InlineData("an hourly job", 0.15), InlineData("a record now and then", 0.15), InlineData("a trickle with floods", 0.3)]
+    [Trait("long", "sizes")]
     public void Ages_of_a_week_are_near_the_true_ones(string load, double maxError)
     {
         var (history, random, worst) = (new ArrivalHistory(), new Random(1), 0.0);

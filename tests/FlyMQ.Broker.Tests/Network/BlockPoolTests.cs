@@ -10,6 +10,7 @@ public sealed class BlockPoolTests
     private const int PeakBytes = 256 << 20;
 
     [Fact]
+    [Trait("long", "limits")]
     public void A_few_blocks_that_outlive_a_peak_do_not_keep_its_memory()
     {
         using var pool = new BlockPool(new ConnectionMemory(1 << 30, new RequestMemory(PeakBytes)));

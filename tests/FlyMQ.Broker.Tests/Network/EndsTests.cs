@@ -218,6 +218,7 @@ public sealed class UnreadResponsesTests(TestBroker broker) : IClassFixture<Test
     private const int Requests = 10_000;
 
     [Fact]
+    [Trait("long", "limits")]
     public async Task Requests_wait_while_their_client_does_not_read_the_responses_before_them()
     {
         await using var client = await broker.ConnectAsync();

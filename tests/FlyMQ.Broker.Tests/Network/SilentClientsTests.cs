@@ -13,6 +13,7 @@ namespace FlyMQ.Broker.Tests.Network;
 /// <remarks>Runs alone, because it measures the heap.</remarks>
 [CollectionDefinition(nameof(SilentClientsTests), DisableParallelization = true)]
 [Collection(nameof(SilentClientsTests))]
+[Trait("long", "limits")]
 public sealed class SilentClientsTests(SampleBroker broker) : IClassFixture<SampleBroker>
 {
     private const int Minutes = 300_000;

@@ -138,6 +138,7 @@ public sealed class MetricsDataReaderTests
     }
 
     [Fact]
+    [Trait("long", "sizes")]
     public void Bytes_that_are_cut_off_or_changed_anywhere_are_refused_or_read_and_never_throw()
     {
         var real = Decompressed(RealPushes.Consumer);
@@ -182,6 +183,7 @@ public sealed class MetricsDataReaderTests
         Assert.False(MetricsDataReader.TryRead(Convert.FromHexString(hex), new PushedMetrics(["*"], 10)), what);
 
     [Fact]
+    [Trait("long", "sizes")]
     public void Messages_within_messages_without_end_are_not_followed()
     {
         // An attribute's value that is a list of lists of lists, as deep as a megabyte allows.
@@ -199,6 +201,7 @@ public sealed class MetricsDataReaderTests
     [Theory]
     [InlineData(false, 1, 1000)]
     [InlineData(true, 1000, 0)]
+    [Trait("long", "sizes")]
     public void Labels_are_not_made_for_values_past_the_limit(bool differ, int series, int repeated)
     {
         const int points = 2000, quantiles = 64;

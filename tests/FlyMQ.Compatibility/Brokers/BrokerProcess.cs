@@ -74,6 +74,8 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
         List<string> command = [.. _settings.Wrapper, .. BrokerCommand.For(_settings.Target, this, _settings)];
         start.FileName = command[0];
         command.Skip(1).ToList().ForEach(start.ArgumentList.Add);
+        // The broker would warn that it knows no such key.
+        start.Environment.Remove("FLYMQ_LONG");
         if (_settings.Target == BrokerTarget.ApacheKafka)
         {
             start.Environment["KAFKA_HEAP"] = "-Xms256m -Xmx512m";

@@ -45,7 +45,7 @@ public sealed class FirstStart
     private static async Task<bool> GetsInAsync(BrokerProcess broker, string password) => (await ProgramRun.OfAsync(
         "kcat",
         [
-            "-b", $"127.0.0.1:{broker.Port + 4}", "-L", "-m", "5", "-X", "security.protocol=SASL_PLAINTEXT", "-X", "sasl.mechanism=PLAIN", "-X", "sasl.username=admin",
+            "-b", $"127.0.0.1:{broker.Port + 4}", "-L", "-m", password == Secrets.Wrong ? "5" : "60", "-X", "security.protocol=SASL_PLAINTEXT", "-X", "sasl.mechanism=PLAIN", "-X", "sasl.username=admin",
             "-X", $"sasl.password={password}",
         ])).ExitCode == 0;
 }

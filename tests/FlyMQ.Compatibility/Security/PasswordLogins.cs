@@ -16,6 +16,9 @@ public sealed class PasswordLogins(GuardedBroker broker, ToolProcess tools) : IC
 
     private static string PasswordOf(bool isRight) => isRight ? GuardedBroker.Password : Secrets.Wrong;
 
+    // With a wrong password librdkafka tries until the time is over.
+    private static int TimeoutMsOf(bool isRight) => isRight ? 60_000 : 5000;
+
     [Theory, MemberData(nameof(Logins))]
     public async Task Kcat(string mechanism, bool isRight)
     {
@@ -24,7 +27,7 @@ public sealed class PasswordLogins(GuardedBroker broker, ToolProcess tools) : IC
             "kcat",
             [
                 "-b", broker.Guarded, "-P", "-t", "kcat", "-X", "security.protocol=SASL_PLAINTEXT", "-X", $"sasl.mechanism={mechanism}",
-                "-X", $"sasl.username={GuardedBroker.User}", "-X", $"sasl.password={PasswordOf(isRight)}", "-X", "message.timeout.ms=5000",
+                "-X", $"sasl.username={GuardedBroker.User}", "-X", $"sasl.password={PasswordOf(isRight)}", "-X", $"message.timeout.ms={TimeoutMsOf(isRight)}",
             ],
             "from kcat\n"u8.ToArray());
         Expect(run.ExitCode == 0, run.Error, isRight, "SASL authentication error");
@@ -42,7 +45,7 @@ public sealed class PasswordLogins(GuardedBroker broker, ToolProcess tools) : IC
             SaslMechanism = mechanism switch { "PLAIN" => SaslMechanism.Plain, "SCRAM-SHA-256" => SaslMechanism.ScramSha256, _ => SaslMechanism.ScramSha512 },
             SaslUsername = GuardedBroker.User,
             SaslPassword = PasswordOf(isRight),
-            MessageTimeoutMs = 5000,
+            MessageTimeoutMs = TimeoutMsOf(isRight),
         };
         using var producer = new ProducerBuilder<Null, string>(config).SetErrorHandler((_, e) => failure ??= e.Reason).SetLogHandler((_, _) => { }).Build();
         bool isSent;

@@ -13,9 +13,10 @@ public class AuthorizerTests
     private static readonly IPAddress Local = IPAddress.Loopback;
 
     [Fact]
+    [Trait("scaled", "simulation")]
     public void Decisions_are_those_of_the_rules_of_Kafka()
     {
-        for (var seed = 1; seed <= 500; seed++)
+        for (var seed = 1; seed <= TestSize.Of(40, 500); seed++)
         {
             var random = new AclRandom(seed);
             var rules = Enumerable.Range(0, random.Next(12)).Select(_ => random.Rule()).ToImmutableSortedSet();

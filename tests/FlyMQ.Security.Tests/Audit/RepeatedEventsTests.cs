@@ -29,6 +29,7 @@ public class RepeatedEventsTests
     }
 
     [Fact]
+    [Trait("long", "sizes")]
     public void Somebody_who_tries_a_million_names_gets_a_bounded_number_of_lines()
     {
         var lines = 0L;

@@ -126,6 +126,7 @@ public sealed class TamperTests : IDisposable
     }
 
     [Fact]
+    [Trait("long", "sizes")]
     public void An_edit_of_a_compressed_archive_is_found_unless_its_lines_are_the_same()
     {
         new TrailArchives(Files.OsFiles.Instance, _folder.Options, TimeProvider.System).Compress();

@@ -269,6 +269,7 @@ public sealed class HealthServerTests : IDisposable
     // Each client stays for a minute if it may. A probe that had to wait for one of them would not be answered in this test.
     [Theory]
     [MemberData(nameof(Nuisances))]
+    [Trait("long", "hostile")]
     public void Probes_are_answered_whatever_other_clients_do(string nuisance)
     {
         _slowest = [.. Enumerable.Repeat(Slow, 10_000)];

@@ -58,6 +58,7 @@ public sealed class ConfigFileTests
 
     /// <summary>Loading ends with options or with problems for any bytes, never with both and never with an exception.</summary>
     [Fact]
+    [Trait("scaled", "simulation")]
     public void A_damaged_file_is_problems_and_nothing_else()
     {
         var good = Encoding.UTF8.GetBytes(
@@ -68,6 +69,6 @@ public sealed class ConfigFileTests
             var loaded = OptionsLoader.Load([], [], new ConfigFile(FileName, bytes));
             Assert.Equal(loaded.Options is null, loaded.Problems.Count > 0);
             Assert.All(loaded.Problems, p => Assert.NotEmpty(p.ToString()));
-        }, iter: 20_000);
+        }, iter: TestSize.Of(1000, 20_000));
     }
 }

@@ -12,6 +12,7 @@ public class DamageTests
     private static readonly TopicIdPartition Orders = SmallStore.Orders;
 
     [Fact]
+    [Trait("long", "simulation")]
     public void A_changed_byte_never_makes_acknowledged_records_disappear_without_a_word()
     {
         var told = 0;

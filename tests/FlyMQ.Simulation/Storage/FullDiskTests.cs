@@ -372,6 +372,7 @@ public class FullDiskTests
     }
 
     [Fact]
+    [Trait("long", "faults")]
     public async Task A_recovery_without_room_ends_before_it_has_the_whole_journal_in_memory()
     {
         const int Batches = 40;
@@ -422,6 +423,7 @@ public class FullDiskTests
 
     /// <summary>Each shard of the groups may add a MiB to tails that are full. A start that had no room to settle refused to hold so much.</summary>
     [Fact]
+    [Trait("long", "faults")]
     public async Task A_start_without_room_holds_what_groups_have_added_to_full_tails()
     {
         const int Shards = 30, ValueBytes = 300_000;

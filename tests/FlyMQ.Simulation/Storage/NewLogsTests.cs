@@ -11,6 +11,7 @@ public class NewLogsTests
     private const int Logs = 20;
 
     [Fact]
+    [Trait("long", "simulation")]
     public async Task Logs_created_together_are_all_there_after_a_power_failure_once_their_creation_was_answered()
     {
         var (answered, interrupted) = (0, 0);

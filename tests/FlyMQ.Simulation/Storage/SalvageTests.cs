@@ -14,6 +14,7 @@ public class SalvageTests
     private static readonly TopicIdPartition Orders = new(new Guid(1, 2, 3, new byte[8]), 0), Payments = new(new Guid(1, 2, 4, new byte[8]), 0);
 
     [Fact]
+    [Trait("long", "simulation")]
     public async Task Each_batch_is_salvaged_once_however_often_the_recovery_is_interrupted()
     {
         var (interrupted, inParts) = (0, 0);
@@ -76,6 +77,7 @@ public class SalvageTests
 
     /// <summary>A full disk has no room for the folder's new name, so its files are deleted where they are.</summary>
     [Fact]
+    [Trait("long", "simulation")]
     public async Task A_start_goes_on_after_a_power_loss_while_a_salvaged_log_was_deleted_from_a_full_disk()
     {
         var (deleted, interrupted) = (0, 0);

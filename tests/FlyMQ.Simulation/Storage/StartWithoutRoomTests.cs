@@ -137,9 +137,10 @@ public class StartWithoutRoomTests
 
     /// <summary>Each process writes <c>log-starts</c>, and no checkpoint comes in between.</summary>
     [Theory, InlineData(true), InlineData(false)]
+    [Trait("scaled", "simulation")]
     public async Task Deletions_of_earlier_processes_last_whenever_the_power_goes(bool hasStoppedCleanly)
     {
-        for (var seed = 0; seed < 60; seed++)
+        for (var seed = 0; seed < TestSize.Of(12, 60); seed++)
         {
             _disk = new SimulatedDisk(new Random(seed));
             await FillAsync(Orders, Clicks);

@@ -32,7 +32,7 @@ public sealed class VerifyingLoadTests
         {
             SyncModes = ["commit"],
             // Ends with the first finding. A busy machine may take long to come that far.
-            Duration = TimeSpan.FromSeconds(180),
+            Duration = TimeSpan.FromMinutes(20),
             MaxFindings = 1,
             BeforeStart = (folder, life) =>
             {

@@ -56,6 +56,7 @@ public sealed class OtlpMetricsWriterTests
     [Theory]
     [InlineData(3_000)]
     [InlineData(100_000)]
+    [Trait("long", "sizes")]
     public async Task Every_series_of_a_family_arrives_once_in_requests_that_collectors_take(int partitions)
     {
         var writer = Writer();
