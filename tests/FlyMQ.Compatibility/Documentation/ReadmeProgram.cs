@@ -5,6 +5,7 @@ using FlyMQ.Compatibility.Processes;
 namespace FlyMQ.Compatibility.Documentation;
 
 /// <summary>The README's C# program, saved and run as the README says.</summary>
+[Trait("long", "clients")]
 public sealed partial class ReadmeProgram
 {
     [Fact]

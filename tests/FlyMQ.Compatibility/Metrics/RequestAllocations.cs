@@ -4,6 +4,7 @@ using FlyMQ.Compatibility.Wire;
 namespace FlyMQ.Compatibility.Metrics;
 
 /// <summary>The managed memory that the whole broker allocates for a request, from the socket to the journal and back.</summary>
+[Trait("long", "limits")]
 public sealed class RequestAllocations(ITestOutputHelper output)
 {
     private const string Topic = "counted";
