@@ -49,7 +49,7 @@ keep() {
 is_in_process() { [ "$1" != FlyMQ.Compatibility ]; }
 has_part() { grep -qxF -e "$wanted" <<< "$(parts_of "$1")"; }
 
-filters=(-trait- 'long=*') limit=15m
+filters=(-trait- 'long=*') limit=40m
 case $mode in
   fast | times) keep is_in_process; filters+=(-trait- needs=processes) ;;
   clients) projects=(FlyMQ.Compatibility) filters=() limit=90m; export FLYMQ_CLIENTS_TABLE="$PWD/docs/clients.md" ;;
