@@ -234,7 +234,7 @@ internal sealed class PartitionLog : IPartitionLog
         {
             await _store.Cuts.RunAsync(this, () => new LogTruncation(this).Begin(offset)).ConfigureAwait(false);
         }
-        catch (IOException e)
+        catch (Exception e)
         {
             // The journal already has the truncation, but the files or the checkpoint may not. Only a restart, which repeats the truncation, makes them agree again.
             _store.Fail(e, $"The truncation of {Folder} to {offset} failed ({e.Message}); the broker takes no more writes until it is restarted, which repeats it.");
@@ -255,7 +255,7 @@ internal sealed class PartitionLog : IPartitionLog
                 return new CutFiles(NeedsCheckpoint: true, static () => { });
             }).ConfigureAwait(false);
         }
-        catch (IOException e)
+        catch (Exception e)
         {
             // A replay would take the next batch for one after a hole.
             Fence($"The log could not begin at offset {start}: {e.Message}.");

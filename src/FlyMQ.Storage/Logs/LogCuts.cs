@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.ExceptionServices;
 
 namespace FlyMQ.Storage.Logs;
 
@@ -12,7 +13,7 @@ internal sealed class LogCuts(LogStore store)
 
     /// <param name="log">Left alone if it has been deleted meanwhile.</param>
     /// <param name="begin">Changes the log in memory.</param>
-    /// <exception cref="IOException">The files may differ from the log in memory.</exception>
+    /// <remarks>After any exception the files may differ from the log in memory.</remarks>
     public async Task RunAsync(PartitionLog log, Func<CutFiles> begin)
     {
         var cut = new Cut(log, begin);
@@ -20,7 +21,7 @@ internal sealed class LogCuts(LogStore store)
         await store.OnSettlerAsync(RunWaiting).ConfigureAwait(false);
         if (cut.Failure is { } failure)
         {
-            throw new IOException(failure.Message, failure);
+            ExceptionDispatchInfo.Throw(failure);
         }
     }
 
