@@ -23,7 +23,8 @@ internal static class RetentionRules
             }
 
             var belowStart = segmentEnd <= start;
-            var tooOld = config is { Delete: true, RetentionMs: >= 0 } && segment.IsOlderThan(nowMs - config.RetentionMs);
+            // A log that begins at its leader's start may have an empty segment below it, which has no age.
+            var tooOld = !belowStart && config is { Delete: true, RetentionMs: >= 0 } && segment.IsOlderThan(nowMs - config.RetentionMs);
             var tooMuch = config is { Delete: true, RetentionBytes: >= 0 } && remaining - segment.Size >= config.RetentionBytes && !isLast;
             if (!belowStart && !tooOld && !tooMuch)
             {
