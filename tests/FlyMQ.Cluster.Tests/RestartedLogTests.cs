@@ -7,7 +7,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Cluster.Tests;
 
-/// <summary>A log is emptied, begins at its leader's start or is cut, and the process ends at each write in turn.</summary>
+/// <summary>
+/// A log is emptied, begins at its leader's start or is cut, and the process ends at each write in turn.
+/// </summary>
 public class RestartedLogTests
 {
     private static readonly TopicIdPartition Orders = SimulatedCluster.IdOf(0);

@@ -66,7 +66,6 @@ public class SimulationTests(ITestOutputHelper output)
         AssertFound(fault, checksElectable: true, "Electable: ", seeds: 100);
 
     [Theory]
-    [Trait("long", "cluster")]
     [InlineData(PlantedFault.ReportsBeforeFlush)]
     [InlineData(PlantedFault.TruncatesToWatermark)]
     [InlineData(PlantedFault.EmptyReplicaStaysInSync)]

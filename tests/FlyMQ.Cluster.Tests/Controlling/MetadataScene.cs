@@ -7,7 +7,9 @@ using FlyMQ.Records;
 
 namespace FlyMQ.Cluster.Tests.Controlling;
 
-/// <summary>The state machine with brokers 1, 2 and 3 and one partition. Each step returns the partition's roles.</summary>
+/// <summary>
+/// The state machine with brokers 1, 2 and 3 and one partition. Each step returns the partition's roles.
+/// </summary>
 internal sealed class MetadataScene
 {
     public static readonly TopicIdPartition Id = SimulatedCluster.IdOf(0);

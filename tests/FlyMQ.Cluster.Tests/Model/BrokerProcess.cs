@@ -9,7 +9,9 @@ using Xunit.Sdk;
 
 namespace FlyMQ.Cluster.Tests.Model;
 
-/// <summary>One life of a broker. It takes the steps of <c>BrokerLifecycle</c> and <c>Replicas</c>, in their order.</summary>
+/// <summary>
+/// One life of a broker. It takes the steps of <c>BrokerLifecycle</c> and <c>Replicas</c>, in their order.
+/// </summary>
 internal sealed class BrokerProcess : Actor
 {
     private const int UpkeepMs = 200;

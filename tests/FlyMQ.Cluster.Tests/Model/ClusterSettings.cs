@@ -2,7 +2,9 @@ using FlyMQ.Metadata.Control;
 
 namespace FlyMQ.Cluster.Tests.Model;
 
-/// <summary>What stays the same during a run. Times are shorter than in production, so that more happens in a second.</summary>
+/// <summary>
+/// What stays the same during a run. Times are shorter than in production, so that more happens in a second.
+/// </summary>
 internal sealed record ClusterSettings
 {
     public int Partitions { get; init; } = 1;

@@ -1,6 +1,8 @@
 namespace FlyMQ.Cluster.Tests.Model;
 
-/// <summary>A connection to the process that a node has at that moment. Requests still arrive after it is given up.</summary>
+/// <summary>
+/// A connection to the process that a node has at that moment. Requests still arrive after it is given up.
+/// </summary>
 internal sealed class Connection
 {
     private readonly Action<Action> _out;

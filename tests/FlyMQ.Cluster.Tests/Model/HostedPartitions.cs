@@ -6,7 +6,9 @@ using FlyMQ.Storage;
 
 namespace FlyMQ.Cluster.Tests.Model;
 
-/// <summary>Stands for <c>LocalPartitions</c>: creates, assigns and discards partitions, some time after the image.</summary>
+/// <summary>
+/// Stands for <c>LocalPartitions</c>: creates, assigns and discards partitions, some time after the image.
+/// </summary>
 internal sealed class HostedPartitions(BrokerProcess process)
 {
     private const int RetryMs = 1000;
@@ -101,7 +103,7 @@ internal sealed class HostedPartitions(BrokerProcess process)
         }
     }
 
-    /// <param name="repeatsItself">Whether the partition stays under way while a failed change waits for its retry.</param>
+    /// <param name="repeatsItself">The partition stays under way until a failed change has succeeded.</param>
     private void ChangeFiles(int index, Action change, bool repeatsItself = true)
     {
         _underWay.Add(index);

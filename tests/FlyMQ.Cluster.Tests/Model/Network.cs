@@ -1,6 +1,8 @@
 namespace FlyMQ.Cluster.Tests.Model;
 
-/// <summary>The links between machines. A cut link holds messages, as TCP does, and delivers them when it is mended.</summary>
+/// <summary>
+/// The links between machines. A cut link holds messages, as TCP does, and delivers them when it is mended.
+/// </summary>
 internal sealed class Network(World world)
 {
     /// <summary>The machine of all clients.</summary>
@@ -29,7 +31,9 @@ internal sealed class Network(World world)
         Retransmit();
     }
 
-    /// <summary>One direction of a connection: messages arrive in their order, or not at all from some point on.</summary>
+    /// <summary>
+    /// One direction of a connection: messages arrive in their order, or not at all from some point on.
+    /// </summary>
     public Action<Action> Pipe(int from, int to, Traffic traffic)
     {
         var (queue, isBroken) = (new Queue<(long DueMs, Action Deliver)>(), false);

@@ -3,7 +3,9 @@ using FlyMQ.Protocol;
 
 namespace FlyMQ.Cluster.Tests.Model;
 
-/// <summary>An idempotent producer of one partition, with five batches in flight. It repeats them in their order.</summary>
+/// <summary>
+/// An idempotent producer of one partition, with five batches in flight. It repeats them in their order.
+/// </summary>
 internal sealed class Producer : Actor
 {
     private const int Window = 5;

@@ -6,7 +6,9 @@ using FlyMQ.Records;
 
 namespace FlyMQ.Cluster.Tests.Model;
 
-/// <summary>Three nodes with one topic, their network and their quorum, and the ledgers that they are held to.</summary>
+/// <summary>
+/// Three nodes with one topic, their network and their quorum, and the ledgers that they are held to.
+/// </summary>
 internal sealed class SimulatedCluster
 {
     public const string TopicName = "orders";

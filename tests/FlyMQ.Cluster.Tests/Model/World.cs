@@ -21,7 +21,9 @@ internal sealed class World(int seed, List<string> story)
     /// <summary>The share of messages that are lost, and their connections with them.</summary>
     public double LostShare { get; set; }
 
-    /// <summary>The world itself if a single seed is replayed, else null. Frequent events are told through it.</summary>
+    /// <summary>
+    /// The world itself if a single seed is replayed, else null. Frequent events are told through it.
+    /// </summary>
     public World? Details => TellsDetails ? this : null;
 
     public int this[Happening happening] => _counts[(int)happening];
