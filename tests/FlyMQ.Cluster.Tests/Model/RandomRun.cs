@@ -161,7 +161,8 @@ internal sealed class RandomRun
         }
 
         var (kind, partition, process) = (World.Random.Next(100), World.Any(_cluster.Ledgers).Partition, node.Process);
-        if (kind < 10)
+        // A process that has yet to register would take the id back, and the next start would lose a second folder.
+        if (kind < 10 && process.IsReady)
         {
             process.Pause();
             World.After(lastsMs, process.Resume);
