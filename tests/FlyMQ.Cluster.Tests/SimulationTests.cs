@@ -40,8 +40,9 @@ public class SimulationTests(ITestOutputHelper output)
         output.WriteLine(
             $"{seeds} seeds: {string.Join(", ", counts.OrderBy(c => c.Key).Select(c => $"{c.Key} {c.Value}"))}"
         );
-        // A store fails only if a cut meets a disk without any room, which few seeds bring about.
-        Assert.DoesNotContain(counts, count => seeds >= 100 && count is { Value: 0, Key: not Happening.StoreFailure });
+        // A hundred seeds may miss these two. Scenarios have late requests for a replica that has changed.
+        Happening[] rare = [Happening.StoreFailure, Happening.IneligibleReplica];
+        Assert.DoesNotContain(counts, count => seeds >= 100 && count.Value == 0 && !rare.Contains(count.Key));
     }
 
     [Theory]
