@@ -22,11 +22,21 @@ public sealed class LastCopyTests
             await quorum.ProposeAsync(registration with { MinInSyncReplicas = minInSync });
         }
 
-        var topic = new NewTopic(partition.TopicId, "t", false, [[1, 2, 3]], ClusterImage.NoConfigs);
+        var topic = new NewTopic(
+            partition.TopicId,
+            "t",
+            false,
+            [
+                [1, 2, 3],
+            ],
+            ClusterImage.NoConfigs
+        );
         await quorum.ProposeAsync(new CreateTopics(Guid.NewGuid(), [topic]));
         foreach (var id in (int[])[2, 3])
         {
-            await quorum.ProposeAsync(new ChangeBrokerState(Guid.NewGuid(), id, quorum.Image.Brokers[id].Epoch, true, false));
+            await quorum.ProposeAsync(
+                new ChangeBrokerState(Guid.NewGuid(), id, quorum.Image.Brokers[id].Epoch, true, false)
+            );
         }
 
         await quorum.ProposeAsync(new WithdrawReplicas(Guid.NewGuid(), 1, ReplicaTrouble.Damaged, [partition]));

@@ -68,7 +68,10 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
         _loops = new BackgroundLoops(failed);
         var state = new ControllerState(options.Controller, configs, Guid.NewGuid);
         _membership = membership;
-        _controller = new Controller(_nodeId, metadata, state, options.Controller, time, events) { Proposing = membership.Expect };
+        _controller = new Controller(_nodeId, metadata, state, options.Controller, time, events)
+        {
+            Proposing = membership.Expect,
+        };
         _heartbeats = new Heartbeats(_nodeId, nodes, _controller, Heartbeat, options.Controller, time, events);
         nodes.Serve(NodeApi.BrokerHeartbeat, _controller.HandleAsync);
     }
@@ -89,7 +92,9 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
 
             if (!result.Error.IsRetriable())
             {
-                throw new InvalidOperationException($"The broker could not register as node {_nodeId}: {result.Message}");
+                throw new InvalidOperationException(
+                    $"The broker could not register as node {_nodeId}: {result.Message}"
+                );
             }
 
             _events.RegistersAgain(result.Message);
@@ -128,7 +133,13 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
         var recording = Task.CompletedTask;
         try
         {
-            var command = new ChangeBrokerState(Guid.NewGuid(), _nodeId, _epoch, Fenced: true, InControlledShutdown: true);
+            var command = new ChangeBrokerState(
+                Guid.NewGuid(),
+                _nodeId,
+                _epoch,
+                Fenced: true,
+                InControlledShutdown: true
+            );
             var result = await _metadata.ProposeAsync(command, givenUp.Token).ConfigureAwait(false);
             hasLeft = result.IsOk;
             recording = result.ChangedMembership ? _membership.RecordShutdownAsync(_metadata.Image) : recording;
@@ -193,7 +204,9 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
         _heartbeats.SendNow();
         if (change.After.BrokerOrNull(_nodeId) is var own && own?.Epoch != _epoch)
         {
-            _failed(own is null ? $"Node {_nodeId} was unregistered." : $"Another process has registered as node {_nodeId}.");
+            _failed(
+                own is null ? $"Node {_nodeId} was unregistered." : $"Another process has registered as node {_nodeId}."
+            );
         }
 
         foreach (var broker in change.Brokers.Select(change.After.BrokerOrNull).OfType<BrokerImage>())

@@ -102,7 +102,8 @@ internal sealed class Controller(
             {
                 // The next tick decides anew. A refusal may come at once, and again and again.
                 events.NotCommitted(result.Message ?? result.Error.ToString());
-                await Task.Delay(TimeSpan.FromMilliseconds(options.HeartbeatIntervalMs), time, ending).ConfigureAwait(false);
+                await Task.Delay(TimeSpan.FromMilliseconds(options.HeartbeatIntervalMs), time, ending)
+                    .ConfigureAwait(false);
                 return;
             }
         }

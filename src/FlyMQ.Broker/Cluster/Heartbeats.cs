@@ -20,7 +20,9 @@ internal sealed class Heartbeats(
     /// <summary>After a failure the next attempt comes this many times sooner, because the voter counts the time.</summary>
     private const int RetriesPerInterval = 5;
 
-    private readonly Dictionary<int, Signal> _due = nodes.Peers.Add(nodeId).ToDictionary(id => id, _ => new Signal(time));
+    private readonly Dictionary<int, Signal> _due = nodes
+        .Peers.Add(nodeId)
+        .ToDictionary(id => id, _ => new Signal(time));
 
     private TimeSpan Interval => TimeSpan.FromMilliseconds(options.HeartbeatIntervalMs);
 
@@ -63,9 +65,14 @@ internal sealed class Heartbeats(
             try
             {
                 // No shorter, because giving up closes the connection, which the voter takes for the end of this process.
-                using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(options.SessionTimeoutMs), time);
+                using var timeout = new CancellationTokenSource(
+                    TimeSpan.FromMilliseconds(options.SessionTimeoutMs),
+                    time
+                );
                 using var givenUp = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, ending);
-                await connection.AskAsync(NodeApi.BrokerHeartbeat, request.WrittenMemory, givenUp.Token).ConfigureAwait(false);
+                await connection
+                    .AskAsync(NodeApi.BrokerHeartbeat, request.WrittenMemory, givenUp.Token)
+                    .ConfigureAwait(false);
             }
             catch (Exception e) when (e is IOException or OperationCanceledException)
             {

@@ -11,7 +11,13 @@ namespace FlyMQ.Broker.Replication;
 /// What a node asks of the controller for its partitions: other in-sync sets where it leads, and to be left out where its
 /// own log is damaged or its disk is full. It only decides; the caller proposes the commands.
 /// </summary>
-internal sealed class ReplicaUpkeep(int nodeId, PartitionSet partitions, ILogStore logs, long maxLagMs, Func<Guid> newId)
+internal sealed class ReplicaUpkeep(
+    int nodeId,
+    PartitionSet partitions,
+    ILogStore logs,
+    long maxLagMs,
+    Func<Guid> newId
+)
 {
     private const int PartitionsOfCommand = 2000;
 
@@ -30,7 +36,13 @@ internal sealed class ReplicaUpkeep(int nodeId, PartitionSet partitions, ILogSto
             else if (partition.CheckReplicas(maxLagMs) is { } proposal)
             {
                 changes.Add(
-                    new PartitionChange(id.TopicId, id.Partition, proposal.LeaderEpoch, proposal.PartitionEpoch, proposal.Isr)
+                    new PartitionChange(
+                        id.TopicId,
+                        id.Partition,
+                        proposal.LeaderEpoch,
+                        proposal.PartitionEpoch,
+                        proposal.Isr
+                    )
                     {
                         BrokerEpochs = proposal.BrokerEpochs,
                     }
@@ -43,7 +55,9 @@ internal sealed class ReplicaUpkeep(int nodeId, PartitionSet partitions, ILogSto
             .. from replicas in troubled.GroupBy(replica => replica.Trouble, replica => replica.Id)
             from piece in replicas.Chunk(PartitionsOfCommand)
             select new WithdrawReplicas(newId(), nodeId, replicas.Key, [.. piece]),
-            .. changes.Chunk(PartitionsOfCommand).Select(piece => new AlterPartition(newId(), nodeId, brokerEpoch, [.. piece])),
+            .. changes
+                .Chunk(PartitionsOfCommand)
+                .Select(piece => new AlterPartition(newId(), nodeId, brokerEpoch, [.. piece])),
         ];
     }
 

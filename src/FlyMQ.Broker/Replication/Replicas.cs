@@ -47,7 +47,12 @@ internal sealed class Replicas
     }
 
     /// <summary>Called once the partitions are open. When it returns, the logs found damaged cannot be elected.</summary>
-    public async Task StartAsync(BackgroundLoops loops, long brokerEpoch, long scrubBytesPerSecond, CancellationToken cancellation)
+    public async Task StartAsync(
+        BackgroundLoops loops,
+        long brokerEpoch,
+        long scrubBytesPerSecond,
+        CancellationToken cancellation
+    )
     {
         var scrubber = new LogScrubber(scrubBytesPerSecond > 0 ? _partitions.All : []);
         await _threads.EnterAsync();

@@ -31,7 +31,10 @@ internal sealed partial class ReplicaStore(
     private readonly StoreFiles _store = LogStore.FilesIn(dataDir);
 
     /// <param name="open">Opens the store. It is given the function that says which logs must not be missing.</param>
-    public async Task<LogStore> OpenAsync(Func<Func<TopicIdPartition, string?>, LogStore> open, CancellationToken cancellation)
+    public async Task<LogStore> OpenAsync(
+        Func<Func<TopicIdPartition, string?>, LogStore> open,
+        CancellationToken cancellation
+    )
     {
         var image = metadata.Image;
         TopicIdPartition[] own =
@@ -60,7 +63,10 @@ internal sealed partial class ReplicaStore(
             catch (Exception e) when (IsDamage(e, isNew) && own.All(id => HasOtherCopy(image, id)))
             {
                 await WithdrawAsync(own, cancellation);
-                var name = string.Create(CultureInfo.InvariantCulture, $"damaged-{time.GetUtcNow():yyyyMMdd-HHmmss-fff}");
+                var name = string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"damaged-{time.GetUtcNow():yyyyMMdd-HHmmss-fff}"
+                );
                 _store.MoveTo(files, Path.Combine(dataDir, name));
                 SetAside(Path.Combine(dataDir, name), e.Message);
                 return open(_ => null);
@@ -111,6 +117,10 @@ internal sealed partial class ReplicaStore(
     )]
     private partial void Missing(int logs, string topic, int partition);
 
-    [LoggerMessage(7102, LogLevel.Warning, "The node cannot tell the cluster of its lost logs yet, and tries again. {Reason}")]
+    [LoggerMessage(
+        7102,
+        LogLevel.Warning,
+        "The node cannot tell the cluster of its lost logs yet, and tries again. {Reason}"
+    )]
     private partial void NotWithdrawn(string? reason);
 }

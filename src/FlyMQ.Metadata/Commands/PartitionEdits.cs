@@ -35,7 +35,8 @@ internal static class PartitionEdits
                     }
                 }
 
-                items[place] = new CommandItem(topic?.Name ?? "", places.Key, index, error);
+                var name = error == ErrorCode.UnknownTopicOrPartition ? null : topic?.Name;
+                items[place] = new CommandItem(name ?? "", places.Key, index, error);
             }
 
             if (changed is not null)
@@ -44,7 +45,10 @@ internal static class PartitionEdits
             }
         }
 
-        return CommandResult.Ok with { Items = [.. items] };
+        return CommandResult.Ok with
+        {
+            Items = [.. items],
+        };
     }
 
     /// <summary>Changes every partition that has a replica on a broker.</summary>

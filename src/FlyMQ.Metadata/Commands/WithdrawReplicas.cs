@@ -42,14 +42,11 @@ public sealed record WithdrawReplicas(
     {
         writer.Int(BrokerId);
         writer.Int((int)Trouble);
-        writer.List(
-            Partitions,
-            static (w, id) =>
-            {
-                w.Uuid(id.TopicId);
-                w.Int(id.Partition);
-            }
-        );
+        writer.List(Partitions, static (w, id) =>
+        {
+            w.Uuid(id.TopicId);
+            w.Int(id.Partition);
+        });
     }
 
     internal static WithdrawReplicas Read(Guid id, ref MetadataReader reader) =>
@@ -78,7 +75,12 @@ public sealed record WithdrawReplicas(
         return CommandResult.Ok;
     }
 
-    private static PartitionImage Withdraw(Leaderships topic, PartitionImage partition, int broker, ReplicaTrouble trouble)
+    private static PartitionImage Withdraw(
+        Leaderships topic,
+        PartitionImage partition,
+        int broker,
+        ReplicaTrouble trouble
+    )
     {
         if (!partition.Replicas.Contains(broker))
         {
@@ -90,8 +92,10 @@ public sealed record WithdrawReplicas(
             ReplicaTrouble.Lost => topic.Lose(partition, broker),
             ReplicaTrouble.Damaged when partition.Incomplete.Contains(broker) => partition,
             ReplicaTrouble.Damaged when partition.HasOtherCompleteCopy(broker) => topic.Lose(partition, broker),
-            ReplicaTrouble.DiskFull when partition.Isr.Length > topic.MinInSync(partition) =>
-                topic.Leave(partition, broker),
+            ReplicaTrouble.DiskFull when partition.Isr.Length > topic.MinInSync(partition) => topic.Leave(
+                partition,
+                broker
+            ),
             _ => partition,
         };
     }

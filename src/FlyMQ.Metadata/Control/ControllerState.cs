@@ -42,7 +42,9 @@ public sealed class ControllerState(ControllerOptions options, ConfigResolver co
 
     /// <summary>Whether every broker that is not fenced has told that it has a version of the image.</summary>
     public bool HaveAllApplied(ClusterImage image) =>
-        image.Brokers.Values.All(b => b.Fenced || _sessions.GetValueOrDefault(b.Id)?.Last.ImageVersion >= image.Version);
+        image.Brokers.Values.All(b =>
+            b.Fenced || _sessions.GetValueOrDefault(b.Id)?.Last.ImageVersion >= image.Version
+        );
 
     /// <summary>Called several times in each heartbeat interval, also while another node is the controller.</summary>
     /// <param name="isController">This node leads the quorum.</param>
@@ -64,9 +66,16 @@ public sealed class ControllerState(ControllerOptions options, ConfigResolver co
             }
 
             Observe(session, broker, image, nowMs);
-            if (isController && mayPropose && ShouldBeFenced(session, broker, nowMs) is { } fenced && fenced != broker.Fenced)
+            if (
+                isController
+                && mayPropose
+                && ShouldBeFenced(session, broker, nowMs) is { } fenced
+                && fenced != broker.Fenced
+            )
             {
-                commands.Add(new ChangeBrokerState(newId(), broker.Id, broker.Epoch, fenced, broker.InControlledShutdown));
+                commands.Add(
+                    new ChangeBrokerState(newId(), broker.Id, broker.Epoch, fenced, broker.InControlledShutdown)
+                );
             }
         }
 
@@ -112,7 +121,11 @@ public sealed class ControllerState(ControllerOptions options, ConfigResolver co
     {
         if (!_sessions.TryGetValue(broker, out var session))
         {
-            _sessions[broker] = session = new Session { ExpiresAtMs = nowMs + options.SessionTimeoutMs, Goal = (0, nowMs) };
+            _sessions[broker] = session = new Session
+            {
+                ExpiresAtMs = nowMs + options.SessionTimeoutMs,
+                Goal = (0, nowMs),
+            };
         }
 
         return session;

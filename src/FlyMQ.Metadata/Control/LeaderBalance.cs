@@ -20,7 +20,8 @@ internal static class LeaderBalance
         Func<Guid> newId
     )
     {
-        List<TopicIdPartition> unclean = [], preferred = [];
+        List<TopicIdPartition> unclean = [],
+            preferred = [];
         foreach (var topic in image.TopicsById.Values)
         {
             for (var index = 0; index < topic.Partitions.Length; index++)

@@ -163,7 +163,9 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
     {
         var partition = entry.Partition;
         var isAway = entry.IsDiscarded || !IsDone(entry.Cut);
-        var position = isAway ? new ReplicaPosition(partition.Id, FollowerState.Absent) : partition.PositionIn(entry.Epoch);
+        var position = isAway
+            ? new ReplicaPosition(partition.Id, FollowerState.Absent)
+            : partition.PositionIn(entry.Epoch);
         if (position.State == FollowerState.Fetching)
         {
             var isFull = partition.Log.Config.MayUseReserve ? _isFull.Internal : _isFull.Clients;
@@ -175,7 +177,11 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
         }
 
         // These end without an answer from the leader, so the next fetch looks again.
-        if (position.State == FollowerState.Absent || position.Flushed < position.End || position.Start < entry.LeadersStart)
+        if (
+            position.State == FollowerState.Absent
+            || position.Flushed < position.End
+            || position.Start < entry.LeadersStart
+        )
         {
             NoteChanged(partition.Id);
         }

@@ -10,12 +10,13 @@ internal sealed class ClusterProcesses : IAsyncDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
 
-    private readonly string _secret = Convert.ToHexString(System.Security.Cryptography.RandomNumberGenerator.GetBytes(32));
+    private readonly string _secret = Convert.ToHexString(
+        System.Security.Cryptography.RandomNumberGenerator.GetBytes(32)
+    );
     private IAdminClient? _admin;
 
     private ClusterProcesses(IReadOnlyDictionary<string, string> flags) =>
-        Nodes =
-        [
+        Nodes = [
             .. Enumerable
                 .Range(1, 3)
                 .Select(id =>
@@ -68,12 +69,23 @@ internal sealed class ClusterProcesses : IAsyncDisposable
     /// <summary>Creates a topic with the cluster's default number of replicas, and waits until all are in sync.</summary>
     public async Task CreateTopicAsync(string topic, int partitions, Dictionary<string, string>? configs = null)
     {
-        await Admin.CreateTopicsAsync([new() { Name = topic, NumPartitions = partitions, Configs = configs }]);
+        await Admin.CreateTopicsAsync([
+            new()
+            {
+                Name = topic,
+                NumPartitions = partitions,
+                Configs = configs,
+            },
+        ]);
         await UntilInSyncAsync(topic);
     }
 
     /// <summary>Waits until a topic's partitions are as wanted, in the eyes of some node.</summary>
-    public async Task<List<PartitionMetadata>> UntilAsync(string what, string topic, Func<PartitionMetadata, bool> holds)
+    public async Task<List<PartitionMetadata>> UntilAsync(
+        string what,
+        string topic,
+        Func<PartitionMetadata, bool> holds
+    )
     {
         List<PartitionMetadata> partitions = [];
         await Until.TrueAsync(
@@ -86,10 +98,8 @@ internal sealed class ClusterProcesses : IAsyncDisposable
     }
 
     public Task<List<PartitionMetadata>> UntilInSyncAsync(string topic) =>
-        UntilAsync(
-            $"{topic} has leaders and full in-sync sets",
-            topic,
-            partition => partition.Leader > 0 && partition.InSyncReplicas.Length == partition.Replicas.Length
+        UntilAsync($"{topic} has leaders and full in-sync sets", topic, partition =>
+            partition.Leader > 0 && partition.InSyncReplicas.Length == partition.Replicas.Length
         );
 
     public string LogTails => string.Join('\n', Nodes.Select((node, i) => $"---- node {i + 1}\n{node.LogTail}"));

@@ -11,7 +11,10 @@ public sealed class Replication
     private const string Topic = "orders";
     private const int Keys = 10;
 
-    private static readonly Dictionary<string, string> QuickBalance = new() { ["replication.leader_rebalance_delay_ms"] = "0" };
+    private static readonly Dictionary<string, string> QuickBalance = new()
+    {
+        ["replication.leader_rebalance_delay_ms"] = "0",
+    };
 
     [Fact]
     public async Task Topics_are_spread_and_outlive_any_node_and_too_few_replicas_refuse_writes()
@@ -30,7 +33,13 @@ public sealed class Replication
         RecordAudit.AssertExactlyOnceInOrder(await client.ReadAsync(Topic, 300, ClientScenarios.ReadLimit), 300, Keys);
 
         // Both are made while a node is down, and get a replica there all the same.
-        await cluster.Admin.CreateTopicsAsync([new() { Name = "strict", Configs = new() { ["min.insync.replicas"] = "3" } }]);
+        await cluster.Admin.CreateTopicsAsync([
+            new()
+            {
+                Name = "strict",
+                Configs = new() { ["min.insync.replicas"] = "3" },
+            },
+        ]);
         Assert.Empty(await client.CommittedAsync("billing", Topic));
         await cluster.UntilAsync("offsets have three replicas", "__consumer_offsets", p => p.Replicas.Length == 3);
         Assert.Equal(ErrorCode.NotEnoughReplicas, await ProduceOnceAsync(cluster, "strict", Acks.All));
@@ -40,7 +49,10 @@ public sealed class Replication
         await UntilPreferredAsync(cluster);
         await cluster.UntilInSyncAsync("strict");
         Assert.Equal(ErrorCode.NoError, await ProduceOnceAsync(cluster, "strict", Acks.All));
-        Assert.Equal(["Leader", "All"], (await client.ReadAsync("strict", 2, ClientScenarios.ReadLimit)).Select(r => r.ValueText));
+        Assert.Equal(
+            ["Leader", "All"],
+            (await client.ReadAsync("strict", 2, ClientScenarios.ReadLimit)).Select(r => r.ValueText)
+        );
     }
 
     [Fact]
@@ -95,7 +107,12 @@ public sealed class Replication
         foreach (var id in (int[])[1, 2, 3])
         {
             var broker = new ConfigResource { Type = ResourceType.Broker, Name = $"{id}" };
-            var change = new ConfigEntry { Name = "log.retention.ms", Value = $"{id}000000", IncrementalOperation = AlterConfigOpType.Set };
+            var change = new ConfigEntry
+            {
+                Name = "log.retention.ms",
+                Value = $"{id}000000",
+                IncrementalOperation = AlterConfigOpType.Set,
+            };
             await cluster.Admin.IncrementalAlterConfigsAsync(new() { [broker] = [change] });
             var described = await cluster.Admin.DescribeConfigsAsync([broker]);
             Assert.Equal($"{id}000000", described.Single().Entries["log.retention.ms"].Value);
@@ -116,7 +133,9 @@ public sealed class Replication
     }
 
     private static Task<List<PartitionMetadata>> UntilPreferredAsync(ClusterProcesses cluster) =>
-        cluster.UntilAsync("the preferred replicas lead", Topic, p => p.Leader == p.Replicas[0] && p.InSyncReplicas.Length == 3);
+        cluster.UntilAsync("the preferred replicas lead", Topic, p =>
+            p.Leader == p.Replicas[0] && p.InSyncReplicas.Length == 3
+        );
 
     private static async Task SendAsync(ConfluentClient client, int count)
     {
@@ -127,7 +146,12 @@ public sealed class Replication
     // Without retries, because the client would repeat a refused record for minutes.
     private static async Task<ErrorCode> ProduceOnceAsync(ClusterProcesses cluster, string topic, Acks acks)
     {
-        var config = new ProducerConfig { BootstrapServers = cluster.Bootstrap, Acks = acks, MessageSendMaxRetries = 0 };
+        var config = new ProducerConfig
+        {
+            BootstrapServers = cluster.Bootstrap,
+            Acks = acks,
+            MessageSendMaxRetries = 0,
+        };
         var producer = new ProducerBuilder<Null, string>(config).SetLogHandler((_, _) => { }).Build();
         try
         {

@@ -36,7 +36,10 @@ public sealed class RollingRestart
         var sent = 0;
         async Task SendAndCommitAsync()
         {
-            await producer.SendAsync(Topic, [.. Enumerable.Range(sent, Keys).Select(n => TestRecord.Of($"k{n % Keys}", $"{n}"))]);
+            await producer.SendAsync(
+                Topic,
+                [.. Enumerable.Range(sent, Keys).Select(n => TestRecord.Of($"k{n % Keys}", $"{n}"))]
+            );
             sent += Keys;
             member.ThrowIfBroken();
             if (member.Records.Count > 0)
@@ -60,7 +63,11 @@ public sealed class RollingRestart
             await restarts;
         }
 
-        await Until.TrueAsync("the member has read everything", () => Distinct(member).Count == sent, describe: () => Missing(member, sent));
+        await Until.TrueAsync(
+            "the member has read everything",
+            () => Distinct(member).Count == sent,
+            describe: () => Missing(member, sent)
+        );
         await member.CommitAsync();
         var read = member.Records.DistinctBy(record => (record.Partition, record.Offset)).ToList();
         RecordAudit.AssertExactlyOnceInOrder(idempotent ? read : Distinct(member), sent, Keys);
@@ -78,7 +85,10 @@ public sealed class RollingRestart
 
     private static string Missing(IMember member, int sent) =>
         $"of {sent}; missing: "
-        + string.Join(' ', Enumerable.Range(0, sent).Select(n => $"{n}").Except(member.Records.Select(r => r.ValueText)).Take(50));
+        + string.Join(
+            ' ',
+            Enumerable.Range(0, sent).Select(n => $"{n}").Except(member.Records.Select(r => r.ValueText)).Take(50)
+        );
 
     private static async Task RestartEachAsync(ClusterProcesses cluster)
     {
