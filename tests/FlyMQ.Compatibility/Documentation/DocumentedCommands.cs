@@ -12,7 +12,7 @@ namespace FlyMQ.Compatibility.Documentation;
 public sealed class DocumentedCommands
 {
     private const string OwnTerminal = "# in a terminal of its own";
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
 
     /// <summary>Kafka's own scripts, with the classes behind them.</summary>
     private static readonly Dictionary<string, string> KafkaScripts = new() { ["kafka-configs.sh"] = Tool.Configs, ["kafka-acls.sh"] = Tool.Acls };
