@@ -35,6 +35,7 @@ internal sealed class HelperMember : IMember
             ["assignor"] = settings.Assignor,
             ["instanceId"] = settings.InstanceId,
             ["sessionTimeoutMs"] = settings.SessionTimeoutMs,
+            ["autoCommit"] = settings.AutoCommit,
         });
         return new HelperMember(process);
     }

@@ -9,4 +9,7 @@ internal sealed record MemberSettings(string Group, string Topic)
     public string? InstanceId { get; init; }
 
     public int SessionTimeoutMs { get; init; } = 6_000;
+
+    /// <summary>Only for kafkajs: it commits after each batch, as it does by default.</summary>
+    public bool AutoCommit { get; init; }
 }

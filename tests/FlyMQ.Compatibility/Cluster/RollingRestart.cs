@@ -20,17 +20,20 @@ public sealed class RollingRestart
     public Task The_Java_client_sees_no_error() => RunAsync(ClientColumns.JavaClient, idempotent: true);
 
     // Its idempotent mode loses records after a retry (docs/clients.md), so it may store some twice here.
+    // It joins its group again when the coordinator moves, so a commit from outside its loop can have an old generation.
     [Fact]
     [Trait("long", "cluster")]
-    public Task Kafkajs_sees_no_error() => RunAsync(ClientColumns.KafkaJs, idempotent: false);
+    public Task Kafkajs_sees_no_error() => RunAsync(ClientColumns.KafkaJs, idempotent: false, autoCommit: true);
 
-    private static async Task RunAsync(string name, bool idempotent)
+    private static async Task RunAsync(string name, bool idempotent, bool autoCommit = false)
     {
         ClientFactory.Require(name);
         await using var cluster = await ClusterProcesses.StartAsync();
         await cluster.CreateTopicAsync(Topic, Partitions);
         await using var client = ClientFactory.Open(name, cluster.Bootstrap);
-        await using var member = await client.JoinAsync(new MemberSettings(Group, Topic) { SessionTimeoutMs = 30_000 });
+        await using var member = await client.JoinAsync(
+            new MemberSettings(Group, Topic) { SessionTimeoutMs = 30_000, AutoCommit = autoCommit }
+        );
         await using var producer = await client.OpenProducerAsync(new ProducerSettings { Idempotent = idempotent });
         await Members.ShareAsync(Partitions, member);
         var sent = 0;
@@ -42,7 +45,7 @@ public sealed class RollingRestart
             );
             sent += Keys;
             member.ThrowIfBroken();
-            if (member.Records.Count > 0)
+            if (!autoCommit && member.Records.Count > 0)
             {
                 await member.CommitAsync();
             }
@@ -68,14 +71,23 @@ public sealed class RollingRestart
             () => Distinct(member).Count == sent,
             describe: () => Missing(member, sent)
         );
-        await member.CommitAsync();
-        var read = member.Records.DistinctBy(record => (record.Partition, record.Offset)).ToList();
-        RecordAudit.AssertExactlyOnceInOrder(idempotent ? read : Distinct(member), sent, Keys);
-        Assert.Equal(
-            read.GroupBy(r => r.Partition!.Value).Select(p => (p.Key, p.Max(r => r.Offset) + 1)).Order(),
-            (await client.CommittedAsync(Group, Topic)).Select(p => (p.Key, p.Value)).Order()
+        if (!autoCommit)
+        {
+            await member.CommitAsync();
+        }
+
+        RecordAudit.AssertExactlyOnceInOrder(idempotent ? Read(member) : Distinct(member), sent, Keys);
+        await Until.TrueAsync("the group has committed what the member has read", async () =>
+            Read(member)
+                .GroupBy(r => r.Partition!.Value)
+                .Select(p => (p.Key, p.Max(r => r.Offset) + 1))
+                .Order()
+                .SequenceEqual((await client.CommittedAsync(Group, Topic)).Select(p => (p.Key, p.Value)).Order())
         );
     }
+
+    private static List<TestRecord> Read(IMember member) =>
+        [.. member.Records.DistinctBy(record => (record.Partition, record.Offset))];
 
     private static List<TestRecord> Distinct(IMember member)
     {

@@ -86,7 +86,7 @@ async function read({ topic, count, timeoutMs }) {
   return records;
 }
 
-async function join({ group, topic, assignor, sessionTimeoutMs }) {
+async function join({ group, topic, assignor, sessionTimeoutMs, autoCommit = false }) {
   // kafkajs has one assigner, round robin; the scenarios ask for no particular one of it.
   if (assignor !== 'range' && assignor !== 'roundrobin') throw new Error(`kafkajs has no assigner ${assignor}`);
   const consumer = kafka.consumer({
@@ -112,7 +112,7 @@ async function join({ group, topic, assignor, sessionTimeoutMs }) {
   await consumer.connect();
   await consumer.subscribe({ topics: [topic], fromBeginning: true });
   await consumer.run({
-    autoCommit: false,
+    autoCommit,
     eachBatch: async ({ batch }) => {
       for (const message of batch.messages) {
         joined.records.push(toJson(batch.partition, message));
