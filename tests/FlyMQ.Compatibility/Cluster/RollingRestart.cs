@@ -39,10 +39,12 @@ public sealed class RollingRestart
         var sent = 0;
         async Task SendAndCommitAsync()
         {
-            await producer.SendAsync(
-                Topic,
-                [.. Enumerable.Range(sent, Keys).Select(n => TestRecord.Of($"k{n % Keys}", $"{n}"))]
-            );
+            // In a retry kafkajs skips the nodes that have answered, even if a partition has moved to one of them.
+            foreach (var numbers in Enumerable.Range(sent, Keys).Chunk(name == ClientColumns.KafkaJs ? 1 : Keys))
+            {
+                await producer.SendAsync(Topic, [.. numbers.Select(n => TestRecord.Of($"k{n % Keys}", $"{n}"))]);
+            }
+
             sent += Keys;
             member.ThrowIfBroken();
             if (!autoCommit && member.Records.Count > 0)
