@@ -1,0 +1,71 @@
+using System.Text.Json.Serialization;
+
+namespace FlyMQ.Client.Admin;
+
+/// <param name="State">Kafka's name, such as <c>Stable</c> or <c>Empty</c>.</param>
+/// <param name="Type"><c>classic</c> or <c>consumer</c>.</param>
+/// <param name="Topics">The topics in which it has offsets or assignments.</param>
+/// <param name="Operations">What the user may do with it. A reset needs <c>Read</c>.</param>
+public sealed record GroupInfo(
+    string Id,
+    string State,
+    string Type,
+    int Coordinator,
+    int Members,
+    IReadOnlyList<string> Topics,
+    LagInfo Lag,
+    IReadOnlyList<string> Operations
+);
+
+/// <param name="Seconds">The age of the oldest unread record. Null if it is not known yet.</param>
+/// <param name="Trend">The records that the lag grows by in a second; negative while it falls. Null if it is not known yet.</param>
+/// <param name="ClearsInSeconds">0 if the group keeps up. Null if the lag does not fall, or the trend is not known.</param>
+public sealed record LagInfo(long Records, double? Seconds, double? Trend, double? ClearsInSeconds);
+
+/// <param name="Assignor">Empty while the group has no members.</param>
+public sealed record GroupDetail(GroupInfo Group, string Assignor, IReadOnlyList<MemberInfo> Members);
+
+public sealed record MemberInfo(
+    string Id,
+    string? InstanceId,
+    string ClientId,
+    string Host,
+    IReadOnlyList<TopicPartitions> Assignment
+);
+
+/// <param name="Partitions">In a request, null stands for all.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+public sealed record TopicPartitions(string Topic, IReadOnlyList<int>? Partitions = null);
+
+/// <param name="Committed">Null if the group has no offset there.</param>
+/// <param name="EndOffset">Null if the leader did not answer, as is <paramref name="Lag"/>.</param>
+/// <param name="Member">The id of the member that reads it.</param>
+public sealed record GroupOffset(
+    string Topic,
+    int Partition,
+    long? Committed,
+    long? EndOffset,
+    LagInfo? Lag,
+    string? Member
+);
+
+/// <param name="History">Up to an hour, oldest first.</param>
+public sealed record LagHistory(int StepSeconds, IReadOnlyList<LagPoint> History, IReadOnlyList<int> MissingNodes);
+
+public sealed record LagPoint(DateTimeOffset Time, long Records, double? Seconds);
+
+/// <param name="To"><c>earliest</c>, <c>latest</c>, <c>offset</c>, <c>time</c> or <c>shift</c>. The last three need the field of their name.</param>
+/// <param name="Topics">Null for all partitions in which the group has an offset.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+public sealed record ResetOffsets(
+    string To,
+    IReadOnlyList<TopicPartitions>? Topics = null,
+    long? Offset = null,
+    DateTimeOffset? Time = null,
+    long? Shift = null
+);
+
+public sealed record ResetResult(bool DryRun, IReadOnlyList<OffsetMove> Partitions);
+
+/// <param name="NewOffset">It lies between the partition's start and its end.</param>
+public sealed record OffsetMove(string Topic, int Partition, long? OldOffset, long NewOffset, long EndOffset);

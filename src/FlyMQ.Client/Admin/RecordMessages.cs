@@ -1,0 +1,72 @@
+using System.Text.Json.Serialization;
+
+namespace FlyMQ.Client.Admin;
+
+/// <summary>
+/// A record that was read. A key or value is text if its bytes are UTF-8, and otherwise base64, which its
+/// <c>_encoding</c> field then says. <see cref="RecordBytes"/> converts both ways.
+/// </summary>
+/// <param name="Timestamp">Milliseconds since 1970; -1 if the record has none.</param>
+/// <param name="ValueBytes">The size of the whole value.</param>
+/// <param name="Truncated">True if <c>max_value_bytes</c> has cut the value. Such a record cannot be produced.</param>
+public sealed record RecordInfo(
+    int Partition,
+    long Offset,
+    long Timestamp,
+    string? Key,
+    string? Value,
+    IReadOnlyList<HeaderInfo> Headers,
+    int ValueBytes,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? KeyEncoding = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? ValueEncoding = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Truncated = false
+);
+
+public sealed record HeaderInfo(
+    string Key,
+    string? Value = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? KeyEncoding = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? ValueEncoding = null
+);
+
+/// <param name="Next">The <c>cursor</c> that continues after these records. At the end it waits for new ones.</param>
+/// <param name="End">True if nothing is left to read at present. A search may return no records before its end.</param>
+/// <param name="Follow">With <c>order=desc</c>: the cursor for <c>order=asc</c> that gives the records newer than the first page.</param>
+/// <param name="Remaining">The offsets that are left to read.</param>
+public sealed record RecordPage(
+    IReadOnlyList<RecordInfo> Records,
+    string Next,
+    bool End,
+    string? Follow,
+    long ScannedRecords,
+    long ScannedBytes,
+    long Remaining
+);
+
+/// <summary>A record to produce. The JSON of a <see cref="RecordInfo"/> is accepted as it is.</summary>
+/// <param name="Partition">Null to choose as the Java client does: by the key's murmur2 hash.</param>
+/// <param name="Timestamp">Null for now.</param>
+public sealed record NewRecord(
+    string? Key = null,
+    string? Value = null,
+    IReadOnlyList<HeaderInfo>? Headers = null,
+    int? Partition = null,
+    long? Timestamp = null,
+    string? KeyEncoding = null,
+    string? ValueEncoding = null,
+    bool Truncated = false
+);
+
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+public sealed record ProduceRecords(IReadOnlyList<NewRecord> Records);
+
+/// <param name="Failed">The records that have an error. If all have one, the answer is an error instead.</param>
+/// <param name="Records">One for each record of the request, in its order.</param>
+public sealed record ProduceResult(bool DryRun, int Failed, IReadOnlyList<ProducedRecord> Records);
+
+/// <param name="Offset">Null in a dry run, and after an error.</param>
+public sealed record ProducedRecord(
+    int Partition,
+    long? Offset,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Error = null
+);

@@ -1,0 +1,80 @@
+using System.Text.Json.Serialization;
+
+namespace FlyMQ.Client.Admin;
+
+/// <param name="Records">End offsets minus start offsets. Null if a leader did not answer.</param>
+/// <param name="Bytes">The size of the leaders' logs. Null if a leader did not answer.</param>
+/// <param name="RecordsIn">All records that the present leaders have taken since they started. Two answers give a rate.</param>
+/// <param name="Operations">What the user may do with it, such as <c>Read</c> and <c>Delete</c>.</param>
+public sealed record TopicInfo(
+    string Name,
+    string Id,
+    bool Internal,
+    int Partitions,
+    int ReplicationFactor,
+    int UnderReplicatedPartitions,
+    int OfflinePartitions,
+    long? Records,
+    long? Bytes,
+    long? RecordsIn,
+    IReadOnlyList<string> Operations
+);
+
+/// <summary>The offsets and the size are null if the leader did not answer.</summary>
+/// <param name="Leader">Null for an offline partition.</param>
+/// <param name="EndOffset">The high watermark.</param>
+public sealed record PartitionInfo(
+    int Partition,
+    int? Leader,
+    int LeaderEpoch,
+    IReadOnlyList<int> Replicas,
+    IReadOnlyList<int> Isr,
+    long? StartOffset,
+    long? EndOffset,
+    long? Bytes
+);
+
+/// <param name="Value">Null for a secret.</param>
+/// <param name="Source">Kafka's name in lower case, such as <c>dynamic_topic_config</c> or <c>default_config</c>.</param>
+/// <param name="IsSet">True if the value was set for this very resource.</param>
+public sealed record ConfigInfo(
+    string Name,
+    string? Value,
+    string Source,
+    bool IsSet,
+    bool ReadOnly,
+    string? Description
+);
+
+/// <param name="Partitions">Null for the broker's default, as is <paramref name="ReplicationFactor"/>.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+public sealed record CreateTopic(
+    string Name,
+    int? Partitions = null,
+    short? ReplicationFactor = null,
+    IReadOnlyDictionary<string, string>? Configs = null
+);
+
+public sealed record CreatedTopic(bool DryRun, string Name, int Partitions, int ReplicationFactor);
+
+/// <param name="Configs">The keys to change. A null value goes back to the default.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+public sealed record ChangeConfigs(IReadOnlyDictionary<string, string?> Configs);
+
+/// <param name="Count">The number of partitions that the topic has afterwards.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+public sealed record AddPartitions(int Count);
+
+/// <summary>Deletes records: all of them, or those before an offset or a time.</summary>
+/// <param name="Partitions">Null for all.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+public sealed record PurgeTopic(
+    IReadOnlyList<int>? Partitions = null,
+    long? BeforeOffset = null,
+    DateTimeOffset? BeforeTime = null
+);
+
+/// <param name="Records">The number of offsets that are deleted.</param>
+public sealed record PurgeResult(bool DryRun, long Records, IReadOnlyList<PurgedPartition> Partitions);
+
+public sealed record PurgedPartition(int Partition, long OldStartOffset, long NewStartOffset);
