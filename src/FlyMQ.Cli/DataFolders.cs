@@ -1,4 +1,5 @@
 using System.CommandLine;
+using FlyMQ.Files;
 using FlyMQ.Security.Audit.Reading;
 
 namespace FlyMQ.Cli;
@@ -39,7 +40,7 @@ internal static class DataFolders
         {
             try
             {
-                return File.ReadAllText(path).Trim();
+                return WrittenText.Decode(File.ReadAllBytes(path)).Trim();
             }
             catch (Exception error) when (error is IOException or UnauthorizedAccessException)
             {
@@ -53,7 +54,7 @@ internal static class DataFolders
     private static IEnumerable<string> Searched(ParseResult parsed)
     {
         string?[] named = [parsed.GetValue(Option), Environment.GetEnvironmentVariable(Variable)];
-        string[] searched = named.FirstOrDefault(n => !string.IsNullOrEmpty(n)) is { } one ? [one] : [Installed, BesideRunScript];
+        string[] searched = named.FirstOrDefault(n => !string.IsNullOrEmpty(n)) is { } one ? [GivenPaths.Read(one, "The data folder")] : [Installed, BesideRunScript];
         return searched.Select(Path.GetFullPath);
     }
 

@@ -21,7 +21,7 @@ internal static class AuditCommand
         var limit = new Option<int>("--limit", "-n") { Description = "The most events to show.", HelpName = "number", DefaultValueFactory = _ => ShownByDefault };
         limit.Validators.Add(r =>
         {
-            if (r.GetValueOrDefault<int>() is < 1 or > AuditReader.MaxPerPage)
+            if (r.Tokens is [var token] && !(int.TryParse(token.Value, out var number) && number is >= 1 and <= AuditReader.MaxPerPage))
             {
                 r.AddError($"--limit accepts 1 to {AuditReader.MaxPerPage}. For more events use: flymq-cli audit export");
             }
@@ -65,11 +65,17 @@ internal static class AuditCommand
         command.SetAction(async (parsed, cancellation) =>
         {
             var (source, filter, form) = (await IAuditSource.OfAsync(parsed, cancellation), filters.Read(parsed), Formats.Read(parsed, format) ?? AuditFormat.Json);
-            if (parsed.GetValue(output) is not { } path)
+            if (parsed.GetValue(output) is not { } written)
             {
                 await using var standard = Console.OpenStandardOutput();
                 await source.ExportAsync(filter, form, standard, cancellation);
                 return source.IsIncomplete ? Exits.Bad : Exits.Ok;
+            }
+
+            var path = GivenPaths.Read(written, output.Name);
+            if (Directory.Exists(path))
+            {
+                throw new IOException($"{output.Name} names the folder {path}. Name a file.");
             }
 
             // An export names users and addresses, so only its owner can read it at first.

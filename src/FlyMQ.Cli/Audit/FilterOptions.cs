@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.Globalization;
+using FlyMQ.Files;
 using FlyMQ.Security.Audit.Reading;
 
 namespace FlyMQ.Cli.Audit;
@@ -18,21 +20,27 @@ internal sealed class FilterOptions
 
     public EventFilter Read(ParseResult parsed)
     {
-        var given = _options.Select(o => (o.Parameter, Value: parsed.GetValue(o.Option))).Where(o => o.Value is not null).ToList();
+        var given = _options.Select(o => (o.Parameter, Value: parsed.GetValue(o.Option) is { } text ? Clean(o.Parameter, text) : null)).Where(o => o.Value is not null).ToList();
         return new EventFilter(
             given.Aggregate(new AuditQuery(), (query, o) => o.Parameter.AddTo(query, o.Value!)!),
             string.Concat(given.Select(o => $"&{o.Parameter.Name}={Uri.EscapeDataString(o.Value!)}")));
     }
 
+    // The broker gets a fixed time, so that all pages of an answer have the same one.
+    private static string Clean(AuditParameter parameter, string text) => parameter.IsTime && WrittenTime.Read(text, DateTimeOffset.UtcNow) is { } time
+        ? time.UtcDateTime.ToString("O", CultureInfo.InvariantCulture)
+        : WrittenText.WithoutLineEnd(text);
+
     private static Option<string?> OptionOf(AuditParameter parameter)
     {
         var name = "--" + parameter.Name.Replace('_', '-');
-        var option = new Option<string?>(name) { Description = parameter.About, HelpName = parameter.ValueName };
+        var also = parameter.IsTime ? $" Also {WrittenTime.Relative}." : "";
+        var option = new Option<string?>(name) { Description = parameter.About + also, HelpName = parameter.ValueName };
         option.Validators.Add(r =>
         {
-            if (r.Tokens is [var token] && parameter.AddTo(new AuditQuery(), token.Value) is null)
+            if (r.Tokens is [var token] && parameter.AddTo(new AuditQuery(), Clean(parameter, token.Value)) is null)
             {
-                r.AddError($"{name} does not accept {token.Value}. Accepted: {parameter.Accepted}");
+                r.AddError($"{name} does not accept {token.Value}. Accepted: {parameter.Accepted}.{also}");
             }
         });
         return option;

@@ -15,7 +15,7 @@ internal static class TailCommand
         var lines = new Option<int>("--lines", "-n") { Description = "Earlier events to begin with.", HelpName = "number", DefaultValueFactory = _ => ShownByDefault };
         lines.Validators.Add(r =>
         {
-            if (r.GetValueOrDefault<int>() is < 1 or > AuditReader.MaxPerPage)
+            if (r.Tokens is [var token] && !(int.TryParse(token.Value, out var number) && number is >= 1 and <= AuditReader.MaxPerPage))
             {
                 r.AddError($"--lines accepts 1 to {AuditReader.MaxPerPage}.");
             }

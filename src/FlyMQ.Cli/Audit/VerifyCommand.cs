@@ -37,7 +37,7 @@ internal static class VerifyCommand
             }
 
             var folder = DataFolders.Trail(parsed);
-            var publicKey = CheckpointKey.Read(OsFiles.Instance, parsed.GetValue(key) ?? Path.Combine(folder, CheckpointKey.FileName));
+            var publicKey = CheckpointKey.Read(OsFiles.Instance, parsed.GetValue(key) is { } named ? GivenPaths.Read(named, key.Name) : Path.Combine(folder, CheckpointKey.FileName));
             var copied = parsed.GetValue(head) is { } text ? HeadOf(text) : null;
             if (!asksBroker)
             {
@@ -113,7 +113,7 @@ internal static class VerifyCommand
     }
 
     private static ChainHead? HeadOf(string text) =>
-        text.Split(':') is [var seq, { Length: 64 } hash] && long.TryParse(seq, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && hash.All(char.IsAsciiHexDigitLower)
+        text.Trim().Split(':') is [var seq, { Length: 64 } hash] && long.TryParse(seq, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && hash.All(char.IsAsciiHexDigitLower)
             ? new ChainHead(number, hash)
             : null;
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using FlyMQ.Files;
 
 namespace FlyMQ.Cli.Connections;
 
@@ -53,8 +54,8 @@ internal static class ApiOptions
             // It belongs to a broker on this machine. No other gets to see it.
             (UsualUser, url.IsLoopback ? DataFolders.AdminPassword(parsed) : null),
         ];
-        return known.FirstOrDefault(k => !string.IsNullOrEmpty(k.Password) && (user is null || k.User == user)) is { Password: { } password } found
-            ? new ApiClient(url, found.User, password)
+        return known.FirstOrDefault(k => WrittenText.WithoutLineEnd(k.Password ?? "").Length > 0 && (user is null || k.User == user)) is { Password: { } password } found
+            ? new ApiClient(url, WrittenText.WithoutLineEnd(found.User), WrittenText.WithoutLineEnd(password))
             : null;
     }
 
@@ -63,9 +64,11 @@ internal static class ApiOptions
     public static ApiClient Require(ParseResult parsed) => Find(parsed) ?? throw new IOException(
         $"The admin API asks for a password. Give it with --password, {PasswordVariable} or a profile in {Profile.FilePath}. The password of {UsualUser} is in the file {DataFolders.AdminPasswordFile} of the broker's data folder, unless somebody has chosen one.");
 
+    public static bool IsUrl(string text) => Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https";
+
     private static void Check(System.CommandLine.Parsing.OptionResult result)
     {
-        if (result.Tokens is [var token] && !(Uri.TryCreate(token.Value, UriKind.Absolute, out var url) && url.Scheme is "http" or "https"))
+        if (result.Tokens is [var token] && !IsUrl(token.Value))
         {
             result.AddError($"--url cannot read {token.Value}. Write an address like {UsualUrl}.");
         }

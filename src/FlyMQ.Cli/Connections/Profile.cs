@@ -1,4 +1,5 @@
 using System.Text.Json;
+using FlyMQ.Files;
 
 namespace FlyMQ.Cli.Connections;
 
@@ -25,7 +26,8 @@ internal sealed record Profile(string? Url, string? User, string? Password)
 
         try
         {
-            using var file = JsonDocument.Parse(File.ReadAllBytes(FilePath), Lenient);
+            var text = WrittenText.Decode(File.ReadAllBytes(FilePath));
+            using var file = JsonDocument.Parse(string.IsNullOrWhiteSpace(text) ? "{}" : text, Lenient);
             if (!file.RootElement.TryGetProperty(name ?? UsualName, out var profile))
             {
                 return name is null ? null : throw new IOException($"There is no profile {name} in {FilePath}. There is: {string.Join(", ", file.RootElement.EnumerateObject().Select(p => p.Name))}");
@@ -33,13 +35,25 @@ internal sealed record Profile(string? Url, string? User, string? Password)
 
             string? Text(string key) => profile.TryGetProperty(key, out var value) ? value.GetString() : null;
             var found = new Profile(Text("url"), Text("user"), Text("password"));
+            if (found.Url is { } url && !ApiOptions.IsUrl(url))
+            {
+                throw new IOException($"The url of the profile {name ?? UsualName} in {FilePath} cannot be read. Write an address like http://localhost:8080.");
+            }
+
+            foreach (var unknown in profile.EnumerateObject().Where(p => p.Name is not ("url" or "user" or "password")))
+            {
+                Console.Error.WriteLine($"flymq-cli: \"{unknown.Name}\" in {FilePath} is ignored. A profile has url, user and password.");
+            }
+
             return found.Password is null || (File.GetUnixFileMode(FilePath) & Others) == 0
                 ? found
                 : throw new IOException($"Others can read the passwords in {FilePath}. Change that first: chmod 600 {FilePath}");
         }
         catch (Exception error) when (error is JsonException or InvalidOperationException)
         {
-            throw new IOException($"{FilePath} cannot be read. Write it like {{\"{UsualName}\": {{\"url\": \"http://localhost:8080\", \"user\": \"admin\", \"password\": \"…\"}}}}. {error.Message}", error);
+            // The parser's own message may quote a password.
+            var where = error is JsonException { LineNumber: { } line } ? $"Line {line + 1} is not JSON." : "A profile is an object of texts.";
+            throw new IOException($"{FilePath} cannot be read. Write it like {{\"{UsualName}\": {{\"url\": \"http://localhost:8080\", \"user\": \"admin\", \"password\": \"…\"}}}}. {where}", error);
         }
     }
 }

@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace FlyMQ.Security.Audit.Reading;
 
 /// <summary>A way to choose events, as people write it. The admin API and <c>flymq-cli</c> have the same ones.</summary>
@@ -39,13 +37,16 @@ public sealed class AuditParameter
     /// <summary>The values that are accepted.</summary>
     public string Accepted { get; }
 
+    /// <summary>True if the value is a <see cref="WrittenTime"/>.</summary>
+    public bool IsTime { get; private init; }
+
     /// <summary>Adds the parameter to a query.</summary>
     /// <returns>Null when the value is not accepted.</returns>
     public AuditQuery? AddTo(AuditQuery query, string value) => _add(query, value);
 
     private static AuditParameter Time(string name, string about, Func<AuditQuery, DateTimeOffset, AuditQuery> add) => new(
-        name, about + " RFC 3339, for example 2026-01-01T00:00:00Z. Without a zone it is UTC.", "time", "a time like 2026-01-01T00:00:00Z",
-        (query, text) => DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time) ? add(query, time) : null);
+        name, about + " RFC 3339, for example 2026-01-01T00:00:00Z. Without a zone it is UTC.", "time", WrittenTime.Accepted,
+        (query, text) => WrittenTime.Read(text) is { } time ? add(query, time) : null) { IsTime = true };
 
     private static bool IsType(string text) => Categories.Contains(text) || AuditType.All.Any(t => t.Name == text);
 }
