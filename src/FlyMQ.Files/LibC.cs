@@ -10,7 +10,7 @@ internal static partial class LibC
 {
     public const int ReadOnly = 0, ReadWrite = 2, Create = 0x40, Exclusive = 0x80, DataSync = 0x1000, CloseOnExec = 0x80000;
     private const int NumberOfFiles = 7;
-    private const int SetSignal = 10, SetLease = 1024, WriteLease = 1, NoLease = 2, UrgentSignal = 23;
+    private const int GetFlags = 3, SetFlags = 4, SetSignal = 10, SetLease = 1024, WriteLease = 1, NoLease = 2, UrgentSignal = 23;
     private const int NotFound = 2, CurrentFolder = -100, DescriptorItself = 0x1000;
 
     // Of ext4 and XFS. Others may keep the pages, and so their errors, elsewhere: the files of overlayfs do.
@@ -98,6 +98,11 @@ internal static partial class LibC
     [LibraryImport("libc", EntryPoint = "fcntl")]
     private static partial int Fcntl(SafeHandle descriptor, int command, nint argument);
 
+    /// <summary>Takes O_DIRECT from an open file, which keeps O_DSYNC. False if it had none.</summary>
+    public static bool TryEndDirect(SafeHandle file) => Fcntl(file, GetFlags, 0) is >= 0 and var flags && (flags & Direct) != 0 && Fcntl(file, SetFlags, flags & ~Direct) == 0;
+
+    public static FileSystem FileSystemOf(string path) => Statfs(path, out var found) == 0 ? found : throw Failure("statfs", path);
+
     /// <inheritdoc cref="IFiles.FreeInodes"/>
     public static long FreeInodes(string path) =>
         Statfs(path, out var found) != 0 ? throw Failure("statfs", path) : found.Inodes == 0 ? long.MaxValue : (long)Math.Min(found.FreeInodes, long.MaxValue);
@@ -142,5 +147,7 @@ internal static partial class LibC
 
     /// <summary>The beginning of Linux's <c>struct statfs</c>, with room for the rest.</summary>
     [StructLayout(LayoutKind.Explicit, Size = 256)]
-    private readonly record struct FileSystem([field: FieldOffset(0)] uint Type, [field: FieldOffset(40)] ulong Inodes, [field: FieldOffset(48)] ulong FreeInodes);
+    public readonly record struct FileSystem(
+        [field: FieldOffset(0)] uint Type, [field: FieldOffset(8)] ulong TransferBytes, [field: FieldOffset(16)] ulong Blocks, [field: FieldOffset(32)] ulong AvailableBlocks,
+        [field: FieldOffset(40)] ulong Inodes, [field: FieldOffset(48)] ulong FreeInodes, [field: FieldOffset(72)] ulong FragmentBytes);
 }

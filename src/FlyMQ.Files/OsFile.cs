@@ -65,6 +65,10 @@ internal sealed class OsFile(string path, SafeFileHandle handle) : IFile
         {
             throw new StorageFullException($"No room for {source.Length} bytes in {path}.", e);
         }
+        catch (IOException e) when (EndsDirect(e))
+        {
+            Write(source, position);
+        }
     }
 
     public void Write(IReadOnlyList<ReadOnlyMemory<byte>> sources, long position)
@@ -72,6 +76,10 @@ internal sealed class OsFile(string path, SafeFileHandle handle) : IFile
         try
         {
             RandomAccess.Write(handle, sources, position);
+        }
+        catch (IOException e) when (EndsDirect(e))
+        {
+            Write(sources, position);
         }
         catch (IOException e) when (IsFull(e))
         {
@@ -151,6 +159,9 @@ internal sealed class OsFile(string path, SafeFileHandle handle) : IFile
     private bool TrySyncRange(long position, long length, uint flags)
         => LibC.SyncFileRange(handle, position, length, flags) == 0
             || (LibC.LastError is LibC.NotImplemented or LibC.NotPermitted or LibC.InvalidArgument or LibC.NotSeekable ? false : throw LibC.Failure("sync_file_range", path));
+
+    // Some file systems accept O_DIRECT at open and refuse the write, as do disks with blocks larger than a page. The file then goes through the page cache, and is as durable.
+    private bool EndsDirect(IOException e) => (e.HResult & 0xFFFF) == LibC.InvalidArgument && LibC.TryEndDirect(handle);
 
     private static bool IsFull(IOException e) => (e.HResult & 0xFFFF) is LibC.NoSpace or LibC.QuotaExceeded;
 }

@@ -127,7 +127,7 @@ public sealed class OsFiles : IFiles
 
     public ulong FileSystemOf(string path) => LibC.IdentityOf(path)?.Device ?? throw new DirectoryNotFoundException($"statx {path}: no such file or folder");
 
-    public long FreeBytes(string path) => new DriveInfo(path).AvailableFreeSpace;
+    public long FreeBytes(string path) => DiskSpace.Of(path).FreeBytes;
 
     public long FreeInodes(string path) => LibC.FreeInodes(path);
 

@@ -338,7 +338,11 @@ public sealed partial class Partition : ILogListener
     /// <param name="origin">The actor that deletes. In a topic that is only compacted, clients may not.</param>
     public async ValueTask<DeleteRecordsOutcome> DeleteRecordsAsync(Offset before, AppendOrigin origin = AppendOrigin.Client)
     {
-        Offset start;
+        if (TryBeginGivingUpLost(before, out var start))
+        {
+            return await GiveUpLostAsync(start).ConfigureAwait(false);
+        }
+
         try
         {
             ValueTask advance;

@@ -56,6 +56,13 @@ public interface IPartitionLog
     /// <summary>Takes no more records until the next start, and tells the listener.</summary>
     void Fence(string reason);
 
+    /// <summary>The end of the last missing segment, if missing segments are the only reason why the log is fenced.</summary>
+    Offset? LostBelow => null;
+
+    /// <summary>Raises the start offset durably, to <see cref="LostBelow"/> or beyond. The log then takes records again.</summary>
+    /// <exception cref="IOException">The log stays fenced.</exception>
+    ValueTask GiveUpLostAsync(Offset startOffset) => throw new NotSupportedException();
+
     /// <summary>One listener, set by the partition before the first append. Called on the journal's thread, in offset order.</summary>
     ILogListener? Listener { get; set; }
 

@@ -17,7 +17,7 @@ namespace FlyMQ.Storage;
 /// A log has two locks. <c>_appending</c> is held from the copy into the journal until the batch is in the tail. The journal's writer takes it before it reports a flush, so a flushed batch is always in
 /// the tail. Readers do not take it. <see cref="LogState.Gate"/> guards tail and segments, and is taken after <c>_appending</c>.
 /// </remarks>
-internal sealed class PartitionLog : IPartitionLog
+internal sealed partial class PartitionLog : IPartitionLog
 {
     private readonly LogStore _store;
     private readonly LogSearch _search;
@@ -360,6 +360,12 @@ internal sealed class PartitionLog : IPartitionLog
     // The settler still moves a fenced log's flushed batches into segments, but not those of a frozen one.
     public void Fence(string reason)
     {
+        Interlocked.CompareExchange(ref _reasonBesidesLoss, reason, null);
+        Report(reason);
+    }
+
+    private void Report(string reason)
+    {
         if (Interlocked.CompareExchange(ref _fenceReason, reason, null) is null)
         {
             try
@@ -407,6 +413,7 @@ internal sealed class PartitionLog : IPartitionLog
         }
 
         _handle.Cut();
+        Interlocked.CompareExchange(ref _reasonBesidesLoss, reason, null);
         if (Interlocked.CompareExchange(ref _fenceReason, reason, null) is null)
         {
             Listener?.OnFenced(reason);
@@ -542,7 +549,7 @@ internal sealed class PartitionLog : IPartitionLog
             handedOver = records is not null;
             return new LogRead(LogFault.None, records, ReadsFiles: true, range.NextOffset);
         }
-        catch (IOException) when (State.IsDeleted)
+        catch (IOException) when (State.IsDeleted || segmentEnd <= _lostBelow)
         {
             return new LogRead(LogFault.Fenced, null, ReadsFiles: true, from);
         }

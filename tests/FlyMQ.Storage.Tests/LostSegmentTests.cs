@@ -37,7 +37,7 @@ public sealed class LostSegmentTests : IDisposable
         {
             store = Open();
             var log = store.Find(Orders)!;
-            Assert.Equal($"{path} is missing. It had the offsets {first} to {next - 1}.", log.FenceReason);
+            Assert.Equal($"{path} is missing. It had the offsets {first} to {next - 1}. Bring back what is missing and restart, or delete the records before offset {next}.", log.FenceReason);
             Assert.Equal(LogFault.Fenced, log.Append(TestBatches.Batch(1), Epoch).Fault);
             Assert.Equal((0, Batches), (log.StartOffset.Value, log.EndOffset.Value));
             for (var offset = 0; offset < Batches; offset++)
@@ -60,6 +60,47 @@ public sealed class LostSegmentTests : IDisposable
         Assert.Null(store.Find(Orders)!.FenceReason);
         Assert.Equal(written, store.Find(Orders)!.ReadAll(Offset.Zero).Select(batch => batch.Bytes));
         await store.DisposeAsync();
+    }
+
+    [Theory, InlineData(0), InlineData(2)]
+    public async Task A_log_that_gives_up_a_lost_segment_takes_records_again_also_after_a_crash(int lost)
+    {
+        var store = await FillAsync();
+        var written = store.Find(Orders)!.ReadAll(Offset.Zero).Select(batch => batch.Bytes).ToList();
+        await store.DisposeAsync();
+        var next = new Offset(BaseOf(Segments[lost + 1]));
+        File.Delete(Segments[lost]);
+
+        store = Open();
+        var log = store.Find(Orders)!;
+        Assert.Equal(next, log.LostBelow);
+        await log.GiveUpLostAsync(next);
+        for (var start = 0; start < 2; start++)
+        {
+            Assert.Equal((null, next, next.Value), (log.FenceReason, log.StartOffset, BaseOf(Segments[0])));
+            Assert.Equal(written[(int)next.Value..], log.ReadAll(next).Select(batch => batch.Bytes).Take(Batches - (int)next.Value));
+            Assert.Equal((next, Batches - next.Value + start), (log.RecoverProducers().Batches.First().BaseOffset, log.RecordCount));
+            Assert.Equal(LogFault.None, log.Append(TestBatches.Batch(1), Epoch).Fault);
+            store.FlushOnce();
+            await store.DisposeAsync();
+            store = Open();
+            log = store.Find(Orders)!;
+        }
+
+        await store.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task A_log_with_another_fault_stays_fenced()
+    {
+        await (await FillAsync()).DisposeAsync();
+        File.Delete(Segments[0]);
+        await using var store = Open();
+        var log = store.Find(Orders)!;
+        log.Fence("A write failed.");
+        Assert.Null(log.LostBelow);
+        await Assert.ThrowsAsync<IOException>(async () => await log.GiveUpLostAsync(log.EndOffset));
+        Assert.Equal(LogFault.Fenced, log.Append(TestBatches.Batch(1), Epoch).Fault);
     }
 
     /// <summary>The process ends between the deletion of old segments and the next checkpoint.</summary>

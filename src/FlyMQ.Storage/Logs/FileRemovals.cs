@@ -97,7 +97,7 @@ internal sealed class FileRemovals
         try
         {
             // File by file, so that a stop waits for one of them and not for a large log.
-            foreach (var file in _files.List(folder))
+            foreach (var file in _files.List(folder).Where(e => !e.IsFolder))
             {
                 if (_ended)
                 {

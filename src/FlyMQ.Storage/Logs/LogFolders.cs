@@ -93,7 +93,7 @@ internal sealed class LogFolders(IFiles files, string topicsPath, StorageEvents 
         events.UnfinishedLogRemoved(folder);
     }
 
-    public bool HasRecords(string folder) => files.List(folder).Any(e => e.Length > 0 && IsForRecords(e));
+    public bool HasRecords(string folder) => files.List(folder).Any(e => e.Length > 0 && LogFolderNames.IsForRecords(e));
 
     /// <summary>Settler. Gives the folders of deleted logs another name, so that the next start knows what they are. <see cref="FileRemovals"/> removes them.</summary>
     /// <returns>The folders that are left to delete, also of earlier deletions.</returns>
@@ -170,9 +170,6 @@ internal sealed class LogFolders(IFiles files, string topicsPath, StorageEvents 
         return folders;
     }
 
-    private static bool IsForRecords(FolderEntry file)
-        => file.Name.EndsWith(LogFileNames.Log, StringComparison.Ordinal) || file.Name.EndsWith(JournalSalvage.Suffix, StringComparison.Ordinal);
-
     private void Undo(string folder)
     {
         try
@@ -204,7 +201,7 @@ internal sealed class LogFolders(IFiles files, string topicsPath, StorageEvents 
     private void DeleteInPlace(string folder)
     {
         // The records go first: a start refuses a folder that has records and no metadata.
-        foreach (var entry in files.List(folder).Where(IsForRecords))
+        foreach (var entry in files.List(folder).Where(LogFolderNames.IsForRecords))
         {
             files.Delete(Path.Combine(folder, entry.Name));
         }

@@ -84,9 +84,9 @@ internal static class LogRecovery
         else if (lost is [var (first, next), ..])
         {
             // Not for good: somebody may bring the file back. Meanwhile the end of the log takes what the journal has.
-            log.Fence(string.Create(
+            log.FenceForLoss(lost[^1].Next, string.Create(
                 CultureInfo.InvariantCulture,
-                $"{paths.PathOf(first, LogFileNames.Log)} is missing. It had the offsets {first} to {next - 1}.{(lost.Count > 1 ? $" Of this log, {lost.Count} such files are missing." : "")}"));
+                $"{paths.PathOf(first, LogFileNames.Log)} is missing. It had the offsets {first} to {next - 1}.{(lost.Count > 1 ? $" Of this log, {lost.Count} such files are missing." : "")} Bring back what is missing and restart, or delete the records before offset {lost[^1].Next}."));
         }
     }
 

@@ -189,7 +189,7 @@ internal sealed class StoreRecovery
 
         _missing.RequireNone();
         // Not earlier: an empty folder may be the place of a disk that is not mounted yet.
-        found.FindAll(folder => folder.TopicId is null).ForEach(folder => RemoveUnfinished(folder.Path));
+        found.FindAll(folder => folder.TopicId is null && !LogFolderNames.IsForeign(_files, folder.Path)).ForEach(folder => RemoveUnfinished(folder.Path));
         if (_strays.Count > 0)
         {
             _store.Events.LogsAreAside(_strays.Count, _topicsPath);
@@ -335,7 +335,7 @@ internal sealed class StoreRecovery
     // The first start writes a checkpoint before there is a log. Without it every log would be cut back to nothing.
     private void RequireNoRecords()
     {
-        foreach (var folder in _files.List(_topicsPath).Where(e => e.IsFolder).Select(e => Path.Combine(_topicsPath, e.Name)).Where(_folders.HasRecords))
+        foreach (var folder in LogFolderNames.In(_files, _topicsPath).Where(_folders.HasRecords))
         {
             throw new IOException(
                 $"{Path.Combine(_options.DataDir, StoreCheckpoint.FileName)} is missing, and {folder} has records. Nothing was changed; bring the file back from where the folder came from.");

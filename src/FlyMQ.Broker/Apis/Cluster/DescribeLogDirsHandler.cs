@@ -61,7 +61,7 @@ internal sealed record DataFolderSpace(string Folder)
 {
     public (long TotalBytes, long UsableBytes) Measure()
     {
-        var drive = new DriveInfo(Folder);
-        return (drive.TotalSize, drive.AvailableFreeSpace);
+        var drive = Files.DiskSpace.Of(Folder);
+        return (drive.TotalBytes, drive.FreeBytes);
     }
 }

@@ -77,8 +77,8 @@ internal sealed class JournalSection(LogStore logs, string dataDir) : IMetricsSe
     {
         try
         {
-            var disk = new DriveInfo(dataDir);
-            return (disk.AvailableFreeSpace, disk.TotalSize);
+            var disk = Files.DiskSpace.Of(dataDir);
+            return (disk.FreeBytes, disk.TotalBytes);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -1,0 +1,42 @@
+using System.Globalization;
+using FlyMQ.Files;
+using FlyMQ.Storage.Recovery;
+using FlyMQ.Storage.Segments;
+
+namespace FlyMQ.Storage;
+
+/// <summary>
+/// Tells the folders of logs from what file systems and tools leave beside them: <c>lost+found</c>, <c>.snapshot</c>,
+/// <c>.Trash-1000</c>. Those are neither read nor changed.
+/// </summary>
+public static class LogFolderNames
+{
+    /// <summary>The paths of all folders of logs, including deleted and stray ones.</summary>
+    /// <param name="topicsPath">May be missing.</param>
+    public static IEnumerable<string> In(IFiles files, string topicsPath) =>
+        (files.FolderExists(topicsPath) ? files.List(topicsPath) : [])
+            .Where(entry => entry.IsFolder && IsOfLog(entry.Name))
+            .Select(entry => Path.Combine(topicsPath, entry.Name))
+            .Where(folder => !IsForeign(files, folder));
+
+    /// <summary>True for a folder that only has a name like a log's. The store makes no folders inside a log's.</summary>
+    internal static bool IsForeign(IFiles files, string folder) =>
+        !files.FileExists(Path.Combine(folder, LogFileNames.PartitionMetadata))
+        && (
+            // Its owner alone may list it.
+            Path.GetFileName(folder).StartsWith(".Trash-", StringComparison.Ordinal)
+            || (files.List(folder) is var entries && entries.Any(e => e.IsFolder) && !entries.Any(IsForRecords))
+        );
+
+    /// <summary>macOS puts a file <c>._NAME</c> beside each one that it copies.</summary>
+    internal static bool IsForRecords(FolderEntry file) =>
+        LogFileNames.TryParse(file.Name, LogFileNames.Log, out _)
+        || (file.Name.EndsWith(JournalSalvage.Suffix, StringComparison.Ordinal) && !file.Name.StartsWith('.'));
+
+    private static bool IsOfLog(string name) =>
+        name.LastIndexOf('-') is > 0 and var dash
+        && (
+            name[dash..] is LogFileNames.DeletedSuffix or LogFileNames.StraySuffix
+            || int.TryParse(name.AsSpan(dash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out _)
+        );
+}
