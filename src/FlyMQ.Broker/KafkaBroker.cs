@@ -273,7 +273,8 @@ public sealed class KafkaBroker : IAsyncDisposable
         _positions?.Start();
         await (_cluster?.JoinAsync(cancellation) ?? Task.CompletedTask).ConfigureAwait(false);
         _listeners.Open();
-        _canary?.Start(Bound[0][0]);
+        // Where a listener of IPv4 has the same port, the canary's connection arrives there.
+        _canary?.Start(Bound.Select(b => b[0]).Where(b => b.Port == Bound[0][0].Port).MinBy(b => b.AddressFamily)!);
     }
 
     /// <summary>Hands over its leaderships, answers the requests in flight, then closes the partitions. Cancellation ends the wait for clients.</summary>

@@ -1,5 +1,6 @@
 using System.Collections;
 using FlyMQ.Broker;
+using FlyMQ.Files;
 using FlyMQ.Hosting.Composition;
 using FlyMQ.Hosting.Options;
 using FlyMQ.Observability.Health;
@@ -19,6 +20,7 @@ var output = new CommandOutput(Console.Out, Console.Error, environment) { Memory
 var code = await CommandLine.RunAsync(args, output, async (options, warnings) =>
 {
     CrashDeadline.Watch();
+    HomeFolder.Ensure();
     MemoryLimit.WidenHeap(memoryBytes);
     NativeHeap.Limit(work.NativeArenas);
     CryptoLibrary.LoadAhead();

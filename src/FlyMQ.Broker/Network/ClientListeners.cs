@@ -141,7 +141,7 @@ internal sealed class ClientListeners : IAsyncDisposable
                     bound.AddRange(Listen(kestrel, bindings[i]).Select(options => (i, options)));
                 }
             },
-            TuneSockets);
+            services => TuneSockets(services, bindings));
         await _host.StartAsync(answer: null, cancellation).ConfigureAwait(false);
         return [.. bindings.Select((_, i) => (IReadOnlyList<IPEndPoint>)[.. bound.Where(b => b.Listener == i).Select(b => b.Options.IPEndPoint!)])];
     }
@@ -184,7 +184,7 @@ internal sealed class ClientListeners : IAsyncDisposable
         _stopping.Dispose();
     }
 
-    private void TuneSockets(IServiceCollection services) => services
+    private void TuneSockets(IServiceCollection services, IReadOnlyList<ListenerBinding> bindings) => services
         .Replace(ServiceDescriptor.Singleton<IMemoryPoolFactory<byte>>(new BlockPoolFactory(_blocks)))
         .Configure<SocketTransportOptions>(o =>
         {
@@ -192,7 +192,8 @@ internal sealed class ClientListeners : IAsyncDisposable
             o.UnsafePreferInlineScheduling = true;
             o.NoDelay = true;
             o.Backlog = 1024;
-            o.CreateBoundListenSocket = Peers.Listen;
+            o.CreateBoundListenSocket = address => Peers.Listen(
+                address, leavesIPv4: address is IPEndPoint { Port: > 0 and var port } && bindings.Any(b => b.Port == port && b.Address.AddressFamily == AddressFamily.InterNetwork));
             // The transport receives again only when the connection has looked at every byte. If it met a reset earlier, its pipe would throw instead of handing out the requests that came before.
             o.MaxReadBufferSize = 1;
             // Bytes that are encrypted and not sent: one record of TLS.

@@ -4,11 +4,11 @@ using System.Net;
 namespace FlyMQ.Server.Options;
 
 /// <summary>The address that a listener binds.</summary>
-/// <param name="Host">An IP address; <c>localhost</c> for 127.0.0.1 and ::1; <c>*</c> for every address.</param>
+/// <param name="Host">An IP address or a host name; <c>localhost</c> for 127.0.0.1 and ::1; <c>*</c> for every address.</param>
 /// <param name="Port">0 takes any free port.</param>
 public sealed record ListenAddress(string Host, int Port)
 {
-    internal const string AcceptedForms = "IP:port, [IPv6]:port, localhost:port (127.0.0.1 and ::1) or *:port (every address), port 0 to 65535 (0: any free one)";
+    internal const string AcceptedForms = "IP:port, [IPv6]:port, host:port, localhost:port (127.0.0.1 and ::1) or *:port (every address), port 0 to 65535 (0: any free one)";
 
     /// <summary>
     /// Every address to bind, the first one required. Of <c>localhost</c> ::1 may be missing on this machine; <c>*</c> is :: in dual mode,
@@ -18,8 +18,10 @@ public sealed record ListenAddress(string Host, int Port)
     {
         "localhost" => [IPAddress.Loopback, IPAddress.IPv6Loopback],
         "*" => [IPAddress.IPv6Any],
-        _ => [IPAddress.Parse(Host)],
+        _ => IPAddress.TryParse(Host, out var ip) ? [ip] : OfName ?? InOrder(Dns.GetHostAddresses(Host)),
     };
+
+    private IReadOnlyList<IPAddress>? OfName { get; init; }
 
     /// <summary>The first of the addresses, the only one that has to be there.</summary>
     public IPEndPoint Required => new(Addresses[0], Port);
@@ -32,7 +34,8 @@ public sealed record ListenAddress(string Host, int Port)
     public static bool TryParse(string text, out ListenAddress address)
     {
         address = new ListenAddress("localhost", 0);
-        if (!HostPort.TrySplit(text, out var host, out var port) || port is null || (host is not ("localhost" or "*") && !IPAddress.TryParse(host, out _)))
+        // As in Kafka, no host is every address.
+        if (!HostPort.TrySplit(text.StartsWith(':') ? $"*{text}" : text, out var host, out var port) || port is null || (IsName(host) && Uri.CheckHostName(host) != UriHostNameType.Dns))
         {
             return false;
         }
@@ -42,6 +45,17 @@ public sealed record ListenAddress(string Host, int Port)
     }
 
     public override string ToString() => HostPort.Join(Host, Port);
+
+    /// <summary>This address, with the present addresses of its host name kept. Null if the name has none.</summary>
+    internal ListenAddress? Resolved(Func<string, IReadOnlyList<IPAddress>> resolve) =>
+        !IsName(Host) ? this : resolve(Host) is [_, ..] found ? this with { OfName = InOrder(found) } : null;
+
+    internal bool SharesFamilyWith(ListenAddress other) => Host == "*" || other.Host == "*" || Addresses.Any(a => other.Addresses.Any(b => a.AddressFamily == b.AddressFamily));
+
+    // IPv4 first, which Java prefers too.
+    private static IPAddress[] InOrder(IEnumerable<IPAddress> addresses) => [.. addresses.Distinct().OrderBy(a => a.AddressFamily)];
+
+    private static bool IsName(string host) => host is not ("localhost" or "*") && !IPAddress.TryParse(host, out _);
 
     internal static bool IsMeta(string host) => host == "*" || (IPAddress.TryParse(host, out var ip) && (ip.Equals(IPAddress.Any) || ip.Equals(IPAddress.IPv6Any)));
 }

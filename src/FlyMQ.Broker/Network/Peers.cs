@@ -20,14 +20,30 @@ internal static class Peers
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(10);
 
     /// <summary>A listening socket whose connections ask silent clients whether they are still there. A machine that was switched off does not say that its clients have gone.</summary>
-    public static Socket Listen(EndPoint address)
+    /// <param name="leavesIPv4">Another listener has this port of IPv4, which a socket on every address of IPv6 would take too.</param>
+    public static Socket Listen(EndPoint address, bool leavesIPv4 = false)
     {
-        var socket = SocketTransportOptions.CreateDefaultBoundListenSocket(address);
+        var socket = leavesIPv4 && address is IPEndPoint { Address: var ip } && ip.Equals(IPAddress.IPv6Any) ? BindIPv6Only(address) : SocketTransportOptions.CreateDefaultBoundListenSocket(address);
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 60);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 10);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 6);
         return socket;
+    }
+
+    private static Socket BindIPv6Only(EndPoint address)
+    {
+        var socket = new Socket(AddressFamily.InterNetworkV6, SocketType.Stream, ProtocolType.Tcp) { DualMode = false };
+        try
+        {
+            socket.Bind(address);
+            return socket;
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
     }
 
     /// <summary>Whether the client has closed its side, or the connection is broken.</summary>

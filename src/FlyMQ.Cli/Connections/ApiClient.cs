@@ -14,6 +14,7 @@ internal sealed class ApiClient : IDisposable
 
     public ApiClient(Uri url, string user, string password)
     {
+        Files.HomeFolder.Ensure();
         _user = user;
         // A proxy may have the API at a path of its own.
         _http.BaseAddress = new Uri(url.GetLeftPart(UriPartial.Path).TrimEnd('/') + '/');

@@ -241,6 +241,8 @@ internal sealed class BrokerHost : IRunningBroker
 
         // An image that lacks the last deletions would expect logs that are gone.
         await _metadata.ReadBarrierAsync(cancellation);
+        NewAdminPassword = await new AdminPassword(options.DataDir, options.AdminPassword, _metadata, loggers.CreateLogger("FlyMQ.Server"))
+            .ReviewAsync(_hasNewAdmin, _audit ?? (IAuditTrail)NoAuditTrail.Instance, cancellation) ?? NewAdminPassword;
         if (_metadata.Image.PartitionCount > _metadata.Limits.Partitions + ImageLimits.ReservedPartitions)
         {
             new ServerEvents(loggers.CreateLogger("FlyMQ.Server")).TooManyPartitions(_metadata.Image.PartitionCount, options.MemoryBytes, _metadata.Limits.Partitions);

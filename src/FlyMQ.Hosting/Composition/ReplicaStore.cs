@@ -45,7 +45,7 @@ internal sealed partial class ReplicaStore(
             select new TopicIdPartition(topic.Id, index),
         ];
         var isNew = !files.FileExists(_store.Checkpoint);
-        if (isNew && !(files.FolderExists(_store.Topics) && files.List(_store.Topics).Count > 0))
+        if (isNew && !LogFolderNames.In(files, _store.Topics).Any())
         {
             await WithdrawAsync(own, cancellation);
             return open(_ => null);

@@ -18,14 +18,14 @@ internal static class AuthorizationKeys
         "enabled", OptionTypes.Boolean, false, "Whether clients can do only what access rules (ACLs) allow. While it is off, everybody who can connect can do everything.");
 
     public static readonly OptionKey<string> SuperUsers = Section.Key(
-        "super_users", Text($"principals such as User:admin, separated by '{Separator}'", text => Split(text).All(p => p.IndexOf(':', StringComparison.Ordinal) > 0)), Principal.User(AdminUser.Name).ToString(),
-        "Principals that can do everything, whatever the rules say. Somebody has to create the first rule. Kafka's super.users.");
+        "super_users", Text($"principals such as User:admin, separated by '{Separator}'", text => Split(text).All(p => p.IndexOf(':', StringComparison.Ordinal) > 0), Separator), Principal.User(AdminUser.Name).ToString(),
+        "Principals that can do everything, whatever the rules say. Somebody has to create the first rule. A comma separates only before User:, because names of certificates have commas. Kafka's super.users.");
 
     public static readonly OptionKey<bool> AllowEveryoneIfNoAcl = Section.Key(
         "allow_everyone_if_no_acl_found", OptionTypes.Boolean, false, "Whether everybody can do everything to a topic, group or other resource that no rule is about. Kafka's allow.everyone.if.no.acl.found.");
 
     public static readonly OptionKey<IReadOnlyDictionary<string, string>> Roles = Section.Key(
-        "roles", Texts($"principals, each with one or more of {string.Join(", ", Security.Acls.Roles.Names)}, separated by '{RoleSeparator}'", AreRoles), new Dictionary<string, string>(),
+        "roles", Texts($"principals, each with one or more of {string.Join(", ", Security.Acls.Roles.Names)}, separated by '{RoleSeparator}'", AreRoles, RoleSeparator), new Dictionary<string, string>(),
         "The roles of principals, such as User:alice=producer. A role stands for rules about all topics and groups, which hold beside those that kafka-acls manages.");
 
     /// <summary>Null when there is no authorizer.</summary>

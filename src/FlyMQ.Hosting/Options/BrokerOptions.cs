@@ -142,7 +142,7 @@ internal static class BrokerKeys
 
     public static readonly OptionKey<IReadOnlyDictionary<string, ListenAddress>> Listeners = Section.Key(
         "listeners", OptionTypes.Listeners, new Dictionary<string, ListenAddress> { ["clients"] = new("localhost", 9092) },
-        "The named addresses on which clients connect. An address that other machines can reach needs authentication (security.protocols) or security.allow_anonymous.", "listeners");
+        "The named addresses on which clients connect. A host name is resolved at the start. A listener of IPv4 and one of IPv6 may have the same port. An address that other machines can reach needs authentication (security.protocols) or security.allow_anonymous.", "listeners");
 
     public static readonly OptionKey<IReadOnlyDictionary<string, AdvertisedAddress>> Advertised = Section.Key(
         "advertised_listeners", OptionTypes.Advertised, new Dictionary<string, AdvertisedAddress>(),

@@ -1,12 +1,15 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using FlyMQ.Files;
 
 namespace FlyMQ.Hosting.Options;
 
 /// <summary>A configuration file as text: comments and trailing commas are allowed.</summary>
-internal sealed class ConfigFile(string path, byte[] utf8)
+internal sealed class ConfigFile(string path, byte[] content)
 {
+    private readonly byte[] _utf8 = WrittenText.AsUtf8(content);
+
     public string Path => path;
 
     /// <summary>Adds every key's value to <paramref name="settings"/>, and what cannot be one to <paramref name="problems"/>.</summary>
@@ -14,8 +17,7 @@ internal sealed class ConfigFile(string path, byte[] utf8)
 
     private string At(long offset)
     {
-        var before = utf8.AsSpan(0, (int)offset);
-        before = before.StartsWith(Encoding.UTF8.Preamble) ? before[Encoding.UTF8.Preamble.Length..] : before;
+        var before = _utf8.AsSpan(0, (int)offset);
         var line = before.Count((byte)'\n') + 1;
         var column = Encoding.UTF8.GetCharCount(before[(before.LastIndexOf((byte)'\n') + 1)..]) + 1;
         return string.Create(CultureInfo.InvariantCulture, $"{path}:{line}:{column}");
@@ -23,16 +25,18 @@ internal sealed class ConfigFile(string path, byte[] utf8)
 
     private sealed class Reading(ConfigFile file, List<OptionSetting> settings, List<ConfigProblem> problems)
     {
-        // The text's first byte, after a byte order mark if there is one.
-        private int _start;
         private readonly HashSet<string> _seen = new(StringComparer.Ordinal);
 
         public void Run()
         {
-            var bytes = file.Utf8;
-            _start = bytes.StartsWith(Encoding.UTF8.Preamble) ? Encoding.UTF8.Preamble.Length : 0;
+            if (OtherFormats.ProblemsOf(file.Path, Encoding.UTF8.GetString(file.Utf8)) is [_, ..] other)
+            {
+                problems.AddRange(other);
+                return;
+            }
+
             var reader = new Utf8JsonReader(
-                bytes[_start..], new JsonReaderOptions { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true, MaxDepth = 16 });
+                file.Utf8, new JsonReaderOptions { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true, MaxDepth = 16 });
             try
             {
                 if (!reader.Read() || reader.TokenType != JsonTokenType.StartObject)
@@ -47,27 +51,41 @@ internal sealed class ConfigFile(string path, byte[] utf8)
             catch (InvalidOperationException)
             {
                 // Bytes that are no UTF-8, or half of a surrogate pair as an escape: only taking the text shows it.
-                problems.Add(new ConfigProblem(file.Path, null, file.At(_start + reader.TokenStartIndex), "not Unicode text; accepted: UTF-8"));
+                problems.Add(new ConfigProblem(file.Path, null, file.At(reader.TokenStartIndex), "not Unicode text; accepted: UTF-8"));
             }
             catch (JsonException error)
             {
                 // The reader counts lines and bytes from 0.
                 var at = string.Create(CultureInfo.InvariantCulture, $"{file.Path}:{error.LineNumber + 1}:{error.BytePositionInLine + 1}");
-                var end = error.Message.IndexOf(" LineNumber:", StringComparison.Ordinal);
-                problems.Add(new ConfigProblem(file.Path, null, at, $"not JSON: {(end < 0 ? error.Message : error.Message[..end])}"));
+                problems.Add(new ConfigProblem(file.Path, null, at, $"not JSON: {CauseOf(error.Message)}"));
             }
         }
+
+        private static string CauseOf(string message) => message switch
+        {
+            // This message quotes the rest of the file, with its secrets.
+            _ when message.Contains("invalid JSON literal", StringComparison.Ordinal) => "a text needs double quotes.",
+            _ when message.Contains("isFinalBlock", StringComparison.Ordinal) => "the file has only comments.",
+            _ when message.StartsWith("'0xE2'", StringComparison.Ordinal) => "a typographic character, such as “ in place of \".",
+            _ when message.StartsWith("'0xC2'", StringComparison.Ordinal) => "a character that is not ASCII, such as a non-breaking space.",
+            _ => message.Split(" LineNumber:")[0],
+        };
 
         private void ReadObject(ref Utf8JsonReader reader, string section)
         {
             while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
             {
-                var at = file.At(_start + reader.TokenStartIndex);
+                var at = file.At(reader.TokenStartIndex);
                 var name = section.Length == 0 ? reader.GetString()! : $"{section}.{reader.GetString()}";
                 reader.Read();
                 if (!_seen.Add(name))
                 {
                     problems.Add(new ConfigProblem(name, null, at, "is in the file twice; accepted: once"));
+                    reader.Skip();
+                }
+                else if (name == "$schema" || (reader.TokenType == JsonTokenType.Null && (OptionKeys.Find(name) is not null || OptionKeys.IsSection(name))))
+                {
+                    // The first is for editors, and null is the default.
                     reader.Skip();
                 }
                 else if (OptionKeys.Find(name) is { } key)
@@ -95,64 +113,75 @@ internal sealed class ConfigFile(string path, byte[] utf8)
 
         private void ReadValue(ref Utf8JsonReader reader, OptionKey key, string at)
         {
-            var accepted = key.Form switch
+            var text = (reader.TokenType, key.Form) switch
             {
-                OptionForm.Number => reader.TokenType is JsonTokenType.Number,
-                OptionForm.Boolean => reader.TokenType is JsonTokenType.True or JsonTokenType.False,
-                OptionForm.Map => reader.TokenType is JsonTokenType.StartObject,
-                OptionForm.Numbers => reader.TokenType is JsonTokenType.StartArray,
-                _ => reader.TokenType is JsonTokenType.String,
+                // A string is read like a flag's value, so it can have a unit.
+                (JsonTokenType.String, _) or (JsonTokenType.Number, OptionForm.Number) or (JsonTokenType.True or JsonTokenType.False, OptionForm.Boolean) => TextOf(ref reader),
+                (JsonTokenType.StartObject, OptionForm.Map) => Entries(ref reader, key, at),
+                (JsonTokenType.StartArray, not OptionForm.Map) when key.Separator is { } separator => string.Join(separator, Items(ref reader, key, at)),
+                _ => null,
             };
 
-            if (!accepted)
+            if (text is not null)
             {
-                var kind = key.Form switch
-                {
-                    OptionForm.Number => "a JSON number",
-                    OptionForm.Boolean => "a JSON true or false",
-                    OptionForm.Map => "a JSON object of texts",
-                    OptionForm.Numbers => "a JSON array of numbers",
-                    _ => "a JSON string",
-                };
-                problems.Add(new ConfigProblem(key.Name, key.Shown(TextOf(ref reader)), at, $"must be {kind}; accepted: {key.Accepted}"));
-                reader.Skip();
+                settings.Add(new OptionSetting(key, text, at));
                 return;
             }
 
-            if (key.Form == OptionForm.Numbers)
+            var kind = key.Form switch
             {
-                settings.Add(new OptionSetting(key, string.Join(',', Items(ref reader)), at));
-                return;
-            }
+                OptionForm.Number => "a JSON number",
+                OptionForm.Boolean => "a JSON true or false",
+                OptionForm.Map => "a JSON object of texts",
+                OptionForm.Numbers => "a JSON array of numbers",
+                _ => "a JSON string",
+            };
+            problems.Add(new ConfigProblem(key.Name, key.Shown(TextOf(ref reader)), at, $"must be {kind}; accepted: {key.Accepted}"));
+            reader.Skip();
+        }
 
-            if (key.Form != OptionForm.Map)
-            {
-                settings.Add(new OptionSetting(key, TextOf(ref reader), at));
-                return;
-            }
-
+        private string Entries(ref Utf8JsonReader reader, OptionKey key, string at)
+        {
             var entries = new List<string>();
             while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
             {
-                var name = reader.GetString();
+                var name = reader.GetString()!;
                 reader.Read();
-                entries.Add($"{name}={TextOf(ref reader)}");
-                reader.Skip();
+                var value = reader.TokenType == JsonTokenType.StartArray && key.Separator is { } separator ? string.Join(separator, Items(ref reader, key, at)) : Item(ref reader, key, at);
+                if (value is not null)
+                {
+                    entries.Add(key.Entry(name, value));
+                }
             }
 
-            settings.Add(new OptionSetting(key, string.Join(',', entries), at));
+            return string.Join(',', entries);
         }
 
-        private static List<string> Items(ref Utf8JsonReader reader)
+        private List<string> Items(ref Utf8JsonReader reader, OptionKey key, string at)
         {
             var items = new List<string>();
             while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
             {
-                items.Add(TextOf(ref reader));
-                reader.Skip();
+                if (Item(ref reader, key, at) is { } item)
+                {
+                    items.Add(item);
+                }
             }
 
             return items;
+        }
+
+        /// <summary>Null for a JSON null, and for what is no single value.</summary>
+        private string? Item(ref Utf8JsonReader reader, OptionKey key, string at)
+        {
+            if (reader.TokenType is not (JsonTokenType.StartObject or JsonTokenType.StartArray))
+            {
+                return reader.TokenType == JsonTokenType.Null ? null : TextOf(ref reader);
+            }
+
+            problems.Add(new ConfigProblem(key.Name, null, at, $"has {TextOf(ref reader)} in place of a single value; accepted: {key.Accepted}"));
+            reader.Skip();
+            return null;
         }
 
         private static string TextOf(ref Utf8JsonReader reader) => reader.TokenType switch
@@ -164,5 +193,5 @@ internal sealed class ConfigFile(string path, byte[] utf8)
         };
     }
 
-    private ReadOnlySpan<byte> Utf8 => utf8;
+    private ReadOnlySpan<byte> Utf8 => _utf8;
 }

@@ -9,15 +9,21 @@ internal sealed record ConfigProblem(string Key, string? Value, string Source, s
 {
     private const int LongestShown = 200;
 
+    private static readonly string[] SecretWords = ["pass", "secret", "token", "jaas", "keystore.key", "header"];
+
     public static ConfigProblem NotAccepted(OptionKey key, string value, string source) =>
-        new(key.Name, key.Shown(value), source, $"not accepted; accepted: {key.Accepted}");
+        new(key.Name, key.Shown(value), source, KafkaListeners.Advice(key, value) ?? $"not accepted; accepted: {key.Accepted}{UnitsOf(key, value)}");
 
     public static ConfigProblem Unknown(string name, string? value, string source)
     {
         var nearest = OptionKeys.Nearest(name);
-        // The name of a secret may be misspelt.
-        return new(name, value is not null && nearest.Secret ? nearest.Shown(value) : value, source, $"unknown key; the nearest known key is {nearest.Name} (accepted: {nearest.Accepted})");
+        // The name of a secret may be misspelt, or be Kafka's.
+        var isSecret = nearest.Secret || SecretWords.Any(word => name.Contains(word, StringComparison.OrdinalIgnoreCase));
+        return new(name, value is { Length: > 0 } && isSecret ? OptionEntry.Masked : value, source, $"unknown key; the nearest known key is {nearest.Name} (accepted: {nearest.Accepted})");
     }
+
+    private static string UnitsOf(OptionKey key, string value) =>
+        OptionUnit.Of(key) is { } unit && value.Any(char.IsLetter) ? $". That counts whole {unit.Name}; units: {unit.Written}" : "";
 
     public override string ToString() => Value switch
     {

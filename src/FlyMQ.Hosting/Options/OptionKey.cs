@@ -29,7 +29,16 @@ internal abstract class OptionKey(string section, string name, string about)
     /// <summary>The key that this one is an earlier name of. Setting this one sets that one, with a warning.</summary>
     public OptionKey? Successor { get; init; }
 
+    /// <summary>Names a file or a folder. The key's name says so.</summary>
+    public bool IsPath => Name.EndsWith("_file", StringComparison.Ordinal) || Name.EndsWith("_dir", StringComparison.Ordinal);
+
     public abstract OptionForm Form { get; }
+
+    /// <inheritdoc cref="OptionType{T}.Separator"/>
+    public abstract char? Separator { get; }
+
+    /// <inheritdoc cref="OptionType{T}.Entry"/>
+    public abstract string Entry(string name, string value);
 
     public abstract string Accepted { get; }
 
@@ -54,6 +63,10 @@ internal sealed class OptionKey<T>(string section, string name, OptionType<T> ty
     public T Default => @default;
 
     public override OptionForm Form => type.Form;
+
+    public override char? Separator => type.Separator;
+
+    public override string Entry(string name, string value) => type.Entry(name, value);
 
     public override string Accepted => type.Accepted;
 

@@ -91,9 +91,9 @@ internal static class OptionRules
     private static Dictionary<int, string> CheckPorts(OptionValues values, Refusal refuse)
     {
         var taken = new Dictionary<int, string>();
-        void Take(OptionKey key, string what, ListenAddress address)
+        void Take(OptionKey key, string what, ListenAddress address, bool mayShare = false)
         {
-            if (address.Port != 0 && !taken.TryAdd(address.Port, what))
+            if (address.Port != 0 && !taken.TryAdd(address.Port, what) && !mayShare)
             {
                 refuse(
                     key, address.ToString(),
@@ -101,12 +101,20 @@ internal static class OptionRules
             }
         }
 
-        foreach (var (name, address) in values.Get(BrokerKeys.Listeners))
+        var listeners = values.Get(BrokerKeys.Listeners);
+        foreach (var (name, address) in listeners)
         {
-            Take(BrokerKeys.Listeners, $"the listener {name}", address);
+            // As in Kafka, a listener of IPv4 and one of IPv6 may have the same port (KIP-797).
+            var mayShare = listeners.All(other => other.Key == name || other.Value.Port != address.Port || !other.Value.SharesFamilyWith(address));
+            Take(BrokerKeys.Listeners, $"the listener {name}", address, mayShare);
         }
 
-        Take(MetadataKeys.Listen, MetadataKeys.Listen.Name, values.Get(MetadataKeys.Listen));
+        // A single node does not open it.
+        if (ClusterKeys.IsCluster(values))
+        {
+            Take(MetadataKeys.Listen, MetadataKeys.Listen.Name, values.Get(MetadataKeys.Listen));
+        }
+
         if (values.Get(MetricsKeys.Enabled))
         {
             Take(MetricsKeys.Listen, MetricsKeys.Listen.Name, values.Get(MetricsKeys.Listen));

@@ -35,6 +35,12 @@ internal abstract class OptionType<T>
 
     /// <summary>The part of a text that may be shown, whether the type accepts it or not. A user may have written a secret into the wrong key.</summary>
     public virtual string Shown(string text) => text;
+
+    /// <summary>Separates the items of a list, or of a map's value. A file may have a JSON array instead. Null for a single value.</summary>
+    public virtual char? Separator => null;
+
+    /// <summary>The text of one entry of a JSON object.</summary>
+    public virtual string Entry(string name, string value) => $"{name}={value}";
 }
 
 internal static class OptionTypes
@@ -50,7 +56,7 @@ internal static class OptionTypes
 
     public static OptionType<bool> Boolean { get; } = new BooleanType();
 
-    public static OptionType<string> Text(string accepted, Func<string, bool> holds) => new TextType(accepted, holds);
+    public static OptionType<string> Text(string accepted, Func<string, bool> holds, char? separator = null) => new TextType(accepted, holds, separator);
 
     public static OptionType<string?> OptionalText(string accepted, Func<string, bool> holds) => new OptionalTextType(accepted, holds);
 
@@ -79,7 +85,7 @@ internal static class OptionTypes
         new MapType<SecurityProtocol>(string.Join(" or ", Enum.GetValues<SecurityProtocol>().Select(p => p.Text)), "kind", TryParseProtocol, p => p.Text);
 
     /// <summary>Names with texts. In a text, what would end one is percent-encoded: a comma is <c>%2C</c>, a percent sign <c>%25</c>.</summary>
-    public static OptionType<IReadOnlyDictionary<string, string>> Texts(string accepted, Func<string, string, bool> holds) => new TextsType(accepted, holds);
+    public static OptionType<IReadOnlyDictionary<string, string>> Texts(string accepted, Func<string, string, bool> holds, char? separator = null) => new TextsType(accepted, holds, separator);
 
     public static OptionType<OtlpEndpoint?> Otlp { get; } = new OtlpType(isOptional: false);
 
@@ -133,8 +139,10 @@ internal static class OptionTypes
         public override string Write(bool value) => value ? "true" : "false";
     }
 
-    private sealed class TextType(string accepted, Func<string, bool> holds) : OptionType<string>
+    private sealed class TextType(string accepted, Func<string, bool> holds, char? separator) : OptionType<string>
     {
+        public override char? Separator => separator;
+
         public override OptionForm Form => OptionForm.Text;
 
         public override string Accepted => accepted;
@@ -190,6 +198,8 @@ internal static class OptionTypes
 
     private sealed class RulesType : OptionType<PrincipalRules>
     {
+        public override char? Separator => ',';
+
         public override OptionForm Form => OptionForm.Text;
 
         public override string Accepted => "RULE:pattern/name/, RULE:pattern/name/L (lower case), RULE:pattern/name/U (upper case) and DEFAULT, separated by commas";
@@ -206,6 +216,8 @@ internal static class OptionTypes
 
     private sealed class NamesType(IReadOnlyList<string> known) : OptionType<IReadOnlyList<string>>
     {
+        public override char? Separator => ',';
+
         public override OptionForm Form => OptionForm.Text;
 
         public override string Accepted => $"one or more of {string.Join(", ", known)}, separated by commas";
@@ -221,6 +233,8 @@ internal static class OptionTypes
 
     private sealed class TopicType(Metadata.Configs.ConfigKey key) : OptionType<string>
     {
+        public override char? Separator => key.Type == Metadata.Configs.ConfigType.List ? ',' : null;
+
         public override OptionForm Form => key.Type switch
         {
             Metadata.Configs.ConfigType.Boolean => OptionForm.Boolean,
@@ -262,6 +276,8 @@ internal static class OptionTypes
         private const decimal Min = 0.000_001m, Greatest = 3600m;
 
         public override OptionForm Form => OptionForm.Numbers;
+
+        public override char? Separator => ',';
 
         public override string Accepted => string.Create(
             CultureInfo.InvariantCulture, $"1 to {Max} numbers, each greater than the one before, {Min} to {Greatest}; as text separated by commas");
@@ -311,8 +327,14 @@ internal static class OptionTypes
         public override string Shown(string text) => OtlpEndpoint.WithoutSecrets(text);
     }
 
-    private sealed class TextsType(string accepted, Func<string, string, bool> holds) : OptionType<IReadOnlyDictionary<string, string>>
+    private sealed class TextsType(string accepted, Func<string, string, bool> holds, char? separator) : OptionType<IReadOnlyDictionary<string, string>>
     {
+        public override char? Separator => separator;
+
+        // A percent sign stays, because %2C is a comma in a file too.
+        public override string Entry(string name, string value) =>
+            $"{name.Replace("=", "%3D", StringComparison.Ordinal)}={value}".Replace(",", "%2C", StringComparison.Ordinal);
+
         public override OptionForm Form => OptionForm.Map;
 
         public override string Accepted => $"{accepted}; as text name=value,name=value, with %2C for a comma and %25 for a percent sign";
@@ -351,7 +373,7 @@ internal static class OptionTypes
     {
         public override OptionForm Form => OptionForm.Map;
 
-        public override string Accepted => $"names of letters, digits and '_', each with {accepted}; as text name={what},name={what}";
+        public override string Accepted => $"names of letters, digits, '_' and '-', each with {accepted}; as text name={what},name={what}";
 
         public override bool TryRead(string text, out IReadOnlyDictionary<string, T> value)
         {
@@ -371,6 +393,6 @@ internal static class OptionTypes
 
         public override string Write(IReadOnlyDictionary<string, T> value) => string.Join(',', value.Select(e => $"{e.Key}={write(e.Value)}"));
 
-        private static bool IsName(string name) => name.All(c => char.IsAsciiLetterOrDigit(c) || c == '_');
+        private static bool IsName(string name) => name.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-');
     }
 }

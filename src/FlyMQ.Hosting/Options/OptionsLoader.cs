@@ -22,16 +22,17 @@ internal static class OptionsLoader
     /// <param name="diskBytesOf">Returns the size of a folder's disk. Some defaults follow it.</param>
     public static EffectiveConfig Load(
         IEnumerable<KeyValuePair<string, string>> flags, IEnumerable<KeyValuePair<string, string>> environment, ConfigFile? file, long memoryBytes = long.MaxValue, bool isContainer = false,
-        Func<string, long?>? diskBytesOf = null)
+        Func<string, long?>? diskBytesOf = null, Surroundings? surroundings = null)
     {
         var problems = new List<ConfigProblem>();
         var warnings = new List<string>();
         // Weakest first: a later setting of the same key wins.
         var settings = new List<OptionSetting>();
 
-        file?.Read(settings, problems);
-        ReadEnvironment(environment, settings, warnings);
-        ReadFlags(flags, settings, problems);
+        surroundings ??= Surroundings.None;
+        AddSource(source => file?.Read(source, problems));
+        AddSource(source => ReadEnvironment(environment, source, warnings));
+        AddSource(source => ReadFlags(flags, source, problems));
         // Weaker than all of ours.
         settings.InsertRange(0, OtelVariables.Read(environment, settings, warnings));
         settings.InsertRange(
@@ -41,7 +42,12 @@ internal static class OptionsLoader
 
         var values = new Dictionary<OptionKey, object?>();
         var holds = new Dictionary<OptionKey, OptionSetting>();
-        settings.ForEach(Take);
+        var written = new WrittenValues(environment.FirstOrDefault(v => v.Key == "HOME").Value, surroundings, problems, warnings);
+        foreach (var setting in settings.Select(written.Clean).OfType<OptionSetting>())
+        {
+            Take(setting);
+        }
+
         foreach (var setting in ClusterKeys.DefaultsOf(values))
         {
             Take(setting);
@@ -53,9 +59,9 @@ internal static class OptionsLoader
             warnings.Add(tooLittle);
         }
 
-        if (diskBytesOf?.Invoke(AuditKeys.FolderIn(new OptionValues(values).Get(BrokerKeys.DataDir))) is { } diskBytes)
+        if (diskBytesOf is not null)
         {
-            DiskDefaults.Of(diskBytes, values).ForEach(Take);
+            DiskDefaults.Of(diskBytesOf, values).ForEach(Take);
         }
 
         foreach (var setting in holds.Values.Where(s => s.Key.NotThereYet))
@@ -94,12 +100,38 @@ internal static class OptionsLoader
             warnings,
             options);
 
+        // Within one source, a key's present name beats an earlier one.
+        void AddSource(Action<List<OptionSetting>> read)
+        {
+            var source = new List<OptionSetting>();
+            read(source);
+            settings.AddRange(source.OrderBy(s => s.Key.Successor is null));
+        }
+
+        // Once, so that the rules judge the addresses that are bound.
+        ListenAddress Resolved(ListenAddress address, OptionSetting setting)
+        {
+            var resolved = address.Resolved(surroundings.Resolve);
+            if (resolved is null)
+            {
+                problems.Add(new ConfigProblem(setting.Key.Name, setting.Text, setting.Source, $"the host name {address.Host} has no address; accepted: {ListenAddress.AcceptedForms}"));
+            }
+
+            return resolved ?? new ListenAddress("localhost", address.Port);
+        }
+
         void Take(OptionSetting setting)
         {
             holds[setting.Key] = setting;
             if (setting.Key.TryRead(setting.Text, out var value))
             {
-                values[setting.Key] = value;
+                values[setting.Key] = value switch
+                {
+                    ListenAddress one => Resolved(one, setting),
+                    IReadOnlyDictionary<string, ListenAddress> named => new OrderedDictionary<string, ListenAddress>(
+                        named.Select(l => KeyValuePair.Create(l.Key, Resolved(l.Value, setting))), StringComparer.OrdinalIgnoreCase),
+                    _ => value,
+                };
                 if (setting.Key.Successor is { } successor)
                 {
                     Take(setting with { Key = successor });

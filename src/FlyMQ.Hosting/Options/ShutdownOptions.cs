@@ -17,5 +17,5 @@ internal static class ShutdownKeys
 
     public static readonly OptionKey<int> TimeoutMs = Section.Key(
         "timeout_ms", Whole(1, 3_600_000), 30_000,
-        "How long the broker may take after SIGTERM, SIGINT or SIGQUIT to answer the requests in flight and close its logs. A second signal ends it at once.");
+        "How long the broker may take after SIGTERM, SIGINT, SIGQUIT or SIGHUP to answer the requests in flight and close its logs. A second signal ends it at once.");
 }

@@ -33,7 +33,7 @@ internal sealed record AdminUser(UserImage User, string? NewPassword)
         try
         {
             // It is there already if an earlier start ended before the cluster was founded.
-            var password = File.Exists(path) ? File.ReadAllText(path).Trim() : "";
+            var password = File.Exists(path) ? WrittenText.Decode(File.ReadAllBytes(path)).Trim() : "";
             if (password.Length == 0)
             {
                 password = RandomNumberGenerator.GetString(Letters, PasswordLength);
@@ -57,7 +57,7 @@ internal sealed record AdminUser(UserImage User, string? NewPassword)
         var problem = result.IsOk ? result.Items.FirstOrDefault(i => i.Error != ErrorCode.None)?.Message : result.Message ?? $"{result.Error}";
         if (problem is not null)
         {
-            throw new StartException($"The user {Name} cannot be added to the upgraded cluster: {problem}");
+            throw new StartException($"The user {Name} cannot be stored in the cluster's metadata: {problem}");
         }
     }
 

@@ -47,11 +47,7 @@ internal static class ClusterStart
         try
         {
             var secret = cluster.Secret
-                ?? (
-                    cluster.SecretFile is { } path
-                        ? System.Text.Encoding.UTF8.GetString(AtomicFile.Read(files, path))
-                        : ""
-                );
+                ?? (cluster.SecretFile is { } path ? WrittenText.Decode(AtomicFile.Read(files, path)) : "");
             secret = secret.Trim();
             return secret.Length >= ClusterSecret.MinLength
                 ? secret

@@ -7,6 +7,7 @@ using FlyMQ.Protocol;
 using FlyMQ.Files;
 using FlyMQ.Observability.Process;
 using FlyMQ.Server.Running;
+using FlyMQ.Storage;
 
 namespace FlyMQ.Hosting.Running;
 
@@ -94,8 +95,12 @@ internal sealed class FolderIdentity
     }
 
     /// <summary>Only reads, so it may come before the folder is locked.</summary>
-    /// <exception cref="StartException">This binary does not know the folder's format.</exception>
-    public static void RequireKnownFormat(IFiles files, string folder) => DataFormat.Require(Read(files, folder), folder);
+    /// <exception cref="StartException">The folder is Kafka's, or this binary does not know its format.</exception>
+    public static void RequireKnownFormat(IFiles files, string folder)
+    {
+        KafkaFolder.Refuse(files, folder, ReadText(files, folder));
+        DataFormat.Require(Read(files, folder), folder);
+    }
 
     /// <summary>
     /// Whether this start creates the user admin: in a new cluster, and once in a cluster that was founded in format 1.
@@ -201,19 +206,24 @@ internal sealed class FolderIdentity
         }
     }
 
-    private static bool HasTopics(IFiles files, string folder)
-    {
-        var topics = Path.Combine(folder, "topics");
-        return files.FolderExists(topics) && files.List(topics).Any(e => e.IsFolder);
-    }
+    private static bool HasTopics(IFiles files, string folder) => LogFolderNames.In(files, Path.Combine(folder, "topics")).Any();
 
-    private static Dictionary<string, string> Read(IFiles files, string folder)
+    private static Dictionary<string, string> Read(IFiles files, string folder) => ReadText(files, folder).Split('\n')
+        .Select(line => line.Split('=', 2)).Where(pair => pair.Length == 2 && !pair[0].StartsWith('#'))
+        .GroupBy(pair => pair[0].Trim(), StringComparer.Ordinal).ToDictionary(g => g.Key, g => g.Last()[1].Trim(), StringComparer.Ordinal);
+
+    private static string ReadText(IFiles files, string folder)
     {
         var path = Path.Combine(folder, FileName);
-        return files.FileExists(path)
-            ? Encoding.ASCII.GetString(AtomicFile.Read(files, path)).Split('\n')
-                .Select(line => line.Split('=', 2)).Where(pair => pair.Length == 2 && !pair[0].StartsWith('#'))
-                .GroupBy(pair => pair[0].Trim(), StringComparer.Ordinal).ToDictionary(g => g.Key, g => g.Last()[1].Trim(), StringComparer.Ordinal)
-            : [];
+        try
+        {
+            return files.FileExists(path) ? WrittenText.Decode(AtomicFile.Read(files, path))
+                : files.FolderExists(path) ? throw new IOException("it is a folder")
+                : "";
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new StartException($"{path} cannot be read: {e.Message}. Let the broker's user read it, or restore it from a backup. Nothing was changed.", e);
+        }
     }
 }

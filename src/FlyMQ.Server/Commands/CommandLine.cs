@@ -21,7 +21,7 @@ internal static class CommandLine
         IReadOnlyList<string> args, CommandOutput output, Func<BrokerOptions, IReadOnlyList<string>, Task<int>> run)
     {
         var config = new Option<string>("--config") { Description = $"The configuration file. Else {string.Join(", else ", ConfigLocations.Searched)}.", HelpName = "file", Recursive = true };
-        var root = new RootCommand("FlyMQ: a durable message broker that speaks the Apache Kafka protocol. Without a command it runs the broker.")
+        var root = new RootCommand("A durable broker that speaks Kafka's protocol. Without a command it runs.")
         {
             config,
         };
@@ -34,9 +34,10 @@ internal static class CommandLine
         }).ToList();
         flags.ForEach(root.Options.Add);
 
-        async Task<int> WithConfig(ParseResult parsed, Func<EffectiveConfig, Task<int>> then)
+        async Task<int> WithConfig(ParseResult parsed, Func<EffectiveConfig, Task<int>> then, bool opensFiles = false)
         {
             var loaded = Load(parsed, config, flags, output);
+            loaded = opensFiles && loaded.Problems.Count == 0 ? loaded with { Problems = NamedFiles.ProblemsOf(loaded) } : loaded;
             if (loaded.Problems.Count == 0)
             {
                 return await then(loaded);
@@ -58,13 +59,13 @@ internal static class CommandLine
             return Task.FromResult(Ok);
         }));
 
-        var check = new Command("check", "Checks the configuration and does nothing else.");
+        var check = new Command("check", "Checks the configuration and the files that it names.");
         check.SetAction(parsed => WithConfig(parsed, loaded =>
         {
             Warn(loaded, output);
             output.Out.WriteLine("The configuration is good.");
             return Task.FromResult(Ok);
-        }));
+        }, opensFiles: true));
 
         var version = new Command("version", "Shows the version.");
         version.SetAction(_ => output.Out.WriteLine($"flymq {ProductVersion.Text}"));
@@ -129,18 +130,20 @@ internal static class CommandLine
         ReadUnmatched(parsed.UnmatchedTokens, given, problems);
         problems.AddRange(parsed.Errors.Select(e => new ConfigProblem("the command line", null, "flag", e.Message)));
 
-        var named = parsed.GetResult(config) is { Tokens: [.., var token] } ? token.Value : output.Environment.GetValueOrDefault(ConfigLocations.Variable);
+        var named = parsed.GetResult(config) is { Tokens: [.., var token] } ? token.Value
+            // Compose and Helm leave a variable empty that nobody has set.
+            : output.Environment.GetValueOrDefault(ConfigLocations.Variable) is var variable && !string.IsNullOrWhiteSpace(variable) ? variable : null;
         ConfigFile? file = null;
         try
         {
-            file = ConfigLocations.Read(named);
+            file = ConfigLocations.Read(named, output.Environment.GetValueOrDefault("HOME"));
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
             problems.Add(new ConfigProblem("--config", named, "file", $"cannot be read: {error.Message}"));
         }
 
-        var loaded = OptionsLoader.Load(given, output.Environment, file, output.MemoryBytes, output.IsContainer, output.DiskBytesOf);
+        var loaded = OptionsLoader.Load(given, output.Environment, file, output.MemoryBytes, output.IsContainer, output.DiskBytesOf, output.Surroundings);
         return problems.Count == 0 ? loaded : loaded with { Problems = [.. problems, .. loaded.Problems], Options = null };
     }
 

@@ -1,3 +1,5 @@
+using FlyMQ.Hosting.Options;
+
 namespace FlyMQ.Server.Commands;
 
 /// <summary>A command's output streams and environment.</summary>
@@ -11,4 +13,6 @@ internal sealed record CommandOutput(TextWriter Out, TextWriter Error, IReadOnly
 
     /// <summary>Returns the size of a folder's disk.</summary>
     public Func<string, long?>? DiskBytesOf { get; init; }
+
+    public Surroundings Surroundings { get; init; } = Surroundings.OfMachine;
 }

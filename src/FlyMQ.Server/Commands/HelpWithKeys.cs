@@ -5,9 +5,17 @@ using FlyMQ.Hosting.Options;
 
 namespace FlyMQ.Server.Commands;
 
-/// <summary>The library's help, then every configuration key by section.</summary>
+/// <summary>The library's help, then the keys that most people need. <c>--help all</c> has every key by section.</summary>
 internal sealed class HelpWithKeys(HelpAction library) : SynchronousCommandLineAction
 {
+    private const string Short = """
+        Settings, as --KEY VALUE, as the variable FLYMQ_KEY, or in the file:
+          --data_dir /srv/flymq                The folder of all data.
+          --listeners clients=localhost:9092   The addresses for clients.
+          --topics.retention_ms 7d             How long records are kept.
+          --help all                           Shows every key.
+        """;
+
     public override bool ClearsParseErrors => true;
 
     public override int Invoke(ParseResult parseResult)
@@ -21,6 +29,12 @@ internal sealed class HelpWithKeys(HelpAction library) : SynchronousCommandLineA
         }
 
         var output = parseResult.InvocationConfiguration.Output;
+        if (!parseResult.UnmatchedTokens.Contains("all"))
+        {
+            output.WriteLine(Short);
+            return code;
+        }
+
         output.WriteLine("Configuration keys: as --KEY VALUE, as the environment variable FLYMQ_KEY, or in the file.");
         foreach (var section in OptionKeys.Sections)
         {

@@ -13,7 +13,7 @@ internal static class Banner
     public static void Write(BrokerOptions options, IRunningBroker broker, int? metricsPort, string dataDir, TextWriter output)
     {
         var listeners = broker.Listeners;
-        var first = $"{listeners[0].Advertised.Host}:{listeners[0].Advertised.Port}";
+        var first = HostPort.Join(broker.Listeners[0].Advertised.Host, broker.Listeners[0].Advertised.Port);
         output.WriteLine($"FlyMQ {ProductVersion.Text}, node {options.Node.Id}");
         foreach (var listener in listeners)
         {

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace FlyMQ.Server.Running;
 
-/// <summary>SIGTERM, SIGINT and SIGQUIT: the first one asks for an end, the second one is it.</summary>
+/// <summary>SIGTERM, SIGINT, SIGQUIT and SIGHUP: the first one asks for an end, the second one is it.</summary>
 internal sealed partial class Signals : IDisposable
 {
     private readonly TaskCompletionSource<string> _asked = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -11,7 +11,7 @@ internal sealed partial class Signals : IDisposable
     private int _count;
 
     public Signals()
-        : this(ExitNow, PosixSignal.SIGTERM, PosixSignal.SIGINT, PosixSignal.SIGQUIT)
+        : this(ExitNow, PosixSignal.SIGTERM, PosixSignal.SIGINT, PosixSignal.SIGQUIT, PosixSignal.SIGHUP)
     {
     }
 
@@ -40,8 +40,9 @@ internal sealed partial class Signals : IDisposable
         {
             _asked.TrySetResult(context.Signal.ToString());
         }
-        else
+        else if (context.Signal != PosixSignal.SIGHUP)
         {
+            // A terminal that closes sends SIGHUP twice: its shell does, and then the kernel.
             // Not Environment.Exit: that would wait for whatever is being waited for.
             _end(128 + context.Signal switch { PosixSignal.SIGINT => 2, PosixSignal.SIGQUIT => 3, _ => 15 });
         }

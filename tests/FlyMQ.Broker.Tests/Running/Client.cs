@@ -25,8 +25,8 @@ internal sealed class Client : IAsyncDisposable
     /// <param name="from">The address to come from; any of 127.0.0.0/8 is this machine.</param>
     public static async Task<Client> ConnectAsync(IPEndPoint broker, IPAddress? from = null)
     {
-        var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        socket.Bind(new IPEndPoint(from ?? IPAddress.Loopback, 0));
+        var socket = new Socket(broker.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        socket.Bind(new IPEndPoint(from ?? (broker.AddressFamily == AddressFamily.InterNetwork ? IPAddress.Loopback : IPAddress.IPv6Loopback), 0));
         await socket.ConnectAsync(broker);
         return new Client(new NetworkStream(socket, ownsSocket: true));
     }

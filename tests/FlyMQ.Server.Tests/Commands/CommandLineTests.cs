@@ -83,9 +83,40 @@ public sealed class CommandLineTests
     }
 
     [Fact]
-    public async Task Help_names_the_commands_and_every_key()
+    public async Task An_empty_variable_names_no_file_and_an_empty_flag_or_a_folder_is_a_problem()
     {
-        var (code, output, _) = await Run(["--help"]);
+        Assert.Equal(CommandLine.Ok, (await Run(["config", "check"], environment: new() { ["FLYMQ_CONFIG"] = "" })).Code);
+        Assert.Contains("the path is empty", (await Run(["--config", ""])).Error, StringComparison.Ordinal);
+        Assert.Contains("it is a folder", (await Run(["--config", AppContext.BaseDirectory])).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Config_check_names_the_missing_files_that_a_start_would_read()
+    {
+        using var folder = new TempFolder();
+        var (certificate, key) = (Path.Combine(folder.Path, "none.pem"), Path.Combine(folder.Path, "empty.key"));
+        await File.WriteAllTextAsync(key, "");
+        string[] check = ["config", "check", "--security.tls.certificate_file", certificate, "--security.tls.key_file", key, "--audit.key_file", certificate];
+        Assert.Equal(CommandLine.Ok, (await Run(check)).Code);
+
+        var (code, _, error) = await Run([.. check, "--security.protocols", "clients=SASL_SSL"]);
+        Assert.Equal(CommandLine.BadConfiguration, code);
+        Assert.StartsWith($"flymq: 2 problems in the configuration:\n  security.tls.certificate_file = \"{certificate}\"", error, StringComparison.Ordinal);
+        Assert.EndsWith("(flag --security.tls.key_file): the file is empty\n", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Help_fits_a_screen()
+    {
+        var (_, output, _) = await Run(["--help"]);
+        Assert.InRange(output.TrimEnd().Split('\n').Length, 10, 24);
+        Assert.Contains("--help all", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Help_all_names_the_commands_and_every_key()
+    {
+        var (code, output, _) = await Run(["--help", "all"]);
         Assert.Equal(CommandLine.Ok, code);
         Assert.Contains("config ", output, StringComparison.Ordinal);
         Assert.All(OptionKeys.All, k => Assert.Contains($"--{k.Name} ", output, StringComparison.Ordinal));

@@ -16,7 +16,7 @@ internal static class ConfigurationPage
             # Configuration
 
             One JSON file: `--config FILE`, else the file that `FLYMQ_CONFIG` names, else `./flymq.json`, else `/etc/flymq/flymq.json`; without a file
-            everything has its default. Comments and trailing commas are allowed.
+            everything has its default. Comments and trailing commas are allowed. A list may be an array, `null` is the default, and `$schema` is ignored.
 
             ```json
             {
@@ -25,7 +25,7 @@ internal static class ConfigurationPage
               "advertised_listeners": { "network": "broker.example.org" },
               "security": { "protocols": { "network": "SASL_PLAINTEXT" } },
               "storage": { "sync": "commit" },
-              "topics": { "retention_ms": 86400000 }
+              "topics": { "retention_ms": "1d" }
             }
             ```
 
@@ -33,10 +33,15 @@ internal static class ConfigurationPage
             the environment, which beats the file, which beats the default. A map (`listeners`) is written `name=address,name=address` there.
 
             `flymq config print` shows the effective configuration and where every value comes from. `flymq config check` reports all problems at
-            once, with exit code 2. It does not open the files that keys name, so a missing certificate shows only at the start. An unknown
+            once, with exit code 2. It also opens the files that a start would read, so run it as the broker's user. An unknown
             `FLYMQ_*` variable only warns, because Kubernetes sets some by itself.
 
-            Sizes are in bytes, times in milliseconds unless the name says otherwise. Keys with a name of Kafka's are shown under it by `DescribeConfigs`;
+            A line end after a value is dropped, and `~/` in a path is the home folder.
+
+            A plain number has the unit that ends its key's name. Sizes may have a unit instead (`"512MiB"`): {{Quantities.SizeUnits}}.
+            So may times (`"7d"`, `"1h30m"`): {{Quantities.TimeUnits}}.
+
+            Keys with a name of Kafka's are shown under it by `DescribeConfigs`;
             the ones marked *dynamic* can be changed under that name while the broker runs (`kafka-configs.sh --alter`), which then beats this
             configuration and survives restarts. Topics have [keys of their own](topic-configs.md).
 
@@ -53,6 +58,14 @@ internal static class ConfigurationPage
             kafkajs has no such setting: keep each `send()` smaller.
 
             [limits.md](limits.md) has the limits without a key, and what happens when memory is short.
+
+            ## Disk
+
+            On a small disk the broker lowers these defaults in the same way.
+
+            | key | share of the disk | default with 256 MiB |
+            |---|---|---|
+            {{string.Join('\n', DiskDefaults.Shares.Select(s => $"| `{s.Key.Name}` | 1/{s.Part} | {256 / s.Part} MiB |"))}}
 
             ## Ports
 

@@ -16,6 +16,17 @@ public sealed class DiskDefaultsTests
         Assert.Equal((retentionMib << 20, rotateMib << 20), (audit.RetentionBytes, audit.RotateBytes));
     }
 
+    [Theory]
+    [InlineData(256, 32, 8, "33554432")]
+    [InlineData(1_000_000, 512, 64, null)]
+    public void The_reserve_the_journal_and_segments_leave_room_on_a_small_disk(long diskMib, long reserveMib, int journalFileMib, string? segmentBytes)
+    {
+        var options = OptionsLoader.Load([], [], null, diskBytesOf: _ => diskMib << 20).Options!;
+
+        Assert.Equal((reserveMib << 20, journalFileMib << 20), (options.Storage.MinFreeBytes, options.Storage.JournalFileBytes));
+        Assert.Equal(segmentBytes, options.KafkaBrokerConfigs.GetValueOrDefault("log.segment.bytes"));
+    }
+
     [Fact]
     public void The_operators_retention_holds_on_any_disk() =>
         Assert.Equal(10L << 30, OptionsLoader.Load([new("audit.retention_bytes", $"{10L << 30}")], [], null, diskBytesOf: _ => 1 << 30).Options!.Audit.RetentionBytes);

@@ -33,6 +33,7 @@ public sealed class ListenerRulesTests
 
     [Theory]
     [InlineData("*:9092")]
+    [InlineData(":9092")]
     [InlineData("0.0.0.0:9092")]
     [InlineData("[::]:9092")]
     public void A_listener_on_every_address_needs_one_that_clients_are_told(string address) =>
@@ -106,7 +107,10 @@ public sealed class ListenerRulesTests
     public void Two_listeners_on_one_port_are_refused()
     {
         Assert.Contains("the listener b and the listener a are both on port 9092", Problem(null, ("listeners", "a=localhost:9092,b=127.0.0.2:9092")), StringComparison.Ordinal);
-        Assert.Contains("metadata.listen and the listener a are both on port 9093", Problem(null, ("listeners", "a=localhost:9093")), StringComparison.Ordinal);
+        Assert.Contains("both on port 9092", Problem(null, ("listeners", "a=localhost:9092,b=[::1]:9092")), StringComparison.Ordinal);
+        (string, string)[] cluster = [("cluster.nodes", "1=127.0.0.1:9093,2=127.0.0.1:9193,3=127.0.0.1:9293"), ("cluster.secret", new string('s', 32))];
+        Assert.Contains("metadata.listen and the listener a are both on port 9093", Problem(null, [.. cluster, ("listeners", "a=localhost:9093")]), StringComparison.Ordinal);
+        Accepted(null, ("listeners", "a=localhost:9093"));
         Assert.Contains("health.listen and the listener a are both on port 9095", Problem(null, ("listeners", "a=localhost:9095")), StringComparison.Ordinal);
         Assert.Contains("observability.metrics.listen and the listener a are both on port 9094", Problem(null, ("listeners", "a=localhost:9094")), StringComparison.Ordinal);
         Accepted(null, ("listeners", "a=localhost:0,b=localhost:0"));
@@ -138,10 +142,9 @@ public sealed class ListenerRulesTests
     [InlineData("a=localhost:65536")]
     [InlineData("a=::1:9092")]
     [InlineData("a=[localhost]:9092")]
-    [InlineData("a=example.org:9092")]
-    [InlineData("a-b=localhost:9092")]
+    [InlineData("a=example org:9092")]
+    [InlineData("a/b=localhost:9092")]
     [InlineData("a=localhost:9092,A=localhost:9192")]
-    [InlineData("a=:9092")]
     public void Malformed_listeners_are_refused(string listeners) =>
         Assert.Contains("not accepted; accepted: names of letters", Problem(null, ("listeners", listeners)), StringComparison.Ordinal);
 

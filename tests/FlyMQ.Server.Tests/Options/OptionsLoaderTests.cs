@@ -88,7 +88,7 @@ public sealed class OptionsLoaderTests
     {
         const string file = """
             {
-              "storage": { "snyc": "commit", "sync_interval_ms": "100" },
+              "storage": { "snyc": "commit", "sync_interval_ms": true },
               "stoarge": { "sync": "none" },
               "topics": { "num_partitions": 0, "retention_ms": -2 }
             }
@@ -98,7 +98,7 @@ public sealed class OptionsLoaderTests
         Assert.Equal(
             [
                 "storage.snyc = \"commit\" (flymq.json:2:16): unknown key; the nearest known key is storage.sync (accepted: commit, interval, none)",
-                "storage.sync_interval_ms = \"100\" (flymq.json:2:34): must be a JSON number; accepted: a whole number, 1 to 3600000",
+                "storage.sync_interval_ms = \"true\" (flymq.json:2:34): must be a JSON number; accepted: a whole number, 1 to 3600000",
                 "stoarge (flymq.json:3:3): unknown section; the nearest known one is storage",
                 "log.retention.ms = \"5\" (flag --log.retention.ms): unknown key; the nearest known key is topics.retention_ms (accepted: [-1,...])",
                 "topics.num_partitions = \"0\" (flymq.json:4:15): not accepted; accepted: a whole number, 1 to 100000",

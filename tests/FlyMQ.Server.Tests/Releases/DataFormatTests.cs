@@ -108,7 +108,7 @@ public sealed class DataFormatTests : IDisposable
         await FoundAsync(byFormat2: false);
         _quorum.Refusal = new CommandResult(ErrorCode.KafkaStorageError, "The disk is full.");
         var refusal = await Assert.ThrowsAsync<StartException>(StartAsync);
-        Assert.Equal("The user admin cannot be added to the upgraded cluster: The disk is full.", refusal.Message);
+        Assert.Equal("The user admin cannot be stored in the cluster's metadata: The disk is full.", refusal.Message);
         _quorum.Refusal = null;
         await StartAsync();
         Assert.Equal(["admin"], _quorum.Image.Users.Keys);

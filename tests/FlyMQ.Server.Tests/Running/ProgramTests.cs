@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using FlyMQ.Hosting.Running;
 using FlyMQ.Server.Running;
 
@@ -83,6 +85,45 @@ public sealed class ProgramTests
 
             using var kill = Process.Start("kill", ["-TERM", process.Id.ToString(CultureInfo.InvariantCulture)]);
             Assert.Contains("Stopped after", await process.StandardError.ReadToEndAsync(patience.Token), StringComparison.Ordinal);
+        }
+        finally
+        {
+            process.Kill();
+        }
+    }
+
+    [Fact]
+    public async Task It_has_TLS_under_a_user_id_without_a_home_and_a_hangup_stops_it_cleanly()
+    {
+        using var folder = new TempFolder();
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using var certificate = new CertificateRequest("CN=localhost", key, HashAlgorithmName.SHA256).CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddYears(1));
+        await File.WriteAllTextAsync(Path.Combine(folder.Path, "tls.pem"), $"{certificate.ExportCertificatePem()}\n{key.ExportPkcs8PrivateKeyPem()}\n");
+        string[] stranger = ["unshare", "--user", "--map-user=54321", "--map-group=54321"];
+        using var probe = Process.Start("env", [.. stranger, "true"]);
+        await probe.WaitForExitAsync();
+        Assert.SkipUnless(probe.ExitCode == 0, "the system has no user namespaces");
+        // The suite may run under nohup, and a signal that is ignored stays so.
+        var start = new ProcessStartInfo("env", [
+            "--default-signal=HUP", "--unset=HOME", .. stranger, Path.Combine(AppContext.BaseDirectory, "flymq"), "--data_dir", folder.Path, "--listeners", "clients=localhost:0",
+            "--health.listen", "127.0.0.1:0", "--observability.metrics.enabled", "false", "--admin.enabled", "false", "--logging.format", "json",
+            "--security.protocols", "clients=SSL", "--security.tls.certificate_file", "tls.pem", "--security.tls.key_file", "tls.pem"])
+        {
+            RedirectStandardError = true,
+            WorkingDirectory = folder.Path,
+        };
+        using var process = Process.Start(start)!;
+        try
+        {
+            using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+            while (await process.StandardError.ReadLineAsync(patience.Token) is { } line && !line.Contains("Ready after", StringComparison.Ordinal))
+            {
+            }
+
+            using var kill = Process.Start("kill", ["-HUP", process.Id.ToString(CultureInfo.InvariantCulture)]);
+            Assert.Contains("Stopped after", await process.StandardError.ReadToEndAsync(patience.Token), StringComparison.Ordinal);
+            await process.WaitForExitAsync(patience.Token);
+            Assert.Equal((0, true), (process.ExitCode, File.Exists(Path.Combine(folder.Path, "clean-shutdown"))));
         }
         finally
         {

@@ -1,0 +1,58 @@
+using FlyMQ.Security;
+using FlyMQ.Security.Sasl;
+using FlyMQ.Server.Options;
+
+namespace FlyMQ.Hosting.Options;
+
+/// <summary>Opens the files that keys name, for <c>flymq config check</c>.</summary>
+internal static class NamedFiles
+{
+    /// <summary>The files that a start would need and cannot use.</summary>
+    /// <param name="config">A configuration without problems.</param>
+    public static List<ConfigProblem> ProblemsOf(EffectiveConfig config) =>
+        [
+            .. from entry in config.Entries
+            where entry.Text.Length > 0 && IsRead(entry, config.Options!)
+            let problem = ProblemOf(entry.Text)
+            where problem is not null
+            select new ConfigProblem(entry.Key.Name, entry.Text, entry.Source, problem),
+        ];
+
+    private static bool IsRead(OptionEntry entry, BrokerOptions options)
+    {
+        var key = entry.Key;
+        var isFile = key.IsPath || (key == OAuthKeys.Keys && !entry.Text.Contains("://", StringComparison.Ordinal));
+        (OptionSection Section, bool IsUsed)[] sections =
+        [
+            (TlsKeys.Section, options.Tls.ForAdmin || options.Listeners.Any(l => l.Protocol.IsEncrypted)),
+            (OAuthKeys.Section, options.Sasl.Mechanisms.Contains(SaslOptions.Bearer)),
+            (ClusterKeys.Section, options.Cluster.IsCluster),
+            (TracingKeys.Section, options.Tracing.Enabled),
+            (OtlpMetricsKeys.Section, options.OtlpMetrics.Enabled),
+            (ClientMetricsKeys.Section, options.ClientMetrics.Forward is not null),
+        ];
+        // The broker creates these two.
+        return isFile
+            && key != BrokerKeys.DataDir
+            && key != AuditKeys.KeyFile
+            && !sections.Any(s => s.Section.Name == key.Section && !s.IsUsed);
+    }
+
+    private static string? ProblemOf(string path)
+    {
+        try
+        {
+            if (Directory.Exists(path))
+            {
+                return "is a folder; accepted: a file";
+            }
+
+            using var file = File.OpenRead(path);
+            return file is { CanSeek: true, Length: 0 } ? "the file is empty" : null;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            return $"cannot be read: {error.Message}";
+        }
+    }
+}

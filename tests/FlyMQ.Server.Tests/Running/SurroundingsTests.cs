@@ -1,0 +1,254 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using FlyMQ.Broker.Logging;
+using FlyMQ.Broker.Tests.Running;
+using FlyMQ.Hosting.Composition;
+using FlyMQ.Hosting.Options;
+using FlyMQ.Hosting.Running;
+using FlyMQ.Observability.Health;
+using FlyMQ.Protocol;
+using FlyMQ.Protocol.Messages.Data;
+using FlyMQ.Server.Running;
+using Microsoft.Extensions.Logging;
+using Connection = FlyMQ.Broker.Tests.Running.Client;
+
+namespace FlyMQ.Server.Tests.Running;
+
+/// <summary>A whole broker in the folders and on the addresses that real machines have.</summary>
+public sealed class SurroundingsTests : IDisposable
+{
+    private readonly TempFolder _folder = new();
+    private LogLines _log = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Theory]
+    [InlineData("#\n#Wed Mar 04 09:00:00 UTC 2026\nnode.id=1\nversion=1\n", "meta.properties")]
+    [InlineData("node.id=1\nversion=1\n", "recovery-point-offset-checkpoint")]
+    public void A_folder_of_Kafka_is_refused_and_left_as_it_is(string properties, string sign)
+    {
+        File.WriteAllText(In(sign), "0\n0\n");
+        File.WriteAllText(In("meta.properties"), properties);
+        var before = Directory.GetFileSystemEntries(_folder.Path).Order().ToList();
+        var refusal = Assert.Throws<StartException>(() => DataFolder.Open(_folder.Path));
+        Assert.Contains($"belongs to Apache Kafka (it has Kafka's {sign})", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(before, Directory.GetFileSystemEntries(_folder.Path).Order());
+
+        // A folder that both have used holds our records too.
+        Directory.CreateDirectory(In("metadata"));
+        DataFolder.Open(_folder.Path).Dispose();
+    }
+
+    [Fact]
+    public void An_unreadable_meta_properties_is_named()
+    {
+        // The file of a socket cannot be opened, not even by root.
+        using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        socket.Bind(new UnixDomainSocketEndPoint(In("meta.properties")));
+        var refusal = Assert.Throws<StartException>(() => DataFolder.Open(_folder.Path));
+        Assert.StartsWith($"{In("meta.properties")} cannot be read: ", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task What_file_systems_and_tools_leave_in_our_folders_stays_and_stops_no_start()
+    {
+        string[] folders = ["", "topics", "journal", "metadata", "metadata/log", "audit"];
+        var left = folders.SelectMany(Litter).ToList();
+        await RunAsync(
+            async (_, client) =>
+            {
+                await client.CreateAsync("orders");
+                await client.AppendAsync("orders", Batches.Of("one"));
+            }
+        );
+        left.AddRange(Litter("topics/orders-0"));
+        await RunAsync(
+            async (_, client) => Assert.Equal(["one"], (await client.FetchAsync(Words.Fetch("orders", 0))).Values())
+        );
+        Assert.All(left, path => Assert.True(File.Exists(path), path));
+
+        List<string> Litter(string folder)
+        {
+            string[] names =
+            [
+                ".DS_Store",
+                "._00000000000000000000.log",
+                ".nfs000000000001",
+                "lost+found/#12.log",
+                ".snapshot/hourly.0/a",
+                ".Trash-1000/files/a.log",
+                "backup-2026/orders-0/00000000000000000000.log",
+            ];
+            var paths = names.Select(name => In(Path.Combine(folder, name))).ToList();
+            paths.ForEach(path => Directory.CreateDirectory(Path.GetDirectoryName(path)!));
+            paths.ForEach(path => File.WriteAllText(path, "not ours"));
+            return paths;
+        }
+    }
+
+    [Fact]
+    public async Task Deleting_records_past_segments_that_were_removed_by_hand_revives_the_partition()
+    {
+        // Each of these fills a segment.
+        string[] values = [.. "abcd".Select(letter => new string(letter, 600_000))];
+        await RunAsync(
+            async (_, client) =>
+            {
+                await client.CreateAsync("orders", 1, ("segment.bytes", "1048576"));
+                foreach (var (sequence, value) in values.Index())
+                {
+                    await client.AppendAsync("orders", Batches.OfProducer(7, sequence, [value]));
+                }
+            }
+        );
+        Directory.GetFiles(In("topics/orders-0"), "*.log").Order().Take(2).ToList().ForEach(File.Delete);
+
+        await RunAsync(
+            async (broker, client) =>
+            {
+                var refused = await client.ProduceAsync("orders", Batches.Of("no"));
+                Assert.Contains("delete the records before offset 2", refused.ErrorMessage, StringComparison.Ordinal);
+                Assert.Equal(
+                    ErrorCode.KafkaStorageError,
+                    (await client.FetchAsync(Words.Fetch("orders", 0))).ErrorCode
+                );
+                Assert.Equal((ErrorCode.KafkaStorageError, -1), await DeleteAsync(client, before: 1));
+
+                Assert.Equal((ErrorCode.None, 2), await DeleteAsync(client, before: 2));
+                Assert.Equal(0, broker.Look().FencedLogs);
+                // The producer is known again, so its retry is no new record.
+                Assert.Equal(3, await client.AppendAsync("orders", Batches.OfProducer(7, 3, [values[3]])));
+                Assert.Equal(4, await client.AppendAsync("orders", Batches.OfProducer(7, 4, ["e"])));
+            }
+        );
+        await RunAsync(
+            async (_, client) =>
+            {
+                Assert.Equal(5, await client.AppendAsync("orders", Batches.Of("f")));
+                var fetched = await client.FetchAsync(Words.Fetch("orders", 2, 0, 8 << 20, 8 << 20));
+                Assert.Equal([values[2], values[3], "e", "f"], fetched.Values());
+            }
+        );
+
+        static async Task<(ErrorCode, long)> DeleteAsync(Connection client, long before)
+        {
+            var request = new DeleteRecordsRequest
+            {
+                Topics = [new() { Name = "orders", Partitions = [new() { Offset = before }] }],
+                TimeoutMs = 10_000,
+            };
+            var answer = (await client.AskAsync(request)).Topics[0].Partitions[0];
+            return (answer.ErrorCode, answer.LowWatermark);
+        }
+    }
+
+    [Fact]
+    public async Task A_changed_password_is_warned_of_until_the_operator_resets_it()
+    {
+        const string Key = "security.admin_password";
+        string? generated = null;
+        await RunAsync(async (broker, _) => Assert.True(await LogsInAsync(broker, "first")), (Key, "first\n"));
+        Assert.DoesNotContain(_log.All, HasNoEffect);
+
+        await RunAsync(async (broker, _) => Assert.False(await LogsInAsync(broker, "second")), (Key, "second"));
+        Assert.Contains(In(AdminPassword.ResetFile), Assert.Single(_log.All, HasNoEffect), StringComparison.Ordinal);
+
+        File.WriteAllText(In(AdminPassword.ResetFile), "");
+        await RunAsync(
+            async (broker, _) =>
+            {
+                generated = broker.NewAdminPassword!;
+                Assert.Equal((true, false), (await LogsInAsync(broker, generated), await LogsInAsync(broker, "first")));
+            }
+        );
+        Assert.Equal($"{generated}\n", File.ReadAllText(In(AdminUser.FileName)));
+        Assert.False(File.Exists(In(AdminPassword.ResetFile)));
+        Assert.Contains(File.ReadLines(In("audit/audit.log")), line =>
+            line.Contains("user.modify") && line.Contains("Reset")
+        );
+
+        File.WriteAllText(In(AdminPassword.ResetFile), "");
+        await RunAsync(async (broker, _) => Assert.True(await LogsInAsync(broker, "second")), (Key, "second"));
+        Assert.False(File.Exists(In(AdminUser.FileName)));
+
+        static bool HasNoEffect(string line) => line.Contains("has no effect", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Listeners_take_a_host_name_and_one_port_for_both_address_families()
+    {
+        int port;
+        using (var free = new Socket(SocketType.Stream, ProtocolType.Tcp))
+        {
+            Assert.SkipUnless(free.AddressFamily == AddressFamily.InterNetworkV6, "the machine has no IPv6");
+            free.Bind(new IPEndPoint(IPAddress.IPv6Any, 0));
+            port = ((IPEndPoint)free.LocalEndPoint!).Port;
+        }
+
+        await RunAsync(
+            async (broker, _) =>
+            {
+                foreach (var listener in broker.Listeners)
+                {
+                    await using var client = await Connection.ConnectAsync(listener.Bound[0]);
+                    await client.CreateAsync(listener.Name);
+                    Assert.Equal(0, await client.AppendAsync(listener.Name, Batches.Of("one")));
+                }
+
+                Assert.Equal(["::1", "127.0.0.1", "broker"], broker.Listeners.Select(l => l.Advertised.Host));
+            },
+            ("listeners", $"six=[::1]:{port},four=127.0.0.1:{port},by-name=broker:0")
+        );
+    }
+
+    private static async Task<bool> LogsInAsync(IRunningBroker broker, string password)
+    {
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        http.DefaultRequestHeaders.Authorization = new(
+            "Basic",
+            Convert.ToBase64String(Encoding.UTF8.GetBytes($"admin:{password}"))
+        );
+        using var answer = await http.GetAsync($"http://127.0.0.1:{broker.AdminPort}/api/v1/audit/events");
+        return answer.IsSuccessStatusCode;
+    }
+
+    private string In(string name) => Path.Combine(_folder.Path, name);
+
+    private async Task RunAsync(Func<IRunningBroker, Connection, Task> use, params (string Key, string Value)[] keys)
+    {
+        (string Key, string Value)[] flags =
+        [
+            ("data_dir", _folder.Path),
+            ("listeners", "clients=127.0.0.1:0"),
+            ("admin.listen", "127.0.0.1:0"),
+            ("observability.metrics.enabled", "false"),
+            ("storage.journal_file_bytes", "4MiB"),
+            .. keys,
+        ];
+        var machine = Surroundings.None with { Resolve = _ => [IPAddress.Loopback] };
+        var config = OptionsLoader.Load(
+            flags.Select(f => KeyValuePair.Create(f.Key, f.Value)),
+            [],
+            null,
+            surroundings: machine
+        );
+        Assert.Empty(config.Problems);
+        _log = new LogLines();
+        using var folder = DataFolder.Open(_folder.Path);
+        await using var broker = await BrokerHost.StartAsync(
+            config.Options!,
+            _log,
+            new LogLevels(LogLevel.Warning),
+            new BrokerWatch(TimeProvider.System),
+            Assert.Fail,
+            CancellationToken.None
+        );
+        await using (var client = await Connection.ConnectAsync(broker.Listeners[0].Bound[0]))
+        {
+            await use(broker, client);
+        }
+
+        await broker.StopAsync(CancellationToken.None);
+    }
+}
