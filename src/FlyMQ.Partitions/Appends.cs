@@ -33,6 +33,9 @@ public readonly record struct AppendOptions(
     /// <summary>The number of the client's connection. A newer connection has a higher one.</summary>
     public long Connection { get; init; }
 
+    /// <summary>Null for a writer that may not append transactional batches.</summary>
+    public TransactionGuard? Transaction { get; init; }
+
     /// <summary>Whether the disk was full when the request last looked. Null lets the log look for itself.</summary>
     public bool? DiskWasFull { get; init; }
 

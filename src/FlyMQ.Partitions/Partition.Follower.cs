@@ -220,7 +220,11 @@ public sealed partial class Partition
                 _flushed = Log.FlushedOffset;
                 _leadersWatermark = Offset.Min(_leadersWatermark, Log.EndOffset);
                 var watermark = Offset.Min(_view.HighWatermark, Log.EndOffset);
-                _view = _view with { HighWatermark = watermark, LastStableOffset = watermark };
+                _view = _view with
+                {
+                    HighWatermark = watermark,
+                    LastStableOffset = Offset.Min(_view.LastStableOffset, watermark),
+                };
                 PublishChange();
                 _isBusy = false;
                 _cuts++;

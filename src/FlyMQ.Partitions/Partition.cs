@@ -4,6 +4,7 @@ using FlyMQ.Partitions.Leader;
 using FlyMQ.Partitions.Producers;
 using FlyMQ.Partitions.Reading;
 using FlyMQ.Partitions.Replication;
+using FlyMQ.Partitions.Transactions;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Storage;
@@ -19,7 +20,7 @@ namespace FlyMQ.Partitions;
 /// </summary>
 /// <remarks>
 /// Any thread may call its members, except <see cref="Assign"/>, <see cref="Lead(LeaderEpoch)"/>, <see cref="Resign"/> and <see cref="Close"/>: one subscriber of the image calls these in order.
-/// What only a partition with several replicas needs is in two further files, one for the leader and one for the follower.
+/// What only a partition with several replicas needs is in two further files, one for the leader and one for the follower. Transactions have a third.
 /// </remarks>
 public sealed partial class Partition : ILogListener
 {
@@ -69,7 +70,7 @@ public sealed partial class Partition : ILogListener
         // After a crash, the log's value may be below its start offset. Retention would stop there until the next append.
         log.HighWatermark = highWatermark;
         _whenLedLast = (highWatermark, highWatermark);
-        _view = new ReadView(IsLeader: false, LeaderEpoch.None, log.StartOffset, highWatermark, highWatermark, log.EndOffset, log.BytesBelow(highWatermark));
+        _view = new ReadView(IsLeader: false, LeaderEpoch.None, log.StartOffset, highWatermark, log.StartOffset, log.EndOffset, log.BytesBelow(highWatermark));
         log.Listener = this;
         // After the listener is set: an earlier fence is found here, and a later one calls the listener.
         _fenceReason = log.FenceReason;
@@ -548,7 +549,7 @@ public sealed partial class Partition : ILogListener
     {
         try
         {
-            return Log.FenceReason is null ? _producers.Recover(NowMs()) : _producers.None();
+            return Log.FenceReason is null ? _producers.Recover(NowMs()) : _producers.None(NowMs());
         }
         catch (StorageShortageException e)
         {
@@ -573,7 +574,7 @@ public sealed partial class Partition : ILogListener
                 Log.Fence(Reason);
             }
 
-            return _producers.None();
+            return _producers.None(NowMs());
         }
     }
 
@@ -651,6 +652,11 @@ public sealed partial class Partition : ILogListener
             return Duplicate(original, hasAppendTime: appendTimeMs >= 0);
         }
 
+        if (origin != AppendOrigin.Compaction && producers.JudgeTransaction(header, options.Transaction, _view.LeaderEpoch) is { Error: not ErrorCode.None } outside)
+        {
+            return Refused(outside.Error, outside.Message);
+        }
+
         if (!producers.HasRoomFor(header, options.Network))
         {
             ProducerFigures.NoRoom();
@@ -684,7 +690,7 @@ public sealed partial class Partition : ILogListener
         try
         {
             _producers.KeepIfDue(baseOffset, append.StartsSegment);
-            _producers.States!.Apply(header, baseOffset, options.Network, nowMs);
+            _producers.States!.Apply(header, baseOffset, options.Network, nowMs, StoredMarker.Of(batch, header), options.Transaction);
         }
         catch when (header.HasProducerId)
         {
@@ -755,7 +761,8 @@ public sealed partial class Partition : ILogListener
         }
 
         var formerStart = _view.LogStartOffset;
-        _view = new ReadView(isLeader, epoch, start, highWatermark, highWatermark, end, readableBytes) { EpochStartOffset = _isr?.EpochStart ?? Offset.Zero };
+        var (lastStable, aborted) = StableBelow(highWatermark, start);
+        _view = new ReadView(isLeader, epoch, start, highWatermark, lastStable, end, readableBytes) { EpochStartOffset = _isr?.EpochStart ?? Offset.Zero, Aborted = aborted };
         if (start > formerStart)
         {
             // After the view is published, because whoever hears of it looks there.

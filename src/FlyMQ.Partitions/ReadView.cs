@@ -1,3 +1,4 @@
+using FlyMQ.Partitions.Transactions;
 using FlyMQ.Records;
 
 namespace FlyMQ.Partitions;
@@ -13,4 +14,7 @@ public sealed record ReadView(
 {
     /// <summary>Where the log ended when this node began to lead other replicas. A high watermark below it may be lower than one that clients have seen (KIP-207).</summary>
     public Offset EpochStartOffset { get; init; }
+
+    /// <summary>Has every aborted transaction that begins below <see cref="LastStableOffset"/>.</summary>
+    internal AbortedTransactions Aborted { get; init; } = AbortedTransactions.None;
 }

@@ -22,6 +22,22 @@ public static class ControlRecord
         return builder.Append(timestampMs, key, value).Build();
     }
 
+    /// <summary>Reads the record of a control batch. False unless it is a commit or abort marker.</summary>
+    /// <exception cref="CorruptRecordException">The batch is damaged.</exception>
+    public static bool TryReadMarker(ReadOnlyMemory<byte> batch, in RecordBatchHeader header, out bool commits, out int coordinatorEpoch)
+    {
+        (commits, coordinatorEpoch) = (false, -1);
+        using var opened = OpenedBatch.Open(batch, header, int.MaxValue);
+        var records = opened.Records.GetEnumerator();
+        if (!records.MoveNext() || !TryReadType(records.Current.Key, out var type) || type is not (ControlRecordType.Commit or ControlRecordType.Abort))
+        {
+            return false;
+        }
+
+        commits = type == ControlRecordType.Commit;
+        return TryReadCoordinatorEpoch(records.Current.Value, out coordinatorEpoch);
+    }
+
     /// <summary>False when the bytes are not a control record of a version this code knows how to read.</summary>
     public static bool TryReadType(ReadOnlySpan<byte> key, out ControlRecordType type)
     {

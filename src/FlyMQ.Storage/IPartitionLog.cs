@@ -143,7 +143,7 @@ public interface IPartitionLog
     /// <summary>The epoch of the record at an offset; None below the history.</summary>
     LeaderEpoch EpochAt(Offset offset);
 
-    /// <summary>Aborted transactions that overlap a range of offsets (KIP-98).</summary>
+    /// <summary>Always empty. The partition keeps the aborted transactions, with its producers.</summary>
     IReadOnlyList<AbortedTransaction> AbortedIn(Offset from, Offset upTo);
 
     /// <summary>For tests: deletes expired segments now. The store does this itself on the settler's thread.</summary>

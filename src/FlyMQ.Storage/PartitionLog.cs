@@ -344,7 +344,6 @@ internal sealed partial class PartitionLog : IPartitionLog
         }
     }
 
-    // Filled by transactions; until there are any, nothing can have been aborted.
     public IReadOnlyList<AbortedTransaction> AbortedIn(Offset from, Offset upTo) => [];
 
     public int ApplyRetention() => _store.ApplyRetention([this]);

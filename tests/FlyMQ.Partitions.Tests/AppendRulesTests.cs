@@ -164,8 +164,8 @@ public class AppendRulesTests
     }
 
     [Fact]
-    public void Transactions_are_not_there_yet()
-        => new Scene().Refused(ErrorCode.InvalidTxnState, Scene.Batch(producer: 7, epoch: 0, sequence: 0, transactional: true));
+    public void A_transactional_batch_needs_a_transactional_id()
+        => new Scene().Refused(ErrorCode.TransactionalIdAuthorizationFailed, Scene.Batch(producer: 7, epoch: 0, sequence: 0, transactional: true));
 
     [Fact]
     public void Control_batches_are_the_brokers_own()

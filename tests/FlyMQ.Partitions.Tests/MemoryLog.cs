@@ -41,7 +41,6 @@ internal sealed class MemoryLog : IPartitionLog
     public List<(Offset Offset, IReadOnlyList<ProducerSnapshotEntry> Producers)> Snapshots { get; } = [];
     public IReadOnlyList<RecordBatchHeader> Headers => [.. _batches.Select(batch => batch.Header)];
     public IReadOnlyList<byte[]> Batches => [.. _batches.Select(batch => batch.Bytes)];
-    public List<AbortedTransaction> Aborted { get; } = [];
     public List<string> Calls { get; } = [];
     /// <summary>The number of reads so far.</summary>
     public int Reads { get; private set; }
@@ -203,8 +202,7 @@ internal sealed class MemoryLog : IPartitionLog
     public LeaderEpoch EpochAt(Offset offset)
         => _batches.Where(batch => batch.Header.NextOffset > offset).Select(batch => batch.Header.LeaderEpoch).FirstOrDefault(LeaderEpoch.None);
 
-    public IReadOnlyList<AbortedTransaction> AbortedIn(Offset from, Offset upTo)
-        => [.. Aborted.Where(aborted => aborted.LastOffset >= from && aborted.FirstOffset < upTo)];
+    public IReadOnlyList<AbortedTransaction> AbortedIn(Offset from, Offset upTo) => [];
 
     public int ApplyRetention() => 0;
 

@@ -90,16 +90,6 @@ public class ReadingTests
         Assert.Equal(ErrorCode.OffsetOutOfRange, scene.Read(1, lastFetched: 0).Error);
     }
 
-    [Fact]
-    public void Read_committed_returns_the_aborted_transactions()
-    {
-        var scene = Five();
-        scene.Log.Aborted.Add(new AbortedTransaction(7, new Offset(2), new Offset(3), new Offset(4)));
-        Assert.Equal([7L], scene.Read(0, readCommitted: true).Aborted.Select(aborted => aborted.ProducerId));
-        Assert.Empty(scene.Read(4, readCommitted: true).Aborted);
-        Assert.Empty(scene.Read(0).Aborted);
-    }
-
     [Theory]
     [InlineData(-1, 8, -1, 4)]
     [InlineData(-2, 0, -1, 1)]

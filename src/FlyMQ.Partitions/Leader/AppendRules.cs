@@ -94,9 +94,14 @@ internal static class AppendRules
             return AppendVerdict.Refuse(fault);
         }
 
-        if (header.IsTransactional)
+        if (header.IsTransactional && options.Transaction is null)
         {
-            return AppendVerdict.Refuse(ErrorCode.InvalidTxnState, "This broker has no transactions yet.");
+            return AppendVerdict.Refuse(ErrorCode.TransactionalIdAuthorizationFailed, "A transactional batch needs a transactional id in its request.");
+        }
+
+        if (header is { IsTransactional: true, HasProducerId: false })
+        {
+            return AppendVerdict.Refuse(ErrorCode.InvalidRecord, "A transactional batch needs a producer id.");
         }
 
         return header.TimestampType == TimestampType.LogAppendTime

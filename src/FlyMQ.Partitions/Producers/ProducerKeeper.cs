@@ -28,10 +28,10 @@ internal sealed class ProducerKeeper(IPartitionLog log, ProducerOptions options)
     /// <summary>Reads the producers back, from files if need be. Called outside the partition's lock. Nothing is appended meanwhile, because the partition has no leader.</summary>
     /// <exception cref="IOException"/>
     public Recovered Recover(long nowMs) =>
-        log.RecoverProducers(known => new Recovered(ProducerStates.Recover(options, Room, known, nowMs), known.IsInline ? Offset.Zero : known.Offset));
+        log.RecoverProducers(known => new Recovered(ProducerStates.Recover(options, Room, known, nowMs, log), known.IsInline ? Offset.Zero : known.Offset));
 
-    /// <summary>The producers of a log that takes no records, where nothing can be a duplicate. Any thread.</summary>
-    public Recovered None() => new(new ProducerStates(options, Room), log.EndOffset);
+    /// <summary>The producers of a log that takes no records, where nothing can be a duplicate. Called outside the partition's lock.</summary>
+    public Recovered None(long nowMs) => new(ProducerStates.OfFencedLog(options, Room, log, nowMs), log.EndOffset);
 
     /// <summary>The node begins to lead.</summary>
     public void Begin(Recovered recovered)
@@ -83,7 +83,7 @@ internal sealed class ProducerKeeper(IPartitionLog log, ProducerOptions options)
             return null;
         }
 
-        if (states.Count == 0)
+        if (states.IsEmpty)
         {
             TakeSnapshot(states, log.EndOffset);
             return null;

@@ -1,4 +1,5 @@
 using System.Net;
+using FlyMQ.Partitions.Transactions;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Storage;
@@ -29,6 +30,11 @@ internal sealed class ProducerState(long producerId)
     public int CoordinatorEpoch { get; private set; } = -1;
 
     public Offset CurrentTransactionFirstOffset { get; private set; } = new(-1);
+
+    public bool IsInTransaction => CurrentTransactionFirstOffset >= Offset.Zero;
+
+    /// <summary>The producer's last marker since the state was read back; −1 without one.</summary>
+    public Offset LastMarkerOffset { get; private set; } = new(-1);
 
     /// <summary>The address whose share the producer counts in. Null if the partition was not crowded when the producer came.</summary>
     public IPAddress? Payer { get; set; }
@@ -100,8 +106,17 @@ internal sealed class ProducerState(long producerId)
     public ProducerVerdict JudgeOwn(in RecordBatchHeader batch) => batch.ProducerEpoch < Epoch ? StaleEpoch(batch) : ProducerVerdict.Accept;
 
     /// <summary>Remembers a batch that is in the log now. Checks nothing: recovery replays batches that were checked once.</summary>
-    public void Apply(in RecordBatchHeader batch, Offset baseOffset, long nowMs)
+    public void Apply(in RecordBatchHeader batch, Offset baseOffset, long nowMs, StoredMarker? marker = null)
     {
+        if (marker is { } end)
+        {
+            (CurrentTransactionFirstOffset, LastMarkerOffset, CoordinatorEpoch) = (new Offset(-1), baseOffset, Math.Max(CoordinatorEpoch, end.CoordinatorEpoch));
+        }
+        else if (TransactionIndex.IsData(batch) && !IsInTransaction)
+        {
+            CurrentTransactionFirstOffset = baseOffset;
+        }
+
         (_awaited, IsAwaited) = (null, false);
         if (batch.ProducerEpoch != Epoch)
         {

@@ -1,4 +1,5 @@
 using System.Net;
+using FlyMQ.Partitions.Transactions;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Storage;
@@ -9,7 +10,7 @@ namespace FlyMQ.Partitions.Producers;
 /// The idempotent producers of a partition. Touched by the partition's writer only. They also form a list, silent longest first: expiry
 /// looks at its beginning and never at all of them.
 /// </summary>
-internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
+internal sealed partial class ProducerStates(ProducerOptions options, ProducerRoom room)
 {
     private const int BatchesWithoutProducers = 16, BatchesOfSnapshot = 1024, BytesOfSnapshot = 16 << 20;
 
@@ -58,17 +59,18 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
     private bool IsCrowded => Count >= options.MaxProducers || (Count >= options.SureProducers && room.Used >= options.MaxProducersOfNode);
 
     /// <summary>The size of <see cref="Snapshot"/> in its file. Awaited producers are not in it, and count too, because it takes time to pass them.</summary>
-    private long SnapshotBytes => Math.Max(_snapshotEntries, Count) * ProducerSnapshotEntry.Size;
+    private long SnapshotBytes => (Math.Max(_snapshotEntries, Count) + (Transactions?.SnapshotEntries ?? 0)) * ProducerSnapshotEntry.Size;
 
     private long ExpirationMs => Math.Max(MinExpirationMs, options.ChangedExpirationMs?.Invoke() is > 0 and var changed ? changed : (long)options.Expiration.TotalMilliseconds);
 
     /// <summary>From a snapshot and every batch after it.</summary>
-    public static ProducerStates Recover(ProducerOptions options, ProducerRoom room, RecoveredProducers recovered, long nowMs)
+    /// <param name="log">Has the markers among the batches.</param>
+    public static ProducerStates Recover(ProducerOptions options, ProducerRoom room, RecoveredProducers recovered, long nowMs, IPartitionLog? log = null)
     {
         var table = new ProducerStates(options, room);
         try
         {
-            table.Recover(recovered, nowMs);
+            table.Recover(recovered, log, nowMs);
             return table;
         }
         catch
@@ -78,10 +80,10 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
         }
     }
 
-    private void Recover(RecoveredProducers recovered, long nowMs)
+    private void Recover(RecoveredProducers recovered, IPartitionLog? log, long nowMs)
     {
         // The order of a producer's own entries stays.
-        foreach (var entry in recovered.Snapshot.OrderBy(entry => entry.TimestampMs))
+        foreach (var entry in recovered.Snapshot.Where(entry => !TransactionIndex.IsOwn(entry)).OrderBy(entry => entry.TimestampMs))
         {
             if (_states.TryGetValue(entry.ProducerId, out var known))
             {
@@ -96,6 +98,7 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
             }
         }
 
+        RestoreTransactions(recovered.Snapshot, nowMs);
         Expire(nowMs);
         if (recovered.IsInline)
         {
@@ -107,7 +110,8 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
         foreach (var batch in recovered.Batches)
         {
             // The log has the client's timestamps and not the time of arrival. Taking the present time remembers a producer for too long, but never too briefly.
-            Apply(batch, batch.BaseOffset, network: null, nowMs);
+            Apply(batch, batch.BaseOffset, network: null, nowMs, log is null ? null : StoredMarker.Read(log, batch));
+            Transactions?.LastStableOffset(log?.HighWatermark ?? batch.NextOffset);
             LeaveOutOldest();
         }
     }
@@ -115,9 +119,9 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
     // A forgotten producer's retry is appended twice. But a broker that runs out of memory here never starts again.
     private void LeaveOutOldest()
     {
-        for (; room.Used > RecoveredFactor * options.MaxProducersOfNode && Count > options.SureProducers; LeftOut++)
+        for (; room.Used > RecoveredFactor * options.MaxProducersOfNode && Count > options.SureProducers && OutsideTransaction(_oldest) is { } oldest; LeftOut++)
         {
-            Forget(_oldest!);
+            Forget(oldest);
         }
     }
 
@@ -164,7 +168,7 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
     public bool HasRoomFor(in RecordBatchHeader batch, IPAddress? network) =>
         !batch.HasProducerId || network is null || !IsCrowded || _states.ContainsKey(batch.ProducerId) || room.HasRoomFor(network, Count, options);
 
-    public void Apply(in RecordBatchHeader batch, Offset baseOffset, IPAddress? network, long nowMs)
+    public void Apply(in RecordBatchHeader batch, Offset baseOffset, IPAddress? network, long nowMs, StoredMarker? marker = null, TransactionGuard? guard = null)
     {
         (_batchesSinceSnapshot, _bytesSinceSnapshot) = (_batchesSinceSnapshot + 1, _bytesSinceSnapshot + batch.SizeInBytes);
         if (batch.HasProducerId && _batchesSinceSnapshot >= MinBatchesOfSnapshot / 2)
@@ -189,8 +193,12 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
         }
 
         _snapshotEntries -= state.SnapshotEntries;
-        state.Apply(batch, baseOffset, nowMs);
+        state.Apply(batch, baseOffset, nowMs, marker);
         _snapshotEntries += state.SnapshotEntries;
+        if (batch.IsTransactional)
+        {
+            ApplyToTransactions(batch, baseOffset, nowMs, marker, guard);
+        }
     }
 
     /// <summary>
@@ -251,6 +259,7 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
     public void KeepOnlyAwaited(Offset end, long nowMs)
     {
         SetCounted(false);
+        Transactions = null;
         foreach (var state in _states.Values.Where(state => !state.IsAwaited).ToList())
         {
             Forget(state);
@@ -263,9 +272,14 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
 
     public void Expire(long nowMs)
     {
-        while (_oldest is { } state && nowMs - state.LastAppendMs is var silentMs && (silentMs >= ExpirationMs || (silentMs >= options.RetryTime.TotalMilliseconds && IsCrowded)))
+        var next = _oldest;
+        while (next is { } state && nowMs - state.LastAppendMs is var silentMs && (silentMs >= ExpirationMs || (silentMs >= options.RetryTime.TotalMilliseconds && IsCrowded)))
         {
-            Forget(state);
+            next = state.Newer;
+            if (!state.IsInTransaction)
+            {
+                Forget(state);
+            }
         }
     }
 
@@ -281,7 +295,7 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
 
     public IReadOnlyList<ProducerSnapshotEntry> Snapshot()
     {
-        if (Count == 0)
+        if (IsEmpty)
         {
             return [];
         }
@@ -292,6 +306,7 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
             state.AddTo(entries);
         }
 
+        Transactions?.AddTo(entries);
         return entries;
     }
 
@@ -301,7 +316,7 @@ internal sealed class ProducerStates(ProducerOptions options, ProducerRoom room)
     /// </summary>
     /// <param name="startsSegment">The next batch begins a segment.</param>
     public bool IsSnapshotDue(bool startsSegment) => HasForgottenMany || (_bytesSinceSnapshot >= SnapshotBytes
-        && (startsSegment || (Count == 0 ? _batchesSinceSnapshot >= BatchesWithoutProducers : IsLongToRecover())));
+        && (startsSegment || (IsEmpty ? _batchesSinceSnapshot >= BatchesWithoutProducers : IsLongToRecover())));
 
     public void SnapshotTaken() => (_batchesSinceSnapshot, _bytesSinceSnapshot, _forgottenSinceSnapshot, _coveredByInline) = (0, 0, 0, default);
 

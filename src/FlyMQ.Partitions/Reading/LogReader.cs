@@ -65,7 +65,7 @@ internal sealed class LogReader(IPartitionLog log)
             Records = read.Records,
             ReadsFiles = read.ReadsFiles,
             NextOffset = read.Records is null ? NoOffset : read.NextOffset,
-            Aborted = request.ReadCommitted && read.Records is not null ? log.AbortedIn(request.Offset, read.NextOffset) : [],
+            Aborted = request.ReadCommitted && read.Records is not null ? view.Aborted.Between(request.Offset, read.NextOffset) : [],
         };
     }
 

@@ -1,0 +1,154 @@
+using System.Buffers;
+using System.Net;
+using FlyMQ.Partitions.Producers;
+using FlyMQ.Partitions.Transactions;
+using FlyMQ.Protocol;
+using FlyMQ.Records;
+using FlyMQ.Storage;
+
+namespace FlyMQ.Partitions;
+
+// A partition's part in transactions: it lets verified batches in, takes markers, and holds readers back.
+public sealed partial class Partition
+{
+    /// <summary>Null if the producer has a transaction open here, so that its batch needs no verification.</summary>
+    public TransactionGuard? BeginVerification(long producerId, short producerEpoch)
+    {
+        lock (_gate)
+        {
+            return _producers.States?.IsInTransaction(producerId, producerEpoch) == true
+                ? null
+                : new TransactionGuard(producerId, producerEpoch, _view.LeaderEpoch, Log.EndOffset);
+        }
+    }
+
+    /// <summary>Refuses a client's batch without reading it. After a retriable error it has to come again first.</summary>
+    public AppendOutcome Refuse(
+        in ReadOnlySequence<byte> records,
+        ErrorCode error,
+        string message,
+        IPAddress? network,
+        long connection
+    ) => Refused(error, message) with { IsUnremembered = !TryNoteRefusal(records, error, network, connection) };
+
+    /// <summary>
+    /// Ends a producer's transaction. The topic's limits on sizes and times do not apply, and neither does a full
+    /// disk: readers wait for the marker. A late copy of an earlier transaction's marker succeeds and appends nothing.
+    /// </summary>
+    /// <param name="leaderEpoch">The epoch that the writer believes in; null for any.</param>
+    /// <returns>The base offset is -1 if nothing was appended.</returns>
+    public AppendOutcome AppendMarker(TransactionMarker marker, LeaderEpoch? leaderEpoch = null)
+    {
+        var nowMs = NowMs();
+        var batch = marker.ToBatch(nowMs);
+        AppendOutcome outcome;
+        lock (_gate)
+        {
+            outcome =
+                _view.IsLeader
+                && _producers.States is { } producers
+                && (leaderEpoch ?? _view.LeaderEpoch) == _view.LeaderEpoch
+                    ? AppendMarker(marker, batch, producers, nowMs)
+                    : NotLeader();
+        }
+
+        _replicaWatchers?.Notify(this);
+        return outcome;
+    }
+
+    /// <summary>The transactions that hold readers back; none when this node does not lead.</summary>
+    public IReadOnlyList<OpenTransaction> OpenTransactions()
+    {
+        if (_view is not { IsLeader: true } view || view.LastStableOffset == view.HighWatermark)
+        {
+            return [];
+        }
+
+        var nowMs = NowMs();
+        lock (_gate)
+        {
+            return
+            [
+                .. (_producers.States?.Transactions?.AllOpen ?? []).Select(open => new OpenTransaction(
+                    open.ProducerId,
+                    open.Verified?.TransactionalId ?? "",
+                    open.FirstOffset,
+                    Math.Max(0, nowMs - open.SinceMs)
+                )),
+            ];
+        }
+    }
+
+    /// <summary>
+    /// The number of markers and aborted records in a range of offsets. It is exact for the newest transactions, and
+    /// an estimate further back.
+    /// </summary>
+    public long SkippedBetween(Offset from, Offset upTo)
+    {
+        if (from >= upTo || _producers.States?.Transactions is null)
+        {
+            return 0;
+        }
+
+        lock (_gate)
+        {
+            return Math.Min(upTo - from, _producers.States?.Transactions?.SkippedBetween(from, upTo) ?? 0);
+        }
+    }
+
+    /// <summary>Under the lock.</summary>
+    private AppendOutcome AppendMarker(TransactionMarker marker, byte[] batch, ProducerStates producers, long nowMs)
+    {
+        if (_replicas.InSync < Math.Min(_rules.MinInSyncReplicas, _replicas.Assigned))
+        {
+            return Refused(ErrorCode.NotEnoughReplicas, "Too few replicas are in sync.");
+        }
+
+        if (_fenceReason is not null)
+        {
+            return Refused(ErrorCode.KafkaStorageError, LogFault.Fenced.Describe(Log));
+        }
+
+        if (producers.Judge(marker) is { Error: not ErrorCode.None } verdict)
+        {
+            return Refused(verdict.Error, verdict.Message);
+        }
+
+        var offset = producers.IsOutdated(marker) ? NoOffset : Log.EndOffset;
+        if (offset != NoOffset)
+        {
+            RecordBatchHeader.TryRead(batch, out var header);
+            var options = new AppendOptions { DiskWasFull = false };
+            var fault = Store(new ReadOnlySequence<byte>(batch), header, offset, _view.LeaderEpoch, options, nowMs);
+            if (fault != LogFault.None)
+            {
+                return Refused(fault.ToErrorCode(), fault.Describe(Log));
+            }
+
+            PublishChange();
+        }
+
+        return new AppendOutcome(ErrorCode.None, null, offset, Log.EndOffset, -1, _view.LogStartOffset, null)
+        {
+            LeaderEpoch = _view.LeaderEpoch,
+        };
+    }
+
+    /// <summary>Under the lock. The part of a new view that transactions decide.</summary>
+    private (Offset LastStable, AbortedTransactions Aborted) StableBelow(Offset highWatermark, Offset start)
+    {
+        if (_producers.States is not { } producers)
+        {
+            // Nothing is known about the records that have come since.
+            return (Offset.Max(start, Offset.Min(_view.LastStableOffset, highWatermark)), _view.Aborted);
+        }
+
+        if (producers.Transactions is not { } transactions)
+        {
+            return (highWatermark, AbortedTransactions.None);
+        }
+
+        transactions.ForgetBelow(start, start);
+        return (Offset.Max(start, transactions.LastStableOffset(highWatermark)), transactions.Aborted);
+    }
+}

@@ -1,0 +1,96 @@
+using FlyMQ.Records;
+
+namespace FlyMQ.Partitions.Transactions;
+
+/// <summary>So many of the offsets from one to before another belong to a set.</summary>
+internal readonly record struct OffsetSpan(Offset From, Offset To, long Count)
+{
+    public static OffsetSpan Of(Offset from, Offset to) => new(from, to, to - from);
+
+    public bool IsDense => Count == To - From;
+}
+
+/// <summary>
+/// A set of offsets in bounded memory. Its newest spans are exact. Older ones are joined, and their offsets are then
+/// taken to be spread evenly.
+/// </summary>
+/// <param name="capacity">The most spans that it keeps.</param>
+internal sealed class OffsetSpans(int capacity)
+{
+    private readonly List<OffsetSpan> _spans = [];
+
+    /// <summary>In the order of their first offsets. Joined spans may overlap others.</summary>
+    public IReadOnlyList<OffsetSpan> All => _spans;
+
+    public void Add(OffsetSpan span)
+    {
+        var at = _spans.Count;
+        while (at > 0 && _spans[at - 1].From > span.From)
+        {
+            at--;
+        }
+
+        _spans.Insert(at, span);
+        JoinIfAdjacent(at);
+        JoinIfAdjacent(at - 1);
+        if (_spans.Count > capacity)
+        {
+            Join(NarrowestOldPair());
+        }
+    }
+
+    /// <summary>The number of its offsets from one to before another.</summary>
+    public long CountBetween(Offset from, Offset upTo)
+    {
+        var count = 0L;
+        foreach (var span in _spans)
+        {
+            var shared = Offset.Min(span.To, upTo) - Offset.Max(span.From, from);
+            count += shared > 0 ? (long)((Int128)span.Count * shared / (span.To - span.From)) : 0;
+        }
+
+        return count;
+    }
+
+    public void ForgetBelow(Offset offset)
+    {
+        while (_spans.Count > 0 && _spans[0].To <= offset)
+        {
+            _spans.RemoveAt(0);
+        }
+    }
+
+    private void JoinIfAdjacent(int at)
+    {
+        if (
+            at >= 0
+            && at + 1 < _spans.Count
+            && _spans[at].To == _spans[at + 1].From
+            && _spans[at].IsDense
+            && _spans[at + 1].IsDense
+        )
+        {
+            Join(at);
+        }
+    }
+
+    private int NarrowestOldPair()
+    {
+        var narrowest = 0;
+        for (var at = 1; at < capacity / 2; at++)
+        {
+            narrowest = WidthOfPair(at) < WidthOfPair(narrowest) ? at : narrowest;
+        }
+
+        return narrowest;
+    }
+
+    private long WidthOfPair(int at) => _spans[at + 1].To - _spans[at].From;
+
+    private void Join(int at)
+    {
+        var (left, right) = (_spans[at], _spans[at + 1]);
+        _spans[at] = new OffsetSpan(left.From, Offset.Max(left.To, right.To), left.Count + right.Count);
+        _spans.RemoveAt(at + 1);
+    }
+}

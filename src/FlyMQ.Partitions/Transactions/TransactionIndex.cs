@@ -1,0 +1,177 @@
+using FlyMQ.Protocol;
+using FlyMQ.Records;
+using FlyMQ.Storage;
+
+namespace FlyMQ.Partitions.Transactions;
+
+/// <summary>
+/// The transactions in one log: those that are open, those that were aborted, and the offsets that no reader of
+/// committed records gets. It follows from the log alone, and is saved in the producers' snapshots. Touched under the
+/// partition's lock only.
+/// </summary>
+internal sealed class TransactionIndex
+{
+    private const int SkippedSpans = 64,
+        SpansOfTransaction = 16;
+
+    // The kinds of entries that it adds to a snapshot. They stand in the place of a sequence, which is never below -1.
+    private const int AbortedEntry = -2,
+        SkippedEntry = -3,
+        OpenSpanEntry = -4;
+
+    private readonly Dictionary<long, Open> _open = new(SeededComparer<long>.Instance);
+
+    /// <summary>The first offsets of the open transactions, and of those in <see cref="_ended"/>.</summary>
+    private readonly SortedSet<Offset> _unstable = [];
+
+    /// <summary>Transactions whose markers are not committed yet, in the order of the markers.</summary>
+    private readonly Queue<(Offset First, Offset Marker)> _ended = new();
+
+    private readonly OffsetSpans _skipped = new(SkippedSpans);
+    private int _openSpans;
+
+    public AbortedTransactions Aborted { get; private set; } = AbortedTransactions.None;
+
+    public int SnapshotEntries => Aborted.All.Length + _skipped.All.Count + _openSpans;
+
+    public IEnumerable<Open> AllOpen => _open.Values;
+
+    /// <summary>True for a batch that begins or continues a transaction. Compaction may leave an empty one.</summary>
+    public static bool IsData(in RecordBatchHeader batch) =>
+        batch is { IsTransactional: true, IsControl: false, HasProducerId: true, RecordCount: > 0 };
+
+    public static bool IsMarker(in RecordBatchHeader batch) =>
+        batch is { IsTransactional: true, IsControl: true, HasProducerId: true };
+
+    public static bool IsOwn(in ProducerSnapshotEntry entry) => entry.LastSequence < -1;
+
+    public Open? Find(long producerId) => _open.GetValueOrDefault(producerId);
+
+    /// <summary>Notes a batch of a transaction that is in the log now.</summary>
+    public void Add(in RecordBatchHeader batch, Offset baseOffset, long nowMs) =>
+        AddSpan(batch.ProducerId, OffsetSpan.Of(baseOffset, baseOffset + (batch.LastOffsetDelta + 1L)), nowMs);
+
+    /// <summary>Notes a marker that is in the log now.</summary>
+    public void End(long producerId, Offset marker, bool aborts)
+    {
+        _skipped.Add(OffsetSpan.Of(marker, marker + 1));
+        if (!_open.Remove(producerId, out var open))
+        {
+            return;
+        }
+
+        _open.ShrinkIfSparse();
+        _openSpans -= open.Spans.All.Count;
+        _ended.Enqueue((open.FirstOffset, marker));
+        if (!aborts)
+        {
+            return;
+        }
+
+        // An ended transaction may make this too low, which only lets a search go on for longer.
+        var others = _unstable.Where(first => first != open.FirstOffset);
+        Aborted = Aborted.With(
+            new AbortedTransaction(producerId, open.FirstOffset, marker, others.FirstOrDefault(marker + 1))
+        );
+        foreach (var span in open.Spans.All)
+        {
+            _skipped.Add(span);
+        }
+    }
+
+    /// <summary>The offset below which every transaction has a committed marker.</summary>
+    public Offset LastStableOffset(Offset highWatermark)
+    {
+        while (_ended.TryPeek(out var ended) && ended.Marker < highWatermark)
+        {
+            _unstable.Remove(_ended.Dequeue().First);
+            _ended.ShrinkIfSparse();
+        }
+
+        return _unstable.Count == 0 ? highWatermark : Offset.Min(_unstable.Min, highWatermark);
+    }
+
+    /// <summary>The log has nothing of aborted transactions below an offset any more.</summary>
+    public void ForgetBelow(Offset offset, Offset logStart)
+    {
+        Aborted = Aborted.From(offset);
+        _skipped.ForgetBelow(logStart);
+    }
+
+    /// <summary>The number of markers and aborted records in a range. An estimate far behind the log's end.</summary>
+    public long SkippedBetween(Offset from, Offset upTo) => _skipped.CountBetween(from, upTo);
+
+    public void AddTo(List<ProducerSnapshotEntry> snapshot)
+    {
+        foreach (var aborted in Aborted.All)
+        {
+            var (first, last) = (aborted.FirstOffset, aborted.LastOffset);
+            snapshot.Add(Entry(AbortedEntry, aborted.ProducerId, first, last, aborted.LastStableOffset.Value));
+        }
+
+        snapshot.AddRange(_skipped.All.Select(span => Entry(SkippedEntry, -1, span.From, span.To, span.Count)));
+        foreach (var open in _open.Values)
+        {
+            snapshot.AddRange(
+                open.Spans.All.Select(span => Entry(OpenSpanEntry, open.ProducerId, span.From, span.To, span.Count))
+            );
+        }
+    }
+
+    /// <summary>Takes back an entry of <see cref="AddTo"/>. They come in the order in which they were added.</summary>
+    /// <param name="lastAppendMs">When the entry's producer last wrote.</param>
+    public void Restore(in ProducerSnapshotEntry entry, long lastAppendMs)
+    {
+        var (first, last, number) = (entry.CurrentTxnFirstOffset, entry.LastOffset, entry.TimestampMs);
+        switch (entry.LastSequence)
+        {
+            case AbortedEntry:
+                Aborted = Aborted.With(new AbortedTransaction(entry.ProducerId, first, last, new Offset(number)));
+                break;
+            case SkippedEntry:
+                _skipped.Add(new OffsetSpan(first, last, number));
+                break;
+            case OpenSpanEntry:
+                AddSpan(entry.ProducerId, new OffsetSpan(first, last, number), lastAppendMs);
+                break;
+            default:
+                break;
+        }
+    }
+
+    /// <summary>The log cannot be read from an offset on, so nothing there is known to be committed.</summary>
+    public void HoldAt(Offset offset) => _unstable.Add(offset);
+
+    private static ProducerSnapshotEntry Entry(int kind, long producerId, Offset first, Offset last, long number) =>
+        new(producerId, ProducerEpoch: -1, kind, last, OffsetDelta: 0, number, CoordinatorEpoch: -1, first);
+
+    private void AddSpan(long producerId, OffsetSpan span, long nowMs)
+    {
+        if (!_open.TryGetValue(producerId, out var open))
+        {
+            _open.Add(producerId, open = new Open(producerId, span.From, nowMs));
+            _unstable.Add(span.From);
+        }
+
+        _openSpans -= open.Spans.All.Count;
+        open.Spans.Add(span);
+        _openSpans += open.Spans.All.Count;
+    }
+
+    /// <summary>A transaction that has records in the log, and no marker.</summary>
+    /// <param name="sinceMs">When this node saw its first batch, or a later time after a restart.</param>
+    internal sealed class Open(long producerId, Offset firstOffset, long sinceMs)
+    {
+        public long ProducerId => producerId;
+
+        public Offset FirstOffset => firstOffset;
+
+        public long SinceMs => sinceMs;
+
+        /// <summary>The offsets of its records.</summary>
+        public OffsetSpans Spans { get; } = new(SpansOfTransaction);
+
+        /// <summary>The coordinator's word for it. Null if the transaction began under another leader.</summary>
+        public TransactionGuard? Verified { get; set; }
+    }
+}
