@@ -12,6 +12,9 @@ internal sealed class Deadlines
     /// <summary><see cref="long.MaxValue"/> without any.</summary>
     public long Next => _ordered.Count == 0 ? long.MaxValue : _ordered.Min.AtMs;
 
+    /// <summary><see cref="long.MaxValue"/> for an entry without a deadline.</summary>
+    public long Of(string entry) => _known.GetValueOrDefault(entry, long.MaxValue);
+
     /// <param name="entry">The entry's name.</param>
     /// <param name="atMs"><see cref="long.MaxValue"/> for an entry that has no deadline, or is gone.</param>
     public void Set(string entry, long atMs)

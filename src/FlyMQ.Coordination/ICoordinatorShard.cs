@@ -3,7 +3,7 @@ using FlyMQ.Protocol;
 namespace FlyMQ.Coordination;
 
 /// <summary>
-/// A coordinator's state for one partition of its internal topic: groups, and later transactions. A decision changes members and deadlines, and says which
+/// A coordinator's state for one partition of its internal topic: groups or transactions. A decision changes members and deadlines, and says which
 /// records to append. What was recorded last is replaced only in <see cref="Apply"/>. Each key has an entry: a group, a transactional id.
 /// Not thread-safe: one owner.
 /// </summary>
@@ -20,6 +20,9 @@ public interface ICoordinatorShard
 
     /// <summary>The records that say all that the log says of an entry.</summary>
     IEnumerable<CoordinatorRecord> RecordsOf(string entry);
+
+    /// <summary>The records that wait for the marker of their transaction. <see cref="RecordsOf"/> leaves them out.</summary>
+    IEnumerable<TransactionalRecord> PendingRecords => [];
 
     /// <summary>Whether a record that <see cref="RecordsOf"/> returned is still the last of its key.</summary>
     bool Holds(CoordinatorRecord record);

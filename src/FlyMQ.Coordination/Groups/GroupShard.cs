@@ -9,7 +9,7 @@ namespace FlyMQ.Coordination.Groups;
 /// <summary>
 /// The groups of one partition of <c>__consumer_offsets</c>, with their committed offsets. Not thread-safe: one owner.
 /// </summary>
-public sealed class GroupShard : ICoordinatorShard
+public sealed partial class GroupShard : ICoordinatorShard
 {
     /// <summary>The most unused groups that are dropped in one turn. Requests come in between.</summary>
     private const int DroppedTogether = 100;
@@ -58,7 +58,7 @@ public sealed class GroupShard : ICoordinatorShard
 
     public long RecordBytes => _groupRecordBytes + _offsets.RecordBytes;
 
-    public long MemoryBytes => _members.Bytes + _assignments.Bytes + _offsets.MemoryBytes;
+    public long MemoryBytes => _members.Bytes + _assignments.Bytes + _offsets.MemoryBytes + _offsets.Pending.MemoryBytes;
 
     internal IReadOnlyCollection<ClassicGroup> Groups => _groups.Values;
 
@@ -255,9 +255,12 @@ public sealed class GroupShard : ICoordinatorShard
                 var group = _groups.GetValueOrDefault(id);
                 Charge(group?.Id ?? id, group);
                 break;
-            case OffsetRecord { Value: null, Group: var id } when _groups.GetValueOrDefault(id) is { Recorded: null } && _offsets.Of(id).Count == 0:
+            case OffsetRecord { Value: null, Group: var id } when _groups.GetValueOrDefault(id) is { Recorded: null } && _offsets.HasNone(id):
                 // The log may have no tombstone for this group.
                 _groups.Remove(id);
+                break;
+            case MarkerRecord { Marker: var marker }:
+                LoadMarker(marker);
                 break;
             default:
                 break;
@@ -290,6 +293,9 @@ public sealed class GroupShard : ICoordinatorShard
             case OffsetRecord { Group: var id } when _groups.TryGetValue(id, out var left):
                 NoteIfUnused(left);
                 _listener.Touched(left.Id);
+                break;
+            case MarkerRecord { Marker: var marker }:
+                ApplyMarker(marker);
                 break;
             default:
                 break;
@@ -378,7 +384,7 @@ public sealed class GroupShard : ICoordinatorShard
 
         effects.MaySplit = true;
         var left = _offsets.Expire(entry, group.EmptySinceMs, IsRead, effects, context);
-        if (left == 0 && group is { IsEmpty: true, Pending.Count: 0 })
+        if (left == 0 && !_offsets.Pending.Has(entry) && group is { IsEmpty: true, Pending.Count: 0 })
         {
             effects.Records.Add(new GroupRecord(entry, null));
         }
@@ -399,7 +405,7 @@ public sealed class GroupShard : ICoordinatorShard
 
         _groups.Remove(entry);
         ClassicProtocol.Abandon(failed, error, effects);
-        if (failed.Recorded is null && _offsets.Of(entry).Count == 0)
+        if (failed.Recorded is null && _offsets.HasNone(entry))
         {
             _listener.Gone(entry);
             return;
@@ -458,6 +464,10 @@ public sealed class GroupShard : ICoordinatorShard
                 }
 
                 return false;
+            case TransactionalRecord { Inner: OffsetRecord { Value: not null } pending, Producer: var producer }:
+                GroupOf(pending.Group, context);
+                _offsets.Pending.Add(producer, pending);
+                return false;
             default:
                 return false;
         }
@@ -476,7 +486,7 @@ public sealed class GroupShard : ICoordinatorShard
         foreach (var id in _changed)
         {
             var group = _groups.GetValueOrDefault(id);
-            if (group is { Recorded: null, Members.Count: 0, Pending.Count: 0 } && _offsets.Of(id).Count == 0)
+            if (group is { Recorded: null, Members.Count: 0, Pending.Count: 0 } && _offsets.HasNone(id))
             {
                 _groups.Remove(id);
                 _listener.Gone(id);
@@ -502,7 +512,7 @@ public sealed class GroupShard : ICoordinatorShard
 
     private GroupFigures FiguresOf(ClassicGroup group) => group.Figures(_offsets.Of(group.Id), group.IsEmpty ? _offsets.FirstExpiry(group.Id, group.EmptySinceMs) : null);
 
-    private bool IsUnused(ClassicGroup group) => group is { IsEmpty: true, Pending.Count: 0 } && _offsets.Of(group.Id).Count == 0;
+    private bool IsUnused(ClassicGroup group) => group is { IsEmpty: true, Pending.Count: 0 } && _offsets.HasNone(group.Id);
 
     private void NoteIfUnused(ClassicGroup group)
     {

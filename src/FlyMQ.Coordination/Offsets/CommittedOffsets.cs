@@ -1,5 +1,6 @@
 using System.Text;
 using FlyMQ.Coordination.Groups;
+using FlyMQ.Coordination.Transactions;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Coordinator;
 
@@ -39,6 +40,11 @@ internal sealed class CommittedOffsets(GroupOptions options, MemoryAccount memor
     /// <summary>The memory that all groups are charged for.</summary>
     public long MemoryBytes { get; private set; }
 
+    public PendingOffsets Pending { get; } = new(memory);
+
+    /// <summary>True if a group has no offset, neither a committed nor a pending one.</summary>
+    public bool HasNone(string group) => !_byGroup.ContainsKey(group) && !Pending.Has(group);
+
     public IReadOnlyDictionary<(string Topic, int Partition), OffsetCommitValue> Of(string group) => Find(group)?.All ?? None;
 
     /// <summary>Null when the group has committed nothing.</summary>
@@ -62,11 +68,13 @@ internal sealed class CommittedOffsets(GroupOptions options, MemoryAccount memor
     /// </param>
     /// <param name="effects">Takes the records.</param>
     /// <param name="context">The time, and the topics: one may have been deleted since the request came.</param>
+    /// <param name="producer">Set for offsets that count only when this producer's transaction commits.</param>
     /// <returns>
     /// UNKNOWN_SERVER_ERROR, as in Kafka, when the offsets fit no batch. Then there are no records: a request may name one partition a million times.
     /// </returns>
     public ErrorCode Commit(
-        string group, string clientHost, CommitSender sender, bool isMember, IReadOnlyList<OffsetToCommit> offsets, ErrorCode[] problems, Effects effects, ShardContext context)
+        string group, string clientHost, CommitSender sender, bool isMember, IReadOnlyList<OffsetToCommit> offsets, ErrorCode[] problems, Effects effects, ShardContext context,
+        ProducerIdentity? producer = null)
     {
         var bytes = 0L;
         var ofGroup = Find(group);
@@ -104,12 +112,14 @@ internal sealed class CommittedOffsets(GroupOptions options, MemoryAccount memor
 
             var value = new ReceivedOffset(sender.ConnectionId, sender.HasGone ? sender.BusySince : context.Timestamp)
             {
-                Offset = offset.Offset, LeaderEpoch = offset.LeaderEpoch, Metadata = offset.Metadata, CommitTimestamp = context.UnixMs, TopicId = offset.TopicId,
+                Offset = offset.Offset, LeaderEpoch = offset.LeaderEpoch, Metadata = offset.Metadata, TopicId = offset.TopicId,
+                CommitTimestamp = TimeOfCommit(group, offset, producer is null ? null : before, context.UnixMs),
                 ExpiresAtMs = offset.RetentionMs < 0 ? -1 : context.UnixMs + Math.Min(offset.RetentionMs, long.MaxValue - context.UnixMs),
             };
             // A request names the partitions of a topic in a row.
             var isNewTopic = before is null && (i == 0 || offsets[i - 1].Topic != offset.Topic) && (ofGroup is null || !Has(ofGroup, offset.Topic, offset.TopicId));
             var more = ofNewGroup + SizeOf(value) - SizeOf(before) + (isNewTopic ? SizeOfTopic(offset.Topic) : 0);
+            more += producer is null ? 0 : PendingOffsets.SizeOf(group, offset.Topic, value);
             // Room that an entry frees does not count. The request may name its partition again, and take it back.
             if (!memory.TryReserve(more, before is not null ? MemoryClaim.Known : isMember ? MemoryClaim.Admitted : MemoryClaim.New, payer))
             {
@@ -118,11 +128,25 @@ internal sealed class CommittedOffsets(GroupOptions options, MemoryAccount memor
             }
 
             ofNewGroup = 0;
-            effects.Records.Add(new OffsetRecord(group, offset.Topic, offset.Partition, value) { Payer = payer });
+            var record = new OffsetRecord(group, offset.Topic, offset.Partition, value) { Payer = payer };
+            effects.Records.Add(producer is { } inTransaction ? new TransactionalRecord(inTransaction, record) : record);
         }
 
         return ErrorCode.None;
     }
+
+    /// <summary>Takes in an offset whose transaction has committed, unless a later commit has replaced it.</summary>
+    public void ApplyPending(OffsetRecord record)
+    {
+        if (!(Of(record.Group).GetValueOrDefault((record.Topic, record.Partition))?.CommitTimestamp > record.Value!.CommitTimestamp))
+        {
+            Apply(record);
+        }
+    }
+
+    // The times of commits say which of them holds after a marker. Their places in the log cannot, because compaction appends records again.
+    private long TimeOfCommit(string group, in OffsetToCommit offset, OffsetCommitValue? replaced, long unixMs) =>
+        Math.Max(unixMs, Math.Max(replaced?.CommitTimestamp ?? 0, Pending.LatestTimestamp(group, offset.Topic, offset.Partition) + 1 ?? 0));
 
     /// <summary>KIP-496. Offsets of topics that the group still reads stay.</summary>
     public void Delete(string group, IReadOnlyList<(string Topic, int Partition)> offsets, HashSet<string> subscribed, ErrorCode[] problems, Effects effects, ShardContext context)
@@ -138,7 +162,7 @@ internal sealed class CommittedOffsets(GroupOptions options, MemoryAccount memor
             {
                 problems[i] = ErrorCode.GroupSubscribedToTopic;
             }
-            else if (committed.ContainsKey((topic, partition)) && deleted.Add((topic, partition)))
+            else if ((committed.ContainsKey((topic, partition)) || Pending.Has(group, topic, partition)) && deleted.Add((topic, partition)))
             {
                 effects.Records.Add(new OffsetRecord(group, topic, partition, null));
             }
@@ -171,7 +195,7 @@ internal sealed class CommittedOffsets(GroupOptions options, MemoryAccount memor
         foreach (var ((topic, partition), value) in committed)
         {
             var isExpired = context.UnixMs >= ExpiryOf(value, emptySinceMs) && !isRead(topic);
-            if (isExpired || IsOrphan(topic, value.TopicId, context.Topics))
+            if ((isExpired || IsOrphan(topic, value.TopicId, context.Topics)) && !Pending.Has(group, topic, partition))
             {
                 effects.Records.Add(new OffsetRecord(group, topic, partition, null));
                 left -= isExpired ? 1 : 0;
@@ -204,6 +228,11 @@ internal sealed class CommittedOffsets(GroupOptions options, MemoryAccount memor
     /// <summary>Takes in a record that was appended or loaded.</summary>
     public void Apply(OffsetRecord record)
     {
+        if (record.IsTombstone)
+        {
+            Pending.Forget(record.Group, record.Topic, record.Partition);
+        }
+
         if (record.Value is { } value)
         {
             if (!_byGroup.TryGetValue(record.Group, out var group))
@@ -244,6 +273,7 @@ internal sealed class CommittedOffsets(GroupOptions options, MemoryAccount memor
     /// <summary>The group was deleted.</summary>
     public void Forget(string group)
     {
+        Pending.Forget(group);
         if (_byGroup.Remove(group, out var known))
         {
             Charge(known, -SizeOf(group));
@@ -271,6 +301,7 @@ internal sealed class CommittedOffsets(GroupOptions options, MemoryAccount memor
             Charge(group, -group.Bytes);
         }
 
+        Pending.Clear();
         _byGroup.Clear();
         _groupsOf.Clear();
         RecordBytes = 0;

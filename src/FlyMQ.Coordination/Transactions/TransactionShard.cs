@@ -1,0 +1,283 @@
+using FlyMQ.Coordination.Groups;
+using FlyMQ.Protocol;
+
+namespace FlyMQ.Coordination.Transactions;
+
+/// <summary>The transactional ids of one partition of <c>__transaction_state</c>. Not thread-safe: one owner.</summary>
+/// <param name="takeProducerId">Gives a new producer id, or null while the node has none.</param>
+/// <param name="memory">Counts the ids of all shards; null when this is the only one.</param>
+public sealed class TransactionShard(
+    TransactionOptions options,
+    Func<long?> takeProducerId,
+    ITransactionListener listener,
+    GroupMemory? memory = null
+) : ICoordinatorShard
+{
+    /// <summary>The pause before the shard repeats a step of its own that has not come to an end.</summary>
+    private const int RetryMs = 500;
+
+    /// <summary>The memory of an id without its text, and of each partition in its transaction.</summary>
+    private const int IdBytes = 600,
+        PartitionBytes = 120;
+
+    private readonly Dictionary<string, Entry> _entries = new(StringComparer.Ordinal);
+    private readonly TransactionRules _rules = new(takeProducerId);
+    private readonly MemoryAccount _memory = new(memory ?? new GroupMemory(long.MaxValue));
+    private readonly Deadlines _deadlines = new();
+
+    public IReadOnlyCollection<string> Entries => _entries.Keys;
+
+    public long RecordBytes { get; private set; }
+
+    public long MemoryBytes { get; private set; }
+
+    public IEnumerable<(string Id, TransactionState State)> All =>
+        _entries.Select(entry => (entry.Key, entry.Value.State));
+
+    public TransactionState? Find(string id) => _entries.GetValueOrDefault(id)?.State;
+
+    /// <summary>InitProducerId. CONCURRENT_TRANSACTIONS until the former producer's transaction is over.</summary>
+    /// <param name="expected">The identity that the producer has now; None for a new producer.</param>
+    /// <param name="clientHost">Pays for the memory of a new id.</param>
+    public TransactionVerdict Init(
+        string id,
+        int timeoutMs,
+        ProducerIdentity expected,
+        Effects effects,
+        ShardContext context,
+        string clientHost = ""
+    ) =>
+        timeoutMs <= 0 || timeoutMs > options.MaxTimeoutMs
+            ? TransactionVerdict.Refused(ErrorCode.InvalidTransactionTimeout)
+            : Take(id, _rules.Init(Find(id), expected, timeoutMs, context.UnixMs), effects, clientHost);
+
+    public TransactionVerdict Add(
+        string id,
+        ProducerIdentity producer,
+        IReadOnlyCollection<(string Topic, int Partition)> partitions,
+        Effects effects,
+        ShardContext context
+    ) => Take(id, TransactionRules.Add(Find(id), producer, partitions, context.UnixMs), effects);
+
+    /// <summary>TRANSACTION_ABORTABLE unless the producer's transaction includes all of the partitions.</summary>
+    public TransactionVerdict Verify(
+        string id,
+        ProducerIdentity producer,
+        IEnumerable<(string Topic, int Partition)> partitions
+    )
+    {
+        var state = Find(id);
+        var verdict = TransactionRules.Verify(state, producer).Verdict;
+        return verdict.Error != ErrorCode.None || partitions.All(state!.Partitions.Contains)
+            ? verdict
+            : TransactionVerdict.Refused(ErrorCode.TransactionAbortable);
+    }
+
+    /// <summary>EndTxn. The outcome is final once its record is committed; the markers follow.</summary>
+    /// <param name="raisesEpoch">True under version 2 (KIP-890).</param>
+    public TransactionVerdict End(
+        string id,
+        ProducerIdentity producer,
+        bool commits,
+        bool raisesEpoch,
+        Effects effects,
+        ShardContext context
+    ) => Take(id, _rules.End(Find(id), producer, commits, raisesEpoch, context.UnixMs), effects);
+
+    /// <summary>Every partition of a transaction has committed its marker.</summary>
+    /// <param name="decided">The state that <see cref="ITransactionListener.Decided"/> was given.</param>
+    public void Complete(string id, TransactionState decided, Effects effects, ShardContext context)
+    {
+        if (
+            Find(id) is { IsEnding: true } state
+            && (state.Producer, state.Number) == (decided.Producer, decided.Number)
+        )
+        {
+            effects.Records.Add(new TransactionRecord(id, TransactionRules.Complete(state, context.UnixMs)));
+        }
+    }
+
+    public IEnumerable<CoordinatorRecord> RecordsOf(string entry) =>
+        Find(entry) is { } state ? [new TransactionRecord(entry, state)] : [];
+
+    public bool Holds(CoordinatorRecord record) =>
+        record is TransactionRecord held && ReferenceEquals(held.State, Find(held.Id));
+
+    public CoordinatorRecord? Decode(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? value) =>
+        TransactionRecord.Decode(key, value);
+
+    public void Load(CoordinatorRecord record, ShardContext context)
+    {
+        if (record is TransactionRecord loaded)
+        {
+            Store(loaded);
+        }
+    }
+
+    public void Apply(CoordinatorRecord record, ShardContext context, Effects effects)
+    {
+        var (id, state) = (TransactionRecord)record;
+        var before = Find(id);
+        Store((TransactionRecord)record);
+        // Further partitions do not put off the time-out.
+        if (before?.Status != TransactionStatus.Ongoing || state?.Status != TransactionStatus.Ongoing)
+        {
+            _deadlines.Set(id, state is null ? long.MaxValue : context.NowMs + TimeLeftMs(state, context.UnixMs));
+        }
+
+        if (state is { IsEnding: true })
+        {
+            AskForMarkers(id, effects);
+        }
+        else if (before is { IsEnding: true })
+        {
+            listener.Completed(before.Commits == true);
+        }
+    }
+
+    public void Loaded(ShardContext context)
+    {
+        foreach (var (id, state) in All)
+        {
+            _deadlines.Set(id, context.NowMs + (state.IsEnding ? 0 : TimeLeftMs(state, context.UnixMs)));
+        }
+    }
+
+    public IReadOnlyList<string> Due(ShardContext context) => _deadlines.Until(context.NowMs);
+
+    /// <summary>Aborts a transaction whose time is over, asks for markers again, or forgets an unused id.</summary>
+    public void Tick(string entry, Effects effects, ShardContext context)
+    {
+        if (Find(entry) is not { } state || _deadlines.Of(entry) > context.NowMs)
+        {
+            return;
+        }
+
+        // This deadline stays only if no record is appended.
+        _deadlines.Set(entry, context.NowMs + RetryMs);
+        if (state.IsEnding)
+        {
+            AskForMarkers(entry, effects);
+        }
+        else if (state.Status == TransactionStatus.Ongoing)
+        {
+            var aborted = TransactionRules.Fence(state, mayResume: true, context.UnixMs);
+            effects.Records.Add(new TransactionRecord(entry, aborted));
+            effects.Answer(() => listener.TimedOut(entry, state), static _ => { });
+        }
+        else
+        {
+            effects.Records.Add(new TransactionRecord(entry, null));
+        }
+    }
+
+    public long NextDeadlineMs()
+    {
+        _memory.Release();
+        return _deadlines.Next;
+    }
+
+    // The markers of a deleted topic are left out when they are due.
+    public IReadOnlyCollection<string> Orphaned(ShardContext context) => [];
+
+    // Ids expire by their deadlines.
+    public void Upkeep(string entry, Effects effects, ShardContext context) { }
+
+    // Only records change an id.
+    public void Restore(string entry, ErrorCode error, Effects effects, ShardContext context) { }
+
+    public void Abandon(ErrorCode error, Effects effects)
+    {
+        foreach (var (id, entry) in _entries)
+        {
+            _memory.Change(-BytesOf(id, entry.State), entry.Payer);
+            _deadlines.Set(id, long.MaxValue);
+        }
+
+        _entries.Clear();
+        _memory.Release();
+        (RecordBytes, MemoryBytes) = (0, 0);
+    }
+
+    private static long BytesOf(string id, TransactionState? state) =>
+        state is null
+            ? 0
+            : IdBytes + (sizeof(char) * (long)id.Length) + (PartitionBytes * (long)state.Partitions.Count);
+
+    // No marker may be written before the outcome is committed. If the commit fails, the next tick asks again.
+    private void AskForMarkers(string id, Effects effects)
+    {
+        var entry = _entries[id];
+        effects.Answer(
+            () =>
+            {
+                if (!entry.IsReplaced)
+                {
+                    listener.Decided(id, entry.State);
+                }
+            },
+            static _ => { }
+        );
+    }
+
+    // The time of day counts only for what has passed before a load. A clock that was set back cannot prolong it.
+    private long TimeLeftMs(TransactionState state, long unixMs)
+    {
+        if (state.IsEnding)
+        {
+            return RetryMs;
+        }
+
+        var (sinceMs, allowedMs) =
+            state.Status == TransactionStatus.Ongoing
+                ? (state.StartedMs, state.TimeoutMs)
+                : (state.UpdatedMs, options.IdExpirationMs);
+        return Math.Clamp(allowedMs - (unixMs - sinceMs), 0, allowedMs);
+    }
+
+    private TransactionVerdict Take(string id, Step step, Effects effects, string clientHost = "")
+    {
+        if (step.Next is not { } next)
+        {
+            return step.Verdict;
+        }
+
+        var known = _entries.GetValueOrDefault(id);
+        var payer = known?.Payer ?? GroupMemory.PayerOf(clientHost);
+        var claim = known is null ? MemoryClaim.New : MemoryClaim.Known;
+        if (!_memory.TryReserve(BytesOf(id, next) - BytesOf(id, known?.State), claim, payer))
+        {
+            return TransactionVerdict.Refused(ErrorCode.CoordinatorNotAvailable);
+        }
+
+        effects.Records.Add(new TransactionRecord(id, next) { Payer = payer });
+        return step.Verdict;
+    }
+
+    private void Store(TransactionRecord record)
+    {
+        var before = _entries.GetValueOrDefault(record.Id);
+        before?.IsReplaced = true;
+        var payer = before?.Payer ?? record.Payer;
+        var recordBytes = record.State is null ? 0 : record.Bytes;
+        var added = BytesOf(record.Id, record.State) - BytesOf(record.Id, before?.State);
+        _memory.Change(added, payer);
+        MemoryBytes += added;
+        RecordBytes += recordBytes - (before?.RecordBytes ?? 0);
+        if (record.State is { } state)
+        {
+            _entries[record.Id] = new Entry(state, payer, recordBytes);
+        }
+        else
+        {
+            _entries.Remove(record.Id);
+            _entries.ShrinkIfSparse();
+        }
+    }
+
+    private sealed record Entry(TransactionState State, string Payer, long RecordBytes)
+    {
+        /// <summary>Answers read it, on any thread.</summary>
+        public volatile bool IsReplaced;
+    }
+}
