@@ -128,6 +128,16 @@ groups:
           description: "Clients wait as long, even if none is there to show it. Runbook: see the processor time and the flushes on the dashboard, and /debug/slow on the port of the health checks."
           runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqcanaryslow"
 
+      - alert: FlyMQTransactionBlocksReaders
+        expr: flymq_transaction_blocking_seconds{job="flymq"} > 5 * 60
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Producer {{ $labels.producer_id }} ({{ $labels.transactional_id }}) has had a transaction open in {{ $labels.topic }}-{{ $labels.partition }} for {{ $value | humanizeDuration }}"
+          description: "Readers of committed records wait for it. Runbook: find the producer with flymq-cli transactions or kafka-transactions.sh, and end it or abort its transaction."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqtransactionblocksreaders"
+
       - alert: FlyMQConnectionsLeap
         expr: |
           flymq_server_connections_active{job="flymq"} > 100

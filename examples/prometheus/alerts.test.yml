@@ -295,6 +295,26 @@ tests:
               description: "Clients wait as long, even if none is there to show it. Runbook: see the processor time and the flushes on the dashboard, and /debug/slow on the port of the health checks."
               runbook_url: "/user/runbooks.md#flymqcanaryslow"
 
+  # FlyMQTransactionBlocksReaders: one transaction stays open; another producer commits every two minutes.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_transaction_blocking_seconds{job="flymq", instance="a:9094", topic="orders", partition="0", producer_id="7", transactional_id="billing"}'
+        values: '0+60x10'
+      - series: 'flymq_transaction_blocking_seconds{job="flymq", instance="a:9094", topic="orders", partition="1", producer_id="8", transactional_id="slow"}'
+        values: '60 120 60 120 60 120 60 120 60 120 60'
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: FlyMQTransactionBlocksReaders
+        exp_alerts: []
+      - eval_time: 8m
+        alertname: FlyMQTransactionBlocksReaders
+        exp_alerts:
+          - exp_labels: { severity: warning, job: flymq, instance: "a:9094", topic: orders, partition: "0", producer_id: "7", transactional_id: billing }
+            exp_annotations:
+              summary: "Producer 7 (billing) has had a transaction open in orders-0 for 8m 0s"
+              description: "Readers of committed records wait for it. Runbook: find the producer with flymq-cli transactions or kafka-transactions.sh, and end it or abort its transaction."
+              runbook_url: "/user/runbooks.md#flymqtransactionblocksreaders"
+
   # FlyMQConnectionsLeap: 200 connections where there were 50; another broker always has 200.
   - interval: 1m
     input_series:

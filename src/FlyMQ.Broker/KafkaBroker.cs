@@ -29,6 +29,7 @@ using FlyMQ.Broker.Requests.Quotas;
 using FlyMQ.Broker.Telemetry;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Broker.Tracing;
+using FlyMQ.Broker.Transactions;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Files;
 using FlyMQ.Metadata;
@@ -69,6 +70,7 @@ public sealed class KafkaBroker : IAsyncDisposable
     private readonly GroupMetrics _readers;
     private readonly LocalPartitions _local;
     private readonly GroupCoordinator _groups;
+    private readonly TransactionServices _transactions;
     private readonly Arrivals _arrivals;
     private readonly GroupLags _lags;
     private readonly LostRecords _lost;
@@ -95,6 +97,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         _readers = new GroupMetrics(_partitions.Traffic) { Owners = new PartitionOwners { Starts = new FetchStarts(parts.Work.FirstOffsets) } };
         var groupMetrics = parts.Nodes is null ? _readers : new GroupMetrics(_partitions.Traffic);
         _groups = new GroupCoordinator(parts.Metadata, parts.Logs, parts.Groups, parts.Work, groupMetrics, parts.Time, parts.Loggers);
+        _transactions = new TransactionServices(parts.NodeId, parts.Groups, _partitions, _groups, parts.Metadata, parts.Nodes, parts.Logs, parts.Work.GroupBacklogBytes / 4, parts.Time, parts.Loggers);
         var lagEvents = new LagEvents(parts.Loggers.CreateLogger("FlyMQ.Lag"));
         _registration = new Registration(parts.Metadata, parts.Time, new TopicEvents(parts.Loggers.CreateLogger("FlyMQ.Topics")));
         _arrivals = new Arrivals(_partitions, () => parts.Metadata.Image, OsFiles.Instance, parts.DataDir, parts.Time, lagEvents);
@@ -102,6 +105,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         _lags = new GroupLags(_partitions, _readers.Owners.Starts, _arrivals, parts.Time, lagEvents, others: OtherKnownGroups, max: parts.Work.LagPositions);
         _lost = new LostRecords(_partitions, _readers, _positions is null ? _groups.FiguresAsync : _positions.GroupsAsync, () => parts.Metadata.Image, parts.Time, lagEvents);
         _local.LeadershipChanged += _groups.OnLeadershipChanged;
+        _local.LeadershipChanged += _transactions.Coordinator.OnLeadershipChanged;
         _local.TopicDeleted += _groups.OnTopicDeleted;
         _cluster = parts.Nodes is { } nodes ? NewLifecycle(parts, nodes) : null;
         Telemetry = new ClientTelemetry(parts.Metadata, parts.Telemetry, parts.NodeId, parts.ClientMetrics, _heavy, parts.Time, Guid.NewGuid, parts.Loggers);
@@ -110,6 +114,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         _producing = new ProduceServices(lookup, parts.Logs, _heavy, parts.Time, parts.Tracing)
         {
             NodeId = parts.NodeId, Codecs = new CodecWork(parts.Time, parts.Work), Limits = parts.Work, Guard = parts.Guard, Threads = _memory.Requests.Turns.Wide,
+            Transactions = _transactions.Verifier,
         };
         _fetching = new FetchServices(lookup, _readers.Owners, parts.Fetch, new WaitingPartitions(_memory), parts.Time);
         _sessions = new FetchSessions(parts.Fetch.MaxSessions, parts.Time, Random.Shared) { MaxPartitions = parts.Work.SessionPartitions };
@@ -142,6 +147,11 @@ public sealed class KafkaBroker : IAsyncDisposable
 
     /// <summary>Partitions of <c>__consumer_offsets</c> whose groups are unavailable because they cannot be loaded or written.</summary>
     public int FailedGroupShards => _groups.FailedShards;
+
+    /// <summary>Partitions of <c>__transaction_state</c> whose ids are unavailable because they cannot be loaded or written.</summary>
+    public int FailedTransactionShards => _transactions.Coordinator.FailedShards;
+
+    public TransactionCounts Transactions => _transactions.Coordinator.Counts;
 
     /// <inheritdoc cref="GroupCoordinator.NearlyFullMemory"/>
     public string? NearlyFullGroupMemory => _groups.NearlyFullMemory;
@@ -286,6 +296,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         var drained = _listeners.DrainAsync(cancellation);
         await (_positions?.DisposeAsync() ?? ValueTask.CompletedTask).ConfigureAwait(false);
         await KeepGroupsAsync().ConfigureAwait(false);
+        await _transactions.DisposeAsync().ConfigureAwait(false);
         // Members that wait for a rebalance could wait for minutes, and fetches as long as they ask to. Both are answered now.
         await _groups.DisposeAsync().ConfigureAwait(false);
         await Task.WhenAny(drained, Task.Delay(AppendsInFlight, _parts.Time, cancellation)).ConfigureAwait(false);
@@ -309,6 +320,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         await _lags.DisposeAsync().ConfigureAwait(false);
         if (!_stopped)
         {
+            await _transactions.DisposeAsync().ConfigureAwait(false);
             await _groups.DisposeAsync().ConfigureAwait(false);
             await _arrivals.DisposeAsync().ConfigureAwait(false);
             await _local.DisposeAsync().ConfigureAwait(false);
@@ -378,10 +390,17 @@ public sealed class KafkaBroker : IAsyncDisposable
             .Add(new FetchHandler(_fetching, _sessions, parts.Tracing))
             .Add(new ListOffsetsHandler(_partitions, _heavy, parts.Metadata))
             .Add(new DeleteRecordsHandler(_partitions, parts.Metadata, parts.Audit))
-            .Add(new InitProducerIdHandler(new ProducerIds(parts.Metadata, parts.NodeId, Guid.NewGuid)))
+            .Add(new InitProducerIdHandler(_transactions.Ids, _transactions.Coordinator))
+            .Add(new AddPartitionsToTxnHandler(_transactions.Coordinator, parts.Metadata))
+            .Add(new AddOffsetsToTxnHandler(_transactions.Coordinator, _groups, creation))
+            .Add(new TxnOffsetCommitHandler(_groups, _transactions.Verifier, _partitions, parts.Metadata))
+            .Add(new EndTxnHandler(_transactions.Coordinator))
+            .Add(new WriteTxnMarkersHandler(_transactions.Markers, _transactions.Events))
+            .Add(new DescribeTransactionsHandler(_transactions.Coordinator))
+            .Add(new ListTransactionsHandler(_transactions.Coordinator, parts.Time))
             .Add(new ApiVersionsHandler(apis, parts.Metadata, parts.NodeId))
             .Add(new MetadataHandler(parts.Metadata, _local.Leaders, creation, () => parts.Topics.AutoCreate))
-            .Add(new FindCoordinatorHandler(parts.Metadata, _groups, creation, parts.NodeId))
+            .Add(new FindCoordinatorHandler(parts.Metadata, _groups, _transactions.Coordinator, creation, parts.NodeId))
             .Add(new JoinGroupHandler(_groups))
             .Add(_positions is null ? sync : new AssignmentTellingHandler(sync, _positions))
             .Add(new HeartbeatHandler(_groups))

@@ -168,7 +168,8 @@ internal sealed class GroupLags : IAsyncDisposable
         var view = partition.View;
         var records = view.HighWatermark.Value - offset;
         // A group whose offset lies below the log's start continues at the start.
-        return (Math.Clamp(records, 0, view.HighWatermark - view.LogStartOffset), Math.Max(0, -records), Offset.Max(new Offset(offset), view.LogStartOffset));
+        var next = Offset.Max(new Offset(offset), view.LogStartOffset);
+        return (Math.Clamp(records, 0, view.HighWatermark - view.LogStartOffset) - partition.SkippedBetween(next, view.HighWatermark), Math.Max(0, -records), next);
     }
 
     // Under the lock. Null if too many are remembered already.

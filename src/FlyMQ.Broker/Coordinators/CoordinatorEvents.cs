@@ -10,7 +10,7 @@ internal sealed partial class CoordinatorEvents(ILogger logger)
     [LoggerMessage(6000, LogLevel.Debug, "Loaded {Entries} entries of {Topic}-{Partition} from {Records} records in {ElapsedMs} ms.")]
     public partial void Loaded(string topic, int partition, int entries, long records, long elapsedMs);
 
-    [LoggerMessage(6001, LogLevel.Error, "The coordinator of {Topic}-{Partition} failed. Its groups are unavailable until it is loaded again, which is tried in {Seconds} s.")]
+    [LoggerMessage(6001, LogLevel.Error, "The coordinator of {Topic}-{Partition} failed. Its groups or transactional ids are unavailable until it is loaded again, which is tried in {Seconds} s.")]
     public partial void ShardFailed(Exception exception, string topic, int partition, int seconds);
 
     [LoggerMessage(6002, LogLevel.Warning, "A decision about {Entry} could not be appended to {Topic}-{Partition}: {Error}. Its request is refused.")]

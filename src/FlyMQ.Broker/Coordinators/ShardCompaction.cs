@@ -93,6 +93,11 @@ internal sealed class ShardCompaction(ShardLog log, CoordinatorEvents events)
             }
 
             Begin(shard);
+            // All at once: a marker that came first would commit records which only the old part of the log has.
+            if (Append([.. shard.PendingRecords]) is var error and not ErrorCode.None)
+            {
+                return End(error);
+            }
         }
 
         return _state switch
@@ -171,20 +176,30 @@ internal sealed class ShardCompaction(ShardLog log, CoordinatorEvents events)
             return Progress.Waits;
         }
 
-        var before = log.Bytes;
         var piece = NextPiece(shard);
+        if (Append(piece) is var error and not ErrorCode.None)
+        {
+            return End(error);
+        }
+
+        _state = piece.Count == 0 ? State.Settling : State.Appending;
+        return Progress.GoesOn;
+    }
+
+    private ErrorCode Append(List<CoordinatorRecord> piece)
+    {
+        var before = log.Bytes;
         foreach (var batch in piece.Count == 0 ? [] : log.Encode(piece, maySplit: true))
         {
             if (log.Append(batch, AppendOrigin.Compaction) is var error and not ErrorCode.None)
             {
-                return End(error);
+                return error;
             }
         }
 
         // What replaced the records that were left out has to outlive a crash as well.
         _unsettled = (log.Required, _unsettled.Bytes + log.Bytes - before);
-        _state = piece.Count == 0 ? State.Settling : State.Appending;
-        return Progress.GoesOn;
+        return ErrorCode.None;
     }
 
     private Progress DeleteOnceSettled()

@@ -1,5 +1,6 @@
 using System.Buffers;
 using FlyMQ.Coordination;
+using FlyMQ.Coordination.Transactions;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
@@ -100,17 +101,22 @@ internal sealed class ShardLog(Partition partition, LeaderEpoch epoch, TimeProvi
         return (maySplit ? largest : sum) > MaxRecordBytes;
     }
 
-    /// <summary>Makes batches of records: one, or as many as the partition's limits ask for when they may be split.</summary>
+    /// <summary>Makes batches of records: one, or as many as the partition's limits ask for when they may be split. The records of each transaction have batches of their own.</summary>
     /// <exception cref="ArgumentException">A record holds more than its format can say.</exception>
     public IReadOnlyList<EncodedBatch> Encode(List<CoordinatorRecord> records, bool maySplit)
     {
+        if (records is [MarkerRecord { Marker: var marker }])
+        {
+            return [new EncodedBatch([], 0, 1) { Marker = marker }];
+        }
+
         var limit = maySplit ? MaxRecordBytes : int.MaxValue;
         var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         var batches = new List<EncodedBatch>(1);
         var compresses = records.Count >= CompressedTombstones && records.TrueForAll(static record => record.IsTombstone);
         // Clients may read the topic, and gzip is the only codec that all of them have.
         var codec = compresses ? CompressionType.Gzip : CompressionType.None;
-        var builder = new RecordBatchBuilder { Compression = codec };
+        var builder = BuilderFor(records[0], codec);
         try
         {
             var first = 0;
@@ -119,11 +125,11 @@ internal sealed class ShardLog(Partition partition, LeaderEpoch epoch, TimeProvi
                 var (key, value) = records[i].Encode();
                 // Lengths and deltas of a record take less than this.
                 var size = key.Length + (value?.Length ?? 0) + (8 * Varint.MaxSize);
-                if (i > first && builder.UncompressedSize + size > limit)
+                if (i > first && (builder.UncompressedSize + size > limit || ProducerOf(records[i]) != ProducerOf(records[first])))
                 {
                     batches.Add(new EncodedBatch(builder.Build(), first, i - first));
                     builder.Dispose();
-                    (builder, first) = (new RecordBatchBuilder { Compression = codec }, i);
+                    (builder, first) = (BuilderFor(records[i], codec), i);
                 }
 
                 builder.Append(nowMs, key, value);
@@ -139,14 +145,18 @@ internal sealed class ShardLog(Partition partition, LeaderEpoch epoch, TimeProvi
     }
 
     /// <summary>Appends a batch whole, or not at all.</summary>
-    public ErrorCode Append(EncodedBatch batch, AppendOrigin origin = AppendOrigin.Coordinator)
+    /// <remarks>A marker that comes too late succeeds, and leaves <see cref="Required"/> as it is.</remarks>
+    public ErrorCode Append(EncodedBatch batch, AppendOrigin origin = AppendOrigin.Coordinator, TransactionGuard? transaction = null)
     {
-        var outcome = partition.Append(new ReadOnlySequence<byte>(batch.Bytes), new AppendOptions(-1, Origin: origin, Epoch: epoch));
-        if (outcome.Error == ErrorCode.None)
+        var outcome = batch.Marker is { } marker
+            ? partition.AppendMarker(marker, epoch)
+            : partition.Append(new ReadOnlySequence<byte>(batch.Bytes), new AppendOptions(-1, Origin: origin, Epoch: epoch) { Transaction = transaction });
+        if (outcome.Error == ErrorCode.None && outcome.BaseOffset >= Offset.Zero)
         {
+            var bytes = batch.Marker is null ? batch.Bytes.Length : MarkerRecord.BatchBytes;
             Required = outcome.Required;
-            Bytes += batch.Bytes.Length;
-            _unsettledBytes += batch.Bytes.Length;
+            Bytes += bytes;
+            _unsettledBytes += bytes;
         }
 
         return outcome.Error;
@@ -176,8 +186,19 @@ internal sealed class ShardLog(Partition partition, LeaderEpoch epoch, TimeProvi
     /// <summary>Has the log start at an offset. Later records say all that those before it have said.</summary>
     public async Task<ErrorCode> DeleteBelowAsync(Offset start) => (await partition.DeleteRecordsAsync(start, AppendOrigin.Coordinator).ConfigureAwait(false)).Error;
 
+    private static ProducerIdentity ProducerOf(CoordinatorRecord record) => (record as TransactionalRecord)?.Producer ?? ProducerIdentity.None;
+
+    private static RecordBatchBuilder BuilderFor(CoordinatorRecord record, CompressionType codec) =>
+        new() { Compression = codec, IsTransactional = record is TransactionalRecord, ProducerId = ProducerOf(record).Id, ProducerEpoch = ProducerOf(record).Epoch };
+
     private long Apply(ICoordinatorShard shard, ReadOnlyMemory<byte> batch, in RecordBatchHeader header, ShardContext context)
     {
+        if (header.IsControl && ControlRecord.TryReadMarker(batch, header, out var commits, out var coordinatorEpoch))
+        {
+            shard.Load(new MarkerRecord(new TransactionMarker(header.ProducerId, header.ProducerEpoch, commits, coordinatorEpoch)), context);
+            return 1;
+        }
+
         var records = 0L;
         using var opened = OpenedBatch.Open(batch, header, int.MaxValue);
         foreach (var record in opened.Records)
@@ -188,7 +209,7 @@ internal sealed class ShardLog(Partition partition, LeaderEpoch epoch, TimeProvi
                 var value = record.IsValueNull ? (ReadOnlyMemory<byte>?)null : record.Value.ToArray();
                 if (shard.Decode(record.Key.ToArray(), value) is { } decoded)
                 {
-                    shard.Load(decoded, context);
+                    shard.Load(header.IsTransactional ? new TransactionalRecord(new ProducerIdentity(header.ProducerId, header.ProducerEpoch), decoded) : decoded, context);
                 }
                 else
                 {
@@ -210,4 +231,8 @@ internal sealed class ShardLog(Partition partition, LeaderEpoch epoch, TimeProvi
 /// <param name="Bytes">A record batch.</param>
 /// <param name="First">The index of its first record in the decision.</param>
 /// <param name="Count">How many records it has.</param>
-internal readonly record struct EncodedBatch(byte[] Bytes, int First, int Count);
+internal readonly record struct EncodedBatch(byte[] Bytes, int First, int Count)
+{
+    /// <summary>Set in place of the bytes for the end of a transaction.</summary>
+    public TransactionMarker? Marker { get; init; }
+}

@@ -81,14 +81,21 @@ internal sealed class ShardRequests<TShard>(ShardLog log, ShardBacklogMemory wai
 
     private ErrorCode AppendAndApply(TShard shard, in ShardWork<TShard> work, EncodedBatch batch, Effects effects, ShardContext context)
     {
-        var error = log.Append(batch);
+        var before = log.Required;
+        var error = log.Append(batch, transaction: work.Transaction);
+        if (error is ErrorCode.InvalidProducerEpoch or ErrorCode.InvalidTxnState or ErrorCode.TransactionCoordinatorFenced)
+        {
+            // The writer has been fenced, which is no fault of the log.
+            return error;
+        }
+
         if (error != ErrorCode.None)
         {
             events.AppendFailed(log.Topic, log.Partition, work.Entry, error);
             return error;
         }
 
-        for (var i = batch.First; i < batch.First + batch.Count; i++)
+        for (var i = batch.First; i < batch.First + batch.Count && log.Required > before; i++)
         {
             shard.Apply(effects.Records[i], context, effects);
         }

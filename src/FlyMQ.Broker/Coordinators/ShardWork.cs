@@ -1,5 +1,6 @@
 using System.Net;
 using FlyMQ.Coordination;
+using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 
 namespace FlyMQ.Broker.Coordinators;
@@ -20,6 +21,9 @@ internal readonly record struct ShardWork<TShard>(
 
     /// <summary>The member that the request claims to come from, or the empty string. If the entry has it, its deadlines wait for the request. They always do for null.</summary>
     public string? Member { get; init; }
+
+    /// <summary>Lets the decision's transactional records into the log.</summary>
+    public TransactionGuard? Transaction { get; init; }
 
     public bool IsAbandoned => Abandoned.IsCancellationRequested;
 

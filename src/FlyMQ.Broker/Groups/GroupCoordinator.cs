@@ -7,6 +7,7 @@ using FlyMQ.Broker.Topics;
 using FlyMQ.Coordination;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Coordination.Groups.Classic;
+using FlyMQ.Coordination.Transactions;
 using FlyMQ.Metadata;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
@@ -30,6 +31,8 @@ public sealed record CoordinatorOptions
     /// <summary>The memory that the committed offsets of all groups may take.</summary>
     public long OffsetMemoryBytes { get; init; } = 1L << 30;
 
+    public TransactionOptions Transactions { get; init; } = new();
+
     public int CommitTimeoutMs { get; init; } = 5000;
 
     public long ExpirationCheckIntervalMs { get; init; } = 600_000;
@@ -39,7 +42,7 @@ public sealed record CoordinatorOptions
 /// The groups that this node coordinates: one shard for each partition of <c>__consumer_offsets</c> that it leads; a group belongs to the partition that its id
 /// hashes to, as in Kafka.
 /// </summary>
-internal sealed class GroupCoordinator : IAsyncDisposable
+internal sealed partial class GroupCoordinator : IAsyncDisposable
 {
     /// <summary>The most groups that a shard decides on at once. Other requests wait for some milliseconds meanwhile.</summary>
     private const int AskedTogether = 5000;
@@ -211,7 +214,7 @@ internal sealed class GroupCoordinator : IAsyncDisposable
         var bytes = terms.Bytes + WorkBytes + (sizeof(char) * ((groupId?.Length ?? 0) + terms.Member.Length));
         var work = new ShardWork<GroupShard>(groupId, question.Decide, question.Fail, terms.MayAppend, bytes, terms.EndsWithClient ? abandoned : CancellationToken.None, terms.IsForAnswer)
         {
-            Network = terms.Request.Client.Network, Member = terms.Member,
+            Network = terms.Request.Client.Network, Member = terms.Member, Transaction = terms.Transaction,
         };
         try
         {
@@ -398,6 +401,8 @@ internal sealed class GroupCoordinator : IAsyncDisposable
         public bool EndsWithClient { get; init; } = true;
 
         public string Member { get; init; } = "";
+
+        public TransactionGuard? Transaction { get; init; }
     }
 
     /// <summary>The shards of groups that load at a time. A load passes through its shard's history, and the shard may once have had all the memory of groups. Loads get half of the memory.</summary>

@@ -66,7 +66,7 @@ internal sealed class RequestTurns(long requestMemoryBytes)
 
     /// <summary>Whether a request is good for nothing but its answer.</summary>
     public static bool OnlyAsks(ApiKey api) =>
-        api is ApiKey.Fetch or ApiKey.ListOffsets or ApiKey.OffsetFetch or ApiKey.DescribeGroups or ApiKey.ListGroups || Listings.Contains(api);
+        api is ApiKey.Fetch or ApiKey.ListOffsets or ApiKey.OffsetFetch or ApiKey.DescribeGroups or ApiKey.ListGroups or ApiKey.DescribeTransactions or ApiKey.ListTransactions || Listings.Contains(api);
 
     /// <summary>Whether clients send such a request last, and may close without waiting for its answer.</summary>
     public static bool OutlastsClient(ApiKey api) => api is ApiKey.Produce or ApiKey.OffsetCommit or ApiKey.Heartbeat or ApiKey.LeaveGroup;

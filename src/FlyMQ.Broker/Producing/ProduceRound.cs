@@ -15,7 +15,7 @@ using PartitionProduceResponse = FlyMQ.Protocol.Messages.Data.ProduceResponse.Pa
 namespace FlyMQ.Broker.Producing;
 
 /// <summary>One produce: appends its batches in the order of the request, waits until they are as safe as <c>acks</c> asks, and makes the answer.</summary>
-internal sealed class ProduceRound(ProduceServices services, ProduceRequest request, RequestContext context)
+internal sealed partial class ProduceRound(ProduceServices services, ProduceRequest request, RequestContext context)
 {
     private const short TopicIdsSince = 13, ZstdSince = 7, BatchesSince = 3;
 
@@ -105,6 +105,11 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         {
             // The client may have gone while the request waited, and written newer records since.
             CancellationOf(request, context).ThrowIfCancellationRequested();
+        }
+
+        if (request.TransactionalId is { } transactionalId)
+        {
+            await VerifyTransactionAsync(transactionalId).ConfigureAwait(false);
         }
 
         var turnBegan = services.Time.GetTimestamp();
@@ -217,7 +222,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
         try
         {
             await ClaimMemoryAsync(partition is null ? 0 : batch.Length).ConfigureAwait(false);
-            answer = partition is null ? Failed(data.Index, error, message) : TryAppendPlain(partition, batch) ?? await AppendWithCodecAsync(partition, batch).ConfigureAwait(false);
+            answer = partition is null ? Failed(data.Index, error, message) : RefusalOfCoordinator(partition, batch) ?? TryAppendPlain(partition, batch) ?? await AppendWithCodecAsync(partition, batch).ConfigureAwait(false);
         }
         catch (NoMemoryException e)
         {
@@ -365,9 +370,9 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
     private (ErrorCode Error, string? Message) Find(ProduceRequest.TopicProduceData topic, int index, out Partition? partition)
     {
         partition = null;
-        if (request.TransactionalId is not null)
+        if (_isTransactionDenied)
         {
-            return (ErrorCode.TransactionalIdAuthorizationFailed, "FlyMQ has no transactions yet.");
+            return (ErrorCode.TransactionalIdAuthorizationFailed, null);
         }
 
         if (context.Version < BatchesSince)
@@ -393,6 +398,7 @@ internal sealed class ProduceRound(ProduceServices services, ProduceRequest requ
             Network = context.Client.Network,
             Connection = context.Client.ConnectionId,
             DiskWasFull = DiskWasFull(),
+            Transaction = GuardOf(partition),
             MaxRewrittenBytes = services.Limits.RewrittenBytes,
             MaxOpenedBytes = services.Limits.OpenedBytes,
         };

@@ -2,6 +2,7 @@ using FlyMQ.Broker.Guarding;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Broker.Tracing;
+using FlyMQ.Broker.Transactions;
 using FlyMQ.Storage;
 
 namespace FlyMQ.Broker.Producing;
@@ -10,6 +11,9 @@ namespace FlyMQ.Broker.Producing;
 internal sealed record ProduceServices(PartitionLookup Lookup, ILogStore Logs, HeavyWork Heavy, TimeProvider Time, RequestTracing? Tracing)
 {
     public int NodeId { get; init; }
+
+    /// <summary>Null where no transaction can begin.</summary>
+    public TransactionVerifier? Transactions { get; init; }
 
     public CodecWork Codecs { get; init; } = new(Time, WorkLimits.Plenty);
 

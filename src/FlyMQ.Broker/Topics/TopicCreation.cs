@@ -18,7 +18,12 @@ internal sealed class TopicCreation(IMetadataQuorum metadata, TopicProposals pro
     public int NewPartitionsOf(string topic) =>
         _underWay.ContainsKey(topic) || metadata.Image.TopicOrNull(topic) is not null || !MayBeAskedFor(topic) || topic == TopicNames.ConsumerOffsets ? 0 : defaults.NumPartitions;
 
-    public async ValueTask<ErrorCode> EnsureAsync(string topic, AuditOrigin by, CancellationToken cancellation)
+    public ValueTask<ErrorCode> EnsureAsync(string topic, AuditOrigin by, CancellationToken cancellation) =>
+        topic == TopicNames.TransactionState && metadata.Image.TopicOrNull(topic) is null ? ValueTask.FromResult(ErrorCode.InvalidTopicException) : EnsureAnyAsync(topic, by, cancellation);
+
+    public ValueTask<ErrorCode> EnsureTransactionStateAsync(CancellationToken cancellation) => EnsureAnyAsync(TopicNames.TransactionState, AuditOrigin.Broker, cancellation);
+
+    private async ValueTask<ErrorCode> EnsureAnyAsync(string topic, AuditOrigin by, CancellationToken cancellation)
     {
         // The image shows a topic before its partitions are there: a caller that comes in between waits for the creation that is under way.
         if (metadata.Image.TopicOrNull(topic) is not null && !_underWay.ContainsKey(topic))
@@ -46,22 +51,23 @@ internal sealed class TopicCreation(IMetadataQuorum metadata, TopicProposals pro
 
     private async Task<ErrorCode> CreateAsync(string topic, AuditOrigin by)
     {
-        if (!MayBeAskedFor(topic))
+        var isTransactions = topic == TopicNames.TransactionState;
+        if (!isTransactions && !MayBeAskedFor(topic))
         {
             return ErrorCode.InvalidTopicException;
         }
 
         var image = metadata.Image;
-        var isOffsets = topic == TopicNames.ConsumerOffsets;
+        var isInternal = isTransactions || topic == TopicNames.ConsumerOffsets;
         // It cannot get more replicas later, so it waits for nodes that have not registered yet.
-        var replicas = isOffsets ? Math.Min(defaults.OffsetsReplicationFactor, Math.Max(1, metadata.Voters.Length)) : defaults.ReplicationFactor;
-        if (ReplicaPlacement.Place(image, image.PartitionCount, isOffsets ? defaults.OffsetsPartitions : defaults.NumPartitions, replicas) is not { } assignments)
+        var replicas = isInternal ? Math.Min(defaults.OffsetsReplicationFactor, Math.Max(1, metadata.Voters.Length)) : defaults.ReplicationFactor;
+        if (ReplicaPlacement.Place(image, image.PartitionCount, isTransactions ? defaults.TransactionPartitions : isInternal ? defaults.OffsetsPartitions : defaults.NumPartitions, replicas) is not { } assignments)
         {
             return ErrorCode.InvalidReplicationFactor;
         }
 
-        var configs = isOffsets ? InternalTopics.OffsetsConfigs(defaults) : ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
-        var outcomes = await proposals.CreateAsync([new NewTopic(newId(), topic, isOffsets, assignments, configs)], isOffsets ? AuditOrigin.Broker : by, CancellationToken.None).ConfigureAwait(false);
+        var configs = isInternal ? InternalTopics.OffsetsConfigs(defaults) : ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
+        var outcomes = await proposals.CreateAsync([new NewTopic(newId(), topic, isInternal, assignments, configs)], isInternal ? AuditOrigin.Broker : by, CancellationToken.None).ConfigureAwait(false);
         var (error, message) = outcomes[0];
         if (error == ErrorCode.TopicAlreadyExists)
         {
@@ -70,9 +76,9 @@ internal sealed class TopicCreation(IMetadataQuorum metadata, TopicProposals pro
         }
 
         // Clients only hear that there is no coordinator, and they ask many times a second. So the log says why, once for each kind of error.
-        if (isOffsets && Interlocked.Exchange(ref _lastOfOffsets, error) != error && error != ErrorCode.None)
+        if (isInternal && Interlocked.Exchange(ref _lastOfOffsets, error) != error && error != ErrorCode.None)
         {
-            _events.CannotCreateOffsets(topic, message ?? error.ToString());
+            _events.CannotCreateOffsets(isTransactions ? "Transactions" : "Consumer groups", topic, message ?? error.ToString());
         }
 
         return error;

@@ -18,4 +18,7 @@ public sealed record TopicDefaults
     public short OffsetsReplicationFactor { get; init; } = 3;
 
     public int OffsetsSegmentBytes { get; init; } = 104_857_600;
+
+    /// <summary>The partitions of <c>__transaction_state</c>. It has the replicas and segments of <c>__consumer_offsets</c>.</summary>
+    public int TransactionPartitions { get; init; } = GroupOptions.UsualShards;
 }

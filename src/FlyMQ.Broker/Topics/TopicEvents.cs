@@ -20,8 +20,8 @@ internal sealed partial class TopicEvents(ILogger logger)
     [LoggerMessage(4504, LogLevel.Warning, "{Logs} logs that the metadata does not know could not all be set aside. They stay in the topics folder and are not served. {Message}")]
     public partial void CannotSetAside(int logs, string message);
 
-    [LoggerMessage(4505, LogLevel.Warning, "Consumer groups do not work yet, because {Topic} cannot be created. The next request for a coordinator tries again. {Message}")]
-    public partial void CannotCreateOffsets(string topic, string message);
+    [LoggerMessage(4505, LogLevel.Warning, "{Feature} do not work yet, because {Topic} cannot be created. The next request for a coordinator tries again. {Message}")]
+    public partial void CannotCreateOffsets(string feature, string topic, string message);
 
     [LoggerMessage(4506, LogLevel.Warning, "The broker starts under its last registration, and registers again when there is room. {Reason}")]
     public partial void RegistersLater(string? reason);

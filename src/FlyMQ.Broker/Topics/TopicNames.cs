@@ -7,6 +7,7 @@ internal static class TopicNames
 {
     public const int MaxLength = KafkaLimits.LongestTopicName;
     public const string ConsumerOffsets = "__consumer_offsets";
+    public const string TransactionState = "__transaction_state";
 
     /// <summary>The name of the metadata log in DescribeQuorum. No topic may have it.</summary>
     public const string ClusterMetadata = "__cluster_metadata";

@@ -30,6 +30,7 @@ internal static class GroupKeys
     {
         MemberMemoryBytes = values.Get(MemberMemoryBytes),
         OffsetMemoryBytes = values.Get(OffsetKeys.MemoryBytes),
+        Transactions = TransactionKeys.Read(values),
         CommitTimeoutMs = values.Get(OffsetKeys.CommitTimeoutMs),
         ExpirationCheckIntervalMs = values.Get(OffsetKeys.RetentionCheckIntervalMs),
         Groups = new GroupOptions

@@ -38,6 +38,7 @@ internal static class TopicKeys
         AllowDelete = values.Get(AllowDelete),
         NumPartitions = values.Get(NumPartitions),
         ReplicationFactor = (short)values.Get(DefaultReplicationFactor),
+        TransactionPartitions = values.Get(TransactionKeys.TopicNumPartitions),
         OffsetsPartitions = values.Get(OffsetKeys.TopicNumPartitions),
         OffsetsReplicationFactor = (short)values.Get(OffsetKeys.TopicReplicationFactor),
         OffsetsSegmentBytes = values.Get(OffsetKeys.TopicSegmentBytes),

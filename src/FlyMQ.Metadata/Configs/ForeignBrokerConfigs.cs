@@ -45,7 +45,7 @@ internal static class ForeignBrokerConfigs
         NotYet("remote.log.reader.threads", Int, "10", AtLeast(1), "Threads that read from tiered storage."),
         NotYet("replica.alter.log.dirs.io.max.bytes.per.second", Long, null, AtLeast(0), "The most bytes a second that replicas are moved between folders."),
         NotYet("share.coordinator.cached.buffer.max.bytes", Int, "1048588", AtLeast(524288), "The buffer that the share coordinator keeps, in bytes."),
-        NotYet("transaction.partition.verification.enable", ConfigType.Boolean, "true", Any, "Whether a partition asks if a transaction is under way before it takes its records."),
+        Never("transaction.partition.verification.enable", ConfigType.Boolean, "true", Any, "Whether a partition asks if a transaction is under way before it takes its records. FlyMQ always asks."),
     ];
 
     private static ConfigKey Never(string name, ConfigType type, string? @default, ConfigRule rule, string about) => new(name, type, @default, rule, about) { NoEffect = true };

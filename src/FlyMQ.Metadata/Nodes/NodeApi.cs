@@ -34,6 +34,12 @@ public enum NodeApi : short
     /// <summary>A node reads another node's audit trail.</summary>
     AuditQuery = 23,
 
+    /// <summary>A partition's leader asks a coordinator whether a transaction includes the partition.</summary>
+    VerifyTransaction = 50,
+
+    /// <summary>A coordinator has the leader of some partitions write a transaction's marker.</summary>
+    WriteMarkers = 51,
+
     /// <summary>A node that stops has another one record that in its audit trail.</summary>
     RecordLeave = 30,
 

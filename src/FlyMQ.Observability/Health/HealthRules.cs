@@ -164,6 +164,9 @@ internal static class HealthRules
         { FailedGroupShards: > 0 and var failed } => new Problem(
             "groups_unavailable",
             string.Create(CultureInfo.InvariantCulture, $"The groups of {failed} partition(s) of __consumer_offsets cannot be loaded or written; the broker's log says why.")),
+        { FailedTransactionShards: > 0 and var failed } => new Problem(
+            "groups_unavailable",
+            string.Create(CultureInfo.InvariantCulture, $"The transactional ids of {failed} partition(s) of __transaction_state cannot be loaded or written; the broker's log says why.")),
         { NearlyFullGroupMemory: { } key } => new Problem(
             "group_memory_high", $"Groups take over 90 % of {key}. At the limit new groups are refused. Delete groups that are not needed, or raise that setting.", Severe: false),
         _ => null,
@@ -171,7 +174,7 @@ internal static class HealthRules
 
     // While one partition of __consumer_offsets works, its groups need the broker. A full disk may be why none does.
     private static Problem? OfAllGroups(Problem? groups, HealthFacts facts) =>
-        groups is { Severe: true } && facts.Serving is { StorageFull: false } serving && serving.FailedGroupShards >= serving.GroupShards ? groups : null;
+        groups is { Severe: true } && facts.Serving is { StorageFull: false, FailedGroupShards: > 0 } serving && serving.FailedGroupShards >= serving.GroupShards ? groups : null;
 
     private static Problem? ConnectionsProblem(HealthFacts facts) => ConnectionLimitProblem(facts) switch
     {

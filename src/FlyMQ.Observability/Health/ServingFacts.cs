@@ -26,6 +26,9 @@ public sealed record ServingFacts
     /// <summary>Partitions of <c>__consumer_offsets</c> whose groups are unavailable because they cannot be loaded or written.</summary>
     public int FailedGroupShards { get; init; }
 
+    /// <summary>The same for the partitions of <c>__transaction_state</c>.</summary>
+    public int FailedTransactionShards { get; init; }
+
     /// <summary>The configuration key of a limit on the groups' memory that is nearly reached; null if there is none.</summary>
     public string? NearlyFullGroupMemory { get; init; }
 

@@ -15,7 +15,7 @@ public sealed class EveryApiTests(GuardedBroker broker, SuperUserBroker super) :
     /// <summary>They answer everybody. A list leaves out what its client may not see.</summary>
     private static readonly ApiKey[] Open =
     [
-        ApiKey.ApiVersions, ApiKey.SaslHandshake, ApiKey.SaslAuthenticate, ApiKey.GetTelemetrySubscriptions, ApiKey.PushTelemetry, ApiKey.ListGroups, ApiKey.DescribeCluster,
+        ApiKey.ApiVersions, ApiKey.SaslHandshake, ApiKey.SaslAuthenticate, ApiKey.GetTelemetrySubscriptions, ApiKey.PushTelemetry, ApiKey.ListGroups, ApiKey.ListTransactions, ApiKey.DescribeCluster,
         ApiKey.CreateDelegationToken, ApiKey.RenewDelegationToken, ApiKey.ExpireDelegationToken, ApiKey.DescribeDelegationToken,
     ];
 

@@ -217,16 +217,6 @@ public sealed class ProduceTests(TestBroker broker) : IClassFixture<TestBroker>
     }
 
     [Fact]
-    public async Task A_transactional_id_is_refused_for_good()
-    {
-        await using var client = await broker.ConnectAsync();
-        await client.CreateAsync("transactional");
-        var request = Produce("transactional", Batches.Of("a"));
-        request.TransactionalId = "t";
-        Assert.Equal(ErrorCode.TransactionalIdAuthorizationFailed, (await client.AskAsync(request, 12)).Responses[0].PartitionResponses[0].ErrorCode);
-    }
-
-    [Fact]
     public async Task Partitions_succeed_and_fail_each_for_itself()
     {
         await using var client = await broker.ConnectAsync();

@@ -40,10 +40,12 @@ public sealed class ApiVersionsTests(TestBroker broker) : IClassFixture<TestBrok
             [
                 ApiKey.Produce, ApiKey.Fetch, ApiKey.ListOffsets, ApiKey.Metadata, ApiKey.OffsetCommit, ApiKey.OffsetFetch, ApiKey.FindCoordinator, ApiKey.JoinGroup,
                 ApiKey.Heartbeat, ApiKey.LeaveGroup, ApiKey.SyncGroup, ApiKey.DescribeGroups, ApiKey.ListGroups, ApiKey.SaslHandshake, ApiKey.ApiVersions,
-                ApiKey.CreateTopics, ApiKey.DeleteTopics, ApiKey.DeleteRecords, ApiKey.InitProducerId, ApiKey.OffsetForLeaderEpoch, ApiKey.DescribeAcls,
+                ApiKey.CreateTopics, ApiKey.DeleteTopics, ApiKey.DeleteRecords, ApiKey.InitProducerId, ApiKey.OffsetForLeaderEpoch,
+                ApiKey.AddPartitionsToTxn, ApiKey.AddOffsetsToTxn, ApiKey.EndTxn, ApiKey.WriteTxnMarkers, ApiKey.TxnOffsetCommit, ApiKey.DescribeAcls,
                 ApiKey.CreateAcls, ApiKey.DeleteAcls, ApiKey.DescribeConfigs, ApiKey.AlterConfigs, ApiKey.DescribeLogDirs, ApiKey.SaslAuthenticate, ApiKey.CreatePartitions, ApiKey.CreateDelegationToken, ApiKey.RenewDelegationToken, ApiKey.ExpireDelegationToken, ApiKey.DescribeDelegationToken, ApiKey.DeleteGroups, ApiKey.ElectLeaders,
                 ApiKey.IncrementalAlterConfigs, ApiKey.ListPartitionReassignments, ApiKey.OffsetDelete, ApiKey.DescribeClientQuotas, ApiKey.AlterClientQuotas,
-                ApiKey.DescribeUserScramCredentials, ApiKey.AlterUserScramCredentials, ApiKey.DescribeQuorum, ApiKey.DescribeCluster, ApiKey.DescribeProducers, ApiKey.UnregisterBroker, ApiKey.GetTelemetrySubscriptions,
+                ApiKey.DescribeUserScramCredentials, ApiKey.AlterUserScramCredentials, ApiKey.DescribeQuorum, ApiKey.DescribeCluster, ApiKey.DescribeProducers, ApiKey.UnregisterBroker,
+                ApiKey.DescribeTransactions, ApiKey.ListTransactions, ApiKey.GetTelemetrySubscriptions,
                 ApiKey.PushTelemetry, ApiKey.ListConfigResources, ApiKey.DescribeTopicPartitions,
             ],
             advertised.Select(a => a.ApiKey));
@@ -76,8 +78,8 @@ public sealed class ApiVersionsTests(TestBroker broker) : IClassFixture<TestBrok
     {
         await using var client = await broker.ConnectAsync();
         var response = await client.AskAsync(new ApiVersionsRequest { ClientSoftwareName = "a", ClientSoftwareVersion = "1" });
-        Assert.Equal([("metadata.version", 33, 33)], response.FinalizedFeatures.Select(f => (f.Name, (int)f.MinVersionLevel, (int)f.MaxVersionLevel)));
-        Assert.Equal([("metadata.version", 33, 33)], response.SupportedFeatures.Select(f => (f.Name, (int)f.MinVersion, (int)f.MaxVersion)));
+        Assert.Equal([("metadata.version", 33, 33), ("transaction.version", 2, 2)], response.FinalizedFeatures.Select(f => (f.Name, (int)f.MinVersionLevel, (int)f.MaxVersionLevel)));
+        Assert.Equal([("metadata.version", 33, 33), ("transaction.version", 2, 2)], response.SupportedFeatures.Select(f => (f.Name, (int)f.MinVersion, (int)f.MaxVersion)));
     }
 
     [Theory]

@@ -210,6 +210,39 @@ internal static class Samples
         [ApiKey.InitProducerId] = Of<InitProducerIdRequest, InitProducerIdResponse>(
             (_, _) => new InitProducerIdRequest { TransactionTimeoutMs = 1000 },
             (response, _, _) => Assert.Equal((ErrorCode.None, true, (short)0), (response.ErrorCode, response.ProducerId >= 0, response.ProducerEpoch))),
+        // Nobody has asked for a transaction's coordinator, so this broker is none.
+        [ApiKey.AddPartitionsToTxn] = Of<AddPartitionsToTxnRequest, AddPartitionsToTxnResponse>(
+            (_, version) => version < 4
+                ? new AddPartitionsToTxnRequest { V3AndBelowTransactionalId = "t", V3AndBelowTopics = [new() { Name = SampleBroker.Topic, Partitions = [0] }] }
+                : new AddPartitionsToTxnRequest { Transactions = [new() { TransactionalId = "t", Topics = [new() { Name = SampleBroker.Topic, Partitions = [0] }] }] },
+            (response, _, version) =>
+            {
+                var topic = Assert.Single(version < 4 ? response.ResultsByTopicV3AndBelow : Assert.Single(response.ResultsByTransaction).TopicResults);
+                Assert.Equal((SampleBroker.Topic, ErrorCode.NotCoordinator), (topic.Name, Assert.Single(topic.ResultsByPartition).PartitionErrorCode));
+            }),
+        [ApiKey.AddOffsetsToTxn] = Of<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse>(
+            (_, _) => new AddOffsetsToTxnRequest { TransactionalId = "t", GroupId = SampleBroker.Group },
+            (response, _, _) => Assert.Equal(ErrorCode.NotCoordinator, response.ErrorCode)),
+        [ApiKey.EndTxn] = Of<EndTxnRequest, EndTxnResponse>(
+            (_, _) => new EndTxnRequest { TransactionalId = "t" },
+            (response, _, _) => Assert.Equal(ErrorCode.NotCoordinator, response.ErrorCode)),
+        [ApiKey.TxnOffsetCommit] = Of<TxnOffsetCommitRequest, TxnOffsetCommitResponse>(
+            (broker, version) => new TxnOffsetCommitRequest
+            {
+                TransactionalId = "t", GroupId = SampleBroker.Group,
+                Topics = [new() { Name = version < 6 ? SampleBroker.Topic : "", TopicId = version < 6 ? Guid.Empty : broker.TopicId, Partitions = [new() { PartitionIndex = 0 }] }],
+            },
+            (response, _, version) => Assert.Equal(
+                version < 2 ? ErrorCode.CoordinatorNotAvailable : ErrorCode.CoordinatorLoadInProgress, Assert.Single(Assert.Single(response.Topics).Partitions).ErrorCode)),
+        [ApiKey.WriteTxnMarkers] = Of<WriteTxnMarkersRequest, WriteTxnMarkersResponse>(
+            (_, _) => new WriteTxnMarkersRequest { Markers = [new() { ProducerId = 5, Topics = [new() { Name = "nothing", PartitionIndexes = [0] }] }] },
+            (response, _, _) => Assert.Equal(ErrorCode.UnknownTopicOrPartition, Assert.Single(Assert.Single(Assert.Single(response.Markers).Topics).Partitions).ErrorCode)),
+        [ApiKey.DescribeTransactions] = Of<DescribeTransactionsRequest, DescribeTransactionsResponse>(
+            (_, _) => new DescribeTransactionsRequest { TransactionalIds = ["t"] },
+            (response, _, _) => Assert.Equal(("t", ErrorCode.NotCoordinator), (Assert.Single(response.TransactionStates).TransactionalId, response.TransactionStates[0].ErrorCode))),
+        [ApiKey.ListTransactions] = Of<ListTransactionsRequest, ListTransactionsResponse>(
+            (_, _) => new ListTransactionsRequest { StateFilters = ["Odd"] },
+            (response, _, _) => Assert.Equal((ErrorCode.None, "Odd"), (response.ErrorCode, Assert.Single(response.UnknownStateFilters)))),
         [ApiKey.OffsetForLeaderEpoch] = Of<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse>(
             (_, _) => new OffsetForLeaderEpochRequest { Topics = [new() { Topic = SampleBroker.Topic, Partitions = [new() { Partition = 0, LeaderEpoch = 0 }] }] },
             (response, _, version) =>

@@ -31,6 +31,37 @@ public class ShardCompactionTests
     }
 
     [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(1000)]
+    public async Task An_offset_in_a_transaction_survives_wherever_its_marker_falls(int stepsBeforeMarker)
+    {
+        var scene = new Scene();
+        scene.Fill();
+        var effects = new Effects();
+        OffsetToCommit[] offsets = [new("orders", Partitions - 1, 777, -1, "", Guid.Empty)];
+        scene.Shard.CommitOffsetsInTransaction("g", -1, "", null, new(7, 0), offsets, [default], effects, scene.Context);
+        scene.Store(effects, scene.Partition.BeginVerification(7, 0));
+        for (var step = 0; step < stepsBeforeMarker; step++)
+        {
+            scene.Compaction.Step(scene.Shard);
+        }
+
+        scene.Store(new Effects { Records = { new MarkerRecord(new TransactionMarker(7, 0, Commits: true, 0)) } });
+        scene.Compact();
+        scene.Log.Flush();
+        scene.Log.SettledOffset = scene.Log.EndOffset;
+        scene.Compact();
+        await scene.Compaction.StopAsync(CancellationToken.None);
+        Assert.True(scene.Log.StartOffset.Value > Scene.Commits * Partitions);
+
+        var loaded = new GroupShard(new GroupOptions(), Guid.NewGuid);
+        await scene.Records.LoadAsync(loaded, scene.Context, () => ValueTask.CompletedTask, CancellationToken.None);
+        var offsetOf = loaded.CommittedBy("g")!.Of("orders", scene.Context)!;
+        Assert.Equal((Scene.Commits - 1, 777), (offsetOf(0)!.Offset, offsetOf(Partitions - 1)!.Offset));
+    }
+
+    [Theory]
     [InlineData(10, false, false, false)]
     [InlineData(1, true, false, false)]
     [InlineData(3, true, false, true)]
@@ -228,9 +259,9 @@ public class ShardCompactionTests
             Store(effects);
         }
 
-        public void Store(Effects effects)
+        public void Store(Effects effects, TransactionGuard? guard = null)
         {
-            Append([.. effects.Records]);
+            Assert.Equal(ErrorCode.None, Records.Append(Assert.Single(Records.Encode(effects.Records, maySplit: false)), transaction: guard));
             effects.Records.ForEach(record => Shard.Apply(record, Context, effects));
         }
 

@@ -67,7 +67,7 @@ public class TestBroker : IAsyncLifetime
             Configs = new ConfigResolver(NodeId, StaticConfigs),
             Network = new NetworkLimits(),
             Fetch = new FetchLimits(),
-            Topics = new TopicDefaults { OffsetsPartitions = 1 },
+            Topics = new TopicDefaults { OffsetsPartitions = 1, TransactionPartitions = 1 },
             Groups = new CoordinatorOptions(),
             Producers = new ProducerOptions(),
             Measuring = MeasuringLimits.None,

@@ -13,7 +13,7 @@ namespace FlyMQ.Broker.Apis.Data;
 /// </summary>
 internal sealed class ProduceHandler(ProduceServices services) : IPipelinedApiHandler<ProduceRequest, ProduceResponse>
 {
-    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Write, AclResourceType.Topic));
+    public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Write, AclResourceType.Topic), (AclOperation.Write, AclResourceType.TransactionalId));
 
     /// <summary>Estimates how much memory the answer will take.</summary>
     public long EstimateAnswerBytes(ref WireReader body, short version, long max) => ProduceAnswerSize.Estimate(ref body, version, max);

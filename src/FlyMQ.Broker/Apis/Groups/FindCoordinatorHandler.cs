@@ -3,6 +3,7 @@ using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Broker.Topics;
+using FlyMQ.Broker.Transactions;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Protocol;
@@ -13,10 +14,10 @@ namespace FlyMQ.Broker.Apis.Groups;
 
 /// <summary>
 /// Handles FindCoordinator. A group's id hashes to a partition of <c>__consumer_offsets</c>, and that partition's leader is the coordinator.
-/// Since version 4 a request may name several groups (KIP-699). FlyMQ has no transactions and no share groups yet.
-/// Requests for their coordinators get an error that clients do not retry.
+/// Since version 4 a request may name several groups (KIP-699). A transactional id hashes to a partition of <c>__transaction_state</c>.
+/// FlyMQ has no share groups. Requests for their coordinators get an error that clients do not retry.
 /// </summary>
-internal sealed class FindCoordinatorHandler(IMetadataQuorum metadata, GroupCoordinator groups, ITopicCreation creation, int nodeId)
+internal sealed class FindCoordinatorHandler(IMetadataQuorum metadata, GroupCoordinator groups, TransactionCoordinator transactions, TopicCreation creation, int nodeId)
     : IApiHandler<FindCoordinatorRequest, FindCoordinatorResponse>
 {
     private const short SeveralSince = 4;
@@ -32,6 +33,10 @@ internal sealed class FindCoordinatorHandler(IMetadataQuorum metadata, GroupCoor
         {
             // The topic is created when the first group needs it.
             await creation.EnsureAsync(TopicNames.ConsumerOffsets, context.Origin, context.Aborted).ConfigureAwait(false);
+        }
+        else if (request.KeyType == TransactionKey && denied.Count < keys.Count)
+        {
+            await creation.EnsureTransactionStateAsync(context.Aborted).ConfigureAwait(false);
         }
 
         if (context.Version >= SeveralSince)
@@ -58,18 +63,17 @@ internal sealed class FindCoordinatorHandler(IMetadataQuorum metadata, GroupCoor
 
     private Coordinator Find(sbyte keyType, string key, string listener)
     {
-        if (keyType != GroupKey)
+        if (keyType is not (GroupKey or TransactionKey))
         {
-            return keyType == TransactionKey
-                ? Refused(key, ErrorCode.TransactionalIdAuthorizationFailed, "FlyMQ has no transactions yet.")
-                : Refused(key, ErrorCode.InvalidRequest, $"FlyMQ has no coordinator of key type {keyType}.");
+            return Refused(key, ErrorCode.InvalidRequest, $"FlyMQ has no coordinator of key type {keyType}.");
         }
 
         var image = metadata.Image;
-        if (groups.PartitionOf(key) is not { } index || image.TopicOrNull(TopicNames.ConsumerOffsets)?.PartitionOrNull(index) is not { HasLeader: true } partition
+        var (topic, hashed) = keyType == GroupKey ? (TopicNames.ConsumerOffsets, groups.PartitionOf(key)) : (TopicNames.TransactionState, transactions.PartitionOf(key));
+        if (hashed is not { } index || image.TopicOrNull(topic)?.PartitionOrNull(index) is not { HasLeader: true } partition
             || image.BrokerOrNull(partition.Leader)?.EndpointOf(listener) is not { } endpoint
             // This node leads the partition, but its coordinator has not started yet. A client sent here would get an error, and some clients then stop committing.
-            || (partition.Leader == nodeId && !groups.Coordinates(index)))
+            || (partition.Leader == nodeId && !(keyType == GroupKey ? groups.Coordinates(index) : transactions.Coordinates(index))))
         {
             return Refused(key, ErrorCode.CoordinatorNotAvailable, "The coordinator is not available.");
         }

@@ -48,7 +48,7 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
         var fetched = await groups.ReadEachAsync(
             wanted[true],
             asked => asked.GroupId,
-            (shard, asked, now) => FetchInto(room, shard, asked, context.Version, now),
+            (shard, asked, now) => FetchInto(room, shard, asked, context.Version, request.RequireStable, now),
             Failed,
             context).ConfigureAwait(false);
         foreach (var (group, asked) in fetched.Zip(wanted[true]))
@@ -92,7 +92,7 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
         };
         var fetched = context.IsAllowed(AclOperation.Describe, Resource.Group(group.GroupId))
             ? await groups.ReadAsync(
-                group.GroupId, (shard, now) => FetchInto(room, shard, group, context.Version, now), error => Failed(group, error), context).ConfigureAwait(false)
+                group.GroupId, (shard, now) => FetchInto(room, shard, group, context.Version, request.RequireStable, now), error => Failed(group, error), context).ConfigureAwait(false)
             : Failed(group, ErrorCode.GroupAuthorizationFailed);
         Hide(fetched, isListed: group.Topics is null, context);
         if (GivesErrorToPartitions(fetched.ErrorCode, context.Version))
@@ -126,11 +126,16 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
         };
     }
 
-    private OffsetFetchResponse.OffsetFetchResponseGroup FetchInto(AnswerRoom room, GroupShard shard, OffsetFetchRequest.OffsetFetchRequestGroup asked, short version, ShardContext now)
+    private OffsetFetchResponse.OffsetFetchResponseGroup FetchInto(AnswerRoom room, GroupShard shard, OffsetFetchRequest.OffsetFetchRequestGroup asked, short version, bool requireStable, ShardContext now)
     {
         if (!room.IsFull)
         {
             var fetched = Fetch(shard, asked, version, now);
+            if (requireStable)
+            {
+                HoldBackUnstable(shard, fetched, version);
+            }
+
             if (room.TryTake(fetched.Topics.Sum(t => BytesWith(t.Name) + t.Partitions.Sum(p => BytesWith(p.Metadata)))))
             {
                 return fetched;
@@ -138,6 +143,22 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
         }
 
         return Failed(asked, TryAgain);
+    }
+
+    /// <summary>KIP-447: an offset that a transaction may still replace gets an error, and the client asks again.</summary>
+    private void HoldBackUnstable(GroupShard shard, OffsetFetchResponse.OffsetFetchResponseGroup group, short version)
+    {
+        foreach (var topic in group.Topics)
+        {
+            var name = version >= TopicIdsSince ? metadata.Image.TopicOrNull(topic.TopicId)?.Name : topic.Name;
+            for (var i = 0; name is not null && i < topic.Partitions.Count; i++)
+            {
+                if (shard.IsUnstable(group.GroupId, name, topic.Partitions[i].PartitionIndex))
+                {
+                    topic.Partitions[i] = Partition(topic.Partitions[i].PartitionIndex, NothingCommitted, ErrorCode.UnstableOffsetCommit);
+                }
+            }
+        }
     }
 
     /// <summary>Decides whether the group's error is also copied to each partition in the answer.</summary>

@@ -1,7 +1,9 @@
 using FlyMQ.Broker.Authorization;
+using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Dispatch;
-using FlyMQ.Broker.Producing;
 using FlyMQ.Broker.Requests.Authorization;
+using FlyMQ.Broker.Transactions;
+using FlyMQ.Coordination.Transactions;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Transactions;
@@ -10,11 +12,11 @@ namespace FlyMQ.Broker.Apis.Transactions;
 
 /// <summary>
 /// Handles InitProducerId (KIP-98). As in Kafka, an idempotent producer always gets a new id with epoch 0. It raises its epoch by itself later (KIP-360).
-/// A request with a transactional id gets a fatal error, because FlyMQ has no transactions yet.
+/// A transactional producer gets the next epoch of its id from the coordinator, which fences the id's former producer.
 /// </summary>
-internal sealed class InitProducerIdHandler(ProducerIds ids) : IApiHandler<InitProducerIdRequest, InitProducerIdResponse>
+internal sealed class InitProducerIdHandler(ProducerIds ids, TransactionCoordinator transactions) : IApiHandler<InitProducerIdRequest, InitProducerIdResponse>
 {
-    private const short NoProducer = -1;
+    private const short NoProducer = -1, FencedSince = 4;
 
     public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.IdempotentWrite, AclResourceType.Cluster), (AclOperation.Write, AclResourceType.Topic), (AclOperation.Write, AclResourceType.TransactionalId));
 
@@ -30,15 +32,18 @@ internal sealed class InitProducerIdHandler(ProducerIds ids) : IApiHandler<InitP
             return Refused(ErrorCode.TransactionalIdAuthorizationFailed);
         }
 
-        if (request.TransactionalId is not null)
-        {
-            return Refused(request.TransactionalId.Length == 0 ? ErrorCode.InvalidRequest : ErrorCode.TransactionalIdAuthorizationFailed);
-        }
-
         // The client must send both a producer id and an epoch, or neither.
-        if (request.ProducerId == NoProducer != (request.ProducerEpoch == NoProducer))
+        if (request.TransactionalId is "" || request.ProducerId == NoProducer != (request.ProducerEpoch == NoProducer))
         {
             return Refused(ErrorCode.InvalidRequest);
+        }
+
+        if (request.TransactionalId is { } transactionalId)
+        {
+            var (expected, timeoutMs, host) = (new ProducerIdentity(request.ProducerId, request.ProducerEpoch), request.TransactionTimeoutMs, context.Client.Host);
+            var decided = transactions.DecideAsync(transactionalId, (shard, effects, now) => shard.Init(transactionalId, timeoutMs, expected, effects, now, host), Asker.Of(context));
+            var (refusal, producer, _) = await context.WaitAsync(RequestStage.FlushWait, decided).ConfigureAwait(false);
+            return new InitProducerIdResponse { ErrorCode = refusal.ForClient(knowsFenced: context.Version >= FencedSince), ProducerId = producer.Id, ProducerEpoch = producer.Epoch };
         }
 
         var (error, producerId) = await ids.NextAsync(context.Aborted).ConfigureAwait(false);

@@ -3,7 +3,7 @@ using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Protocol;
 
-namespace FlyMQ.Broker.Producing;
+namespace FlyMQ.Broker.Coordinators;
 
 /// <summary>
 /// Producer ids that no other producer of the cluster ever gets: from a block that the metadata quorum gave this node (KIP-730), and the next block when it is
@@ -60,7 +60,8 @@ internal sealed class ProducerIds(IMetadataQuorum metadata, int nodeId, Func<Gui
         }
     }
 
-    private long? TryTake()
+    /// <summary>Null when the block is used up. <see cref="NextAsync"/> gets another.</summary>
+    public long? TryTake()
     {
         lock (_lock)
         {

@@ -1,0 +1,131 @@
+using System.Buffers;
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Nodes;
+using FlyMQ.Protocol;
+using FlyMQ.Records;
+
+namespace FlyMQ.Broker.Transactions;
+
+/// <summary>Brings a transaction's marker to the leaders of its partitions, wherever they are. Any thread.</summary>
+internal sealed class MarkerSender : IDisposable
+{
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10),
+        LongestPause = TimeSpan.FromMilliseconds(320);
+
+    /// <summary>Longer than a change of leader takes.</summary>
+    private static readonly TimeSpan WarnAfter = TimeSpan.FromSeconds(30);
+
+    private readonly int _nodeId;
+    private readonly LocalMarkers _local;
+    private readonly IMetadataQuorum _metadata;
+    private readonly NodeCalls _calls;
+    private readonly TimeProvider _time;
+    private readonly TransactionEvents _events;
+
+    /// <param name="nodes">Null on a single node.</param>
+    public MarkerSender(
+        int nodeId,
+        LocalMarkers local,
+        IMetadataQuorum metadata,
+        INodeNetwork? nodes,
+        TimeProvider time,
+        TransactionEvents events
+    )
+    {
+        (_nodeId, _local, _metadata, _time, _events) = (nodeId, local, metadata, time, events);
+        _calls = new NodeCalls(nodes, NodeApi.WriteMarkers, time, events);
+        nodes?.Serve(NodeApi.WriteMarkers, HandleAsync);
+    }
+
+    /// <summary>Completes when each partition has committed the marker, or is deleted.</summary>
+    /// <param name="ending">Cancelled when this node is no longer the coordinator.</param>
+    public async Task SendAsync(
+        string transactionalId,
+        TransactionMarker marker,
+        IEnumerable<(string Topic, int Partition)> partitions,
+        CancellationToken ending
+    )
+    {
+        var (began, pause, hasWarned) = (_time.GetTimestamp(), FirstPause, false);
+        while (await TryAsync(marker, partitions, ending).ConfigureAwait(false) is [var first, ..] failed)
+        {
+            if (!hasWarned && _time.GetElapsedTime(began) > WarnAfter)
+            {
+                hasWarned = true;
+                var (topic, index) = first.Partition;
+                _events.MarkerDelayed(TransactionEvents.Short(transactionalId), topic, index, first.Error);
+            }
+
+            await Task.Delay(pause, _time, ending).ConfigureAwait(false);
+            pause = pause < LongestPause ? 2 * pause : pause;
+            partitions = failed.Select(failure => failure.Partition);
+        }
+    }
+
+    public void Dispose() => _calls.Dispose();
+
+    // A partition that knows a later epoch of the producer has seen this transaction end.
+    private static bool IsDone(ErrorCode error) => error is ErrorCode.None or ErrorCode.InvalidProducerEpoch;
+
+    private async Task<List<Outcome>> TryAsync(
+        TransactionMarker marker,
+        IEnumerable<(string Topic, int Partition)> partitions,
+        CancellationToken ending
+    )
+    {
+        var attempts = partitions
+            .GroupBy(LeaderOf)
+            .Select(ofLeader => TryAsync(ofLeader.Key, marker, [.. ofLeader], ending));
+        var outcomes = await Task.WhenAll(attempts).ConfigureAwait(false);
+        return [.. outcomes.SelectMany(ofLeader => ofLeader).Where(outcome => !IsDone(outcome.Error))];
+    }
+
+    /// <returns>Null if this node knows no such partition.</returns>
+    private int? LeaderOf((string Topic, int Partition) partition) =>
+        _metadata.Image.TopicOrNull(partition.Topic)?.PartitionOrNull(partition.Partition)?.Leader;
+
+    private async Task<IEnumerable<Outcome>> TryAsync(
+        int? leader,
+        TransactionMarker marker,
+        List<(string Topic, int Partition)> partitions,
+        CancellationToken ending
+    )
+    {
+        ErrorCode[]? errors;
+        if (leader is not { } node)
+        {
+            errors = await ConfirmDeletionAsync(partitions, ending).ConfigureAwait(false);
+        }
+        else if (node == _nodeId)
+        {
+            errors = await _local.WriteAsync(marker, partitions, ending).ConfigureAwait(false);
+        }
+        else
+        {
+            var request = NodeMessages.Encode(marker, partitions);
+            var answer = await _calls.AskAsync(node, request, ending).ConfigureAwait(false);
+            errors = answer is null ? null : NodeMessages.DecodeErrors(answer);
+        }
+
+        return partitions.Select((partition, i) => new Outcome(partition, errors?[i] ?? ErrorCode.LeaderNotAvailable));
+    }
+
+    // The partition may be so new that only its leader knows it.
+    private async Task<ErrorCode[]> ConfirmDeletionAsync(
+        List<(string Topic, int Partition)> partitions,
+        CancellationToken ending
+    )
+    {
+        await _metadata.ReadBarrierAsync(ending).ConfigureAwait(false);
+        return [.. partitions.Select(one => LeaderOf(one) is null ? ErrorCode.None : ErrorCode.LeaderNotAvailable)];
+    }
+
+    private async ValueTask HandleAsync(INodePeer peer, ReadOnlyMemory<byte> request, IBufferWriter<byte> answer)
+    {
+        var (marker, partitions) = NodeMessages.DecodeMarker(request);
+        var errors = await _local.WriteAsync(marker, partitions, peer.Closed).ConfigureAwait(false);
+        answer.Write(NodeMessages.Encode(errors));
+    }
+
+    private readonly record struct Outcome((string Topic, int Partition) Partition, ErrorCode Error);
+}

@@ -1,0 +1,125 @@
+using System.Buffers;
+using FlyMQ.Broker.Topics;
+using FlyMQ.Coordination.Transactions;
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Nodes;
+using FlyMQ.Partitions;
+using FlyMQ.Protocol;
+
+namespace FlyMQ.Broker.Transactions;
+
+/// <summary>
+/// Asks a producer's coordinator before a partition takes the first batch of a transaction (KIP-890). Otherwise a late
+/// batch could open a transaction that nobody ends. Any thread.
+/// </summary>
+internal sealed class TransactionVerifier : IDisposable
+{
+    private readonly int _nodeId;
+    private readonly TransactionCoordinator _coordinator;
+    private readonly IMetadataQuorum _metadata;
+    private readonly NodeCalls _calls;
+
+    /// <param name="nodes">Null on a single node.</param>
+    public TransactionVerifier(
+        int nodeId,
+        TransactionCoordinator coordinator,
+        IMetadataQuorum metadata,
+        INodeNetwork? nodes,
+        TimeProvider time,
+        TransactionEvents events
+    )
+    {
+        (_nodeId, _coordinator, _metadata) = (nodeId, coordinator, metadata);
+        _calls = new NodeCalls(nodes, NodeApi.VerifyTransaction, time, events);
+        nodes?.Serve(NodeApi.VerifyTransaction, HandleAsync);
+    }
+
+    /// <param name="adds">True under version 2, where the first batch adds its partition to the transaction.</param>
+    /// <returns>
+    /// A guard or an error for each partition that has no open transaction of the producer. The error is
+    /// COORDINATOR_NOT_AVAILABLE if the client should send its request again.
+    /// </returns>
+    public async ValueTask<Dictionary<Partition, (TransactionGuard? Guard, ErrorCode Error)>?> VerifyAsync(
+        string transactionalId,
+        ProducerIdentity producer,
+        IEnumerable<Partition> partitions,
+        bool adds,
+        Asker asker
+    )
+    {
+        Dictionary<Partition, (TransactionGuard? Guard, ErrorCode Error)>? guards = null;
+        foreach (var partition in partitions)
+        {
+            if (partition.BeginVerification(producer.Id, producer.Epoch) is { } guard)
+            {
+                (guards ??= [])[partition] = (guard, ErrorCode.None);
+            }
+        }
+
+        if (guards is null)
+        {
+            return null;
+        }
+
+        List<Partition> asked = [.. guards.Keys];
+        var names = asked.ConvertAll(partition => (partition.Topic, partition.Id.Partition));
+        var verdict = await AskAsync(new Verification(transactionalId, producer, names, adds), asker)
+            .ConfigureAwait(false);
+        foreach (var partition in asked)
+        {
+            guards[partition] =
+                verdict.Error == ErrorCode.None
+                    ? (
+                        guards[partition].Guard! with
+                        {
+                            Number = verdict.Number,
+                            TransactionalId = TransactionEvents.Short(transactionalId),
+                        },
+                        ErrorCode.None
+                    )
+                    : (null, ForWriter(verdict.Error));
+        }
+
+        return guards;
+    }
+
+    public void Dispose() => _calls.Dispose();
+
+    private static ErrorCode ForWriter(ErrorCode error) =>
+        error switch
+        {
+            ErrorCode.ProducerFenced => ErrorCode.InvalidProducerEpoch,
+            ErrorCode.NotCoordinator or ErrorCode.CoordinatorLoadInProgress or ErrorCode.ConcurrentTransactions =>
+                ErrorCode.CoordinatorNotAvailable,
+            _ => error,
+        };
+
+    private async ValueTask<TransactionVerdict> AskAsync(Verification question, Asker asker)
+    {
+        var node = CoordinatorOf(question.TransactionalId);
+        if (node == _nodeId)
+        {
+            return await _coordinator.VerifyAsync(question, asker).ConfigureAwait(false);
+        }
+
+        var answer = await _calls.AskAsync(node, NodeMessages.Encode(question), asker.Abandoned).ConfigureAwait(false);
+        return answer is null
+            ? TransactionVerdict.Refused(ErrorCode.CoordinatorNotAvailable)
+            : NodeMessages.DecodeVerdict(answer);
+    }
+
+    private int CoordinatorOf(string transactionalId) =>
+        _coordinator.PartitionOf(transactionalId) is { } index
+        && _metadata.Image.TopicOrNull(TopicNames.TransactionState)?.PartitionOrNull(index) is { } partition
+            ? partition.Leader
+            : PartitionImage.NoLeader;
+
+    private async ValueTask HandleAsync(INodePeer peer, ReadOnlyMemory<byte> request, IBufferWriter<byte> answer)
+    {
+        var question = NodeMessages.DecodeVerification(request);
+        var verdict = await _coordinator
+            .VerifyAsync(question, new Asker(Network: null, request.Length, peer.Closed))
+            .ConfigureAwait(false);
+        answer.Write(NodeMessages.Encode(verdict));
+    }
+}
