@@ -404,6 +404,7 @@ public sealed class KafkaBroker : IAsyncDisposable
             .Add(new JoinGroupHandler(_groups))
             .Add(_positions is null ? sync : new AssignmentTellingHandler(sync, _positions))
             .Add(new HeartbeatHandler(_groups))
+            .Add(new ConsumerGroupHeartbeatHandler())
             .Add(new LeaveGroupHandler(_groups))
             .Add(new OffsetCommitHandler(_groups, parts.Metadata, parts.Tracing))
             .Add(new OffsetFetchHandler(_groups, parts.Metadata, parts.NodeId))

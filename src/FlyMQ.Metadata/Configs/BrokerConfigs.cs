@@ -95,6 +95,7 @@ public static class BrokerConfigs
         Fixed("sasl.oauthbearer.expected.audience", List, "", Any, "The audience that every OAuth token has to be for."),
         Fixed("sasl.oauthbearer.expected.issuer", ConfigType.String, null, Any, "The issuer that every OAuth token has to name."),
         Fixed("sasl.oauthbearer.jwks.endpoint.url", ConfigType.String, null, Any, "The address of the keys that check OAuth tokens."),
+        Fixed("sasl.oauthbearer.sub.claim.name", ConfigType.String, "sub", Any, "The claim of an OAuth token that names the user."),
         Fixed("sasl.server.max.receive.size", Int, "524288", Any, "The largest request of a client that has not authenticated, in bytes."),
         Fixed("socket.request.max.bytes", Int, "104857600", AtLeast(1), "The largest request, in bytes; a larger one closes its connection."),
         Fixed("ssl.client.auth", ConfigType.String, "none", OneOf("required", "requested", "none"), "Whether clients of an SSL listener show a certificate."),

@@ -10,16 +10,31 @@ namespace FlyMQ.Metadata.Configs;
 internal static class ForeignBrokerConfigs
 {
     private const string Threads = "FlyMQ shares one thread pool and sizes it itself.",
-        Buffers = "FlyMQ sizes such buffers itself.";
+        Buffers = "FlyMQ sizes such buffers itself.",
+        Kerberos = "FlyMQ has no Kerberos.",
+        Logins = "The nodes of FlyMQ know each other by certificates, and do not log in.";
 
     public static IEnumerable<ConfigKey> Keys =>
     [
         Never("background.threads", Int, "10", AtLeast(1), $"Threads for background work. {Threads}"),
+        Never("config.providers", List, "", Any, "Java classes that fill in the variables of a configuration."),
         Never("cordoned.log.dirs", List, "", Any, "Folders that get no new partitions. FlyMQ has one folder."),
         Never("group.coordinator.cached.buffer.max.bytes", Int, "1048588", AtLeast(524288), $"The buffer that the group coordinator keeps, in bytes. {Buffers}"),
+        Never("metric.reporters", List, "", Any, "Java classes that publish metrics. FlyMQ has a page for Prometheus, and OTLP."),
         Never("num.io.threads", Int, "8", AtLeast(1), $"Threads that answer requests. {Threads}"),
         Never("num.network.threads", Int, "3", AtLeast(1), $"Threads that read from and write to connections. {Threads}"),
         Never("num.recovery.threads.per.data.dir", Int, "2", AtLeast(1), "Threads that recover logs at start. FlyMQ replays one journal."),
+        Never("sasl.kerberos.kinit.cmd", ConfigType.String, "/usr/bin/kinit", Any, $"The program that gets a ticket. {Kerberos}"),
+        Never("sasl.kerberos.min.time.before.relogin", Long, "60000", Any, $"The least time between two renewals of a ticket, in milliseconds. {Kerberos}"),
+        Never("sasl.kerberos.principal.to.local.rules", List, "DEFAULT", Any, $"Rules that make a user's name of a principal. {Kerberos}"),
+        Never("sasl.kerberos.service.name", ConfigType.String, null, Any, $"The name of the broker's principal. {Kerberos}"),
+        Never("sasl.kerberos.ticket.renew.jitter", ConfigType.Double, "0.05", Any, $"The random share in the time of a ticket's renewal. {Kerberos}"),
+        Never("sasl.kerberos.ticket.renew.window.factor", ConfigType.Double, "0.8", Any, $"The share of a ticket's life after which it is renewed. {Kerberos}"),
+        Never("sasl.login.refresh.buffer.seconds", Short, "300", Any, $"How long before its expiry the broker renews its own token. {Logins}"),
+        Never("sasl.login.refresh.min.period.seconds", Short, "60", Any, $"The least time between two renewals of the broker's own token. {Logins}"),
+        Never("sasl.login.refresh.window.factor", ConfigType.Double, "0.8", Any, $"The share of its life after which the broker renews its own token. {Logins}"),
+        Never("sasl.login.refresh.window.jitter", ConfigType.Double, "0.05", Any, $"The random share in the time of that renewal. {Logins}"),
+        Never("sasl.mechanism.inter.broker.protocol", ConfigType.String, "GSSAPI", Any, $"The mechanism by which brokers log in to each other. {Logins}"),
         NotYet("errors.deadletterqueue.auto.create.topics.enable", ConfigType.Boolean, "false", Any, "Whether dead-letter topics of share groups are created when needed."),
         NotYet("errors.deadletterqueue.topic.name.prefix", ConfigType.String, "dlq.", Any, "How the names of dead-letter topics that are created begin."),
         NotYet("follower.fetch.last.tiered.offset.enable", ConfigType.Boolean, "false", Any, "Whether a new replica begins after the records that are in tiered storage."),

@@ -45,7 +45,7 @@ public sealed class ApiVersionsTests(TestBroker broker) : IClassFixture<TestBrok
                 ApiKey.CreateAcls, ApiKey.DeleteAcls, ApiKey.DescribeConfigs, ApiKey.AlterConfigs, ApiKey.DescribeLogDirs, ApiKey.SaslAuthenticate, ApiKey.CreatePartitions, ApiKey.CreateDelegationToken, ApiKey.RenewDelegationToken, ApiKey.ExpireDelegationToken, ApiKey.DescribeDelegationToken, ApiKey.DeleteGroups, ApiKey.ElectLeaders,
                 ApiKey.IncrementalAlterConfigs, ApiKey.ListPartitionReassignments, ApiKey.OffsetDelete, ApiKey.DescribeClientQuotas, ApiKey.AlterClientQuotas,
                 ApiKey.DescribeUserScramCredentials, ApiKey.AlterUserScramCredentials, ApiKey.DescribeQuorum, ApiKey.DescribeCluster, ApiKey.DescribeProducers, ApiKey.UnregisterBroker,
-                ApiKey.DescribeTransactions, ApiKey.ListTransactions, ApiKey.GetTelemetrySubscriptions,
+                ApiKey.DescribeTransactions, ApiKey.ListTransactions, ApiKey.ConsumerGroupHeartbeat, ApiKey.GetTelemetrySubscriptions,
                 ApiKey.PushTelemetry, ApiKey.ListConfigResources, ApiKey.DescribeTopicPartitions,
             ],
             advertised.Select(a => a.ApiKey));

@@ -320,6 +320,8 @@ internal static class Samples
             (response, _, _) => Assert.Equal(ErrorCode.ResourceNotFound, Assert.Single(response.Results).ErrorCode)),
         [ApiKey.SaslAuthenticate] = Of<SaslAuthenticateRequest, SaslAuthenticateResponse>(
             (_, _) => new SaslAuthenticateRequest(), (response, _, _) => Assert.Equal(ErrorCode.IllegalSaslState, response.ErrorCode)),
+        [ApiKey.ConsumerGroupHeartbeat] = Of<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(
+            (_, _) => new ConsumerGroupHeartbeatRequest { GroupId = "newer" }, (response, _, _) => Assert.Equal(ErrorCode.UnsupportedVersion, response.ErrorCode)),
         [ApiKey.CreateDelegationToken] = Of<CreateDelegationTokenRequest, CreateDelegationTokenResponse>(
             (_, _) => new CreateDelegationTokenRequest(), (response, _, _) => Assert.Equal(ErrorCode.DelegationTokenRequestNotAllowed, response.ErrorCode)),
         [ApiKey.RenewDelegationToken] = Of<RenewDelegationTokenRequest, RenewDelegationTokenResponse>(
