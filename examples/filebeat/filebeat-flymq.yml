@@ -2,10 +2,12 @@
 filebeat.inputs:
   - type: filestream
     id: flymq-audit
-    # An archive keeps its name for some seconds before it is compressed. With it in the list, no line is missed at midnight.
+    # An archive keeps its name for five minutes before it is compressed. With it in the list, no line is missed at midnight.
     paths:
       - /var/lib/flymq/audit/audit.log
       - /var/lib/flymq/audit/audit-*.log
+    # Filebeat knows a file by its first bytes, and ignores it until it has them. The default is 1,024. The first event's id is in the first 64.
+    prospector.scanner.fingerprint.length: 64
     parsers:
       - ndjson:
           target: flymq.audit

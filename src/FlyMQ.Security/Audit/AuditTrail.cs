@@ -324,7 +324,7 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
         _archiving.Wait();
         while (!_queue.IsStopping)
         {
-            var isPutOff = false;
+            var (isPutOff, hasPlain) = (false, false);
             lock (_archivesLock)
             {
                 Try(() => _archives.Compress(() =>
@@ -332,10 +332,11 @@ public sealed class AuditTrail : IAuditTrail, IAsyncDisposable
                     // Retention runs before each archive, because clients can make the trail grow faster than it is compressed.
                     Try(() => isPutOff = !TryDeleteExpired());
                     return !_queue.IsStopping;
-                }));
+                }, sparesRecent: true));
+                Try(() => hasPlain = _archives.HasPlain);
             }
 
-            _archiving.Wait(isPutOff ? RetryAfter : RetentionInterval);
+            _archiving.Wait(isPutOff ? RetryAfter : hasPlain ? TrailArchives.PlainTime : RetentionInterval);
         }
     }
 

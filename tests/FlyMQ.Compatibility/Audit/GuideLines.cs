@@ -90,6 +90,8 @@ public sealed class GuideLines
         Assert.Equal(7, Guide.Commands.Count);
         Assert.Contains(pipe, File.ReadAllText(Path.Combine(examples, "splunk/README.md")), StringComparison.Ordinal);
         Assert.Contains($"- {pipe.Split(' ')[2]}\n", File.ReadAllText(Path.Combine(examples, "filebeat", filebeat.Split(' ')[^1])), StringComparison.Ordinal);
+        // By default Filebeat ignores a file below 1 KiB, and a quiet day's trail is smaller.
+        Assert.Contains("    prospector.scanner.fingerprint.length: 64\n", File.ReadAllText(Path.Combine(examples, "filebeat", filebeat.Split(' ')[^1])), StringComparison.Ordinal);
     }
 
     private static string[] Lines(string text) => text.Split('\n', StringSplitOptions.RemoveEmptyEntries);

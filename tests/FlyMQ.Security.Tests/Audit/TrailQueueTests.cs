@@ -224,6 +224,22 @@ public sealed class TrailQueueTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task The_trail_leaves_a_recent_archive_plain_for_shippers()
+    {
+        var folder = Directory.CreateDirectory(_folder.Options.Folder).FullName;
+        var older = Path.Combine(folder, TrailNames.Archive(_time.GetUtcNow().AddHours(-1), lastSeq: 0, attempt: 0));
+        var recent = Path.Combine(folder, TrailNames.Archive(_time.GetUtcNow().AddMinutes(-1), lastSeq: 1, attempt: 0));
+        await File.WriteAllTextAsync(older, "", TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(recent, "", TestContext.Current.CancellationToken);
+        Trail.Record(TrailFolder.Event("orders"));
+        _disk.Release();
+
+        // Archives are compressed from the newest to the oldest.
+        await UntilAsync(() => !File.Exists(older)).WaitAsync(TimeSpan.FromSeconds(30));
+        Assert.True(File.Exists(recent));
+    }
+
+    [Fact]
     public async Task Retention_that_finds_no_memory_for_its_line_tries_again_soon()
     {
         _folder.Options = _folder.Options with { WaitingChangeBytes = 1 << 20 };

@@ -35,6 +35,26 @@ public sealed class TrailWriterTests : IDisposable
     }
 
     [Fact]
+    public void Recent_archives_stay_plain_for_five_minutes_unless_they_are_too_many()
+    {
+        var folder = Directory.CreateDirectory(_folder.Options.Folder);
+        for (var i = 1; i <= 4; i++)
+        {
+            File.WriteAllText(Path.Combine(folder.FullName, TrailNames.Archive(_time.GetUtcNow(), i, attempt: 0)), new string('x', 100));
+        }
+
+        IEnumerable<string> ExtensionsAfter(TimeSpan time)
+        {
+            _time.Advance(time);
+            new TrailArchives(OsFiles.Instance, _folder.Options with { RetentionBytes = 800 }, _time).Compress(sparesRecent: true);
+            return _folder.Names.Select(name => Path.GetExtension(name));
+        }
+
+        Assert.Equal([".gz", ".log", ".log", ".log"], ExtensionsAfter(TimeSpan.FromSeconds(299)));
+        Assert.Equal([".gz", ".gz", ".gz", ".gz"], ExtensionsAfter(TimeSpan.FromSeconds(1)));
+    }
+
+    [Fact]
     public void Only_the_owner_can_read_the_key()
     {
         using var writer = _folder.Writer(_time);

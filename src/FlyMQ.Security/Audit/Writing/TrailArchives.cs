@@ -7,14 +7,21 @@ namespace FlyMQ.Security.Audit.Writing;
 /// <summary>Compresses archives and finds those that retention may delete. Used by one thread at a time.</summary>
 internal sealed class TrailArchives(IFiles files, AuditOptions options, TimeProvider time)
 {
+    /// <summary>An archive stays uncompressed for this time. Shippers such as Filebeat look for renamed files only now and then, and need their last lines.</summary>
+    public static readonly TimeSpan PlainTime = TimeSpan.FromMinutes(5);
+
+    /// <summary>Whether some archives are not compressed yet.</summary>
+    public bool HasPlain => Entries().Any(e => TrailNames.IsPlainArchive(e.Name));
+
     /// <summary>Compresses all archives that are not compressed yet.</summary>
     /// <param name="goesOn">Is asked before each archive, and may delete archives.</param>
+    /// <param name="sparesRecent">Leaves out those that shippers may still be reading.</param>
     /// <exception cref="IOException">Some could not be compressed. They stay as they are, and can be read. The others are done.</exception>
-    public void Compress(Func<bool>? goesOn = null)
+    public void Compress(Func<bool>? goesOn = null, bool sparesRecent = false)
     {
         IOException? failure = null;
         var failed = new HashSet<string>();
-        while (goesOn?.Invoke() != false && Entries().Where(e => TrailNames.IsPlainArchive(e.Name) && !failed.Contains(e.Name)).Take(1).ToList() is [var entry])
+        while (goesOn?.Invoke() != false && Uncompressed(sparesRecent).Where(e => !failed.Contains(e.Name)).Take(1).ToList() is [var entry])
         {
             try
             {
@@ -31,6 +38,15 @@ internal sealed class TrailArchives(IFiles files, AuditOptions options, TimeProv
         {
             throw failure;
         }
+    }
+
+    // Beside the newest one, recent archives may take a quarter of the trail's bytes. A flood would otherwise push out far more history.
+    private IEnumerable<FolderEntry> Uncompressed(bool sparesRecent)
+    {
+        var (now, newerBytes) = (time.GetUtcNow(), 0L);
+        return Entries().Where(e => TrailNames.IsPlainArchive(e.Name)).Select(Archive).OrderByDescending(a => a.LastSeq)
+            .SkipWhile((a, index) => sparesRecent && (now - a.ArchivedAt).Duration() < PlainTime && (index == 0 || (newerBytes += a.Entry.Length) <= options.RetentionBytes / 4))
+            .Select(a => a.Entry);
     }
 
     private void Compress(FolderEntry entry)
