@@ -19,7 +19,14 @@ internal sealed class TracedHandler<TRequest, TResponse>(IApiHandler<TRequest, T
     public RequiredAccess RequiredAccess => handler.RequiredAccess;
 
     public ValueTask<TResponse> HandleAsync(TRequest request, RequestContext context) =>
-        tracing.Wants(Spans) ? TraceAsync(request, context) : handler.HandleAsync(request, context);
+        tracing.Wants(Spans) ? TraceAsync(request, context) : PassOverAsync(request, context);
+
+    // The metadata log's span follows this unsampled parent. Without a parent it would get a second chance by the rate.
+    private async ValueTask<TResponse> PassOverAsync(TRequest request, RequestContext context)
+    {
+        using var unsampled = new Activity(BrokerSpans.Request).Start();
+        return await handler.HandleAsync(request, context).ConfigureAwait(false);
+    }
 
     private async ValueTask<TResponse> TraceAsync(TRequest request, RequestContext context)
     {
