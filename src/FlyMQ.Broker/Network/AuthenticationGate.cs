@@ -104,6 +104,13 @@ internal sealed class AuthenticationGate(Authenticator authenticator, RequestDis
         {
             services.Events.RequestFailed(e, client.ConnectionId, client.Remote, client.ClientId, "authentication");
         }
+        finally
+        {
+            if (sasl.FailIfRefused(client.ClientId) is { } refusal)
+            {
+                services.Events.NotAuthenticated(client.ConnectionId, client.Remote, client.Listener, client.ClientId, refusal);
+            }
+        }
 
         return false;
     }

@@ -8,21 +8,22 @@ namespace FlyMQ.Security.Bearer;
 internal sealed class BearerExchange(BearerTokens tokens, IPAddress address) : ISaslExchange
 {
     private const byte Separator = 1;
+    private const string NotAccepted = "Authentication failed: the token is not accepted.";
 
     /// <summary>Tokens are made for HTTP headers, which have a few KiB. A stranger's larger one would only cost time and memory.</summary>
     private const int MaxBytes = 64 << 10;
-
-    private bool _isRefused;
 
     public string? User { get; private set; }
 
     public TimeSpan? Lifetime { get; private set; }
 
+    public string? Refusal { get; private set; }
+
     public async ValueTask<SaslStep> NextAsync(ReadOnlyMemory<byte> token, CancellationToken cancellation)
     {
-        if (_isRefused)
+        if (Refusal is not null)
         {
-            return SaslStep.Fail("Authentication failed: the token is not accepted.");
+            return SaslStep.Fail(NotAccepted);
         }
 
         if (token.Length > MaxBytes)
@@ -36,14 +37,15 @@ internal sealed class BearerExchange(BearerTokens tokens, IPAddress address) : I
         }
 
         var answer = await tokens.CheckAsync(address, token[bearer], cancellation).ConfigureAwait(false);
+        User = answer.ClaimedUser;
         if (answer.LacksKeys)
         {
-            return SaslStep.Fail("Authentication is not possible yet: the keys of the issuer could not be read (security.oauth.keys).") with { IsSilent = true };
+            return SaslStep.Fail($"Authentication is not possible yet: the keys of the issuer could not be read (security.oauth.keys). {answer.Refusal}".TrimEnd()) with { IsSilent = true };
         }
 
         if (answer.User is null)
         {
-            _isRefused = true;
+            Refusal = $"{NotAccepted} {answer.Refusal}";
             return SaslStep.Next("""{"status":"invalid_token"}"""u8.ToArray());
         }
 

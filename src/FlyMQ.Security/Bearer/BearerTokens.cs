@@ -12,7 +12,7 @@ namespace FlyMQ.Security.Bearer;
 public sealed class BearerTokens(BearerOptions options, Func<CancellationToken, Task<string>> readKeys, Action<string> failed, TimeProvider time)
 {
     /// <summary>The accepted algorithms, which all sign with a private key. With a shared key, everybody who can check a token could also make one.</summary>
-    private static readonly string[] Algorithms = ["RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512"];
+    internal static readonly string[] Algorithms = ["RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512"];
 
     private readonly JsonWebTokenHandler _handler = new() { MapInboundClaims = false };
     private readonly IssuerKeys _keys = new(readKeys, failed, time);
@@ -56,7 +56,7 @@ public sealed class BearerTokens(BearerOptions options, Func<CancellationToken, 
         }
         catch (Exception e) when (e is ArgumentException or FormatException or SecurityTokenException)
         {
-            return default(TokenAnswer);
+            return new TokenAnswer { Refusal = TokenFaults.NoJwt };
         }
 
         if (!hasWaited && _keys.IsDue(token.Kid is { Length: > 0 } kid ? kid : null))
@@ -81,6 +81,22 @@ public sealed class BearerTokens(BearerOptions options, Func<CancellationToken, 
             LifetimeValidator = (begins, expires, _, _) => expires is { } end && now < end + skew && (begins is not { } start || now >= start - skew),
         }).ConfigureAwait(false);
         // The header "crit" names extensions that a reader must understand (RFC 7515), and we know none.
-        return result.IsValid && !token.TryGetHeaderValue<object>("crit", out _) && token.Subject is { Length: > 0 } user ? new TokenAnswer(user, token.ValidTo - now + skew) : default(TokenAnswer);
+        return result.IsValid && !token.TryGetHeaderValue<object>("crit", out _) && TokenFaults.UserOf(token, options) is { } user
+            ? new TokenAnswer(user, token.ValidTo - now + skew)
+            : Refuse(token, keys, now);
+    }
+
+    private TokenAnswer Refuse(JsonWebToken token, IReadOnlyList<SecurityKey> keys, DateTime now)
+    {
+        var answer = new TokenAnswer { ClaimedUser = TokenFaults.UserOf(token, options) is { Length: <= UserNames.MaxCharacters } user ? user : null };
+        if (TokenFaults.OfContent(token, options, now) is { } fault)
+        {
+            return answer with { Refusal = fault };
+        }
+
+        // The issuer may have a new key that could not be read. Clients take a refusal for final.
+        return token.Kid is { Length: > 0 } kid && keys.All(key => key.KeyId != kid)
+            ? answer with { Refusal = TokenFaults.UnknownKey(token, keys.Select(key => key.KeyId)), LacksKeys = _keys.HasFailed }
+            : answer with { Refusal = TokenFaults.WrongSignature(token) };
     }
 }

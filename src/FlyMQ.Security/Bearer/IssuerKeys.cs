@@ -16,10 +16,14 @@ internal sealed class IssuerKeys(Func<CancellationToken, Task<string>> read, Act
 
     private readonly SemaphoreSlim _reading = new(1);
     private volatile IReadOnlyList<SecurityKey>? _keys;
+    private volatile bool _hasFailed;
     private long _readAt = Never;
 
     /// <summary>Null while the keys have never been read.</summary>
     public IReadOnlyList<SecurityKey>? Current => _keys;
+
+    /// <summary>The last reading has failed, so the issuer may have keys that are not known here.</summary>
+    public bool HasFailed => _hasFailed;
 
     private TimeSpan Age => Volatile.Read(ref _readAt) is not Never and var at ? time.GetElapsedTime(at) : TimeSpan.MaxValue;
 
@@ -51,10 +55,14 @@ internal sealed class IssuerKeys(Func<CancellationToken, Task<string>> read, Act
     {
         try
         {
-            _keys = [.. new JsonWebKeySet(await read(CancellationToken.None).ConfigureAwait(false)).GetSigningKeys()];
+            List<SecurityKey> keys = [.. new JsonWebKeySet(await read(CancellationToken.None).ConfigureAwait(false)).GetSigningKeys()];
+            // Issuers and their gateways answer so while they start, or are overloaded.
+            _keys = keys.Count > 0 ? keys : throw new InvalidDataException("There is no key for signatures in it.");
+            _hasFailed = false;
         }
         catch (Exception e)
         {
+            _hasFailed = true;
             failed(e.Message);
         }
 

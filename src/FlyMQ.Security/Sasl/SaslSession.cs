@@ -95,7 +95,7 @@ public sealed class SaslSession(Authenticator authenticator, long connectionId, 
 
         if (step.Failure is { } failure)
         {
-            Fail(_mechanism, exchange.User, clientId, failure);
+            Fail(_mechanism, exchange.User, clientId, exchange.Refusal ?? failure);
             await Task.Delay(FailureDelay, authenticator.Time, cancellation).ConfigureAwait(false);
             return (step, 0);
         }
@@ -103,9 +103,25 @@ public sealed class SaslSession(Authenticator authenticator, long connectionId, 
         return step.IsComplete ? (step, Complete(exchange, clientId)) : (step, 0);
     }
 
+    /// <summary>Fails an exchange whose client has gone without confirming its refusal.</summary>
+    /// <returns>The reason; null if there is no such exchange.</returns>
+    public string? FailIfRefused(string? clientId)
+    {
+        if (_exchange is not { Refusal: { } refusal } exchange)
+        {
+            return null;
+        }
+
+        Fail(_mechanism, exchange.User, clientId, refusal);
+        return refusal;
+    }
+
     /// <summary>Call when the connection has ended.</summary>
     public void End(string? clientId)
     {
+        // The connection is gone, and wants no more news.
+        Renewed = null;
+        FailIfRefused(clientId);
         if (Principal is { } principal)
         {
             authenticator.LoggedOut(new Login(connectionId, listener, remote, _mechanism, principal.Name, clientId));

@@ -2,6 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using FlyMQ.Security.Bearer;
+using FlyMQ.Security.Sasl;
 using Microsoft.Extensions.Time.Testing;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
@@ -171,7 +172,94 @@ public sealed class BearerTokensTests : IDisposable
         Assert.Equal((false, false, """{"status":"invalid_token"}"""), await LogInAsync(Token(audience: "other")));
     }
 
+    [Fact]
+    public async Task A_refusal_names_its_cause()
+    {
+        using var other = RSA.Create(2048);
+        (string Token, string Cause)[] cases =
+        [
+            (Token(audience: "account"), "Its audience is \"account\", and security.oauth.audience is \"flymq\"."),
+            (Token(issuer: "https://issuer.test/"), "Its issuer is \"https://issuer.test/\", and security.oauth.issuer is \"https://issuer.test\"."),
+            (Token(fromMinutes: -9, toMinutes: -1), "It expired at 2026-01-01T11:59:00Z, and the broker's clock says 2026-01-01T12:00:00Z."),
+            (Token(fromMinutes: 5), "It is valid from 2026-01-01T12:05:00Z, and the broker's clock says 2026-01-01T12:00:00Z."),
+            (Token(subject: null), "Its claim \"sub\" names no user (security.oauth.user_claim). Its subject is \"\"."),
+            (Token(other, "two"), "Its key \"two\" is not among those of security.oauth.keys: \"one\"."),
+            (Token(other), "Its signature was not made with the issuer's key \"one\"."),
+            (Token(audience: new string('a', 9000)), $"Its audience is \"{new string('a', 100)}…\", and security.oauth.audience is \"flymq\"."),
+            ("opaque", "It is no signed JWT."),
+        ];
+        foreach (var (token, cause) in cases)
+        {
+            Assert.Equal(cause, (await CheckAsync(_tokens, IPAddress.Loopback, token)).Refusal);
+        }
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_operator_learns_user_and_cause_whether_or_not_the_client_confirms_the_refusal(bool confirms)
+    {
+        var failures = new Failures();
+        var authenticator = new Authenticator(new SaslOptions { Mechanisms = [SaslOptions.Bearer] }, () => Some.Image(), failures, length => new byte[length], TimeProvider.System, _tokens);
+        var session = new SaslSession(authenticator, 1, "clients", new IPEndPoint(IPAddress.Loopback, 1));
+        session.TryBegin(SaslOptions.Bearer, null);
+        await session.NextAsync(Encoding.UTF8.GetBytes($"n,,\u0001auth=Bearer {Token(audience: "account")}\u0001\u0001"), null, CancellationToken.None);
+        if (confirms)
+        {
+            // A stranger learns nothing of the configuration.
+            Assert.Equal("Authentication failed: the token is not accepted.", (await session.NextAsync(new byte[] { 1 }, null, CancellationToken.None)).Step.Failure);
+        }
+
+        session.End(null);
+
+        const string reason = "Authentication failed: the token is not accepted. Its audience is \"account\", and security.oauth.audience is \"flymq\".";
+        Assert.Equal([("anna", reason)], failures.All);
+        Assert.Equal(reason, session.Failure);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("""{ "keys": [] }""")]
+    [InlineData("""{ "error": "temporarily_unavailable" }""")]
+    public async Task While_the_issuer_gives_no_keys_the_old_ones_stay_and_a_token_with_a_new_one_may_try_again(string answer)
+    {
+        using var next = RSA.Create(2048);
+        Assert.Equal("anna", await UserOfAsync(Token()));
+        _keys = answer;
+        _time.Advance(TimeSpan.FromSeconds(10));
+        Assert.True((await CheckAsync(_tokens, IPAddress.Loopback, Token(next, "two"))).LacksKeys);
+        Assert.False((await CheckAsync(_tokens, IPAddress.Loopback, Token(next, "two", audience: "other"))).LacksKeys);
+        Assert.Equal("anna", await UserOfAsync(Token()));
+        Assert.Single(_failures);
+
+        _keys = KeySet(("two", next));
+        _time.Advance(TimeSpan.FromSeconds(10));
+        Assert.Equal("anna", await UserOfAsync(Token(next, "two")));
+        Assert.True(await CheckAsync(_tokens, IPAddress.Loopback, Token()) is { User: null, LacksKeys: false });
+    }
+
+    [Theory]
+    [InlineData("iss", "https://issuer.test")]
+    [InlineData("exp", null)]
+    [InlineData("email", null)]
+    public async Task Another_claim_can_name_the_user_if_it_is_a_text(string claim, string? user)
+    {
+        var options = new BearerOptions { Issuer = "https://issuer.test", Audience = "flymq", UserClaim = claim };
+        Assert.Equal(user, (await CheckAsync(new BearerTokens(options, _ => Task.FromResult(_keys), _failures.Add, _time), IPAddress.Loopback, Token())).User);
+    }
+
     public void Dispose() => _key.Dispose();
+
+    private sealed class Failures : IAuthenticationObserver
+    {
+        public List<(string? User, string Reason)> All { get; } = [];
+
+        public void Succeeded(Login login, bool isRenewal) => Assert.Fail("The login has succeeded.");
+
+        public void Failed(Login login, string reason) => All.Add((login.User, reason));
+
+        public void LoggedOut(Login login) => Assert.Fail("Nobody was logged in.");
+    }
 
     /// <summary>Holds a check in its turn, where it asks for the date.</summary>
     private sealed class HeldTime : TimeProvider
