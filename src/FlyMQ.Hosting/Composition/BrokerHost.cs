@@ -207,8 +207,9 @@ internal sealed class BrokerHost : IRunningBroker
         _anonymous = [.. options.Listeners.Where(l => l.IsAnonymous).Select(l => l.Name)];
         var startedAt = time.GetTimestamp();
         var exports = new MetricExportCounts();
-        StartExporters(options, exports, time, loggers);
-        await StartMetadataAsync(options, watch, time, loggers, cancellation);
+        var identity = FolderIdentity.Check(_files, options.DataDir, _nodeId, options.Cluster.IsCluster);
+        StartExporters(options, BrokerResource.Of(options.Tracing, _nodeId, identity.DirectoryId), exports, time, loggers);
+        await StartMetadataAsync(options, identity, watch, time, loggers, cancellation);
 
         _clusterWatch = options.Cluster.IsCluster ? new ClusterWatch(_nodeId) : null;
         var configs = new ConfigResolver(_nodeId, options.KafkaBrokerConfigs);
@@ -298,20 +299,19 @@ internal sealed class BrokerHost : IRunningBroker
     }
 
     // Exporters read certificates from files. A wrong file must stop the start before clients connect.
-    private void StartExporters(BrokerOptions options, MetricExportCounts exports, TimeProvider time, ILoggerFactory loggers)
+    private void StartExporters(BrokerOptions options, IReadOnlyDictionary<string, string> resource, MetricExportCounts exports, TimeProvider time, ILoggerFactory loggers)
     {
-        _tracing = options.Tracing.Enabled ? new OtlpTracing(options.Tracing, _nodeId, loggers, time, (ulong)Random.Shared.NextInt64()) : null;
+        _tracing = options.Tracing.Enabled ? new OtlpTracing(options.Tracing, resource, loggers, time, (ulong)Random.Shared.NextInt64()) : null;
         _otlpMetrics = options.OtlpMetrics.Enabled
-            ? new OtlpMetrics(options.OtlpMetrics, BrokerResource.Of(options.Tracing, _nodeId), exports, time, loggers)
+            ? new OtlpMetrics(options.OtlpMetrics, resource, exports, time, loggers)
             : null;
-        _clientMetrics = options.ClientMetrics.Forward is { } forward ? new ClientMetricsForwarder(forward, loggers) : null;
+        _clientMetrics = options.ClientMetrics.Forward is { } forward ? new ClientMetricsForwarder(forward, time, loggers) : null;
     }
 
     /// <summary>Starts the metadata quorum. On the first start of a data folder it founds the cluster.</summary>
-    private async Task StartMetadataAsync(BrokerOptions options, BrokerWatch watch, TimeProvider time, ILoggerFactory loggers, CancellationToken cancellation)
+    private async Task StartMetadataAsync(BrokerOptions options, FolderIdentity identity, BrokerWatch watch, TimeProvider time, ILoggerFactory loggers, CancellationToken cancellation)
     {
         var cluster = options.Cluster;
-        var identity = FolderIdentity.Check(_files, options.DataDir, _nodeId, cluster.IsCluster);
         var quorum = options.Metadata with { Limits = options.State.Image, Files = _files, ClusterId = identity.ClusterId };
         identity.MarkUpgrade();
         _metadata = await RaftMetadataQuorum.StartAsync(
@@ -377,8 +377,9 @@ internal sealed class BrokerHost : IRunningBroker
 
     private static BearerTokens TokensOf(BearerOptions options, TimeProvider time, ILoggerFactory loggers)
     {
-        var events = new ServerEvents(loggers.CreateLogger("FlyMQ.Server"));
-        return new BearerTokens(options, IssuerKeySource.Of(options.Keys!), reason => events.IssuerKeysNotRead(options.Keys!, reason), time);
+        var logger = loggers.CreateLogger("FlyMQ.Server");
+        var events = new ServerEvents(logger);
+        return new BearerTokens(options, IssuerKeySource.Of(options, logger), reason => events.IssuerKeysNotRead(options.Keys!, reason), time);
     }
 
     private IReadOnlyList<IMetricsSection> Sections(BrokerOptions options, IReadOnlyList<IMetricsSection> ofStart, TimeProvider time, MetricExportCounts exports) =>

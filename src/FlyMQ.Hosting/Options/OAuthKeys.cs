@@ -11,7 +11,7 @@ internal static class OAuthKeys
 
     public static readonly OptionKey<string?> Keys = Section.Key(
         "keys", OptionalText("a file's path or an address with http:// or https://", k => !k.Contains('\0', StringComparison.Ordinal)), null,
-        "The issuer's public keys (JWKS), which are read again every ten minutes and when a token names a new one.", "sasl.oauthbearer.jwks.endpoint.url");
+        "The issuer's public keys (JWKS), or the address of its discovery document. The keys are read again every ten minutes and when a token names a new one.", "sasl.oauthbearer.jwks.endpoint.url");
 
     public static readonly OptionKey<string?> Issuer = Section.Key(
         "issuer", OptionalText("any text", _ => true), null, "The issuer that every token has to name.", "sasl.oauthbearer.expected.issuer");
@@ -19,9 +19,20 @@ internal static class OAuthKeys
     public static readonly OptionKey<string?> Audience = Section.Key(
         "audience", OptionalText("any text", _ => true), null, "The audience that every token has to be for.", "sasl.oauthbearer.expected.audience");
 
+    public static readonly OptionKey<string> UserClaim = Section.Key(
+        "user_claim", Text("any text but none", v => v.Length > 0), Defaults.UserClaim, "The claim that names the user.", "sasl.oauthbearer.sub.claim.name");
+
+    public static readonly OptionKey<string?> CertificateFile = Section.Key(
+        "certificate_file", OptionalText("a file's path", k => !k.Contains('\0', StringComparison.Ordinal)), null,
+        "The certificates, in PEM, that the issuer's https address is checked against, instead of those that the machine trusts.");
+
     public static readonly OptionKey<int> ClockSkewMs = Section.Key(
         "clock_skew_ms", Whole(0, 3_600_000), Defaults.ClockSkewMs, "The clocks of issuer and broker may differ by this.");
 
     public static BearerOptions Read(OptionValues values) =>
-        new() { Keys = values.Get(Keys), Issuer = values.Get(Issuer), Audience = values.Get(Audience), ClockSkewMs = values.Get(ClockSkewMs) };
+        new()
+        {
+            Keys = values.Get(Keys), Issuer = values.Get(Issuer), Audience = values.Get(Audience), UserClaim = values.Get(UserClaim),
+            CertificateFile = values.Get(CertificateFile), ClockSkewMs = values.Get(ClockSkewMs),
+        };
 }

@@ -58,9 +58,26 @@ internal static class OtelVariables
             TakeEither(keys.Headers, "HEADERS");
             TakeEither(keys.Compression, "COMPRESSION");
             Take(keys.TimeoutMs, $"OTEL_EXPORTER_OTLP_{signal}_TIMEOUT", "OTEL_EXPORTER_OTLP_TIMEOUT", exportTimeout);
+            Insecure(keys, $"OTEL_EXPORTER_OTLP_{signal}_INSECURE");
             TakeEither(keys.Certificate, "CERTIFICATE");
             TakeEither(keys.ClientCertificate, "CLIENT_CERTIFICATE");
             TakeEither(keys.ClientKey, "CLIENT_KEY");
+        }
+
+        // As the specification asks, every value but "true" counts as false. So a typo does not turn TLS off.
+        private void Insecure(OtlpKeys keys, string own)
+        {
+            if (First(own, "OTEL_EXPORTER_OTLP_INSECURE") is not { } name)
+            {
+                return;
+            }
+
+            Add(keys.Tls, IsTrue(name) ? "off" : "on", name);
+            var warning = $"The environment variable {name} = \"{variables[name]}\" counts as false; accepted: true or false.";
+            if (!bool.TryParse(variables[name], out _) && !warnings.Contains(warning))
+            {
+                warnings.Add(warning);
+            }
         }
 
         private void Switch(OptionKey<bool> enabled, string exporter, string endpoint)

@@ -27,7 +27,7 @@ internal sealed class OtlpKeys(
             $"{prefix}endpoint",
             ifAny is null ? Otlp : OptionalOtlp,
             ifAny is null ? OtlpEndpoint.Local : null,
-            $"{ifAny ?? $"The address that the {what} are sent to: a collector, or anything else that speaks OTLP."} host:port means http. With http/protobuf an address without a path gets {path}."
+            $"{ifAny ?? $"The address that the {what} are sent to: a collector, or anything else that speaks OTLP."} host:port means http, unless {prefix}tls says otherwise. With http/protobuf an address without a path gets {path}."
         );
 
     public OptionKey<OtlpProtocol> Protocol { get; } =
@@ -58,6 +58,14 @@ internal sealed class OtlpKeys(
             $"How {what} are compressed on their way."
         );
 
+    public OptionKey<OtlpTls> Tls { get; } =
+        section.Key(
+            $"{prefix}tls",
+            Choice(("auto", OtlpTls.Auto), ("on", OtlpTls.On), ("off", OtlpTls.Off)),
+            OtlpTls.Auto,
+            "Whether an endpoint that is written as host:port is reached with TLS. auto: if a file of certificates is set. http:// and https:// overrule this."
+        );
+
     public OptionKey<string?> Certificate { get; } =
         section.Key(
             $"{prefix}certificate_file",
@@ -71,7 +79,7 @@ internal sealed class OtlpKeys(
             $"{prefix}client_certificate_file",
             OptionalText(OtlpConnection.FileForm, IsPath),
             null,
-            "The certificate, in PEM, that the broker shows to an https endpoint."
+            "The certificate and its chain, in PEM, that the broker shows to an https endpoint. The files for TLS are read again when they change."
         );
 
     public OptionKey<string?> ClientKey { get; } =
@@ -87,7 +95,7 @@ internal sealed class OtlpKeys(
             $"{prefix}timeout_ms",
             Whole(1, 600_000),
             OtlpConnection.DefaultTimeoutMs,
-            $"How long the endpoint may take to accept a batch of {what}. After that the batch is dropped and counted."
+            $"How long the endpoint may take to accept a batch of {what}, retries included. After that the batch is dropped and counted."
         );
 
     internal static IReadOnlyDictionary<string, string> NoTexts { get; } = ImmutableDictionary<string, string>.Empty;
@@ -100,6 +108,7 @@ internal sealed class OtlpKeys(
             Protocol = values.Get(Protocol),
             Headers = values.Get(Headers),
             Compression = values.Get(Compression),
+            Tls = values.Get(Tls),
             Certificate = values.Get(Certificate),
             ClientCertificate = values.Get(ClientCertificate),
             ClientKey = values.Get(ClientKey),

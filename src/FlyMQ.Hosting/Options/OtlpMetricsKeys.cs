@@ -26,7 +26,7 @@ internal static class OtlpMetricsKeys
         "interval_ms",
         Whole(100, 3_600_000),
         Default.IntervalMs,
-        "How often all metrics are sent. A failed export is not repeated: the next one has the current totals."
+        "How often all metrics are sent. Each export has the current totals, so it makes up for one that has failed."
     );
 
     public static OtlpMetricsOptions Read(OptionValues values) =>

@@ -1,6 +1,5 @@
 using System.Threading.Channels;
 using FlyMQ.Broker.Telemetry;
-using FlyMQ.Observability.Otlp.Metrics;
 using FlyMQ.Server.Options;
 using Microsoft.Extensions.Logging;
 
@@ -8,7 +7,7 @@ namespace FlyMQ.Observability.Otlp;
 
 /// <summary>
 /// Posts what clients push to an OTLP endpoint, one at a time, from a queue bounded in number and bytes. An endpoint that does not take them costs a
-/// counter, and a line in the log when that begins and when it ends; nothing is sent twice, for the next push says everything anew.
+/// counter, and a line in the log when that begins and when it ends.
 /// </summary>
 internal sealed class ClientMetricsForwarder : IClientMetricsForwarder, IAsyncDisposable
 {
@@ -17,7 +16,7 @@ internal sealed class ClientMetricsForwarder : IClientMetricsForwarder, IAsyncDi
 
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(1);
 
-    private readonly OtlpMetricsEndpoint _endpoint;
+    private readonly OtlpSender _endpoint;
     private readonly EndpointState _state;
     private readonly Channel<ReadOnlyMemory<byte>> _queue = Channel.CreateBounded<ReadOnlyMemory<byte>>(new BoundedChannelOptions(MaxQueued) { SingleReader = true });
     private readonly CancellationTokenSource _ending = new();
@@ -26,13 +25,15 @@ internal sealed class ClientMetricsForwarder : IClientMetricsForwarder, IAsyncDi
     private long _forwarded;
     private long _droppedFull;
     private long _droppedFailed;
+    private long _droppedRejected;
     private long _droppedTooLarge;
 
     /// <exception cref="InvalidDataException">A file that the connection names cannot be used.</exception>
-    public ClientMetricsForwarder(OtlpConnection connection, ILoggerFactory loggers)
+    public ClientMetricsForwarder(OtlpConnection connection, TimeProvider time, ILoggerFactory loggers)
     {
-        var events = new ForwarderEvents(loggers.CreateLogger("FlyMQ.ClientMetrics"));
-        _endpoint = new OtlpMetricsEndpoint(connection);
+        var logger = loggers.CreateLogger("FlyMQ.ClientMetrics");
+        var events = new ForwarderEvents(logger);
+        _endpoint = new OtlpSender(connection, OtlpSignal.Metrics, time, logger);
         _state = new EndpointState(reason => events.NotTaken(connection.Target, reason), _ => events.TakenAgain(connection.Target));
         _running = Task.Run(RunAsync);
     }
@@ -44,6 +45,9 @@ internal sealed class ClientMetricsForwarder : IClientMetricsForwarder, IAsyncDi
 
     /// <summary>Not taken by the endpoint.</summary>
     public long DroppedFailed => Interlocked.Read(ref _droppedFailed);
+
+    /// <summary>Taken by the endpoint without some of their points.</summary>
+    public long DroppedRejected => Interlocked.Read(ref _droppedRejected);
 
     public long DroppedTooLarge => Interlocked.Read(ref _droppedTooLarge);
 
@@ -62,6 +66,7 @@ internal sealed class ClientMetricsForwarder : IClientMetricsForwarder, IAsyncDi
     public async ValueTask DisposeAsync()
     {
         _queue.Writer.TryComplete();
+        _endpoint.StopRetrying();
         _ending.CancelAfter(StopLimit);
         await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _endpoint.Dispose();
@@ -73,22 +78,24 @@ internal sealed class ClientMetricsForwarder : IClientMetricsForwarder, IAsyncDi
         await foreach (var data in _queue.Reader.ReadAllAsync(_ending.Token).ConfigureAwait(false))
         {
             Interlocked.Add(ref _queuedBytes, -data.Length);
-            var isTaken = await IsTakenAsync(data).ConfigureAwait(false);
-            Interlocked.Increment(ref isTaken ? ref _forwarded : ref _droppedFailed);
+            var rejected = await SendAsync(data).ConfigureAwait(false);
+            Interlocked.Increment(ref rejected is null ? ref _droppedFailed : ref rejected > 0 ? ref _droppedRejected : ref _forwarded);
         }
     }
 
-    private async Task<bool> IsTakenAsync(ReadOnlyMemory<byte> data)
+    /// <returns>The number of points that the endpoint has rejected; null if it has not taken the push.</returns>
+    private async Task<long?> SendAsync(ReadOnlyMemory<byte> data)
     {
         try
         {
-            if ((await _endpoint.SendAsync(data, _ending.Token).ConfigureAwait(false)).Taken)
+            var delivery = await _endpoint.SendAsync(data, _ending.Token).ConfigureAwait(false);
+            if (delivery.Problem is null)
             {
                 _state.Took();
-                return true;
+                return delivery.Rejected;
             }
 
-            _state.Refused(_endpoint.Problem);
+            _state.Refused(delivery.Problem);
         }
         catch (OperationCanceledException) when (_ending.IsCancellationRequested)
         {
@@ -100,6 +107,6 @@ internal sealed class ClientMetricsForwarder : IClientMetricsForwarder, IAsyncDi
             _state.Refused(error.Message);
         }
 
-        return false;
+        return null;
     }
 }

@@ -1,127 +1,124 @@
-using System.Net.Http.Headers;
-using System.Net.Security;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
-using FlyMQ.Security.Certificates;
-using FlyMQ.Server.Options;
+using FlyMQ.Observability.Process;
 
 namespace FlyMQ.Observability.Otlp;
 
 /// <summary>
-/// The HTTP client that a signal is sent with: headers and certificates of the configuration, and what went wrong the last time, which the SDK's exporter keeps to itself.
+/// The broker as an HTTP client of one server. It reads the files for TLS before each request, and connects anew when
+/// they have changed. While the new files cannot be used, the old ones stay. Used by one request at a time.
 /// </summary>
-internal static class EndpointClient
+internal sealed class EndpointClient : IDisposable
 {
-    /// <exception cref="InvalidDataException">A file of certificates cannot be read; key and path are named.</exception>
-    public static HttpClient Create(OtlpConnection connection, out Func<string> problem)
+    private readonly EndpointSettings _settings;
+    private readonly EndpointEvents _events;
+    private EndpointCertificates _certificates;
+    private HttpClient _client;
+    private string? _refusal;
+
+    /// <exception cref="InvalidDataException">A file cannot be used. The message names its key and path.</exception>
+    public EndpointClient(EndpointSettings settings, EndpointEvents events)
     {
-        var watch = new ProblemWatch(new SocketsHttpHandler
+        (_settings, _events) = (settings, events);
+        _certificates = EndpointCertificates.Read(settings);
+        _client = Connect(_certificates);
+    }
+
+    /// <summary>Sends a request, and reads the whole answer. Only <paramref name="cancellation"/> limits the time.</summary>
+    public async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellation)
+    {
+        Reload();
+        try
         {
-            AllowAutoRedirect = false,
+            return await _client.SendAsync(request, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            // The answer arrives on a thread that polls clients' sockets too. The caller must not go on there.
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        }
+    }
+
+    /// <summary>The reason why a request has failed, in sentences.</summary>
+    public string Describe(Uri address, Exception error) =>
+        Describe(
+            address,
+            error switch
+            {
+                OperationCanceledException => "it does not answer in time",
+                _ => error.GetBaseException().Message,
+            }
+        );
+
+    /// <summary>Ends a reason as a sentence, and names the proxy if the request went through one.</summary>
+    public string Describe(Uri address, string reason)
+    {
+        reason = reason.EndsWith('.') ? reason : $"{reason}.";
+        if (_settings.Proxy.IsBypassed(address) || _settings.Proxy.GetProxy(address) is not { } proxy)
+        {
+            return reason;
+        }
+
+        // Some messages of .NET quote the proxy's address with its password.
+        reason =
+            proxy.UserInfo.Length > 0 ? reason.Replace($"{proxy.UserInfo}@", "", StringComparison.Ordinal) : reason;
+        return $"{reason} The request went to the proxy {proxy.Scheme}://{proxy.Authority} ({address.Scheme}_proxy or all_proxy). "
+            + $"To bypass it, add {address.Host} to no_proxy.";
+    }
+
+    public void Dispose() => _client.Dispose();
+
+    private void Reload()
+    {
+        try
+        {
+            if (EndpointCertificates.Read(_settings) is var certificates && certificates != _certificates)
+            {
+                var client = Connect(certificates);
+                _client.Dispose();
+                (_client, _certificates) = (client, certificates);
+                _events.CertificatesLoaded(_settings.KeyPrefix);
+            }
+
+            _refusal = null;
+        }
+        catch (InvalidDataException error)
+        {
+            // Whoever renews the files may not be done yet.
+            if (error.Message != _refusal)
+            {
+                _events.CertificatesRefused(_refusal = error.Message);
+            }
+        }
+    }
+
+    private HttpClient Connect(EndpointCertificates certificates)
+    {
+        var handler = new SocketsHttpHandler
+        {
+            SslOptions = certificates.ToOptions(),
+            AllowAutoRedirect = _settings.FollowsRedirects,
             UseCookies = false,
+            Proxy = _settings.Proxy,
             ActivityHeadersPropagator = null,
             // The addresses of an endpoint's name may change.
             PooledConnectionLifetime = TimeSpan.FromMinutes(5),
-            ConnectTimeout = TimeSpan.FromMilliseconds(connection.TimeoutMs),
-            SslOptions = Tls(connection),
-        });
-        problem = watch.Describe;
-        var client = new HttpClient(watch) { Timeout = TimeSpan.FromMilliseconds(connection.TimeoutMs), MaxResponseContentBufferSize = 4 << 20 };
-        foreach (var (name, value) in connection.Headers)
+            ConnectTimeout = _settings.ConnectTimeout,
+        };
+        var client = new HttpClient(handler)
+        {
+            Timeout = Timeout.InfiniteTimeSpan,
+            MaxResponseContentBufferSize = _settings.MaxAnswerBytes,
+        };
+        foreach (var (name, value) in _settings.Headers)
         {
             client.DefaultRequestHeaders.TryAddWithoutValidation(name, value);
         }
 
+        // Some firewalls refuse requests without this header.
+        if (!client.DefaultRequestHeaders.NonValidated.Contains("User-Agent"))
+        {
+            client.DefaultRequestHeaders.TryAddWithoutValidation("User-Agent", $"FlyMQ/{ProductVersion.Text}");
+        }
+
         return client;
-    }
-
-    private static SslClientAuthenticationOptions Tls(OtlpConnection connection)
-    {
-        var tls = new SslClientAuthenticationOptions { CertificateChainPolicy = OfflineChains.Policy(authorities: null) };
-        if (connection.Certificate is { } path)
-        {
-            var trusted = Read($"{connection.KeyPrefix}certificate_file", path, () =>
-            {
-                var certificates = new X509Certificate2Collection();
-                certificates.ImportFromPemFile(path);
-                return certificates.Count > 0 ? certificates : throw new CryptographicException("there is no certificate in it");
-            });
-            tls.CertificateChainPolicy = OfflineChains.Policy(trusted);
-        }
-
-        if (connection is { ClientCertificate: { } certificate, ClientKey: { } key })
-        {
-            tls.ClientCertificates = [Read($"{connection.KeyPrefix}client_certificate_file", certificate, () => X509Certificate2.CreateFromPemFile(certificate, key))];
-        }
-
-        return tls;
-    }
-
-    private static T Read<T>(string key, string path, Func<T> read)
-    {
-        try
-        {
-            return read();
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException)
-        {
-            throw new InvalidDataException($"{key} = \"{path}\" cannot be used: {e.Message}; accepted: {OtlpConnection.FileForm}, in PEM", e);
-        }
-    }
-
-    /// <summary>Remembers how the last request ended. Used by the sending thread only.</summary>
-    private sealed class ProblemWatch(HttpMessageHandler inner) : DelegatingHandler(inner)
-    {
-        private Exception? _error;
-        private HttpResponseMessage? _response;
-
-        public string Describe() => (_error, _response) switch
-        {
-            (OperationCanceledException, _) => "it does not answer in time.",
-            ({ } error, _) => Sentence((error.InnerException ?? error).Message),
-            (_, { IsSuccessStatusCode: false } response) => $"it answers {(int)response.StatusCode} {response.ReasonPhrase}.",
-            (_, { } response) => Grpc(response),
-            _ => "nothing was sent.",
-        };
-
-        protected override HttpResponseMessage Send(HttpRequestMessage request, CancellationToken cancellationToken)
-        {
-            Begin();
-            try
-            {
-                return _response = base.Send(request, cancellationToken);
-            }
-            catch (Exception e)
-            {
-                _error = e;
-                throw;
-            }
-        }
-
-        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
-        {
-            Begin();
-            try
-            {
-                return _response = await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
-            }
-            catch (Exception e)
-            {
-                _error = e;
-                throw;
-            }
-        }
-
-        private void Begin() => (_error, _response) = (null, null);
-
-        // A failed call has its status after the body, or in the headers when there is no body.
-        private static string Grpc(HttpResponseMessage response) =>
-            (First(response.TrailingHeaders, "grpc-status") ?? First(response.Headers, "grpc-status")) is { } status
-                ? Sentence($"it answers gRPC status {status} {First(response.TrailingHeaders, "grpc-message") ?? First(response.Headers, "grpc-message")}".TrimEnd())
-                : "its answer is no gRPC.";
-
-        private static string? First(HttpHeaders headers, string name) => headers.TryGetValues(name, out var values) ? values.FirstOrDefault() : null;
-
-        private static string Sentence(string text) => text.EndsWith('.') ? text : $"{text}.";
     }
 }

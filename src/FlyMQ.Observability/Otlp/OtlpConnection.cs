@@ -15,6 +15,15 @@ public enum OtlpCompression
     Gzip,
 }
 
+/// <summary>Whether an endpoint that is written as <c>host:port</c> is reached with TLS.</summary>
+public enum OtlpTls
+{
+    /// <summary>With TLS if a file of certificates is configured.</summary>
+    Auto,
+    On,
+    Off,
+}
+
 /// <summary>The connection to an OTLP endpoint. Traces and metrics have the same keys for it.</summary>
 public sealed record OtlpConnection
 {
@@ -43,12 +52,19 @@ public sealed record OtlpConnection
 
     public string? ClientKey { get; init; }
 
+    /// <summary>An endpoint with a scheme follows its scheme instead.</summary>
+    public OtlpTls Tls { get; init; }
+
     public int TimeoutMs { get; init; } = DefaultTimeoutMs;
 
     /// <summary>The URL of the requests. With http/protobuf, an endpoint without a path gets the standard path.</summary>
-    public Uri Target => Protocol == OtlpProtocol.HttpProtobuf && !Endpoint.HasPath ? new Uri(Endpoint.Address, _path) : Endpoint.Address;
+    public Uri Target => Protocol == OtlpProtocol.HttpProtobuf && !Endpoint.HasPath ? new Uri(Address, _path) : Address;
+
+    internal bool WantsTls => Tls == OtlpTls.On || (Tls == OtlpTls.Auto && (Certificate ?? ClientCertificate) is not null);
 
     internal string KeyPrefix { get; }
 
     internal string ProtocolName => Protocol == OtlpProtocol.Grpc ? GrpcName : HttpProtobufName;
+
+    private Uri Address => WantsTls ? Endpoint.AddressWithTls : Endpoint.Address;
 }

@@ -24,6 +24,9 @@ public sealed record OtlpEndpoint
     /// <summary>Whether it names more than a host and a port.</summary>
     public bool HasPath => Address.AbsolutePath != "/";
 
+    /// <summary>The address with https, unless the endpoint was written with a scheme.</summary>
+    internal Uri AddressWithTls => _text.Contains("://", StringComparison.Ordinal) ? Address : new Uri($"https://{_text}");
+
     public static bool TryParse(string text, out OtlpEndpoint? endpoint)
     {
         endpoint = null;

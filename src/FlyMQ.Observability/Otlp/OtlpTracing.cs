@@ -6,7 +6,6 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using OpenTelemetry;
-using OpenTelemetry.Exporter;
 using OpenTelemetry.Resources;
 using OpenTelemetry.Trace;
 
@@ -22,27 +21,29 @@ internal sealed class OtlpTracing : IAsyncDisposable
     private static readonly TimeSpan FlushBound = TimeSpan.FromSeconds(2);
 
     private readonly TracerProvider _provider;
+    private readonly OtlpSender _sender;
     private readonly Uri _target;
     private readonly TracingEvents _events;
 
     /// <exception cref="InvalidDataException">A file that the options name cannot be used.</exception>
-    public OtlpTracing(TracingOptions options, int nodeId, ILoggerFactory loggers, TimeProvider time, ulong seed)
+    public OtlpTracing(TracingOptions options, IReadOnlyDictionary<string, string> resource, ILoggerFactory loggers, TimeProvider time, ulong seed)
     {
         _target = options.Connection.Target;
-        _events = new TracingEvents(loggers.CreateLogger("FlyMQ.Traces"));
+        var logger = loggers.CreateLogger("FlyMQ.Traces");
+        _events = new TracingEvents(logger);
         Requests = new RequestTracing(
             new TraceSettings { SampleRate = options.SampleRate, MessagingAttributes = options.SemanticConventions },
             new SpanBudget(options.MaxSpansPerSecond, time),
             time,
             seed);
-        var client = EndpointClient.Create(options.Connection, out var problem);
-        var exporter = new CountedExporter(ExporterOf(options.Connection, client), Counts, problem, _events);
+        _sender = new OtlpSender(options.Connection, OtlpSignal.Traces, time, logger);
+        var exporter = new CountedExporter(_sender, Counts, new EndpointState(reason => _events.Failing(_target, reason), dropped => _events.Working(_target, dropped)));
         _provider = Sdk.CreateTracerProviderBuilder()
             // Instead of the environment, in which OTEL_SDK_DISABLED would be stronger than our own key.
             .ConfigureServices(static services => services.AddSingleton<IConfiguration>(new ConfigurationBuilder().Build()))
             .AddSource(RequestTracing.SourceName, StorageSpans.SourceName, MetadataSpans.SourceName)
             .SetResourceBuilder(ResourceBuilder.CreateEmpty().AddTelemetrySdk()
-                .AddAttributes(BrokerResource.Of(options, nodeId).Select(a => KeyValuePair.Create(a.Key, (object)a.Value))))
+                .AddAttributes(resource.Select(a => KeyValuePair.Create(a.Key, (object)a.Value))))
             .SetSampler(new RootSampler(Requests))
             .AddProcessor(new BoundedSpans(exporter, Counts, options.QueueSize, options.BatchSize, options.BatchDelayMs, options.Connection.TimeoutMs))
             .Build();
@@ -57,22 +58,16 @@ internal sealed class OtlpTracing : IAsyncDisposable
     /// <summary>Sends what is left, for as long as the bound allows.</summary>
     public async ValueTask DisposeAsync()
     {
+        _sender.StopRetrying();
         // It blocks, and more threads than one may be ending things.
         await Task.Run(() => _provider.Shutdown((int)FlushBound.TotalMilliseconds)).ConfigureAwait(false);
         if (Counts.Waiting is > 0 and var left)
         {
             _events.EndedWithout(left, _target, (long)FlushBound.TotalMilliseconds);
+            // The SDK's thread still uses the sender.
+            return;
         }
-    }
 
-    private static OtlpExporterOptions ExporterOf(OtlpConnection connection, HttpClient client) => new()
-    {
-        Endpoint = connection.Target,
-        Protocol = connection.Protocol == OtlpProtocol.Grpc ? OtlpExportProtocol.Grpc : OtlpExportProtocol.HttpProtobuf,
-        Compression = connection.Compression == OtlpCompression.Gzip ? OtlpExportCompression.GZip : OtlpExportCompression.None,
-        TimeoutMilliseconds = connection.TimeoutMs,
-        // The client sends them; the SDK would add what OTEL_EXPORTER_OTLP_HEADERS says, which may be overruled.
-        Headers = null,
-        HttpClientFactory = () => client,
-    };
+        _sender.Dispose();
+    }
 }

@@ -7,6 +7,7 @@ internal sealed class SpanCounts
     private long _exported;
     private long _queueFull;
     private long _exportFailed;
+    private long _rejected;
 
     /// <summary>Ended and neither sent nor dropped yet.</summary>
     public long Waiting => Interlocked.Read(ref _waiting);
@@ -16,6 +17,9 @@ internal sealed class SpanCounts
     public long QueueFull => Interlocked.Read(ref _queueFull);
 
     public long ExportFailed => Interlocked.Read(ref _exportFailed);
+
+    /// <summary>Spans of requests that the endpoint has taken without them.</summary>
+    public long Rejected => Interlocked.Read(ref _rejected);
 
     /// <summary>One more waits, when fewer than <paramref name="limit"/> do; else it is counted as dropped.</summary>
     public bool TryQueue(int limit)
@@ -31,9 +35,11 @@ internal sealed class SpanCounts
     }
 
     /// <summary>A batch left the queue.</summary>
-    public void Sent(long spans, bool accepted)
+    public void Sent(long spans, OtlpDelivery delivery)
     {
-        Interlocked.Add(ref accepted ? ref _exported : ref _exportFailed, spans);
+        Interlocked.Add(ref _exported, delivery.Accepted);
+        Interlocked.Add(ref _rejected, delivery.Rejected);
+        Interlocked.Add(ref _exportFailed, spans - delivery.Accepted - delivery.Rejected);
         Interlocked.Add(ref _waiting, -spans);
     }
 }

@@ -46,7 +46,7 @@ public sealed class OtlpMetricsExport
 
         var resource = ReceivedPoint.Parse(receiver.MetricRequests.Last()).Resource;
         Assert.Equal("orders-broker", resource["service.name"]);
-        Assert.Equal("node-1", resource["service.instance.id"]);
+        Assert.Matches("^node-1-[0-9a-f-]{36}$", resource["service.instance.id"]);
         Assert.Equal("test", resource["deployment.environment.name"]);
         var (path, headers) = receiver.Requests.Last();
         Assert.Equal(protocol == "grpc" ? "/opentelemetry.proto.collector.metrics.v1.MetricsService/Export" : "/v1/metrics", path);
@@ -77,7 +77,7 @@ public sealed class OtlpMetricsExport
             () => Last(receiver).Count(p => p.Name == "flymq_topic_newest_offset" && p.Labels["topic"] is "a" or "b" or "c") == 3000,
             Patience,
             () => $"there are {Last(receiver).Count}");
-        Assert.All(receiver.MetricRequests, r => Assert.InRange(r.Length, 1, 4 << 20));
+        Assert.All(receiver.MetricRequests, r => Assert.InRange(r.Length, 1, 999_999));
     }
 
     [Fact]
@@ -85,7 +85,7 @@ public sealed class OtlpMetricsExport
     {
         SuiteEnvironment.OnlyFlyMQ();
         var port = FreePorts.Take(1);
-        await using var broker = await StartAsync(port);
+        await using var broker = await StartAsync(port, ("observability.metrics.otlp.timeout_ms", "2000"));
         await Until.TrueAsync("exports fail", async () => (await Scrape.OfAsync(broker.MetricsPort))["flymq_metrics_exports_failed_total"] >= 3, Patience);
         Assert.Equal(0, (await Scrape.OfAsync(broker.MetricsPort))["flymq_metrics_points_exported_total"]);
         await using var receiver = await OtlpReceiver.StartAsync(port);
@@ -93,6 +93,28 @@ public sealed class OtlpMetricsExport
         await broker.UntilLoggedAsync("are sent to");
         var failing = Assert.Single(broker.LogTail.Split('\n'), line => line.Contains("Metrics cannot be sent", StringComparison.Ordinal));
         Assert.Contains("Connection refused", failing, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Two_brokers_with_one_node_id_are_two_instances_and_stay_the_same_after_a_restart()
+    {
+        SuiteEnvironment.OnlyFlyMQ();
+        var port = FreePorts.Take(1);
+        await using var receiver = await OtlpReceiver.StartAsync(port);
+        async Task<string> InstanceAsync(BrokerProcess broker)
+        {
+            receiver.MetricRequests.Clear();
+            await Until.TrueAsync("metrics arrive", () => !receiver.MetricRequests.IsEmpty, Patience);
+            await broker.StopAsync();
+            return ReceivedPoint.Parse(receiver.MetricRequests.Last()).Resource["service.instance.id"];
+        }
+
+        await using var first = await StartAsync(port);
+        var instance = await InstanceAsync(first);
+        await using var second = await StartAsync(port);
+        Assert.NotEqual(instance, await InstanceAsync(second));
+        await first.StartAgainAsync();
+        Assert.Equal(instance, await InstanceAsync(first));
     }
 
     [Fact]

@@ -24,7 +24,7 @@ public sealed class LibrdkafkaTelemetry : ClientTest
         Librdkafka.EnsureLoaded();
         // An endpoint that is not there harms nobody.
         await using var broker = await BrokerProcess.StartAsync(
-            new BrokerSettings { FlyMQ = new Dictionary<string, string> { ["observability.clients.forward_endpoint"] = $"http://127.0.0.1:{FreePorts.Take(1)}" } });
+            new BrokerSettings { FlyMQ = new Dictionary<string, string> { ["observability.clients.forward_endpoint"] = $"http://127.0.0.1:{FreePorts.Take(1)}", ["observability.clients.forward_timeout_ms"] = "1000" } });
         using var admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = broker.Address, EnableMetricsPush = false }).SetLogHandler((_, _) => { }).Build();
         await admin.CreateTopicsAsync([new TopicSpecification { Name = "orders", NumPartitions = 4, ReplicationFactor = 1 }]);
         await SubscribeAsync(broker);

@@ -46,7 +46,8 @@ public sealed class ClientsTrace
         Assert.True(produce.Began <= append.Began && append.Began < append.Ended && append.Ended <= produce.Ended);
 
         Assert.Equal(2, receiver.Spans.Count);
-        Assert.Equal(("billing", "test", "a,b", "node-1"), (produce.Resource["service.name"], produce.Resource["deployment.environment.name"], produce.Resource["note"], produce.Resource["service.instance.id"]));
+        Assert.Equal(("billing", "test", "a,b"), (produce.Resource["service.name"], produce.Resource["deployment.environment.name"], produce.Resource["note"]));
+        Assert.StartsWith("node-1-", (string)produce.Resource["service.instance.id"], StringComparison.Ordinal);
         Assert.DoesNotContain(produce.Attributes.Keys, k => k.StartsWith("messaging.", StringComparison.Ordinal));
     }
 

@@ -16,7 +16,7 @@ public sealed class EndpointTrouble
         SuiteEnvironment.OnlyFlyMQ();
         Librdkafka.EnsureLoaded();
         var port = FreePorts.Take(1);
-        await using var broker = await TracedBroker.StartAsync(port);
+        await using var broker = await TracedBroker.StartAsync(port, ("timeout_ms", "2000"));
         await broker.CreateTopicAsync("orders");
         using var client = new TracedClient(broker);
         // Batch after batch fails.
@@ -103,13 +103,21 @@ public sealed class EndpointTrouble
         Librdkafka.EnsureLoaded();
         var port = FreePorts.Take(1);
         await using var receiver = await OtlpReceiver.StartAsync(port);
-        await using var broker = await TracedBroker.StartAsync(port, ("batch_delay_ms", "3600000"));
+        await using var broker = await TracedBroker.StartAsync(port, ("batch_delay_ms", "3600000"), ("batch_size", "64"));
         await broker.CreateTopicAsync("orders");
         using var client = new TracedClient(broker);
-        await client.SendAsync("orders", 0, traceParent: null);
-        Assert.Empty(receiver.Spans);
+        // The end waits two seconds. On a busy machine the first export takes longer, because both sides compile their code then. So a full batch goes first.
+        const int records = 40;
+        for (var i = 0; i < records; i++)
+        {
+            await client.SendAsync("orders", 0, traceParent: null);
+        }
+
+        await Until.TrueAsync("the full batch is taken", async () => (await Scrape.OfAsync(broker.MetricsPort))["flymq_trace_spans_exported_total"] == 64);
+        Assert.Equal(64, receiver.Spans.Count);
         Assert.Equal(0, await broker.StopAsync());
-        Assert.Single(receiver.Spans, s => s.Name == "flymq.produce");
+        Assert.Empty(Lines(broker, "were not sent before the end"));
+        Assert.Equal(Enumerable.Range(0, records).Select(i => (long)i), receiver.Spans.Where(s => s.Name == "flymq.produce").Select(s => (long)s["flymq.offset"]!).Order());
     }
 
     [Fact]

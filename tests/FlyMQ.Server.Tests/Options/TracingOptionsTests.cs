@@ -118,6 +118,26 @@ public sealed class TracingOptionsTests
         Assert.Equal("environment OTEL_SERVICE_NAME", loaded.Entries.Single(e => e.Key == TracingKeys.ServiceName).Source);
     }
 
+    [Theory]
+    [InlineData("c:4317", "", "http://c:4317/")]
+    [InlineData("c:4317", "INSECURE=false", "https://c:4317/")]
+    [InlineData("c:443", "INSECURE=FALSE", "https://c/")]
+    [InlineData("c:80", "INSECURE=no", "https://c:80/")]
+    [InlineData("c:4317", "INSECURE=true", "http://c:4317/")]
+    [InlineData("c:4317", "CERTIFICATE=/ca.pem", "https://c:4317/")]
+    [InlineData("c:4317", "CLIENT_CERTIFICATE=/c.pem CLIENT_KEY=/c.key", "https://c:4317/")]
+    [InlineData("c:4317", "CERTIFICATE=/ca.pem INSECURE=true", "http://c:4317/")]
+    [InlineData("c:4317", "INSECURE=true TRACES_INSECURE=false METRICS_INSECURE=false", "https://c:4317/")]
+    // A scheme overrules them.
+    [InlineData("http://c:4317", "INSECURE=false", "http://c:4317/")]
+    [InlineData("https://c:4317", "INSECURE=true", "https://c:4317/")]
+    public void The_variables_say_whether_host_and_port_mean_TLS(string endpoint, string variables, string target)
+    {
+        var pairs = $"ENDPOINT={endpoint} {variables}".Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(pair => pair.Split('='));
+        var options = Loading.Load(null, [.. pairs.Select(pair => ($"OTEL_EXPORTER_OTLP_{pair[0]}", pair[1]))]).Options!;
+        Assert.Equal((target, target), (options.Tracing.Connection.Target.AbsoluteUri, options.OtlpMetrics.Connection.Target.AbsoluteUri));
+    }
+
     [Fact]
     public void They_are_weaker_than_file_environment_and_flags()
     {

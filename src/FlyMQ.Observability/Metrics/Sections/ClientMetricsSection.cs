@@ -104,6 +104,7 @@ internal sealed class ClientMetricsSection(ClientTelemetry telemetry, ClientMetr
             page.Begin(NotForwarded);
             page.Sample(NotForwarded, forwarder.DroppedFull, "queue_full");
             page.Sample(NotForwarded, forwarder.DroppedFailed, "failed");
+            page.Sample(NotForwarded, forwarder.DroppedRejected, "rejected");
             page.Sample(NotForwarded, forwarder.DroppedTooLarge, "too_large");
         }
     }

@@ -18,6 +18,7 @@ internal sealed class TracesSection(OtlpTracing tracing) : IMetricsSection
         page.Sample(Dropped, tracing.Counts.ExportFailed, "export_failed");
         page.Sample(Dropped, tracing.Counts.QueueFull, "queue_full");
         page.Sample(Dropped, tracing.Requests.Budget.Refused, "rate_limited");
+        page.Sample(Dropped, tracing.Counts.Rejected, "rejected");
         page.One(Waiting, tracing.Counts.Waiting);
         return ValueTask.CompletedTask;
     }

@@ -16,13 +16,10 @@ internal sealed class MetricExportCounts
     /// <summary>Exports of which the endpoint did not take all.</summary>
     public long Failed => Interlocked.Read(ref _failed);
 
-    /// <param name="points">The number of points in a request that the endpoint accepted.</param>
-    /// <param name="rejected">How many of them were not, as the endpoint says.</param>
-    public void Sent(int points, long rejected)
+    public void Sent(OtlpDelivery delivery)
     {
-        rejected = Math.Clamp(rejected, 0, points);
-        Interlocked.Add(ref _points, points - rejected);
-        Interlocked.Add(ref _rejected, rejected);
+        Interlocked.Add(ref _points, delivery.Accepted);
+        Interlocked.Add(ref _rejected, delivery.Rejected);
     }
 
     public void Fail() => Interlocked.Increment(ref _failed);

@@ -5,8 +5,8 @@ using Microsoft.Extensions.Logging;
 namespace FlyMQ.Observability.Otlp.Metrics;
 
 /// <summary>
-/// Sends what the metrics page shows to an OTLP endpoint, at every interval and once more at the end. Sums go since the start, so nothing is kept and nothing sent
-/// again: what did not arrive is part of what comes next. Why it is not the SDK that does it: docs/decisions/0007.
+/// Sends what the metrics page shows to an OTLP endpoint, at every interval and once more at the end. Sums go since the start, so nothing is kept beyond
+/// an export's own retries: what did not arrive is part of what comes next. Why it is not the SDK that does it: docs/decisions/0007.
 /// </summary>
 internal sealed class OtlpMetrics : IAsyncDisposable
 {
@@ -19,7 +19,7 @@ internal sealed class OtlpMetrics : IAsyncDisposable
     private readonly TimeProvider _time;
     private readonly DateTimeOffset _startedAt;
     private readonly MetricExportEvents _events;
-    private readonly OtlpMetricsEndpoint _endpoint;
+    private readonly OtlpSender _endpoint;
     private readonly CancellationTokenSource _stopping = new();
     private Func<IMetricSink, CancellationToken, Task>? _walk;
     private Task _exporting = Task.CompletedTask;
@@ -39,10 +39,11 @@ internal sealed class OtlpMetrics : IAsyncDisposable
         _counts = counts;
         _time = time;
         _startedAt = time.GetUtcNow();
-        _events = new MetricExportEvents(loggers.CreateLogger("FlyMQ.Metrics"));
+        var logger = loggers.CreateLogger("FlyMQ.Metrics");
+        _events = new MetricExportEvents(logger);
         _state = new EndpointState(
             reason => _events.Failing(options.Connection.Target, reason, options.IntervalMs), failed => _events.Working(options.Connection.Target, failed));
-        _endpoint = new OtlpMetricsEndpoint(options.Connection);
+        _endpoint = new OtlpSender(options.Connection, OtlpSignal.Metrics, time, logger);
     }
 
     /// <param name="walk">Shows every metric to a sink.</param>
@@ -59,6 +60,7 @@ internal sealed class OtlpMetrics : IAsyncDisposable
         await _exporting.ConfigureAwait(false);
         if (_walk is not null)
         {
+            _endpoint.StopRetrying();
             using var bound = new CancellationTokenSource(LastExportBound, _time);
             await ExportAsync(bound.Token).ConfigureAwait(false);
         }
@@ -91,7 +93,7 @@ internal sealed class OtlpMetrics : IAsyncDisposable
         await ExportAsync(ending.Token).ConfigureAwait(false);
         if (late.IsCancellationRequested && !_stopping.IsCancellationRequested)
         {
-            Failed($"they could not be read and sent within {limit.TotalMilliseconds} ms.");
+            Failed(_endpoint.Problem ?? $"they could not be read and sent within {limit.TotalMilliseconds} ms.");
         }
     }
 
@@ -111,7 +113,7 @@ internal sealed class OtlpMetrics : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            Failed(_endpoint.Problem);
+            Failed(_endpoint.Problem ?? "their reading was cancelled.");
         }
         catch (Exception e)
         {
@@ -119,17 +121,11 @@ internal sealed class OtlpMetrics : IAsyncDisposable
         }
     }
 
-    private async Task<bool> SendAsync(ReadOnlyMemory<byte> request, int points, CancellationToken cancellation)
+    private async Task<bool> SendAsync(ReadOnlyMemory<byte> request, CancellationToken cancellation)
     {
-        var answer = await _endpoint.SendAsync(request, cancellation).ConfigureAwait(false);
-        // The answer arrives on a thread that polls clients' sockets too. The next part of the page must not be written there.
-        await Task.Yield();
-        if (answer.Taken)
-        {
-            _counts.Sent(points, answer.RejectedPoints);
-        }
-
-        return answer.Taken;
+        var delivery = await _endpoint.SendAsync(request, cancellation).ConfigureAwait(false);
+        _counts.Sent(delivery);
+        return delivery.Problem is null;
     }
 
     private void Failed(string reason)

@@ -5,7 +5,7 @@ using FlyMQ.Storage;
 namespace FlyMQ.Observability.Otlp.Metrics;
 
 /// <summary>
-/// Writes metrics as OTLP's export requests, none larger than collectors take by default (4 MiB), and has each sent when the walk comes to where it may wait. One
+/// Writes metrics as OTLP's export requests, each below <see cref="OtlpRequests.MaxBytes"/>, and has each sent when the walk comes to where it may wait. One
 /// user at a time, once.
 /// </summary>
 /// <remarks>
@@ -15,15 +15,16 @@ namespace FlyMQ.Observability.Otlp.Metrics;
 /// <param name="resource">Attributes that say who sends.</param>
 /// <param name="startedAt">When counting began.</param>
 /// <param name="now">The moment that all values are of.</param>
-/// <param name="send">Takes a request and how many points it has; false when the endpoint did not take it.</param>
+/// <param name="send">Takes a request; false when the endpoint did not take it.</param>
 internal sealed class OtlpMetricsWriter(
-    IReadOnlyDictionary<string, string> resource, DateTimeOffset startedAt, DateTimeOffset now, Func<ReadOnlyMemory<byte>, int, CancellationToken, Task<bool>> send) : IMetricSink
+    IReadOnlyDictionary<string, string> resource, DateTimeOffset startedAt, DateTimeOffset now, Func<ReadOnlyMemory<byte>, CancellationToken, Task<bool>> send) : IMetricSink
 {
-    internal const int RequestBytes = 2 << 20;
+    /// <summary>A request ends with the point that passes this size.</summary>
+    internal const int RequestBytes = OtlpRequests.MaxBytes - (64 << 10);
 
     private const ulong Cumulative = 2;
 
-    private readonly Queue<(ReadOnlyMemory<byte> Request, int Points)> _ready = new();
+    private readonly Queue<ReadOnlyMemory<byte>> _ready = new();
     private readonly ulong _start = Nanoseconds(startedAt);
     private readonly ulong _time = Nanoseconds(now);
 
@@ -32,7 +33,6 @@ internal sealed class OtlpMetricsWriter(
     private ulong[] _bounds = [];
     private long[] _counts = [];
     private ProtobufMessage? _request;
-    private int _points;
     private int _resourceBegin;
     private int _scopeBegin;
     private int _metricBegin;
@@ -113,7 +113,7 @@ internal sealed class OtlpMetricsWriter(
     {
         while (_ready.TryDequeue(out var next))
         {
-            if (!await send(next.Request, next.Points, cancellation).ConfigureAwait(false))
+            if (!await send(next, cancellation).ConfigureAwait(false))
             {
                 throw new OperationCanceledException("The endpoint does not take the metrics.");
             }
@@ -145,7 +145,6 @@ internal sealed class OtlpMetricsWriter(
     private void ClosePoint(ProtobufMessage request, int begin)
     {
         request.Close(begin);
-        _points++;
         if (request.Length >= RequestBytes)
         {
             CloseRequest();
@@ -263,7 +262,7 @@ internal sealed class OtlpMetricsWriter(
 
         _request.Close(_scopeBegin);
         _request.Close(_resourceBegin);
-        _ready.Enqueue((_request.Written, _points));
-        (_request, _points) = (null, 0);
+        _ready.Enqueue(_request.Written);
+        _request = null;
     }
 }

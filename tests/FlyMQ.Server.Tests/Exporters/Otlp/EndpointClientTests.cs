@@ -1,9 +1,6 @@
 using System.Net;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using FlyMQ.Observability.Otlp;
-using FlyMQ.Server.Options;
-using Microsoft.AspNetCore.Builder;
+using FlyMQ.Security.Certificates;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
@@ -12,96 +9,120 @@ namespace FlyMQ.Server.Tests.Exporters.Otlp;
 
 public sealed class EndpointClientTests : IDisposable
 {
-    private readonly TempFolder _folder = new();
+    private static readonly EndpointSettings Plain = new("observability.tracing.");
+
+    private readonly PrivateAuthority _authority = new();
+    private readonly LogLines _log = new();
+
+    private EndpointSettings Mutual =>
+        Plain with
+        {
+            Authorities = _authority.RootFile,
+            ClientCertificate = _authority.ClientFile,
+            ClientKey = _authority.ClientKeyFile,
+            Headers = new Dictionary<string, string> { ["api-key"] = "x y" },
+        };
 
     [Fact]
-    public async Task An_https_endpoint_is_checked_against_the_given_certificates_and_shown_ours()
+    public async Task A_client_certificate_is_sent_with_its_chain_and_read_again_when_it_changes()
     {
-        var server = Certificate("localhost", "server");
-        var client = Certificate("flymq", "client");
-        await using var endpoint = await ServeAsync(server);
-        var address = new Uri(endpoint.Urls.Single().Replace("127.0.0.1", "localhost", StringComparison.Ordinal));
-        var options = new TracingOptions().Connection with
-        {
-            Certificate = PathOf("server.pem"), ClientCertificate = PathOf("client.pem"), ClientKey = PathOf("client.key"), Headers = new Dictionary<string, string> { ["api-key"] = "x y" },
-        };
-        using (var trusting = EndpointClient.Create(options, out _))
-        {
-            Assert.Equal($"{client.Thumbprint} x y", await trusting.GetStringAsync(address));
-        }
+        await using var server = await ServeAsync();
+        _authority.WriteClient("first");
+        using var client = Client(Mutual);
+        Assert.Equal("CN=first x y", await GetAsync(client, server));
 
-        using var other = EndpointClient.Create(options with { Certificate = PathOf("client.pem") }, out var problem);
-        await Assert.ThrowsAsync<HttpRequestException>(() => other.GetStringAsync(address));
-        Assert.Contains("certificate", problem(), StringComparison.Ordinal);
+        // A renewal that is half done.
+        await File.WriteAllTextAsync(_authority.ClientKeyFile, "");
+        Assert.Equal("CN=first x y", await GetAsync(client, server));
+        Assert.Equal("CN=first x y", await GetAsync(client, server));
+        Assert.StartsWith(
+            "The old certificates stay in use. observability.tracing.client_key_file = ",
+            Assert.Single(_log.All),
+            StringComparison.Ordinal
+        );
+
+        _authority.WriteClient("second");
+        Assert.Equal("CN=second x y", await GetAsync(client, server));
+    }
+
+    [Fact]
+    public async Task A_server_of_another_authority_is_refused_for_good()
+    {
+        await using var server = await ServeAsync();
+        using var client = Client(Plain);
+        var error = await Assert.ThrowsAsync<HttpRequestException>(() => GetAsync(client, server));
+        Assert.Contains("certificate", client.Describe(new Uri(server.Url), error), StringComparison.Ordinal);
+        Assert.False(OtlpAnswer.IsTransientError(error));
     }
 
     [Fact]
     public void A_file_that_cannot_be_used_is_named_with_its_key()
     {
-        var missing = Assert.Throws<InvalidDataException>(() => EndpointClient.Create(new TracingOptions().Connection with { Certificate = PathOf("none.pem") }, out _));
-        Assert.StartsWith($"observability.tracing.certificate_file = \"{PathOf("none.pem")}\" cannot be used: ", missing.Message, StringComparison.Ordinal);
-        File.WriteAllText(PathOf("empty.pem"), "nothing");
-        Assert.Contains("no certificate", Assert.Throws<InvalidDataException>(() => EndpointClient.Create(new TracingOptions().Connection with { Certificate = PathOf("empty.pem") }, out _)).Message, StringComparison.Ordinal);
+        string Refusal(EndpointSettings settings) =>
+            Assert.Throws<InvalidDataException>(() => Client(settings)).Message;
+
+        var (none, empty) = (_authority.PathOf("none.pem"), _authority.PathOf("empty.pem"));
+        File.WriteAllText(empty, "nothing");
+        Assert.StartsWith(
+            $"observability.tracing.certificate_file = \"{none}\" cannot be used: ",
+            Refusal(Plain with { Authorities = none }),
+            StringComparison.Ordinal
+        );
+        Assert.Contains("no certificate", Refusal(Plain with { Authorities = empty }), StringComparison.Ordinal);
         Assert.Contains(
             "client_certificate_file",
-            Assert.Throws<InvalidDataException>(() => EndpointClient.Create(new TracingOptions().Connection with { ClientCertificate = PathOf("empty.pem"), ClientKey = PathOf("empty.pem") }, out _)).Message,
-            StringComparison.Ordinal);
+            Refusal(Plain with { ClientCertificate = empty, ClientKey = empty }),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
-    public async Task Failure_of_a_request_is_described()
+    public async Task A_proxy_that_refuses_a_tunnel_is_named_without_its_password()
     {
-        using var client = EndpointClient.Create(new TracingOptions().Connection with { TimeoutMs = 5000 }, out var problem);
-        Assert.Equal("nothing was sent.", problem());
-        await Assert.ThrowsAsync<HttpRequestException>(() => client.GetAsync(new Uri("http://127.0.0.1:1")));
-        Assert.Contains("refused", problem(), StringComparison.Ordinal);
-        await using var endpoint = await ServeAsync(null);
-        using var response = await client.GetAsync(new Uri(endpoint.Urls.Single() + "/none"));
-        Assert.Equal("it answers 404 Not Found.", problem());
+        await using var server = await ServeAsync();
+        await using var proxy = await MockServer.StartAsync(
+            (context, _) => Task.FromResult(context.Response.StatusCode = 403)
+        );
+        using var client = Client(Plain with { Proxy = new WebProxy($"http://anna:hunter2@{proxy.HostAndPort}") });
+        var problem = client.Describe(
+            new Uri(server.Url),
+            await Assert.ThrowsAsync<HttpRequestException>(() => GetAsync(client, server))
+        );
+        Assert.EndsWith(
+            $"The request went to the proxy {proxy.Url} (https_proxy or all_proxy). To bypass it, add 127.0.0.1 to no_proxy.",
+            problem,
+            StringComparison.Ordinal
+        );
+        Assert.DoesNotContain("hunter2", problem, StringComparison.Ordinal);
     }
 
-    public void Dispose() => _folder.Dispose();
+    public void Dispose() => _authority.Dispose();
 
-    private string PathOf(string name) => Path.Combine(_folder.Path, name);
-
-    private X509Certificate2 Certificate(string name, string file)
+    private static async Task<string> GetAsync(EndpointClient client, MockServer server)
     {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
-        var names = new SubjectAlternativeNameBuilder();
-        names.AddDnsName(name);
-        request.CertificateExtensions.Add(names.Build());
-        var certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
-        File.WriteAllText(PathOf($"{file}.pem"), certificate.ExportCertificatePem());
-        File.WriteAllText(PathOf($"{file}.key"), key.ExportPkcs8PrivateKeyPem());
-        return certificate;
+        using var request = new HttpRequestMessage(HttpMethod.Get, server.Url);
+        using var response = await client.SendAsync(request, CancellationToken.None);
+        return await response.Content.ReadAsStringAsync();
     }
 
-    private static async Task<WebApplication> ServeAsync(X509Certificate2? certificate)
-    {
-        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen =>
-        {
-            if (certificate is not null)
-            {
-                listen.UseHttps(new HttpsConnectionAdapterOptions
-                {
-                    ServerCertificate = certificate, ClientCertificateMode = ClientCertificateMode.RequireCertificate, ClientCertificateValidation = (_, _, _) => true,
-                });
-            }
-        }));
-        var server = builder.Build();
-        server.Run(async context =>
-        {
-            if (context.Request.Path == "/none")
-            {
-                context.Response.StatusCode = 404;
-                return;
-            }
+    private EndpointClient Client(EndpointSettings settings) => new(settings, new EndpointEvents(_log));
 
-            await context.Response.WriteAsync($"{context.Connection.ClientCertificate?.Thumbprint} {context.Request.Headers["api-key"]}");
-        });
-        await server.StartAsync();
-        return server;
-    }
+    // It knows only the root, so a client has to send the intermediate certificate.
+    private Task<MockServer> ServeAsync() =>
+        MockServer.StartAsync(
+            (context, _) =>
+                context.Response.WriteAsync(
+                    $"{context.Connection.ClientCertificate?.Subject} {context.Request.Headers["api-key"]}"
+                ),
+            listen =>
+                listen.UseHttps(
+                    new HttpsConnectionAdapterOptions
+                    {
+                        ServerCertificate = _authority.Server,
+                        ClientCertificateMode = ClientCertificateMode.RequireCertificate,
+                        OnAuthenticate = (_, tls) =>
+                            tls.CertificateChainPolicy = OfflineChains.Policy([_authority.Root]),
+                    }
+                )
+        );
 }

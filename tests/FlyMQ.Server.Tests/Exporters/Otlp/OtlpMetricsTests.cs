@@ -24,13 +24,4 @@ public sealed class OtlpMetricsTests
 
         Assert.Contains("within 150 ms", Assert.Single(log.All.Skip(1)), StringComparison.Ordinal);
     }
-
-    [Fact]
-    public void Rejected_points_do_not_count_as_taken()
-    {
-        var counts = new MetricExportCounts();
-        counts.Sent(10, rejected: 3);
-        counts.Sent(5, rejected: 99);
-        Assert.Equal((7, 8), (counts.Points, counts.Rejected));
-    }
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using FlyMQ.Compatibility.Metrics;
 using FlyMQ.Observability.Metrics;
+using FlyMQ.Observability.Otlp;
 using FlyMQ.Observability.Otlp.Metrics;
 using FlyMQ.Storage;
 
@@ -72,7 +73,7 @@ public sealed class OtlpMetricsWriterTests
 
         writer.One(Uptime, 1.5);
         await writer.EndAsync(CancellationToken.None);
-        Assert.All(_requests, r => Assert.InRange(r.Bytes.Length, 1, 4 << 20));
+        Assert.All(_requests, r => Assert.InRange(r.Bytes.Length, 1, 999_999));
         Assert.True(partitions < 10_000 ? _requests.Count == 1 : _requests.Count > 2);
         var points = _requests.SelectMany(r => ReceivedPoint.Parse(r.Bytes).Points).ToList();
         Assert.Equal(_requests.Sum(r => r.Points), points.Count);
@@ -107,9 +108,9 @@ public sealed class OtlpMetricsWriterTests
         new SortedDictionary<string, string> { ["service.name"] = "flymq", ["service.instance.id"] = "node-1" },
         Start,
         Start.AddMinutes(1),
-        (request, points, _) =>
+        (request, _) =>
         {
-            _requests.Add((request.ToArray(), points));
+            _requests.Add((request.ToArray(), OtlpRequests.Count(request.Span, OtlpSignal.Metrics)));
             return Task.FromResult(_takes);
         });
 }

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
 
-namespace FlyMQ.Observability.Otlp.Metrics;
+namespace FlyMQ.Observability.Otlp;
 
 /// <summary>One message as gRPC carries it over HTTP/2: whether it is compressed, its length, itself.</summary>
 internal sealed class GrpcFrame(ReadOnlyMemory<byte> message, bool compressed) : HttpContent
