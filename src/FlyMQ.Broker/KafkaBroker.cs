@@ -208,6 +208,10 @@ public sealed class KafkaBroker : IAsyncDisposable
     /// <param name="listener">The name by which the audit trail knows the API's address.</param>
     public AdminClient NewAdminClient(string listener, IPEndPoint remote) => new(_accessControl, _authenticator, listener, remote);
 
+    /// <summary>Gives the admin API its way into the broker. The caller disposes it before the broker.</summary>
+    internal AdminBackend NewAdminBackend() => new(this, _parts, _listeners, _accessControl, _heavy, new GroupLags(
+        _partitions, _readers.Owners.Starts, _arrivals, _parts.Time, new LagEvents(_parts.Loggers.CreateLogger("FlyMQ.Lag")), max: _parts.Work.LagPositions / 2));
+
     /// <summary>Adds TLS to the listener of the admin API. Only once the broker is started, and with <see cref="TlsOptions.ForAdmin"/>.</summary>
     public void UseAdminTls(ListenOptions listen) => _listeners.UseTlsForHttp(listen);
 

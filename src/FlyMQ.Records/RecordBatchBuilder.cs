@@ -49,9 +49,10 @@ public sealed class RecordBatchBuilder : IDisposable
         position += Varint.Write(destination[position..], headers.Length);
         foreach (var header in headers)
         {
-            var keyBytes = Encoding.UTF8.GetByteCount(header.Key);
+            var keyBytes = header.RawKey?.Length ?? Encoding.UTF8.GetByteCount(header.Key);
             position += Varint.Write(destination[position..], keyBytes);
-            position += Encoding.UTF8.GetBytes(header.Key, destination[position..]);
+            header.RawKey?.CopyTo(destination[position..]);
+            position += header.RawKey?.Length ?? Encoding.UTF8.GetBytes(header.Key, destination[position..]);
             position += WriteBytes(destination[position..], header.Value);
         }
 
@@ -128,7 +129,7 @@ public sealed class RecordBatchBuilder : IDisposable
         var size = 1 + Varint.Size(timestampDelta) + Varint.Size(_count) + SizeOf(key) + SizeOf(value) + Varint.Size(headers.Length);
         foreach (var header in headers)
         {
-            var keyBytes = Encoding.UTF8.GetByteCount(header.Key);
+            var keyBytes = header.RawKey?.Length ?? Encoding.UTF8.GetByteCount(header.Key);
             size += Varint.Size(keyBytes) + keyBytes + SizeOf(header.Value);
         }
 

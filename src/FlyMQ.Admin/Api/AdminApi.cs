@@ -1,4 +1,5 @@
 using System.Net;
+using FlyMQ.Admin.Routing;
 using FlyMQ.Broker.Administration;
 using FlyMQ.Security.Users;
 using Microsoft.AspNetCore.Http;
@@ -7,13 +8,11 @@ using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Admin.Api;
 
-/// <summary>Answers requests: checks the password, finds the endpoint, asks for the right that it needs, and lets it answer.</summary>
+/// <summary>Answers requests: checks the password and the rate of requests, and lets the routes answer.</summary>
 /// <param name="newClient">Makes the client of a new connection.</param>
-/// <param name="endpoints">Everything that clients can ask.</param>
-internal sealed class AdminApi(Func<IPEndPoint, AdminClient> newClient, IReadOnlyList<IAdminEndpoint> endpoints, AdminCounts counts, TimeProvider time, ILoggerFactory loggers)
+/// <param name="router">Built for the first request that gets past the login.</param>
+internal sealed class AdminApi(Func<IPEndPoint, AdminClient> newClient, Lazy<AdminRouter> router, AdminCounts counts, TimeProvider time, ILoggerFactory loggers)
 {
-    private const string Methods = "GET, HEAD";
-
     private readonly AdminEvents _events = new(loggers.CreateLogger("FlyMQ.Admin"));
     private readonly RequestRates _rates = new(time);
 
@@ -84,26 +83,7 @@ internal sealed class AdminApi(Func<IPEndPoint, AdminClient> newClient, IReadOnl
             return new HttpProblem(StatusCodes.Status429TooManyRequests, $"A user may send {RequestRates.MaxPerMinute} requests in a minute. An export has all events at once.") { RetryAfter = wait };
         }
 
-        if (endpoints.FirstOrDefault(e => e.Path == request.Path) is not { } endpoint)
-        {
-            return new HttpProblem(StatusCodes.Status404NotFound, $"There is nothing at this address. There is: {string.Join(", ", endpoints.Select(e => e.Path))}");
-        }
-
-        if (!HttpMethods.IsGet(request.Method) && !HttpMethods.IsHead(request.Method))
-        {
-            response.Headers.Allow = Methods;
-            return new HttpProblem(StatusCodes.Status405MethodNotAllowed, $"{endpoint.Path} accepts {Methods}.");
-        }
-
-        if (context.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: true })
-        {
-            return new HttpProblem(StatusCodes.Status413PayloadTooLarge, $"{endpoint.Path} takes no body. Write parameters into the URL.");
-        }
-
-        return connection.Client.IsAllowed(endpoint.RequiredOperation, $"GET {endpoint.Path}")
-            ? await endpoint.AnswerAsync(context, connection).ConfigureAwait(false)
-            : new HttpProblem(
-                StatusCodes.Status403Forbidden, $"The user {credentials.User} needs the right to {endpoint.RequiredOperation} the cluster: kafka-acls --add --allow-principal 'User:{credentials.User}' --operation {endpoint.RequiredOperation} --cluster");
+        return await router.Value.AnswerAsync(context, connection).ConfigureAwait(false);
     }
 
     private static HttpProblem Refusal(PasswordAnswer login, HttpResponse response)

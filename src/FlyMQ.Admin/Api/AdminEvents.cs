@@ -31,4 +31,10 @@ internal sealed partial class AdminEvents(ILogger logger)
 
     [LoggerMessage(7608, LogLevel.Warning, "{Path} cannot be written, so flymq-cli needs --url to read the trails of all nodes: {Reason}")]
     public partial void NotAnnounced(string path, string reason);
+
+    [LoggerMessage(7620, LogLevel.Debug, "Node {Node} is missing in an answer of the admin API: {Reason}")]
+    public partial void NodeDoesNotAnswer(int node, string reason);
+
+    [LoggerMessage(7621, LogLevel.Warning, "The history of traffic and lag lacks a sample.")]
+    public partial void NotSampled(Exception exception);
 }

@@ -11,7 +11,13 @@ namespace FlyMQ.Admin.Api;
 /// <summary>The HTTP server of the admin API, with the limits of its clients.</summary>
 internal sealed class AdminServer : IAsyncDisposable
 {
-    private const int MaxHeaderBytes = 16 * 1024, MaxLineBytes = 8 * 1024, MaxHeaders = 50;
+    private const int MaxHeaderBytes = 16 * 1024, MaxHeaders = 50;
+
+    /// <summary>A cursor of records has an offset for each partition.</summary>
+    internal const int MaxLineBytes = 128 * 1024;
+
+    /// <summary>A route may allow more.</summary>
+    internal const int MaxBodyBytes = 1 << 20;
 
     private static readonly TimeSpan HeaderTime = TimeSpan.FromSeconds(10), IdleTime = TimeSpan.FromMinutes(1), StopLimit = TimeSpan.FromSeconds(1);
 
@@ -37,7 +43,7 @@ internal sealed class AdminServer : IAsyncDisposable
         {
             // Answers are written by threads that may wait for their client.
             kestrel.AllowSynchronousIO = true;
-            kestrel.Limits.MaxRequestBodySize = 0;
+            kestrel.Limits.MaxRequestBodySize = MaxBodyBytes;
             kestrel.Limits.MaxRequestHeadersTotalSize = MaxHeaderBytes;
             kestrel.Limits.MaxRequestLineSize = MaxLineBytes;
             kestrel.Limits.MaxRequestHeaderCount = MaxHeaders;

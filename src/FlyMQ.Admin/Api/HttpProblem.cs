@@ -18,6 +18,9 @@ internal sealed record HttpProblem(int Status, string Detail)
     /// <summary>When the client may try again; null when waiting does not help.</summary>
     public TimeSpan? RetryAfter { get; init; }
 
+    /// <summary>Kafka's name of the error, if it has one.</summary>
+    public string? Error { get; init; }
+
     public async Task WriteAsync(HttpResponse response)
     {
         response.StatusCode = Status;
@@ -34,6 +37,11 @@ internal sealed record HttpProblem(int Status, string Detail)
             json.WriteString("title", ReasonPhrases.GetReasonPhrase(Status));
             json.WriteNumber("status", Status);
             json.WriteString("detail", Detail);
+            if (Error is not null)
+            {
+                json.WriteString("error", Error);
+            }
+
             json.WriteEndObject();
         }
 

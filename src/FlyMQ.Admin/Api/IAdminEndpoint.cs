@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace FlyMQ.Admin.Api;
 
-/// <summary>Something that clients of the admin API can ask.</summary>
+/// <summary>A route of the audit trail, which reads its own parameters and streams its answer.</summary>
 internal interface IAdminEndpoint
 {
     string Path { get; }

@@ -146,6 +146,12 @@ internal sealed class ClientListeners : IAsyncDisposable
         return [.. bindings.Select((_, i) => (IReadOnlyList<IPEndPoint>)[.. bound.Where(b => b.Listener == i).Select(b => b.Options.IPEndPoint!)])];
     }
 
+    /// <summary>The clients that are connected and have logged in.</summary>
+    public IEnumerable<ClientInfo> Clients => _connections.Select(static c => c.Value.Connection.Client);
+
+    /// <summary>Serves a connection that has no socket, and whose client has logged in elsewhere. Its requests meet all limits of other clients' requests.</summary>
+    public Task ServeInProcessAsync(ConnectionContext context, ClientInfo client) => new ClientConnection(context, client, _limits(), _services).RunAsync();
+
     /// <summary>From now on requests are served.</summary>
     public void Open() => _open.TrySetResult();
 

@@ -6,7 +6,7 @@ namespace FlyMQ.Broker.Network;
 /// <summary>The limits on the memory of a connection to the metrics port or the admin API. By themselves Kestrel and the system keep several MiB for each.</summary>
 public static class HttpSockets
 {
-    /// <summary>The bytes that Kestrel reads ahead. Requests have no body.</summary>
+    /// <summary>The bytes that Kestrel reads ahead.</summary>
     public const int ReadAheadBytes = 32 << 10;
 
     /// <summary>A flush waits until the socket has all bytes. So the socket can tell when the last ones are sent.</summary>

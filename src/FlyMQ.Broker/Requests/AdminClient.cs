@@ -90,6 +90,9 @@ public sealed class AdminClient
         return context.IsAllowed(operation, Resource.Cluster);
     }
 
+    /// <summary>The user of the present request, as handlers see a client.</summary>
+    internal ClientInfo Caller => _client;
+
     /// <summary>Call when the connection has ended.</summary>
     public void LogOut()
     {

@@ -21,6 +21,9 @@ public sealed class ClientInfo(long connectionId, string listener, IPEndPoint re
     /// <summary>The name of the listener the client came in by; it is answered with addresses of that listener.</summary>
     public string Listener { get; } = listener;
 
+    /// <summary>The listener that the audit trail names, if the client came in by one that is not Kafka's.</summary>
+    internal string? AuditedListener { get; init; }
+
     public IPEndPoint Remote { get; } = remote;
 
     /// <summary>The client's address, as access rules name it: an IPv4 address is never mapped to IPv6.</summary>
@@ -76,7 +79,7 @@ public sealed class ClientInfo(long connectionId, string listener, IPEndPoint re
     internal bool MayWait { get; set; } = true;
 
     /// <summary>The client as the audit trail names it.</summary>
-    public AuditOrigin Origin(string? clientId) => new(Principal.Name, Host[1..], clientId, Listener);
+    public AuditOrigin Origin(string? clientId) => new(Principal.Name, Host[1..], clientId, AuditedListener ?? Listener);
 
     private static string Kept(string told) => told.Length > MaxNameLength ? told[..MaxNameLength] : told;
 }

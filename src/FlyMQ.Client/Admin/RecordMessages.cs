@@ -46,6 +46,8 @@ public sealed record RecordPage(
 /// <summary>A record to produce. The JSON of a <see cref="RecordInfo"/> is accepted as it is.</summary>
 /// <param name="Partition">Null to choose as the Java client does: by the key's murmur2 hash.</param>
 /// <param name="Timestamp">Null for now.</param>
+/// <param name="Offset">Ignored, as is <paramref name="ValueBytes"/>.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record NewRecord(
     string? Key = null,
     string? Value = null,
@@ -54,7 +56,9 @@ public sealed record NewRecord(
     long? Timestamp = null,
     string? KeyEncoding = null,
     string? ValueEncoding = null,
-    bool Truncated = false
+    bool Truncated = false,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? Offset = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] int? ValueBytes = null
 );
 
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]

@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using System.Net;
 using FlyMQ.Admin.Api;
+using FlyMQ.Admin.Nodes;
+using FlyMQ.Admin.Routing;
 using FlyMQ.Broker;
 using FlyMQ.Broker.Guarding;
 using FlyMQ.Broker.Logging;
@@ -63,6 +65,7 @@ internal sealed class BrokerHost : IRunningBroker
     private BrokerMeter? _meter;
     private OtlpTracing? _tracing;
     private AdminListener? _admin;
+    private AdminCluster? _adminCluster;
 
     private BrokerHost(Action<string> failed, IFiles files) => (_failed, _files) = (failed, files);
 
@@ -166,6 +169,7 @@ internal sealed class BrokerHost : IRunningBroker
             await _admin.DisposeAsync();
         }
 
+        await EndAsync(_adminCluster);
         if (_metrics is not null)
         {
             await _metrics.DisposeAsync();
@@ -264,7 +268,7 @@ internal sealed class BrokerHost : IRunningBroker
         _broker = new KafkaBroker(PartsOf(options, configs, handles, time, loggers, levels) with { MayHaveLostRecords = mayHaveLostRecords });
         _page = new MetricsPage(_broker, _metadata, Sections(options, ofStart, time, exports), options.Metrics.MaxSeries, options.Metrics.MaxBytes);
         // It listens before clients of Kafka's protocol are served, so that whoever waits for the broker finds the API, too.
-        _admin = AdminOf(options, time, loggers);
+        _admin = AdminOf(options, watch, time, loggers);
         await _broker.StartAsync(cancellation);
         _admin?.Open();
 
@@ -277,7 +281,7 @@ internal sealed class BrokerHost : IRunningBroker
         ];
     }
 
-    private AdminListener? AdminOf(BrokerOptions options, TimeProvider time, ILoggerFactory loggers)
+    private AdminListener? AdminOf(BrokerOptions options, BrokerWatch watch, TimeProvider time, ILoggerFactory loggers)
     {
         var (folder, readers) = (options.Audit.Enabled ? options.Audit.Folder : null, new TrailReaders(_audit));
         var events = new AdminEvents(loggers.CreateLogger("FlyMQ.Admin"));
@@ -288,7 +292,11 @@ internal sealed class BrokerHost : IRunningBroker
             new AuditExportEndpoint(_files, folder, readers) { Cluster = cluster },
             new AuditHeadEndpoint(_audit, cluster is null ? null : _nodeId),
         ];
-        var api = new AdminApi(remote => _broker.NewAdminClient(AdminKeys.Section.Name, remote), endpoints, _adminCounts, time, loggers);
+        // A node of a cluster answers the admin APIs of the others, even without one of its own.
+        var trail = _audit is null ? null : new TrailChecker(_files, folder!, _audit, readers);
+        _adminCluster = options.Admin.Enabled || options.Cluster.IsCluster ? new AdminCluster(_broker.NewAdminBackend(), watch, trail, events) : null;
+        var router = new Lazy<AdminRouter>(() => new AdminRouter(_adminCluster!, endpoints, loggers));
+        var api = new AdminApi(remote => _broker.NewAdminClient(AdminKeys.Section.Name, remote), router, _adminCounts, time, loggers);
         var listener = options.Admin.Enabled ? new AdminListener(options.Admin.Listen, api, options.Admin.Tls ? _broker.UseAdminTls : null, loggers) : null;
         if (cluster is not null)
         {

@@ -48,4 +48,10 @@ public enum NodeApi : short
 
     /// <summary>A replica that has caught up asks when the records that it copied had arrived.</summary>
     ArrivalTimes = 32,
+
+    /// <summary>A node has another one answer a Kafka request for a user of its admin API.</summary>
+    AdminRequest = 60,
+
+    /// <summary>A node asks another for figures that its admin API shows.</summary>
+    AdminReport = 61,
 }

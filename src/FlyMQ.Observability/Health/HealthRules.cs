@@ -52,7 +52,7 @@ internal static class HealthRules
                     // Somebody has decided on it, so it is no problem, but nobody should have to guess it.
                     new SecurityCheck(null, facts.Serving?.Anonymous ?? [])),
                 UptimeText.Of(facts.Uptime),
-                facts.Version));
+                facts.Version)) { Problems = all.OfType<Problem>() };
     }
 
     private static string StatusOf(Problem?[] problems) =>

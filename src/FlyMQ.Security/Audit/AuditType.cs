@@ -21,6 +21,9 @@ public sealed class AuditType
     /// <summary>A change of a configuration that is no topic's: of brokers, loggers, a group or a subscription to client metrics.</summary>
     public static readonly AuditType ConfigChange = new("config.change");
 
+    /// <summary>The admin API has moved a group's offsets. Over Kafka's protocol a reset looks like any commit.</summary>
+    public static readonly AuditType GroupReset = new("group.reset");
+
     /// <summary>Written by the trail about itself: its end was torn or its file was taken away, events could not be written, or the broker did not stop cleanly.</summary>
     public static readonly AuditType TrailRepair = new("audit.repair");
 
@@ -36,7 +39,7 @@ public sealed class AuditType
     public static IReadOnlyList<AuditType> All { get; } =
     [
         AuthSuccess, AuthFailure, AuthLogout, AccessGranted, AccessDenied, TopicCreate, TopicDelete, TopicModify, UserCreate, UserDelete, UserModify, AclChange, ClusterJoin,
-        ClusterLeave, ConfigChange, TrailRepair, TrailRetention, TrailCheckpoint,
+        ClusterLeave, ConfigChange, GroupReset, TrailRepair, TrailRetention, TrailCheckpoint,
     ];
 
     public string Name { get; }

@@ -1,7 +1,7 @@
 namespace FlyMQ.Security.Users;
 
 /// <summary>The names by which clients log in. Anybody may send one, and failed logins are remembered by name.</summary>
-internal static class UserNames
+public static class UserNames
 {
     /// <summary>The most characters of a name that a client can log in with.</summary>
     public const int MaxCharacters = 256;

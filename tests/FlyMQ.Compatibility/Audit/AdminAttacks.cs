@@ -41,7 +41,7 @@ public sealed class AdminAttacks : IAsyncLifetime
             ($"{line}Content-Length: -1\r\n\r\n", 400),
             ($"{line}Transfer-Encoding: chunked\r\nContent-Length: 5\r\n\r\n", 401),
             ($"{line}{AdminRequests.Authorization}\r\nContent-Length: 1000000000\r\n\r\n", 413),
-            ($"GET /{new string('x', 9000)} HTTP/1.1\r\nHost: x\r\n\r\n", 414),
+            ($"GET /{new string('x', 132_000)} HTTP/1.1\r\nHost: x\r\n\r\n", 414),
             ($"{line}X: {new string('x', 17_000)}\r\n\r\n", 431),
             ($"{line}{string.Concat(Enumerable.Repeat("X: x\r\n", 60))}\r\n", 431),
         })

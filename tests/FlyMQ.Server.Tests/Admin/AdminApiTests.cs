@@ -30,7 +30,7 @@ public sealed class AdminApiTests : IDisposable
         using var client = Client(broker, Password);
         foreach (var (url, status, detail) in new[]
         {
-            ("/", 404, "There is: /api/v1/audit/events, /api/v1/audit/export"),
+            ("/api/v1/nothing", 404, "/api/v1/openapi.json lists the routes."),
             (Events + "?typ=auth", 400, "There is no parameter typ. Accepted: type, user, resource, result, client_ip, start, end, limit, cursor, order"),
             (Events + "?format=csv", 400, "There is no parameter format."),
             (Export + "?limit=1", 400, "There is no parameter limit."),

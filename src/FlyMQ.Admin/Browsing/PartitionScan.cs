@@ -1,0 +1,270 @@
+using FlyMQ.Client.Admin;
+using FlyMQ.Protocol.Messages;
+using FlyMQ.Protocol.Messages.Data;
+using FlyMQ.Records;
+
+namespace FlyMQ.Admin.Browsing;
+
+/// <summary>
+/// Reads one partition for one page. Fetches go forward only, so the newest records are read in windows that move
+/// backward.
+/// </summary>
+/// <param name="end">The end of the records that the reader may see.</param>
+internal sealed class PartitionScan(OffsetRange range, long end, RecordQuery query, ScanBudget budget)
+{
+    /// <summary>About the memory of a record or a header without its bytes.</summary>
+    private const int EntryBytes = 100;
+
+    private const int LargeFetchBytes = 2 << 20,
+        MaxWindow = 1 << 24;
+
+    private readonly Queue<(RecordInfo Record, int Bytes)> _found = [];
+    private long _low = range.Low,
+        _high = query.IsDescending ? Math.Min(range.High, end) : range.High,
+        _end = end;
+
+    public int Partition => range.Partition;
+
+    public int FetchBytes { get; set; }
+
+    /// <summary>The number of offsets that a descending read fetches next.</summary>
+    public long Window { get; set; }
+
+    public long FetchOffset => query.IsDescending ? Math.Max(_low, Limit - Window) : Math.Min(_low, _end);
+
+    public bool HasUnread => _low < Limit;
+
+    /// <summary>True if records that have yet to arrive are wanted.</summary>
+    public bool AwaitsMore => _low < _high;
+
+    /// <summary>The next record that matches; null if none was read yet.</summary>
+    public RecordInfo? Head => _found.TryPeek(out var head) ? head.Record : null;
+
+    /// <summary>What the next page has to read.</summary>
+    public OffsetRange Left =>
+        query.IsDescending
+            ? new(Partition, _low, Head?.Offset + 1 ?? _high)
+            : new(Partition, Head?.Offset ?? _low, _high);
+
+    public long Remaining => Math.Max(0, Math.Min(Left.High, _end) - Left.Low);
+
+    private long Limit => Math.Min(_high, _end);
+
+    public (RecordInfo Record, int Bytes) Take()
+    {
+        var taken = _found.Dequeue();
+        budget.BufferedBytes -= taken.Bytes;
+        return taken;
+    }
+
+    /// <summary>Records before this offset were deleted.</summary>
+    /// <returns>False if the scan was past them already.</returns>
+    public bool SkipTo(long start)
+    {
+        var moves = start > _low;
+        _low = Math.Max(_low, start);
+        return moves;
+    }
+
+    /// <summary>Reads the answer to a fetch from <see cref="FetchOffset"/>. Call it only while there is no <see cref="Head"/>.</summary>
+    /// <param name="wanted">The most records to keep.</param>
+    /// <param name="wantedBytes">No further record is kept once they have this size.</param>
+    /// <returns>False if the same fetch would follow.</returns>
+    public bool Read(FetchResponse.PartitionData data, int wanted, int wantedBytes)
+    {
+        var start = FetchOffset;
+        var (batches, reached) = BatchesOf(data);
+        if (!query.IsDescending)
+        {
+            _end = Math.Max(_end, query.ReadsCommitted ? data.LastStableOffset : data.HighWatermark);
+        }
+
+        if (reached is null)
+        {
+            // Only the first partition of an answer gets a batch that is larger than its limit.
+            var grows = HasUnread && FetchBytes < LargeFetchBytes;
+            FetchBytes = grows ? LargeFetchBytes : FetchBytes;
+            return grows;
+        }
+
+        if (query.IsDescending && reached < Limit)
+        {
+            Window = Math.Max(1, Math.Min(reached.Value - start, Limit - start) / 2);
+            return true;
+        }
+
+        if (query.IsDescending)
+        {
+            batches.Reverse();
+            Window = batches.Sum(b => b.Bytes.Length) < FetchBytes / 4 ? Math.Min(4 * Window, MaxWindow) : Window;
+        }
+
+        for (var i = 0; i < batches.Count; i++)
+        {
+            if ((i > 0 && budget.IsSpent) || !ReadWhole(batches[i], ref wanted, ref wantedBytes))
+            {
+                return true;
+            }
+        }
+
+        MovePast(start, reached.Value);
+        return true;
+    }
+
+    /// <returns>The batches that the reader may see, and the offset after all whole batches.</returns>
+    private (List<Batch> Batches, long? Reached) BatchesOf(FetchResponse.PartitionData data)
+    {
+        var bytes = (data.Records as SequenceRecordsSource)?.Records.First ?? default;
+        var limit = query.IsDescending ? Limit : _high;
+        var aborted = new Queue<FetchResponse.AbortedTransaction>(
+            (data.AbortedTransactions ?? []).OrderBy(t => t.FirstOffset)
+        );
+        HashSet<long> aborting = [];
+        List<Batch> batches = [];
+        long? reached = null;
+        for (var reader = new RecordBatchReader(bytes); !(reached >= limit) && reader.MoveNext(); )
+        {
+            var header = reader.Header;
+            reached = header.NextOffset.Value;
+            while (aborted.TryPeek(out var next) && next.FirstOffset < reached)
+            {
+                aborting.Add(aborted.Dequeue().ProducerId);
+            }
+
+            if (header.IsControl)
+            {
+                aborting.Remove(header.ProducerId);
+            }
+            else if (!(header.IsTransactional && aborting.Contains(header.ProducerId)))
+            {
+                batches.Add(new Batch(reader.Current, header));
+            }
+            else
+            {
+                budget.ScannedBytes += header.SizeInBytes;
+            }
+        }
+
+        return (batches, reached);
+    }
+
+    /// <returns>False if the batch has more matches than are wanted.</returns>
+    private bool ReadWhole(Batch batch, ref int wanted, ref int wantedBytes)
+    {
+        using var opened = OpenedBatch.Open(batch.Bytes, batch.Header, budget.MaxBatchBytes);
+        budget.ScannedBytes += opened.RecordBytes.Length;
+        List<(long Offset, int Bytes)> matches = [];
+        foreach (var record in opened.Records)
+        {
+            if (record.Offset.Value >= _low && record.Offset.Value < Limit)
+            {
+                budget.ScannedRecords++;
+                if (query.Matches(record))
+                {
+                    matches.Add((record.Offset.Value, SizeOf(record)));
+                }
+            }
+        }
+
+        if (query.IsDescending)
+        {
+            matches.Reverse();
+        }
+
+        var count = 0;
+        for (; count < matches.Count && wanted > 0 && wantedBytes > 0; wanted--)
+        {
+            wantedBytes -= matches[count++].Bytes;
+        }
+
+        Keep(opened, matches[..count]);
+        if (count < matches.Count)
+        {
+            MovePast(matches[count].Offset + 1, matches[count].Offset);
+            return false;
+        }
+
+        MovePast(batch.Header.BaseOffset.Value, batch.Header.NextOffset.Value);
+        return true;
+    }
+
+    private void Keep(OpenedBatch opened, List<(long Offset, int Bytes)> matches)
+    {
+        if (matches.Count == 0)
+        {
+            return;
+        }
+
+        var records = matches.ToDictionary(m => m.Offset, _ => (RecordInfo?)null);
+        foreach (var record in opened.Records)
+        {
+            if (records.ContainsKey(record.Offset.Value))
+            {
+                records[record.Offset.Value] = InfoOf(record);
+            }
+        }
+
+        foreach (var (offset, bytes) in matches)
+        {
+            _found.Enqueue((records[offset]!, bytes));
+            budget.BufferedBytes += bytes;
+        }
+    }
+
+    /// <summary>A descending read has seen all from the first offset on, an ascending one all before the second.</summary>
+    private void MovePast(long descending, long ascending) =>
+        (_low, _high) = query.IsDescending
+            ? (_low, Math.Min(_high, descending))
+            : (Math.Max(_low, Math.Min(ascending, Limit)), _high);
+
+    private int SizeOf(in Record record)
+    {
+        var bytes = EntryBytes + (long)record.Key.Length + Math.Min(record.Value.Length, query.MaxValueBytes);
+        foreach (var header in record.Headers)
+        {
+            bytes += EntryBytes + header.Key.Length + header.Value.Length;
+        }
+
+        return (int)Math.Min(bytes, 1 << 30);
+    }
+
+    private RecordInfo InfoOf(in Record record)
+    {
+        List<HeaderInfo> headers = [];
+        foreach (var header in record.Headers)
+        {
+            var (name, text) = (RecordBytes.ToText(header.Key), TextOf(header.Value, header.IsValueNull));
+            headers.Add(new HeaderInfo(name.Text, text.Text, name.Encoding, text.Encoding));
+        }
+
+        // A cut within a character would turn text into base64.
+        var length = Math.Min(record.Value.Length, query.MaxValueBytes);
+        for (
+            var back = 0;
+            back < 3 && length > 0 && length < record.Value.Length && (record.Value[length] & 0xC0) == 0x80;
+            back++
+        )
+        {
+            length--;
+        }
+
+        var (key, value) = (TextOf(record.Key, record.IsKeyNull), TextOf(record.Value[..length], record.IsValueNull));
+        return new RecordInfo(
+            Partition,
+            record.Offset.Value,
+            record.TimestampMs,
+            key.Text,
+            value.Text,
+            headers,
+            record.Value.Length,
+            key.Encoding,
+            value.Encoding,
+            length < record.Value.Length
+        );
+    }
+
+    private static (string? Text, string? Encoding) TextOf(ReadOnlySpan<byte> bytes, bool isNull) =>
+        isNull ? default : RecordBytes.ToText(bytes);
+
+    private readonly record struct Batch(ReadOnlyMemory<byte> Bytes, RecordBatchHeader Header);
+}

@@ -1,0 +1,249 @@
+using FlyMQ.Admin.Routing;
+using FlyMQ.Client.Admin;
+using FlyMQ.Metadata;
+using FlyMQ.Partitions;
+using FlyMQ.Protocol;
+using FlyMQ.Protocol.Messages.Data;
+using FlyMQ.Records;
+
+namespace FlyMQ.Admin.Browsing;
+
+/// <summary>
+/// Reads one page of records, and merges the partitions by timestamp. A record enters the page only when each partition
+/// has shown its next one, unless the budget is spent.
+/// </summary>
+internal sealed class RecordBrowser(AdminCall call, TopicImage topic, RecordQuery query)
+{
+    /// <summary>Later versions name topics by id.</summary>
+    private const short FetchVersion = 12;
+
+    private const int MaxFetchBytes = 8 << 20,
+        MinPartitionBytes = 16 << 10;
+
+    /// <summary>All leaders are waited for, so one without records may delay the others' records this long.</summary>
+    private static readonly TimeSpan WaitOfSeveralLeaders = TimeSpan.FromMilliseconds(200);
+
+    private readonly TimeProvider _time = call.Parts.Time;
+    private readonly ScanBudget _budget = new(call.Parts.Time, call.Parts.Work.OpenedBytes, query.IsSearch);
+    private readonly List<RecordInfo> _records = [];
+
+    public async Task<RecordPage> ReadAsync()
+    {
+        var cursor = call.Text("cursor") is { } text
+            ? WithNewPartitions(RecordCursor.Decode(text, topic, query.IsDescending))
+            : null;
+        var partitions = cursor?.ConvertAll(r => r.Partition) ?? query.Partitions;
+        var starts = await call.Kafka.OffsetsAsync(topic, partitions, ListOffsetsTimestamp.Earliest);
+        var ends = await call.Kafka.OffsetsAsync(topic, partitions, ListOffsetsTimestamp.Latest, query.ReadsCommitted);
+        var ranges = cursor ?? await RangesAsync(ends);
+        var scans = ranges.ConvertAll(r => new PartitionScan(
+            r with
+            {
+                Low = Math.Max(r.Low, starts[r.Partition]),
+            },
+            ends[r.Partition],
+            query,
+            _budget
+        ));
+        var unread = Math.Max(1, scans.Count(s => s.HasUnread));
+        foreach (var scan in scans)
+        {
+            scan.FetchBytes = Math.Clamp(
+                MaxFetchBytes / unread,
+                MinPartitionBytes,
+                query.IsSearch ? MaxFetchBytes / 2 : 1 << 20
+            );
+            scan.Window = query.IsSearch ? 1000 : Math.Min(query.Limit, 1 + (2 * query.Limit / unread));
+        }
+
+        try
+        {
+            await MergeAsync(scans);
+        }
+        catch (CorruptRecordException error)
+        {
+            throw ApiException.Of(
+                ErrorCode.UnknownServerError,
+                "",
+                $"A batch of {topic.Name} cannot be read: {error.Message}"
+            );
+        }
+
+        var remaining = scans.Sum(s => s.Remaining);
+        var follow =
+            query.IsDescending && cursor is null
+                ? partitions.ConvertAll(p => new OffsetRange(p, ends[p], OffsetRange.Open))
+                : null;
+        return new RecordPage(
+            _records,
+            RecordCursor.Encode(topic, query.IsDescending, scans.ConvertAll(s => s.Left)),
+            End: remaining == 0,
+            follow is null ? null : RecordCursor.Encode(topic, isDescending: false, follow),
+            _budget.ScannedRecords,
+            _budget.ScannedBytes,
+            remaining
+        );
+    }
+
+    private List<OffsetRange> WithNewPartitions(List<OffsetRange> ranges) =>
+        query is { HasAllPartitions: true, IsDescending: false, Until: null }
+        && ranges.TrueForAll(r => r.High == OffsetRange.Open)
+            ?
+            [
+                .. ranges,
+                .. query
+                    .Partitions.Where(p => ranges.Count == 0 || p > ranges[^1].Partition)
+                    .Select(p => new OffsetRange(p, 0, OffsetRange.Open)),
+            ]
+            : ranges;
+
+    private async Task<List<OffsetRange>> RangesAsync(Dictionary<int, long> ends)
+    {
+        var (lows, highs) = (await OffsetsAsync(query.From), await OffsetsAsync(query.Until));
+        return query.Partitions.ConvertAll(p => new OffsetRange(p, lows?[p] ?? 0, highs?[p] ?? OffsetRange.Open));
+
+        async Task<Dictionary<int, long>?> OffsetsAsync(RecordQuery.Position? position) =>
+            position switch
+            {
+                null => null,
+                { Time: { } time } => await call.Kafka.OffsetsAtAsync(topic, ends, time),
+                _ => ends.ToDictionary(
+                    e => e.Key,
+                    e => position.IsFromEnd ? Math.Max(0, e.Value + position.Offset) : position.Offset
+                ),
+            };
+    }
+
+    private async Task MergeAsync(List<PartitionScan> scans)
+    {
+        var began = _time.GetTimestamp();
+        var heads = new PriorityQueue<PartitionScan, (long Timestamp, int Partition)>();
+        var hungry = scans.FindAll(s => s.HasUnread);
+        var (mayFetch, pageBytes) = (true, 0L);
+        _budget.RestartClock();
+        while (_records.Count < query.Limit && pageBytes < ScanBudget.PageBytes)
+        {
+            if (hungry.Count > 0 && mayFetch)
+            {
+                await FillAsync(hungry, TimeSpan.Zero);
+            }
+            else if (heads.TryDequeue(out var scan, out _))
+            {
+                var (record, bytes) = scan.Take();
+                _records.Add(record);
+                pageBytes += bytes;
+                Place(scan);
+            }
+            else if (
+                _records.Count == 0
+                && mayFetch
+                && !query.IsDescending
+                && query.Wait - _time.GetElapsedTime(began) is { Ticks: > 0 } left
+                && scans.Exists(s => s.AwaitsMore)
+            )
+            {
+                await FillAsync(scans.FindAll(s => s.AwaitsMore), left);
+            }
+            else
+            {
+                break;
+            }
+        }
+
+        async Task FillAsync(List<PartitionScan> asked, TimeSpan wait)
+        {
+            var hasMoved = await FetchAsync(asked, wait);
+            mayFetch = (hasMoved || wait > TimeSpan.Zero) && !_budget.IsSpent;
+            hungry = [];
+            asked.ForEach(Place);
+        }
+
+        void Place(PartitionScan scan)
+        {
+            if (scan.Head is { } head)
+            {
+                heads.Enqueue(scan, (query.IsDescending ? -head.Timestamp : head.Timestamp, scan.Partition));
+            }
+            else if (scan.HasUnread)
+            {
+                hungry.Add(scan);
+            }
+        }
+    }
+
+    /// <returns>False if no partition has got any further.</returns>
+    private async Task<bool> FetchAsync(List<PartitionScan> asked, TimeSpan wait)
+    {
+        var scans = asked.ToDictionary(s => s.Partition);
+        if (wait > WaitOfSeveralLeaders && call.Kafka.ByLeader(topic, scans.Keys).Count > 1)
+        {
+            wait = WaitOfSeveralLeaders;
+        }
+
+        var fetched = await call.Kafka.AskLeadersAsync(topic, scans.Keys, (node, led) =>
+            FetchAsync(node, led.ConvertAll(p => scans[p]), wait)
+        );
+        if (wait > TimeSpan.Zero)
+        {
+            _budget.RestartClock();
+        }
+
+        var deleted = fetched
+            .Values.Where(p => p.ErrorCode == ErrorCode.OffsetOutOfRange)
+            .Select(p => p.PartitionIndex)
+            .ToList();
+        var hasMoved = false;
+        foreach (var (partition, start) in await call.Kafka.OffsetsAsync(topic, deleted, ListOffsetsTimestamp.Earliest))
+        {
+            hasMoved |= scans[partition].SkipTo(start)
+                ? true
+                : throw ApiException.Of(ErrorCode.OffsetNotAvailable, KafkaRequests.About(topic, partition));
+        }
+
+        using var place = await call.Cluster.Backend.Heavy.WaitToSearchAsync(
+            call.Caller.Network,
+            4 * ScanBudget.PageBytes,
+            call.Aborted
+        );
+        foreach (
+            var data in fetched
+                .Values.Where(p => p.ErrorCode == ErrorCode.None)
+                .TakeWhile(_ => !hasMoved || !_budget.IsSpent)
+        )
+        {
+            hasMoved |= scans[data.PartitionIndex]
+                .Read(data, query.Limit - _records.Count, Math.Max(1, ScanBudget.PageBytes / asked.Count));
+        }
+
+        return hasMoved;
+    }
+
+    private async Task<IEnumerable<(int, ErrorCode, FetchResponse.PartitionData)>> FetchAsync(
+        int node,
+        List<PartitionScan> scans,
+        TimeSpan wait
+    )
+    {
+        var partitions = scans.ConvertAll(s => new FetchRequest.FetchPartition
+        {
+            Partition = s.Partition,
+            FetchOffset = s.FetchOffset,
+            PartitionMaxBytes = s.FetchBytes,
+        });
+        var request = new FetchRequest
+        {
+            MaxWaitMs = (int)Math.Ceiling(wait.TotalMilliseconds),
+            MinBytes = 1,
+            MaxBytes = MaxFetchBytes,
+            IsolationLevel = (sbyte)(query.ReadsCommitted ? 1 : 0),
+            Topics = [new() { Topic = topic.Name, Partitions = partitions }],
+        };
+        var response = await call.Kafka.AskAsync(request, node, FetchVersion);
+        ApiException.ThrowIf(response.ErrorCode, $"The topic {topic.Name}");
+        return response
+            .Responses.SelectMany(t => t.Partitions)
+            .Select(p =>
+                (p.PartitionIndex, p.ErrorCode == ErrorCode.OffsetOutOfRange ? ErrorCode.None : p.ErrorCode, p)
+            );
+    }
+}

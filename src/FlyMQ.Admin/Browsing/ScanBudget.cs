@@ -1,0 +1,30 @@
+namespace FlyMQ.Admin.Browsing;
+
+/// <summary>The time and the bytes that one request for records may spend.</summary>
+/// <param name="maxBatchBytes">The most bytes of one decompressed batch.</param>
+internal sealed class ScanBudget(TimeProvider time, int maxBatchBytes, bool isSearch)
+{
+    public const int PageBytes = 4 << 20;
+
+    private const long MaxScannedBytes = 64 << 20;
+
+    // A read without a filter ends by itself when its page is full. Cut short, it could not keep the order of time.
+    private readonly TimeSpan _maxTime = TimeSpan.FromSeconds(isSearch ? 2 : 20);
+
+    private long _began = time.GetTimestamp();
+
+    public int MaxBatchBytes => maxBatchBytes;
+
+    public long ScannedRecords { get; set; }
+
+    public long ScannedBytes { get; set; }
+
+    /// <summary>The size of the records that match and are not in the page yet.</summary>
+    public long BufferedBytes { get; set; }
+
+    public bool IsSpent =>
+        ScannedBytes >= MaxScannedBytes || BufferedBytes >= 2 * PageBytes || time.GetElapsedTime(_began) >= _maxTime;
+
+    /// <summary>The time so far was a wait for records, and does not count.</summary>
+    public void RestartClock() => _began = time.GetTimestamp();
+}

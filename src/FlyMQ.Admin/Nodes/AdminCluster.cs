@@ -1,0 +1,137 @@
+using System.Buffers;
+using System.Text.Json;
+using FlyMQ.Admin.Api;
+using FlyMQ.Broker;
+using FlyMQ.Broker.Dispatch;
+using FlyMQ.Metadata.Nodes;
+using FlyMQ.Observability.Health;
+
+namespace FlyMQ.Admin.Nodes;
+
+/// <summary>
+/// Lets the admin API ask any node, this one included, and answers the other nodes. Safe to call from any thread.
+/// </summary>
+internal sealed class AdminCluster : IAsyncDisposable
+{
+    /// <summary>How long a list waits for a node. One that is fenced may hang, and leads nothing.</summary>
+    private static readonly TimeSpan ActiveWait = TimeSpan.FromSeconds(5),
+        FencedWait = TimeSpan.FromSeconds(1);
+
+    private static readonly TimeSpan TrailWait = TimeSpan.FromMinutes(5);
+
+    private readonly History _history;
+    private readonly NodeReporter _reporter;
+    private readonly AdminEvents _events;
+    private readonly Dictionary<int, NodeConnections> _peers = [];
+
+    /// <param name="trail">Null without an audit trail.</param>
+    public AdminCluster(AdminBackend backend, BrokerWatch watch, TrailChecker? trail, AdminEvents events)
+    {
+        (Backend, _events, HasTrail) = (backend, events, trail is not null);
+        _history = new History(backend, events);
+        _reporter = new NodeReporter(backend, watch, _history, trail);
+        if (backend.Parts.Nodes is { } nodes)
+        {
+            _peers = nodes.Peers.ToDictionary(node => node, node => new NodeConnections(nodes, node));
+            nodes.Serve(NodeApi.AdminRequest, new ForwardedRequests(backend).HandleAsync);
+            nodes.Serve(NodeApi.AdminReport, HandleReportAsync);
+        }
+
+        Nodes = [.. _peers.Keys.Append(NodeId).Order()];
+    }
+
+    public AdminBackend Backend { get; }
+
+    public bool HasTrail { get; }
+
+    public int NodeId => Backend.Parts.NodeId;
+
+    /// <summary>The ids of all nodes, in order.</summary>
+    public IReadOnlyList<int> Nodes { get; }
+
+    /// <inheritdoc cref="AdminBackend.ServeAsync"/>
+    /// <exception cref="IOException">The node did not answer. It may have acted on the request.</exception>
+    public Task<byte[]> SendAsync(
+        int node,
+        ClientInfo caller,
+        ReadOnlyMemory<byte> request,
+        CancellationToken aborted
+    ) =>
+        node == NodeId
+            ? Backend.ServeAsync(caller, request, aborted)
+            : _peers[node].AskAsync(NodeApi.AdminRequest, ForwardedRequests.Encode(caller, request), aborted);
+
+    public Task<(List<NodeReport> Answers, List<int> Missing)> ReportsAsync(
+        ReportRequest request,
+        CancellationToken aborted
+    ) =>
+        AskEachAsync(
+            async (node, bound) =>
+            {
+                if (node == NodeId)
+                {
+                    return await _reporter.ReportAsync(request, bound);
+                }
+
+                var bytes = JsonSerializer.SerializeToUtf8Bytes(request, NodeJson.Default.ReportRequest);
+                var answer = await _peers[node].AskAsync(NodeApi.AdminReport, bytes, bound);
+                return JsonSerializer.Deserialize(answer, NodeJson.Default.NodeReport)!;
+            },
+            aborted,
+            request.Kind == ReportKind.Trail ? TrailWait : ActiveWait
+        );
+
+    /// <summary>Asks all nodes at once. Another node is missing if it is too slow, or cannot be reached.</summary>
+    public async Task<(List<T> Answers, List<int> Missing)> AskEachAsync<T>(
+        Func<int, CancellationToken, Task<T>> ask,
+        CancellationToken aborted,
+        TimeSpan? wait = null
+    )
+        where T : class
+    {
+        var answers = await Task.WhenAll(Nodes.Select(TryAsync));
+        return ([.. answers.OfType<T>()], [.. Nodes.Where((_, i) => answers[i] is null)]);
+
+        async Task<T?> TryAsync(int node)
+        {
+            if (node == NodeId)
+            {
+                return await ask(node, aborted);
+            }
+
+            using var bound = CancellationTokenSource.CreateLinkedTokenSource(aborted);
+            bound.CancelAfter(IsFenced(node) ? FencedWait : wait ?? ActiveWait);
+            try
+            {
+                return await ask(node, bound.Token);
+            }
+            catch (Exception error) when (error is IOException or OperationCanceledException)
+            {
+                aborted.ThrowIfCancellationRequested();
+                _events.NodeDoesNotAnswer(node, error.Message);
+                return null;
+            }
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _history.DisposeAsync();
+        await Backend.DisposeAsync();
+        foreach (var peer in _peers.Values)
+        {
+            peer.Dispose();
+        }
+    }
+
+    private bool IsFenced(int node) => Backend.Parts.Metadata.Image.BrokerOrNull(node) is not { Fenced: false };
+
+    private async ValueTask HandleReportAsync(INodePeer peer, ReadOnlyMemory<byte> bytes, IBufferWriter<byte> answer)
+    {
+        // The caller may be a thread that polls sockets.
+        await Task.Yield();
+        var request = JsonSerializer.Deserialize(bytes.Span, NodeJson.Default.ReportRequest)!;
+        var report = await _reporter.ReportAsync(request, peer.Closed);
+        answer.Write(JsonSerializer.SerializeToUtf8Bytes(report, NodeJson.Default.NodeReport));
+    }
+}

@@ -1,0 +1,51 @@
+using System.Buffers;
+using System.Collections.Concurrent;
+using System.Net;
+using FlyMQ.Broker;
+using FlyMQ.Broker.Dispatch;
+using FlyMQ.Metadata.Nodes;
+using FlyMQ.Security;
+
+namespace FlyMQ.Admin.Nodes;
+
+/// <summary>
+/// Answers Kafka requests that other nodes send for the users of their admin API. The sender vouches for the user and
+/// the address. This node checks the rights.
+/// </summary>
+internal sealed class ForwardedRequests(AdminBackend backend)
+{
+    private const int MaxCallers = 256;
+
+    // A caller remembers its granted accesses, so that the trail has each once. A request takes its caller out.
+    private readonly ConcurrentDictionary<(string User, string Remote), ClientInfo> _callers = new();
+
+    public static ReadOnlyMemory<byte> Encode(ClientInfo caller, ReadOnlyMemory<byte> frame)
+    {
+        var bytes = new MemoryStream();
+        using var writer = new BinaryWriter(bytes);
+        writer.Write(caller.Principal.ToString());
+        writer.Write(caller.Remote.ToString());
+        writer.Write(caller.Listener);
+        writer.Write(frame.Span);
+        return bytes.GetBuffer().AsMemory(0, (int)bytes.Length);
+    }
+
+    public async ValueTask HandleAsync(INodePeer peer, ReadOnlyMemory<byte> request, IBufferWriter<byte> answer)
+    {
+        var bytes = request.ToArray();
+        using var reader = new BinaryReader(new MemoryStream(bytes));
+        var (user, remote, listener) = (reader.ReadString(), reader.ReadString(), reader.ReadString());
+        if (!_callers.TryRemove((user, remote), out var caller))
+        {
+            caller = new ClientInfo(0, listener, IPEndPoint.Parse(remote)) { Principal = Principal.Parse(user) };
+        }
+
+        answer.Write(await backend.ServeAsync(caller, bytes.AsMemory((int)reader.BaseStream.Position), peer.Closed));
+        if (_callers.Count >= MaxCallers)
+        {
+            _callers.Clear();
+        }
+
+        _callers[(user, remote)] = caller;
+    }
+}

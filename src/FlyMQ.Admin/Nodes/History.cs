@@ -1,0 +1,151 @@
+using FlyMQ.Admin.Api;
+using FlyMQ.Broker;
+using FlyMQ.Broker.Lag;
+using FlyMQ.Client.Admin;
+
+namespace FlyMQ.Admin.Nodes;
+
+/// <summary>
+/// This node's traffic and lag of the last hour, in memory. One loop takes the samples, at the same clock times on all
+/// nodes. Safe to read from any thread.
+/// </summary>
+internal sealed class History : IAsyncDisposable
+{
+    public const int StepSeconds = 5;
+
+    /// <summary>A sample has the groups that are furthest behind, and those whose history was asked for last.</summary>
+    private const int FurthestGroups = 50,
+        WatchedGroups = 20;
+
+    /// <summary>With more offsets than this, lag is sampled less often, so that the work per second stays the same.</summary>
+    private const int OffsetsPerStep = 20_000;
+
+    private const int Steps = 3600 / StepSeconds;
+
+    private readonly AdminBackend _backend;
+    private readonly TimeProvider _time;
+    private readonly AdminEvents _events;
+    private readonly Lock _gate = new();
+    private readonly Queue<TrafficSample> _traffic = [];
+    private readonly Queue<LagSample> _lags = [];
+    private readonly List<string> _watched = [];
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly Task _sampling;
+
+    public History(AdminBackend backend, AdminEvents events)
+    {
+        (_backend, _time, _events) = (backend, backend.Parts.Time, events);
+        _sampling = SampleAsync(_stopping.Token);
+    }
+
+    public IReadOnlyList<TrafficSample> Traffic()
+    {
+        lock (_gate)
+        {
+            return [.. _traffic];
+        }
+    }
+
+    /// <summary>Samples in which the group had no place are left out. It has a place in the next ones.</summary>
+    public IReadOnlyList<LagPoint> LagOf(string id)
+    {
+        lock (_gate)
+        {
+            _watched.Remove(id);
+            _watched.Add(id);
+            _watched.RemoveRange(0, Math.Max(0, _watched.Count - WatchedGroups));
+            return
+            [
+                .. from sample in _lags
+                let lag = Array.Find(sample.Groups, g => g.Id == id)
+                where lag.Id is not null || sample.HasAllThatLag
+                select new LagPoint(
+                    sample.Time,
+                    lag.Records,
+                    float.IsNaN(lag.Seconds) ? null : Math.Round(lag.Seconds, 1)
+                ),
+            ];
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stopping.CancelAsync();
+        await _sampling;
+    }
+
+    private async Task SampleAsync(CancellationToken stopping)
+    {
+        const int stepMs = StepSeconds * 1000;
+        var meter = new TrafficMeter(_backend.Broker.Partitions, _time);
+        for (var skipped = 0; !stopping.IsCancellationRequested; )
+        {
+            try
+            {
+                // A timer may end a little early, and the same step must not be sampled twice.
+                var now = _time.GetUtcNow();
+                var step = DateTimeOffset.FromUnixTimeMilliseconds(
+                    (((now.ToUnixTimeMilliseconds() + 100) / stepMs) + 1) * stepMs
+                );
+                await Task.Delay(step - now, _time, stopping);
+                Keep(_traffic, meter.Sample(step), static s => s.Time, step);
+                if (--skipped < 0 && !_backend.Parts.Guard.IsLow)
+                {
+                    skipped = await SampleLagAsync(step, stopping) / OffsetsPerStep;
+                }
+            }
+            catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+            {
+                // The broker stops.
+            }
+            catch (Exception error)
+            {
+                _events.NotSampled(error);
+            }
+        }
+    }
+
+    /// <returns>The number of offsets that were looked at.</returns>
+    private async Task<int> SampleLagAsync(DateTimeOffset step, CancellationToken stopping)
+    {
+        var (own, snapshot) = await _backend.GroupsAsync(stopping);
+        HashSet<string> watched;
+        lock (_gate)
+        {
+            watched = [.. _watched];
+        }
+
+        var all = snapshot.Groups.Select(SampleOf).OrderByDescending(g => g.Records).ToList();
+        GroupSample[] kept = [.. all.Where((g, i) => (i < FurthestGroups && g.Records > 0) || watched.Contains(g.Id))];
+        var hasAll = all.Count <= FurthestGroups || all[FurthestGroups].Records == 0;
+        Keep(_lags, new LagSample(step, kept, hasAll), static s => s.Time, step);
+        return Math.Max(own.Sum(g => g.Committed.Count), snapshot.Groups.Sum(g => 1 + g.Partitions.Count));
+    }
+
+    private static GroupSample SampleOf(GroupLag group)
+    {
+        var lag = Lags.Sum(group.Partitions.Select(Lags.Of));
+        return new GroupSample(group.Group, lag.Records, (float)(lag.Seconds ?? double.NaN));
+    }
+
+    private void Keep<T>(Queue<T> samples, T sample, Func<T, DateTimeOffset> timeOf, DateTimeOffset now)
+    {
+        lock (_gate)
+        {
+            // The count matters when the clock was set back.
+            while (
+                samples.TryPeek(out var oldest)
+                && (samples.Count >= Steps || now - timeOf(oldest) >= TimeSpan.FromHours(1))
+            )
+            {
+                samples.Dequeue();
+            }
+
+            samples.Enqueue(sample);
+        }
+    }
+
+    private sealed record LagSample(DateTimeOffset Time, GroupSample[] Groups, bool HasAllThatLag);
+
+    private readonly record struct GroupSample(string Id, long Records, float Seconds);
+}

@@ -1,0 +1,80 @@
+using System.Text.Json.Serialization;
+using FlyMQ.Client.Admin;
+
+namespace FlyMQ.Admin.Nodes;
+
+/// <summary>Numbers are never reused.</summary>
+internal enum ReportKind
+{
+    Status = 1,
+    Traffic = 2,
+    Topics = 3,
+    Groups = 4,
+    LagHistory = 5,
+    Clients = 6,
+    SlowRequests = 7,
+    Trail = 8,
+}
+
+/// <summary>Asks a node for figures that no Kafka request has. The asking node has checked its user's rights.</summary>
+/// <param name="Topics">The topics of <see cref="ReportKind.Topics"/>.</param>
+/// <param name="Group">One group, with its partitions; null for all groups.</param>
+internal sealed record ReportRequest(ReportKind Kind, IReadOnlyList<string>? Topics = null, string? Group = null);
+
+/// <summary>A node's answer. Only the field that was asked for is set.</summary>
+internal sealed record NodeReport(
+    int Node,
+    NodeStatus? Status = null,
+    IReadOnlyList<TrafficSample>? Traffic = null,
+    IReadOnlyList<TopicReport>? Topics = null,
+    IReadOnlyList<GroupReport>? Groups = null,
+    IReadOnlyList<LagPoint>? LagHistory = null,
+    IReadOnlyList<ClientConnectionInfo>? Clients = null,
+    IReadOnlyList<SlowRequestInfo>? SlowRequests = null,
+    TrailCheck? Trail = null
+);
+
+internal sealed record NodeStatus(
+    string Version,
+    double UptimeSeconds,
+    long MetadataOffset,
+    long MemoryBytes,
+    int Connections,
+    DiskInfo Disk,
+    IReadOnlyList<HealthProblem> Problems
+);
+
+/// <summary>A node's traffic during one step, per second.</summary>
+internal sealed record TrafficSample(
+    DateTimeOffset Time,
+    double RecordsIn,
+    double RecordsOut,
+    double BytesIn,
+    double BytesOut,
+    IReadOnlyList<LatencyBucket> Produce,
+    IReadOnlyList<LatencyBucket> Fetch
+);
+
+/// <summary>The requests whose latency was between two bounds. Nodes may have different bounds.</summary>
+internal readonly record struct LatencyBucket(float FromMs, float ToMs, int Count);
+
+/// <param name="RecordsIn">Null for a topic that the metrics count together with others.</param>
+/// <param name="Partitions">Those that the node leads.</param>
+internal sealed record TopicReport(string Name, long? RecordsIn, IReadOnlyList<PartitionReport> Partitions);
+
+internal readonly record struct PartitionReport(int Partition, long Start, long End, long Bytes);
+
+/// <param name="Members">0 on nodes that do not coordinate the group.</param>
+/// <param name="Lags">One for each topic. In the report of one group, one for each partition that the node leads.</param>
+internal sealed record GroupReport(string Id, int Members, IReadOnlyList<LagReport> Lags);
+
+/// <param name="Partition">Null for a whole topic.</param>
+internal sealed record LagReport(string Topic, LagInfo Lag, int? Partition = null);
+
+[JsonSourceGenerationOptions(
+    GenerationMode = JsonSourceGenerationMode.Metadata,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull
+)]
+[JsonSerializable(typeof(ReportRequest))]
+[JsonSerializable(typeof(NodeReport))]
+internal sealed partial class NodeJson : JsonSerializerContext;

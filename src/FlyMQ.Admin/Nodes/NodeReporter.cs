@@ -1,0 +1,137 @@
+using FlyMQ.Broker;
+using FlyMQ.Broker.Apis.Cluster;
+using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Lag;
+using FlyMQ.Client.Admin;
+using FlyMQ.Observability.Health;
+using FlyMQ.Observability.Process;
+
+namespace FlyMQ.Admin.Nodes;
+
+/// <summary>Collects the figures of this node.</summary>
+internal sealed class NodeReporter(AdminBackend backend, BrokerWatch watch, History history, TrailChecker? trail)
+{
+    private readonly long _startedAt = backend.Parts.Time.GetTimestamp();
+
+    private int Node => backend.Parts.NodeId;
+
+    public async Task<NodeReport> ReportAsync(ReportRequest request, CancellationToken aborted) =>
+        request.Kind switch
+        {
+            ReportKind.Status => new(Node, Status: Status()),
+            ReportKind.Traffic => new(Node, Traffic: history.Traffic()),
+            ReportKind.Topics => new(Node, Topics: [.. request.Topics!.Select(Topic)]),
+            ReportKind.Groups => new(Node, Groups: await GroupsAsync(request.Group, aborted)),
+            ReportKind.LagHistory => new(Node, LagHistory: history.LagOf(request.Group!)),
+            ReportKind.Clients => new(Node, Clients: [.. backend.Clients.Select(Client)]),
+            ReportKind.SlowRequests => new(Node, SlowRequests: [.. backend.Broker.SlowRequests.Slowest().Select(Slow)]),
+            ReportKind.Trail => new(Node, Trail: trail is null ? null : await trail.CheckAsync(Node, aborted)),
+            _ => throw new InvalidDataException($"Reports of kind {request.Kind} are unknown."),
+        };
+
+    private NodeStatus Status()
+    {
+        var parts = backend.Parts;
+        var (total, free) = new DataFolderSpace(parts.DataDir).Measure();
+        return new NodeStatus(
+            ProductVersion.Text,
+            Math.Round(parts.Time.GetElapsedTime(_startedAt).TotalSeconds),
+            parts.Metadata.Image.Version,
+            Environment.WorkingSet,
+            backend.Broker.ActiveConnections,
+            new DiskInfo(parts.DataDir, total, free, backend.Broker.Partitions.Each().Sum(p => p.Log.SizeInBytes)),
+            [
+                .. watch.Judge?.Invoke().Problems.Select(p => new HealthProblem(Node, p.Reason, p.Message, p.Severe))
+                    ?? [],
+            ]
+        );
+    }
+
+    private TopicReport Topic(string name)
+    {
+        if (backend.Parts.Metadata.Image.TopicOrNull(name) is not { } topic)
+        {
+            return new TopicReport(name, 0, []);
+        }
+
+        var partitions = backend.Broker.Partitions;
+        var traffic = partitions.Traffic.Find(topic.Id);
+        List<PartitionReport> led = [];
+        for (var i = 0; i < topic.Partitions.Length; i++)
+        {
+            if (partitions.Find(name, i) is { View: { IsLeader: true } view } partition)
+            {
+                led.Add(
+                    new PartitionReport(
+                        i,
+                        view.LogStartOffset.Value,
+                        view.HighWatermark.Value,
+                        partition.Log.SizeInBytes
+                    )
+                );
+            }
+        }
+
+        return new TopicReport(name, traffic == partitions.Traffic.Other ? null : traffic?.RecordsProduced ?? 0, led);
+    }
+
+    private async Task<List<GroupReport>> GroupsAsync(string? only, CancellationToken aborted)
+    {
+        var (own, snapshot) = await backend.GroupsAsync(aborted);
+        var measured = snapshot.Groups.Where(g => (only ?? g.Group) == g.Group && g.Partitions.Count > 0);
+        return
+        [
+            .. measured.Select(g => new GroupReport(g.Group, Members: 0, only is null ? ByTopic(g) : ByPartition(g))),
+            .. from g in own
+            where (only ?? g.GroupId) == g.GroupId && g.Members > 0
+            let assigned = g.Uncommitted.Select(u => u.Topic).Distinct()
+            select new GroupReport(
+                g.GroupId,
+                g.Members,
+                [.. assigned.Select(topic => new LagReport(topic, Lags.None))]
+            ),
+        ];
+    }
+
+    private static List<LagReport> ByTopic(GroupLag group) =>
+        [
+            .. group
+                .Partitions.GroupBy(p => p.Partition.Topic)
+                .Select(t => new LagReport(t.Key, Lags.Sum(t.Select(Lags.Of)))),
+        ];
+
+    private static List<LagReport> ByPartition(GroupLag group) =>
+        [.. group.Partitions.Select(p => new LagReport(p.Partition.Topic, Lags.Of(p), p.Partition.Id.Partition))];
+
+    private ClientConnectionInfo Client(ClientInfo client) =>
+        new(
+            Node,
+            client.ConnectionId,
+            client.Listener,
+            client.Remote.ToString(),
+            client.Principal.Name,
+            client.ClientId,
+            $"{client.SoftwareName} {client.SoftwareVersion}"
+        );
+
+    private SlowRequestInfo Slow(SlowRequest request) =>
+        new(
+            Node,
+            request.At,
+            request.Api,
+            request.Version,
+            request.Bytes,
+            request.Took.TotalMilliseconds,
+            [
+                .. from stage in Enum.GetValues<RequestStage>()
+                where request.Times[stage] > TimeSpan.Zero
+                select new StageTime(stage.Label(), request.Times[stage].TotalMilliseconds),
+            ],
+            request.ClientId,
+            request.ClientAddress,
+            request.ClientSoftware,
+            request.Topic,
+            request.Error,
+            request.TraceId
+        );
+}

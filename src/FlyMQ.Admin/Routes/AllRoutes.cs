@@ -1,0 +1,25 @@
+using FlyMQ.Client.Admin;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+
+namespace FlyMQ.Admin.Routes;
+
+internal static class AllRoutes
+{
+    public static void Map(IEndpointRouteBuilder routes)
+    {
+        RouteGroupBuilder Area(string tag) => routes.MapGroup(AdminPaths.Root).WithTags(tag);
+
+        ClusterRoutes.Map(Area("Cluster"));
+        TopicRoutes.Map(Area("Topics"));
+        ConfigRoutes.Map(Area("Configurations"));
+        RecordRoutes.Map(Area("Records"));
+        GroupRoutes.Map(Area("Groups"));
+        TransactionRoutes.Map(Area("Transactions"));
+        UserRoutes.Map(Area("Users"));
+        AclRoutes.Map(Area("Access rules"));
+        QuotaRoutes.Map(Area("Quotas"));
+        AuditRoutes.Map(Area("Audit trail"));
+    }
+}

@@ -1,0 +1,249 @@
+using FlyMQ.Admin.Nodes;
+using FlyMQ.Admin.Routing;
+using FlyMQ.Broker.Requests.Authorization;
+using FlyMQ.Client.Admin;
+using FlyMQ.Metadata.Acls;
+using FlyMQ.Protocol;
+using FlyMQ.Protocol.Messages;
+using FlyMQ.Protocol.Messages.Groups;
+using FlyMQ.Protocol.Wire;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Routing;
+
+namespace FlyMQ.Admin.Routes;
+
+internal static class GroupRoutes
+{
+    public static void Map(IEndpointRouteBuilder api)
+    {
+        var describe = RouteRight.Group(AclOperation.Describe);
+        api.MapGet("/groups", ListAsync)
+            .Declare(
+                "Lists groups with their lag",
+                RouteRight.Each(AclOperation.Describe, AclResourceType.Group),
+                [
+                    .. Paging.Parameters,
+                    new("state", "Only groups in this state, such as Stable."),
+                    new("topic", "Only groups that read this topic."),
+                    new("sort", "id, or lag or lag_seconds for the furthest behind first."),
+                ]
+            );
+        api.MapGet("/groups/{group}", GetAsync).Declare("Describes a group and its members", describe);
+        api.MapDelete("/groups/{group}", DeleteAsync)
+            .Declare("Deletes a group that has no members", RouteRight.Group(AclOperation.Delete));
+        api.MapGet("/groups/{group}/offsets", ListOffsetsAsync)
+            .Declare("A group's offset and lag in each partition", describe, Paging.Parameters);
+        api.MapGet("/groups/{group}/history", GetHistoryAsync).Declare("A group's lag during the last hour", describe);
+        api.MapPost("/groups/{group}/reset", OffsetReset.ResetAsync)
+            .Declare("Moves the offsets of a group that has no members", RouteRight.Group(AclOperation.Read));
+    }
+
+    /// <returns>The group is null if it does not exist.</returns>
+    public static Task<(int Coordinator, DescribeGroupsResponse.DescribedGroup? Group)> DescribeAsync(
+        AdminCall call,
+        string id
+    ) => call.Kafka.AskCoordinatorAsync(KafkaRequests.GroupKey, id, async node =>
+        {
+            var group = (await call.Kafka.AskAsync(new DescribeGroupsRequest { Groups = [id] }, node)).Groups[0];
+            if (group.ErrorCode == ErrorCode.GroupIdNotFound)
+            {
+                return (node, null);
+            }
+
+            ApiException.ThrowIf(group.ErrorCode, $"The group {id}", group.ErrorMessage);
+            return (node, (DescribeGroupsResponse.DescribedGroup?)group);
+        });
+
+    /// <summary>The group's offsets in the topics that the user may describe.</summary>
+    public static Task<Dictionary<(string Topic, int Partition), long>> CommittedAsync(AdminCall call, string id) =>
+        call.Kafka.AskCoordinatorAsync(KafkaRequests.GroupKey, id, async node =>
+        {
+            // Later versions name topics by id.
+            var group = (
+                await call.Kafka.AskAsync(
+                    new OffsetFetchRequest { Groups = [new() { GroupId = id }] },
+                    node,
+                    version: 9
+                )
+            ).Groups[0];
+            ApiException.ThrowIf(group.ErrorCode, $"The group {id}");
+            return group
+                .Topics.SelectMany(t =>
+                    t.Partitions.Where(p => p.CommittedOffset >= 0)
+                        .Select(p => ((t.Name, p.PartitionIndex), p.CommittedOffset))
+                )
+                .ToDictionary();
+        });
+
+    internal static async Task<Page<GroupInfo>> ListAsync(AdminCall call)
+    {
+        var sort = call.Choice("sort", "id", "lag", "lag_seconds");
+        var (state, topic) = (call.Text("state"), call.Text("topic"));
+        var (lists, unlisted) = await call.Kafka.AskEachAsync(
+            new ListGroupsRequest { StatesFilter = state is null ? [] : [state] }
+        );
+        var (reports, missing) = await call.ReportsAsync(new ReportRequest(ReportKind.Groups));
+        var byId = reports.SelectMany(r => r.Groups!).ToLookup(g => g.Id);
+        var groups = lists
+            .SelectMany(list =>
+                list.Response.Groups.Select(g =>
+                    InfoOf(call, g.GroupId, g.GroupState, g.GroupType, list.Node, byId[g.GroupId])
+                )
+            )
+            .DistinctBy(g => g.Id)
+            .Where(g => topic is null || g.Topics.Contains(topic));
+        string KeyOf(GroupInfo g) =>
+            sort == "id"
+                ? g.Id
+                : Paging.Key(long.MaxValue - (sort == "lag" ? g.Lag.Records : (long)((g.Lag.Seconds ?? 0) * 1000)))
+                    + g.Id;
+
+        // A node whose groups are loading lists only some.
+        var incomplete = lists.Where(list => list.Response.ErrorCode != ErrorCode.None).Select(list => list.Node);
+        return call.PageOf(groups, g => g.Id, KeyOf, [.. missing.Union(unlisted).Union(incomplete).Order()])
+            .Map(g => WithOperations(call, g));
+    }
+
+    internal static async Task<GroupDetail> GetAsync(AdminCall call)
+    {
+        var (id, coordinator, group) = await FindAsync(call);
+        var (reports, _) = await call.ReportsAsync(new ReportRequest(ReportKind.Groups, Group: id));
+        var info = InfoOf(call, id, group.GroupState, "classic", coordinator, reports.SelectMany(r => r.Groups!));
+        return new GroupDetail(
+            WithOperations(call, info) with
+            {
+                Members = group.Members.Count,
+            },
+            group.ProtocolData,
+            MembersOf(group)
+        );
+    }
+
+    internal static async Task<Page<GroupOffset>> ListOffsetsAsync(AdminCall call)
+    {
+        var (id, _, group) = await FindAsync(call);
+        var committed = await CommittedAsync(call, id);
+        var (reports, missing) = await call.ReportsAsync(new ReportRequest(ReportKind.Groups, Group: id));
+        var lags = reports
+            .SelectMany(r => r.Groups!)
+            .SelectMany(g => g.Lags)
+            .Where(l => l.Partition is not null)
+            .ToLookup(l => (l.Topic, l.Partition!.Value), l => l.Lag);
+        var members = MembersOf(group);
+        var readers = (
+            from m in members
+            from t in m.Assignment
+            from p in t.Partitions!
+            select (Key: (t.Topic, p), m.Id)
+        ).ToLookup(r => r.Key, r => r.Id);
+        var all = committed
+            .Keys.Union(lags.Select(l => l.Key))
+            .Union(readers.Select(r => r.Key))
+            .Where(p => MaySee(call, p.Item1));
+        var page = call.PageOf<(string Topic, int Partition)>(
+            all,
+            p => p.Topic,
+            p => $"{p.Topic} {Paging.Key(p.Partition)}",
+            missing
+        );
+        var (topics, _) = await TopicRoutes.ReportsAsync(call, page.Items.Select(p => p.Topic).Distinct());
+        var led = topics
+            .SelectMany(t => TopicRoutes.ByPartition(t).Values.Select(p => ((t.Key, p.Partition), (long?)p.End)))
+            .ToDictionary();
+        return page.Map(p => new GroupOffset(
+            p.Topic,
+            p.Partition,
+            committed.TryGetValue(p, out var offset) ? offset : null,
+            led.GetValueOrDefault(p),
+            lags[p].FirstOrDefault() ?? (led.ContainsKey(p) ? Lags.None : null),
+            readers[p].FirstOrDefault()
+        ));
+    }
+
+    internal static async Task<LagHistory> GetHistoryAsync(AdminCall call)
+    {
+        var (id, _, _) = await FindAsync(call);
+        var (reports, missing) = await call.ReportsAsync(new ReportRequest(ReportKind.LagHistory, Group: id));
+        return new LagHistory(History.StepSeconds, MergedHistory.Lag(reports.Select(r => r.LagHistory!)), missing);
+    }
+
+    internal static async Task<ChangeResult> DeleteAsync(AdminCall call)
+    {
+        var (id, coordinator, group) = await FindAsync(call);
+        var about = $"The group {id}";
+        ApiException.ThrowIf(group.Members.Count > 0 ? ErrorCode.NonEmptyGroup : ErrorCode.None, about);
+        if (!call.DryRun)
+        {
+            var result = (
+                await call.Kafka.AskAsync(new DeleteGroupsRequest { GroupsNames = [id] }, coordinator)
+            ).Results[0];
+            ApiException.ThrowIf(result.ErrorCode, about, result.ErrorMessage);
+        }
+
+        return call.Changed(about, "deleted with its offsets");
+    }
+
+    private static async Task<(string Id, int Coordinator, DescribeGroupsResponse.DescribedGroup Group)> FindAsync(
+        AdminCall call
+    )
+    {
+        var id = call.Name("group");
+        var (coordinator, group) = await DescribeAsync(call, id);
+        return (id, coordinator, group ?? throw ApiException.Of(ErrorCode.GroupIdNotFound, $"The group {id}"));
+    }
+
+    private static bool MaySee(AdminCall call, string topic) => call.May(AclOperation.Describe, Resource.Topic(topic));
+
+    private static GroupInfo InfoOf(
+        AdminCall call,
+        string id,
+        string state,
+        string type,
+        int coordinator,
+        IEnumerable<GroupReport> reports
+    )
+    {
+        var lags = reports.SelectMany(r => r.Lags).Where(l => MaySee(call, l.Topic)).ToList();
+        List<string> topics = [.. lags.Select(l => l.Topic).Distinct().Order(StringComparer.Ordinal)];
+        return new GroupInfo(
+            id,
+            state,
+            type.ToLowerInvariant(),
+            coordinator,
+            reports.Sum(r => r.Members),
+            topics,
+            Lags.Sum(lags.Select(l => l.Lag)),
+            []
+        );
+    }
+
+    private static GroupInfo WithOperations(AdminCall call, GroupInfo group) =>
+        group with
+        {
+            Operations = AdminCall.OperationNames(call.May(AclOperation.Describe, Resource.Group(group.Id))),
+        };
+
+    private static List<MemberInfo> MembersOf(DescribeGroupsResponse.DescribedGroup group) =>
+        group.Members.ConvertAll(m => new MemberInfo(
+            m.MemberId,
+            m.GroupInstanceId,
+            m.ClientId,
+            m.ClientHost.TrimStart('/'),
+            group.ProtocolType == "consumer" ? AssignmentOf(m.MemberAssignment) : []
+        ));
+
+    private static List<TopicPartitions> AssignmentOf(byte[] bytes)
+    {
+        try
+        {
+            return VersionPrefixed
+                .Decode<ConsumerProtocolAssignment>(bytes)
+                .AssignedPartitions.ConvertAll(t => new TopicPartitions(t.Topic, t.Partitions));
+        }
+        catch (MalformedMessageException)
+        {
+            // Members choose these bytes, and have none during a rebalance.
+            return [];
+        }
+    }
+}

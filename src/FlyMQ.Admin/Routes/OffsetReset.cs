@@ -1,0 +1,206 @@
+using FlyMQ.Admin.Routing;
+using FlyMQ.Broker.Requests.Authorization;
+using FlyMQ.Client.Admin;
+using FlyMQ.Metadata.Acls;
+using FlyMQ.Partitions;
+using FlyMQ.Protocol;
+using FlyMQ.Protocol.Messages.Groups;
+using FlyMQ.Security.Audit;
+
+namespace FlyMQ.Admin.Routes;
+
+/// <summary>Works out a group's new offsets, commits them, and records that in the audit trail.</summary>
+internal static class OffsetReset
+{
+    /// <summary>An event names this many partitions. A group may have more than the trail has room for.</summary>
+    private const int MaxAuditedPartitions = 1000;
+
+    internal static async Task<ResetResult> ResetAsync(AdminCall call, ResetOffsets body)
+    {
+        Check(body);
+        var id = call.Name("group");
+        var (_, group) = await GroupRoutes.DescribeAsync(call, id);
+        // A group that does not exist yet can be given its first offsets.
+        ApiException.ThrowIf(
+            group is null && body.Topics is null ? ErrorCode.GroupIdNotFound : ErrorCode.None,
+            $"The group {id}"
+        );
+        ApiException.ThrowIf(
+            group is { Members.Count: > 0 } ? ErrorCode.NonEmptyGroup : ErrorCode.None,
+            $"The group {id}"
+        );
+        var committed = await GroupRoutes.CommittedAsync(call, id);
+        var asked = body.Topics
+            ??
+            [
+                .. committed
+                    .Keys.GroupBy(p => p.Topic, p => p.Partition)
+                    .Select(t => new TopicPartitions(t.Key, [.. t])),
+            ];
+        List<OffsetMove> moves = [];
+        foreach (var topic in asked.GroupBy(t => t.Topic).OrderBy(t => t.Key, StringComparer.Ordinal))
+        {
+            var partitions = topic.Any(t => t.Partitions is null) ? null : topic.SelectMany(t => t.Partitions!);
+            moves.AddRange(await PlanAsync(call, body, topic.Key, partitions, committed));
+        }
+
+        if (moves.Count == 0)
+        {
+            throw ApiException.Bad($"The group {id} has no offsets to reset. Name the topics.");
+        }
+
+        if (!call.DryRun)
+        {
+            await CommitAndRecordAsync(call, id, moves);
+        }
+
+        return new ResetResult(call.DryRun, moves);
+    }
+
+    private static void Check(ResetOffsets body)
+    {
+        var isClear =
+            (body.To, body.Offset, body.Time, body.Shift)
+            is
+                ("earliest" or "latest", null, null, null)
+                or
+                ("offset", >= 0, null, null)
+                or
+                ("time", null, not null, null)
+                or
+                ("shift", null, null, not null);
+        if (!isClear || body.Topics?.Any(t => t is null) == true)
+        {
+            throw ApiException.Bad(
+                "to is earliest, latest, offset, time or shift. The last three need the field of their name and no other, and an offset is 0 or more."
+            );
+        }
+    }
+
+    private static async Task<IEnumerable<OffsetMove>> PlanAsync(
+        AdminCall call,
+        ResetOffsets body,
+        string name,
+        IEnumerable<int>? asked,
+        Dictionary<(string, int), long> committed
+    )
+    {
+        call.Require(AclOperation.Read, Resource.Topic(name));
+        var topic = await call.TopicAsync(name);
+        var partitions = TopicRoutes.PartitionsOf(topic, asked);
+        var starts = await call.Kafka.OffsetsAsync(topic, partitions, ListOffsetsTimestamp.Earliest);
+        var ends = await call.Kafka.OffsetsAsync(topic, partitions, ListOffsetsTimestamp.Latest);
+        var found =
+            body.Time is { } time ? await call.Kafka.OffsetsAtAsync(topic, ends, time)
+            : body.To == "earliest" ? starts
+            : ends;
+        return partitions.Select(p =>
+        {
+            long? old = committed.TryGetValue((name, p), out var offset) ? offset : null;
+            Int128 wanted = body.Shift is { } shift
+                ? (Int128)shift
+                    + (old ?? throw ApiException.Bad($"The group has no offset to shift in partition {p} of {name}."))
+                : body.Offset ?? found[p];
+            return new OffsetMove(
+                name,
+                p,
+                old,
+                (long)Int128.Clamp(wanted, starts[p], Math.Max(starts[p], ends[p])),
+                ends[p]
+            );
+        });
+    }
+
+    private static async Task CommitAndRecordAsync(AdminCall call, string id, List<OffsetMove> moves)
+    {
+        var changes = moves
+            .Take(MaxAuditedPartitions)
+            .Select(m => new AuditChange($"{m.Topic}-{m.Partition}", m.OldOffset?.ToString(), $"{m.NewOffset}"))
+            .ToList();
+        if (moves.Count > changes.Count)
+        {
+            changes.Add(new AuditChange($"and {moves.Count - changes.Count} more", null, null));
+        }
+
+        var origin = call.Caller.Origin(call.Caller.ClientId) with { Api = call.Route };
+        var reset = new AuditEvent(
+            AuditType.GroupReset,
+            origin,
+            Resource.Group(id).ToString(),
+            nameof(AclOperation.Alter)
+        )
+        {
+            Changes = changes,
+        };
+        var audit = call.Parts.Audit;
+        ApiException.ThrowIf(
+            audit.Refusal is null ? ErrorCode.None : ErrorCode.PolicyViolation,
+            "The reset",
+            audit.Refusal
+        );
+        using var room = audit.TakeRoom([reset])
+            ?? throw ApiException.Of(
+                ErrorCode.RequestTimedOut,
+                "",
+                "The audit trail has no room. Nothing was changed; try again later."
+            );
+        try
+        {
+            await call.Kafka.AskCoordinatorAsync(KafkaRequests.GroupKey, id, node =>
+                CommitAsync(call, id, moves, node)
+            );
+        }
+        catch (Exception error)
+        {
+            // Some offsets may have moved.
+            await room.RecordOnDiskAsync([reset with { Result = AuditResult.Failure, Error = error.Message }]);
+            throw;
+        }
+
+        if (await room.RecordOnDiskAsync([reset]) is { } unwritten)
+        {
+            throw ApiException.Of(ErrorCode.PolicyViolation, "", unwritten);
+        }
+    }
+
+    private static async Task<OffsetCommitResponse> CommitAsync(
+        AdminCall call,
+        string id,
+        List<OffsetMove> moves,
+        int node
+    )
+    {
+        var topics = moves
+            .GroupBy(m => m.Topic)
+            .Select(t => new OffsetCommitRequest.OffsetCommitRequestTopic
+            {
+                Name = t.Key,
+                Partitions =
+                [
+                    .. t.Select(m => new OffsetCommitRequest.OffsetCommitRequestPartition
+                    {
+                        PartitionIndex = m.Partition,
+                        CommittedOffset = m.NewOffset,
+                    }),
+                ],
+            });
+        // Later versions name topics by id.
+        var response = await call.Kafka.AskAsync(
+            new OffsetCommitRequest { GroupId = id, Topics = [.. topics] },
+            node,
+            version: 9
+        );
+        foreach (var partition in response.Topics.SelectMany(t => t.Partitions))
+        {
+            // The coordinator's node may have yet to learn of a new topic.
+            ApiException.ThrowIf(
+                partition.ErrorCode == ErrorCode.UnknownTopicOrPartition
+                    ? ErrorCode.LeaderNotAvailable
+                    : partition.ErrorCode,
+                $"The group {id}"
+            );
+        }
+
+        return response;
+    }
+}

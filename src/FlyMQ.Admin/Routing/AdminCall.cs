@@ -1,0 +1,186 @@
+using System.Buffers.Text;
+using System.Globalization;
+using System.Text;
+using FlyMQ.Admin.Api;
+using FlyMQ.Admin.Nodes;
+using FlyMQ.Broker;
+using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Requests.Authorization;
+using FlyMQ.Client.Admin;
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Acls;
+using FlyMQ.Protocol;
+using FlyMQ.Security.Acls;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace FlyMQ.Admin.Routing;
+
+/// <summary>One request as its route sees it: its parameters, its user's rights, and the way to the nodes.</summary>
+internal sealed class AdminCall(
+    HttpContext http,
+    AdminConnection connection,
+    AdminCluster cluster,
+    IReadOnlyList<IAdminEndpoint> audit
+)
+{
+    public HttpContext Http => http;
+
+    public AdminCluster Cluster => cluster;
+
+    public BrokerParts Parts => cluster.Backend.Parts;
+
+    public ClusterImage Image => Parts.Metadata.Image;
+
+    public ClientInfo Caller => connection.Client.Caller;
+
+    public CancellationToken Aborted => http.RequestAborted;
+
+    public KafkaRequests Kafka => field ??= new KafkaRequests(cluster, Caller, Aborted);
+
+    /// <summary>Method and pattern, for the audit trail.</summary>
+    public string Route { get; set; } = "";
+
+    public bool DryRun => Flag(QueryParameter.DryRun.Name);
+
+    /// <summary>Lets routes take a call as a parameter.</summary>
+    public static ValueTask<AdminCall?> BindAsync(HttpContext context) =>
+        new(context.Features.GetRequiredFeature<AdminCall>());
+
+    public static List<string> OperationNames(Access access) =>
+        [
+            .. Enum.GetValues<AclOperation>()
+                .Where(new OperationSet(access.Operations).Contains)
+                .Select(o => o.ToString()),
+        ];
+
+    /// <summary>A name in the path.</summary>
+    public string Name(string parameter)
+    {
+        var segment = (string)http.Request.RouteValues[parameter]!;
+        if (segment[0] != AdminPaths.Encoded)
+        {
+            return Uri.UnescapeDataString(segment);
+        }
+
+        return Base64Url.IsValid(segment.AsSpan(1))
+            ? Encoding.UTF8.GetString(Base64Url.DecodeFromChars(segment.AsSpan(1)))
+            : throw ApiException.Bad($"{segment} begins with {AdminPaths.Encoded}, so the rest has to be base64url.");
+    }
+
+    /// <summary>Null if the parameter is missing or empty.</summary>
+    public string? Text(string parameter) =>
+        (string?)http.Request.Query[parameter] is { Length: > 0 } text ? text : null;
+
+    /// <summary>A parameter without a value is true.</summary>
+    public bool Flag(string parameter) =>
+        http.Request.Query.ContainsKey(parameter) && Choice(parameter, "true", "false") == "true";
+
+    /// <param name="accepted">The first is the default.</param>
+    public string Choice(string parameter, params string[] accepted) =>
+        Text(parameter) is not { } text
+            ? accepted[0]
+            : Array.Find(accepted, a => a.Equals(text, StringComparison.OrdinalIgnoreCase))
+                ?? throw NotAccepted(parameter, string.Join(", ", accepted));
+
+    public int? Number(string parameter, int min, int max) =>
+        Text(parameter) is not { } text ? null
+        : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var n) && n >= min && n <= max ? n
+        : throw NotAccepted(parameter, $"{min} to {max}");
+
+    public ApiException NotAccepted(string parameter, string accepted) =>
+        ApiException.Bad($"{parameter}={Text(parameter)} is not accepted. Accepted: {accepted}");
+
+    /// <param name="done">What follows the subject in "was …" and "would be …".</param>
+    public ChangeResult Changed(string subject, string done) =>
+        new(DryRun, $"{subject} {(DryRun ? "would be" : "was")} {done}.");
+
+    /// <summary>Asks without telling the audit trail, as a list does.</summary>
+    public Access May(AclOperation operation, Resource resource) =>
+        cluster.Backend.Ask(Caller, operation, resource, route: null);
+
+    public void Require(RouteRight right)
+    {
+        if (right.Operation is not { } operation || (right.OrOnCluster && May(operation, Resource.Cluster)))
+        {
+            return;
+        }
+
+        if (right.Type == AclResourceType.Cluster || right.PathName is not null)
+        {
+            Require(
+                operation,
+                right.PathName is null ? Resource.Cluster : new Resource(right.Type, Name(right.PathName))
+            );
+        }
+    }
+
+    /// <summary>Asks for a right, and tells the audit trail.</summary>
+    public void Require(AclOperation operation, Resource resource)
+    {
+        if (!cluster.Backend.Ask(Caller, operation, resource, Route))
+        {
+            throw Denied(operation, resource);
+        }
+    }
+
+    public ApiException Denied(AclOperation operation, Resource resource)
+    {
+        var (error, kind) = resource.Type switch
+        {
+            AclResourceType.Topic => (ErrorCode.TopicAuthorizationFailed, "topic"),
+            AclResourceType.Group => (ErrorCode.GroupAuthorizationFailed, "group"),
+            AclResourceType.TransactionalId => (ErrorCode.TransactionalIdAuthorizationFailed, "transactional-id"),
+            _ => (ErrorCode.ClusterAuthorizationFailed, "cluster"),
+        };
+        var (name, option) =
+            resource == Resource.Cluster ? ("", "") : ($" {resource.Name}", $" {Quoted(resource.Name)}");
+        return ApiException.Of(
+            error,
+            about: "",
+            $"The user {Caller.Principal.Name} needs the right to {operation} the {kind}{name}: "
+                + $"flymq-cli acls add --principal {Quoted(Caller.Principal.ToString())} --operation {operation} --{kind}{option}"
+        );
+    }
+
+    /// <summary>The topic in the path.</summary>
+    public Task<TopicImage> TopicAsync() => TopicAsync(Name("topic"));
+
+    public async Task<TopicImage> TopicAsync(string name)
+    {
+        if (Image.TopicOrNull(name) is null)
+        {
+            await CatchUpAsync();
+        }
+
+        return Image.TopicOrNull(name) ?? throw ApiException.Of(ErrorCode.UnknownTopicOrPartition, $"The topic {name}");
+    }
+
+    /// <summary>Waits until this node knows the changes that were just made through another one.</summary>
+    public async Task CatchUpAsync()
+    {
+        if (cluster.Nodes.Count > 1 && Parts.Metadata.LeaderId is not null)
+        {
+            // Without a quorum the node answers with what it knows.
+            using var bound = new CancellationTokenSource(TimeSpan.FromSeconds(1));
+            await Parts
+                .Metadata.ReadBarrierAsync(bound.Token)
+                .AsTask()
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        }
+    }
+
+    public Task<(List<NodeReport> Answers, List<int> Missing)> ReportsAsync(ReportRequest request) =>
+        cluster.ReportsAsync(request, Aborted);
+
+    public async Task AnswerFromTrailAsync(string path)
+    {
+        if (await audit.First(e => e.Path == AdminPaths.Root + path).AnswerAsync(http, connection) is { } problem)
+        {
+            throw new ApiException(problem);
+        }
+    }
+
+    // Somebody will paste the command into a shell.
+    private static string Quoted(string text) => $"'{text.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+}

@@ -1,0 +1,112 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using FlyMQ.Broker.Consumption;
+using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Lag;
+using FlyMQ.Broker.Limits;
+using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Requests.Authorization;
+using FlyMQ.Coordination.Groups;
+using FlyMQ.Metadata.Acls;
+using FlyMQ.Protocol.Messages;
+using Microsoft.AspNetCore.Connections;
+
+namespace FlyMQ.Broker;
+
+/// <summary>What the admin API uses of this node's broker.</summary>
+/// <param name="lags">Measures each group by itself, also those that the metrics count together.</param>
+internal sealed class AdminBackend(
+    KafkaBroker broker,
+    BrokerParts parts,
+    ClientListeners listeners,
+    AccessControl accessControl,
+    HeavyWork heavy,
+    GroupLags lags
+) : IAsyncDisposable
+{
+    // Nobody reads before the connection has ended. The request bounds its answer.
+    private static readonly PipeOptions NeverPauses = new(pauseWriterThreshold: 0, useSynchronizationContext: false);
+
+    private readonly SemaphoreSlim _measuring = new(1);
+
+    public KafkaBroker Broker => broker;
+
+    public BrokerParts Parts => parts;
+
+    public HeavyWork Heavy => heavy;
+
+    public IEnumerable<ClientInfo> Clients => listeners.Clients;
+
+    /// <param name="route">Method and path for the audit trail. Null if the trail is not told, as in a list.</param>
+    public Access Ask(ClientInfo caller, AclOperation operation, Resource resource, string? route) =>
+        accessControl.Ask(ContextOf(caller, route), operation, resource, isListed: route is null);
+
+    public bool IsAllowedOnAny(ClientInfo caller, AclOperation operation, AclResourceType type) =>
+        accessControl.AskForAny(ContextOf(caller, route: null), operation, type);
+
+    /// <summary>
+    /// Answers one Kafka request of a user who has logged in over HTTP. It takes the way of any client's request, on a
+    /// connection of its own. One request of a caller at a time.
+    /// </summary>
+    /// <param name="request">The frame with its size.</param>
+    /// <returns>The answer's frame without its size. Empty if the broker has closed the connection instead.</returns>
+    public async Task<byte[]> ServeAsync(ClientInfo caller, ReadOnlyMemory<byte> request, CancellationToken aborted)
+    {
+        var (input, output) = (PipeReader.Create(new ReadOnlySequence<byte>(request)), new Pipe(NeverPauses));
+        var client = new ClientInfo(connectionId: 0, parts.Listeners[0].Name, caller.Remote)
+        {
+            AuditedListener = caller.Listener,
+            Principal = caller.Principal,
+            Access = caller.Access,
+            SoftwareName = "admin-api",
+            SoftwareVersion = "v1",
+        };
+        var connection = new DefaultConnectionContext
+        {
+            Transport = new Duplex(input, output.Writer),
+            ConnectionClosed = aborted,
+        };
+        await listeners.ServeInProcessAsync(connection, client).ConfigureAwait(false);
+        // The handler may have ended on the thread of the sockets, the journal or a shard.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        client.Fetching.Leave();
+        await output.Writer.CompleteAsync().ConfigureAwait(false);
+        var frame = (await output.Reader.ReadAsync(CancellationToken.None).ConfigureAwait(false)).Buffer;
+        var answer = IsWhole(frame) ? frame.Slice(Frame.SizePrefix).ToArray() : [];
+        await output.Reader.CompleteAsync().ConfigureAwait(false);
+        return answer;
+    }
+
+    /// <summary>The groups that this node coordinates, and the lag of all groups in the partitions that it leads.</summary>
+    public async Task<(IReadOnlyList<GroupFigures> Own, LagSnapshot Lags)> GroupsAsync(CancellationToken cancellation)
+    {
+        await _measuring.WaitAsync(cancellation).ConfigureAwait(false);
+        try
+        {
+            var own = await broker.GroupsAsync(cancellation).ConfigureAwait(false);
+            var known = await broker.KnownGroupsAsync(cancellation).ConfigureAwait(false);
+            return (own, await lags.TakeAsync(known ?? own, parts.Metadata.Image, cancellation).ConfigureAwait(false));
+        }
+        finally
+        {
+            _measuring.Release();
+        }
+    }
+
+    public ValueTask DisposeAsync() => lags.DisposeAsync();
+
+    private static bool IsWhole(ReadOnlySequence<byte> frame)
+    {
+        var reader = new SequenceReader<byte>(frame);
+        return reader.TryReadBigEndian(out int size) && reader.Remaining == size;
+    }
+
+    private RequestContext ContextOf(ClientInfo caller, string? route) =>
+        new(caller, Version: 0, caller.ClientId, CancellationToken.None)
+        {
+            AccessControl = accessControl,
+            Endpoint = route,
+        };
+
+    private sealed record Duplex(PipeReader Input, PipeWriter Output) : IDuplexPipe;
+}
