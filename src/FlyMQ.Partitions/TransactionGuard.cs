@@ -17,5 +17,8 @@ public sealed record TransactionGuard(long ProducerId, short ProducerEpoch, Lead
     /// <summary>The coordinator's count of the transactions of this id. It tells a late marker from the right one.</summary>
     public long Number { get; init; }
 
+    /// <summary>True under version 2, where each transaction has its own epoch and so begins with sequence 0.</summary>
+    public bool BeginsEpoch { get; init; }
+
     public string TransactionalId { get; init; } = "";
 }

@@ -73,6 +73,7 @@ internal sealed class TransactionVerifier : IDisposable
                         guards[partition].Guard! with
                         {
                             Number = verdict.Number,
+                            BeginsEpoch = adds,
                             TransactionalId = TransactionEvents.Short(transactionalId),
                         },
                         ErrorCode.None

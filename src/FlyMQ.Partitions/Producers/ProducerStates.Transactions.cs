@@ -70,6 +70,20 @@ internal sealed partial class ProducerStates
             return ProducerVerdict.Reject(ErrorCode.NotLeaderOrFollower, "The leader has changed meanwhile.");
         }
 
+        // The batch before it may have gone to a former leader. Its retry must still find its place.
+        if (
+            isVerified
+            && guard!.BeginsEpoch
+            && batch.BaseSequence > 0
+            && _states.GetValueOrDefault(batch.ProducerId) is null or { IsAwaited: true }
+        )
+        {
+            return ProducerVerdict.Reject(
+                ErrorCode.OutOfOrderSequenceNumber,
+                $"The transaction of producer {batch.ProducerId} begins with sequence {batch.BaseSequence}, not with 0."
+            );
+        }
+
         return isVerified && !(_states.GetValueOrDefault(batch.ProducerId)?.LastMarkerOffset >= guard!.LogEnd)
             ? ProducerVerdict.Accept
             : Invalid($"The transaction of producer {batch.ProducerId} has ended before this batch came.");

@@ -203,6 +203,22 @@ public sealed class TransactionApisTests(TestBroker broker) : IClassFixture<Test
         Assert.Equal("Empty", (await producer.DescribeAsync()).TransactionState);
     }
 
+    [Fact]
+    public async Task Under_version_2_a_batch_cannot_overtake_the_first_one_of_its_transaction()
+    {
+        var producer = await BeginAsync(version2: true);
+        var second = Words.Produce(_name, WireProducer.Batch(producer.Identity, sequence: 1, "second"));
+        second.TransactionalId = _name;
+
+        var early = (await _client.AskAsync(second, 12)).Responses[0].PartitionResponses[0];
+
+        Assert.Equal(ErrorCode.OutOfOrderSequenceNumber, early.ErrorCode);
+        await producer.SendAsync(_name, "first");
+        await producer.SendAsync(_name, "second");
+        await producer.FinishAsync(commits: true);
+        Assert.Equal(["first", "second"], await WireProducer.ReadCommittedAsync(_client, _name));
+    }
+
     private async Task<WireProducer> BeginAsync(
         bool version2,
         int timeoutMs = 60_000,
