@@ -22,9 +22,6 @@ public sealed class AccessTableTests
             ["Fetch by a broker version *, needed rights", "Fetch by a broker version *, all rights"], "*errorCode 0; lastStableOffset *",
             "Everybody with the right is given records.", "No topic has followers yet, so the broker does not know which ones there should be."),
         new(
-            ["InitProducerId of a transaction version 4, needed rights", "InitProducerId of a transaction version 4, all rights"], "errorCode 53; *",
-            "Transactions are refused.", "Not there yet."),
-        new(
             ["Metadata that creates version 10, needed rights", "Metadata that creates version 10, all rights", "Metadata that creates version 10, CREATE CLUSTER denied"], "*errorCode 0; name new.*",
             "A topic that is created by a request is in its answer.", "Clients need not ask again."),
     ];

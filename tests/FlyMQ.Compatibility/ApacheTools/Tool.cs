@@ -24,5 +24,6 @@ internal static class Tool
     public const string LeaderElection = "org.apache.kafka.tools.LeaderElectionCommand";
     public const string Reassign = "org.apache.kafka.tools.reassign.ReassignPartitionsCommand";
     public const string Acls = "org.apache.kafka.tools.AclCommand";
+    public const string Transactions = "org.apache.kafka.tools.TransactionsCommand";
     public const string DumpLog = "org.apache.kafka.tools.DumpLogSegments";
 }

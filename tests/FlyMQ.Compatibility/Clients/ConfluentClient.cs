@@ -104,6 +104,12 @@ internal sealed class ConfluentClient : IKafkaClient
     public Task<IReadOnlyList<TestRecord>> ReadAsync(string topic, int count, TimeSpan limit) =>
         ConfluentReader.ReadAsync(_bootstrap, topic, count, limit);
 
+    // That isolation level is librdkafka's default.
+    public Task<IReadOnlyList<TestRecord>> ReadCommittedAsync(string topic, int count, TimeSpan limit) => ReadAsync(topic, count, limit);
+
+    public Task<int> TransformAsync(Transformation job) =>
+        Task.Factory.StartNew(() => ConfluentTransformer.Run(_bootstrap, job), TaskCreationOptions.LongRunning);
+
     public async Task<long> EarliestOffsetAsync(string topic, int partition) =>
         (await OffsetAsync(topic, partition, OffsetSpec.Earliest())).Offset.Value;
 

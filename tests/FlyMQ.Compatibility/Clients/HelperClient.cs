@@ -50,11 +50,13 @@ internal sealed class HelperClient(string bootstrap, Func<HelperProcess> startPr
         return new HelperProducer(this, id!.GetValue<int>());
     }
 
-    public async Task<IReadOnlyList<TestRecord>> ReadAsync(string topic, int count, TimeSpan limit)
-    {
-        JsonObject request = new() { ["topic"] = topic, ["count"] = count, ["timeoutMs"] = (int)limit.TotalMilliseconds };
-        return JsonRecords.Parse(await CallAsync("read", request, limit + TimeSpan.FromSeconds(30)));
-    }
+    public Task<IReadOnlyList<TestRecord>> ReadAsync(string topic, int count, TimeSpan limit) => ReadAsync(topic, count, limit, configs: null);
+
+    // The Java client needs the key. For kafkajs that level is the default.
+    public Task<IReadOnlyList<TestRecord>> ReadCommittedAsync(string topic, int count, TimeSpan limit) =>
+        ReadAsync(topic, count, limit, new JsonObject { ["isolation.level"] = "read_committed" });
+
+    public async Task<int> TransformAsync(Transformation job) => (await CallAsync("transform", job.ToJson()))!.GetValue<int>();
 
     public Task<long> EarliestOffsetAsync(string topic, int partition) => OffsetAsync(topic, partition, -2);
 
@@ -89,6 +91,12 @@ internal sealed class HelperClient(string bootstrap, Func<HelperProcess> startPr
         Codec.Lz4 => "lz4",
         _ => "zstd",
     };
+
+    private async Task<IReadOnlyList<TestRecord>> ReadAsync(string topic, int count, TimeSpan limit, JsonObject? configs)
+    {
+        JsonObject request = new() { ["topic"] = topic, ["count"] = count, ["timeoutMs"] = (int)limit.TotalMilliseconds, ["configs"] = configs };
+        return JsonRecords.Parse(await CallAsync("read", request, limit + TimeSpan.FromSeconds(30)));
+    }
 
     private async Task<long> OffsetAsync(string topic, int partition, long at) =>
         (await CallAsync("offset", new() { ["topic"] = topic, ["partition"] = partition, ["at"] = at }))!.GetValue<long>();

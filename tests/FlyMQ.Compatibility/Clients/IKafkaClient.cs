@@ -22,6 +22,12 @@ internal interface IKafkaClient : IAsyncDisposable
     /// <summary>Reads all partitions from the start until <paramref name="count"/> records came or the time is over.</summary>
     Task<IReadOnlyList<TestRecord>> ReadAsync(string topic, int count, TimeSpan limit);
 
+    /// <summary>Like <see cref="ReadAsync"/>, with <c>isolation.level=read_committed</c>.</summary>
+    Task<IReadOnlyList<TestRecord>> ReadCommittedAsync(string topic, int count, TimeSpan limit);
+
+    /// <returns>The number of aborted records.</returns>
+    Task<int> TransformAsync(Transformation job);
+
     Task<long> EarliestOffsetAsync(string topic, int partition);
 
     Task<long> LatestOffsetAsync(string topic, int partition);

@@ -178,17 +178,17 @@ public sealed class KcatData : KcatTest
     }
 
     [Fact]
-    [Covers(Feature.TransactionsRefused)]
+    [Covers(Feature.Transactions)]
     [Trait("long", "clients")]
-    public async Task A_transactional_producer_fails_at_once()
+    public async Task Each_run_of_a_transactional_producer_is_one_transaction()
     {
-        Brokers.SuiteEnvironment.OnlyFlyMQ();
         var topic = await NewTopicAsync();
 
-        var run = await Kcat.RunAsync(["-P", "-t", topic, "-X", "transactional.id=none"], "never\n"u8.ToArray());
+        await Kcat.ProduceAsync(topic, "a\nb\n", "-X", $"transactional.id={topic}");
+        await Kcat.ProduceAsync(topic, "c\n", "-X", $"transactional.id={topic}");
 
-        Assert.NotEqual(0, run.ExitCode);
-        Assert.Empty(await Kcat.ReadAsync(topic));
+        // The first marker has offset 2.
+        Assert.Equal(["0 a", "1 b", "3 c"], (await Kcat.RunAsync(["-C", "-t", topic, "-o", "beginning", "-c", "3", "-f", "%o %s\\n"])).Succeeded().Lines);
     }
 
     private async Task<long> ReadTimestampAsync(string topic, long offset) =>

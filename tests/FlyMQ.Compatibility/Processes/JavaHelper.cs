@@ -54,7 +54,7 @@ internal static class JavaHelper
         Directory.CreateDirectory(classes);
         string[] arguments =
         [
-            "-encoding", "UTF-8", "-nowarn", "-d", classes, "-cp", $"{SuiteEnvironment.KafkaPeer}/libs/*",
+            "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "-proc:none", "-encoding", "UTF-8", "-nowarn", "-d", classes, "-cp", $"{SuiteEnvironment.KafkaPeer}/libs/*",
             .. Directory.GetFiles(SuiteEnvironment.HelperPath("java"), "*.java", SearchOption.AllDirectories),
         ];
         var run = ProgramRun.OfAsync("javac", arguments, limit: TimeSpan.FromMinutes(2)).GetAwaiter().GetResult();

@@ -12,13 +12,13 @@ internal static class KnownDifferences
     public static IReadOnlyList<KnownDifference> All { get; } =
     [
         new(
-            [
-                "initTransactions:", "beginTransaction:", "beginTransaction again:", "send in a transaction:", "sendOffsetsToTransaction:", "commitTransaction:",
-                "abortTransaction of a producer:", "abortTransaction of a transaction that is not there:", "listTransactions*", "describeTransactions*", "fenceProducers:", "forceTerminateTransaction:",
-            ],
-            "*Exception",
-            "Transactions are refused, by `initTransactions` already.",
-            "Not there yet."),
+            ["transaction states: version *, ongoing, init with the epoch *"], "PRODUCER_FENCED with epoch -1, then Ongoing in epoch 1",
+            "InitProducerId with a wrong epoch leaves the open transaction as it is.",
+            "Kafka aborts the transaction before it looks at the epoch, so a zombie can abort that of its successor."),
+        new(
+            ["transaction states: version 2, timed out, commit with its epoch:", "transaction states: version 2, aborted, commit with the epoch before:"], "PRODUCER_FENCED *",
+            "Under version 2, a commit of an aborted transaction gets PRODUCER_FENCED, as under version 1.",
+            "Kafka answers INVALID_TXN_STATE, also after a time-out. Kafka Streams recovers only from the former."),
         new(
             ["subscribe with the consumer protocol:"], Missing,
             "`group.protocol=consumer` (KIP-848) is refused.",
@@ -60,14 +60,14 @@ internal static class KnownDifferences
             "It decides whether a listener may be open to other machines, which the broker checks when it starts."),
         new(
             ["describeFeatures*: finalizedFeatures[*", "describeFeatures*: supportedFeatures[*"], Absent,
-            "`kafka-features describe` shows `metadata.version` alone.",
+            "`kafka-features describe` shows only `metadata.version` and `transaction.version`.",
             "A feature has a level here once FlyMQ has the feature."),
         new(
             ["describeFeatures*: supportedFeatures[metadata.version].minVersion"], "33",
             "The lowest `metadata.version` is that of Kafka 4.4.",
             "There is no older FlyMQ that a cluster could go back to."),
         new(
-            ["describeFeatures*: finalizedFeaturesEpoch", "describeMetadataQuorum: highWatermark", "describeMetadataQuorum: leaderEpoch", "describeMetadataQuorum: voters*.logEndOffset"], "*",
+            ["describeFeatures*: finalizedFeaturesEpoch", "describeMetadataQuorum: highWatermark", "describeMetadataQuorum: voters*.logEndOffset"], "*",
             "Offsets and epochs of the metadata log are other numbers.",
             "FlyMQ has a metadata log of its own, with fewer and larger records."),
         new(
@@ -151,7 +151,7 @@ internal static class KnownDifferences
             "A batch that claims to have append times is always refused.",
             "Only a broker knows them. Kafka refuses it in a topic with append times, and else takes them for create times."),
         new(
-            ["*: Produce of a producer, *.logAppendTimeMs"], "-1",
+            ["*: Produce of a producer, *.logAppendTimeMs", "transactions: *, Produce again: *.logAppendTimeMs"], "-1",
             "The answer to a batch that was sent twice has no append time.",
             "The topic has none. Kafka tells the batch's create time there."),
         new(
@@ -159,7 +159,7 @@ internal static class KnownDifferences
             "The answer to every refused batch says where the log starts.",
             "Kafka says it with some errors."),
         new(
-            ["produces: DescribeProducers *.lastTimestamp"], "*",
+            ["produces: DescribeProducers *.lastTimestamp", "transactions: *, DescribeProducers: *.lastTimestamp"], "*",
             "The last timestamp of a producer is when its last batch arrived.",
             "A producer is forgotten some time after it has gone silent, whatever times its records have. Kafka tells the records' time. After a crash, producers that wrote since the last snapshot get the time of the start."),
         new(

@@ -5,6 +5,7 @@ const readline = require('node:readline');
 const { randomUUID } = require('node:crypto');
 const { Kafka, CompressionTypes, ConfigResourceTypes, logLevel, PartitionAssigners } = require('kafkajs');
 const codecs = require('./codecs');
+const transform = require('./transform');
 
 const LOCAL_ERROR = -1000;
 const UNKNOWN_TOPIC = 3;
@@ -183,6 +184,7 @@ const operations = {
   },
   closeProducer: ({ producer: id }) => producers[id].producer.disconnect(),
   read,
+  transform: (job) => transform(kafka, job),
   offset: async ({ topic, partition, at }) => {
     if (at < 0) {
       const found = (await admin.fetchTopicOffsets(topic)).find((entry) => entry.partition === partition);

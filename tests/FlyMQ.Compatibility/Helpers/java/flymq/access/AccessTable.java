@@ -113,6 +113,11 @@ public final class AccessTable {
         admin.listConsumerGroupOffsets(GROUP).partitionsToOffsetAndMetadata().get();
     }
 
+    /** Waits until the transactional id has a coordinator that knows it. */
+    void transactionalId(String id) throws Exception {
+        admin.fenceProducers(List.of(id)).all().get();
+    }
+
     private void column(String name, String column, int version, Rows.Request request, List<Right> allowed, Right denied) throws Exception {
         allow(CLIENT, allowed);
         if (denied != null) {
@@ -154,7 +159,8 @@ public final class AccessTable {
                         facts.add(field.getKey() + ": " + (field.getValue().isEmpty() ? "none" : "some"));
                     }
                 } else if (key.endsWith("errorcode") || key.endsWith("name") || key.endsWith("authorizedoperations") || key.equals("topic") || key.equals("groupid")
-                    || key.endsWith("offset") || key.endsWith("epoch") || key.equals("numpartitions") || key.equals("groupstate") || key.equals("principal")) {
+                    || key.endsWith("offset") || key.endsWith("epoch") || key.equals("numpartitions") || key.equals("groupstate") || key.equals("principal")
+                    || key.equals("transactionalid")) {
                     facts.add(field.getKey() + " " + field.getValue().asText());
                 } else if (key.equals("topicid") || key.equals("memberid")) {
                     String id = field.getValue().asText();

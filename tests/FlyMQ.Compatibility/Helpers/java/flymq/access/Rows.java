@@ -90,6 +90,7 @@ final class Rows {
         again();
         records();
         groups();
+        new TransactionRows(table).ask();
         topics();
         cluster();
         configs();
@@ -115,8 +116,6 @@ final class Rows {
             NAMES.stream().map(name -> new DescribeProducersRequestData.TopicRequest().setName(name).setPartitionIndexes(List.of(0))).iterator())), read);
         table.row("InitProducerId", 4, () -> new InitProducerIdRequestData().setTransactionalId(null), cluster(AclOperation.IDEMPOTENT_WRITE));
         table.row("InitProducerId of a writer", 4, () -> new InitProducerIdRequestData().setTransactionalId(null), write);
-        table.row("InitProducerId of a transaction", 4, () -> new InitProducerIdRequestData().setTransactionalId("transaction").setTransactionTimeoutMs(1000),
-            new Right(AclOperation.WRITE, ResourceType.TRANSACTIONAL_ID, "transaction"));
     }
 
     private void groups() throws Exception {
@@ -124,7 +123,6 @@ final class Rows {
         Right read = group(AclOperation.READ), describe = group(AclOperation.DESCRIBE), delete = group(AclOperation.DELETE);
         table.row("FindCoordinator", 3, () -> new FindCoordinatorRequestData().setKey(GROUP), describe);
         table.row("FindCoordinator", 6, () -> new FindCoordinatorRequestData().setCoordinatorKeys(List.of(GROUP, "others")), describe);
-        table.row("FindCoordinator of a transaction", 6, () -> new FindCoordinatorRequestData().setKeyType((byte) 1).setCoordinatorKeys(List.of("transaction")));
         for (int version : List.of(3, 9)) {
             table.row("JoinGroup", version, () -> new JoinGroupRequestData().setGroupId(GROUP).setSessionTimeoutMs(1).setProtocolType("consumer"), read);
         }

@@ -32,6 +32,8 @@ public final class Helper {
         new AdminOperations(operations);
         new ProducerOperations(operations);
         new ConsumerOperations(operations);
+        new TransactionOperations(operations);
+        new StreamsOperations(operations);
         new ToolOperations(operations);
         new TelemetryOperations(operations);
 

@@ -25,7 +25,6 @@ final class ProducerOperations {
             producer(request).close();
             return null;
         });
-        operations.put("beginTransactions", this::beginTransactions);
         operations.put("tellProducer", request -> TelemetryOperations.tell(producer(request).clientInstanceId(TelemetryOperations.PATIENCE), producer(request).metrics()));
     }
 
@@ -75,22 +74,6 @@ final class ProducerOperations {
             one.get();
         }
         return null;
-    }
-
-    /** What an application with a transactional id meets: the class of the error and how long it took to come. */
-    private JsonNode beginTransactions(JsonNode request) {
-        long start = System.nanoTime();
-        Map<String, Object> configs = new HashMap<>();
-        configs.put("bootstrap.servers", request.get("bootstrap").asText());
-        configs.put("transactional.id", "flymq-compat");
-        configs.put("max.block.ms", 30_000);
-        String error = null;
-        try (KafkaProducer<byte[], byte[]> producer = new KafkaProducer<>(configs, new ByteArraySerializer(), new ByteArraySerializer())) {
-            producer.initTransactions();
-        } catch (RuntimeException refused) {
-            error = refused.toString();
-        }
-        return Helper.JSON.createObjectNode().put("error", error).put("ms", (System.nanoTime() - start) / 1_000_000);
     }
 
     private KafkaProducer<byte[], byte[]> producer(JsonNode request) {

@@ -5,6 +5,7 @@ import java.util.Map;
 import org.apache.kafka.clients.admin.AbortTransactionSpec;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListTransactionsOptions;
+import org.apache.kafka.clients.admin.TransactionState;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.Producer;
@@ -36,6 +37,13 @@ final class TransactionQuestions {
             step("beginTransaction again", producer::beginTransaction);
             step("abortTransaction of a producer", producer::abortTransaction);
         }
+        transcript.ask("the state after the markers", () -> {
+            TransactionState state;
+            while ((state = admin.describeTransactions(List.of("transfers")).description("transfers").get().state()) == TransactionState.PREPARE_COMMIT) {
+                Thread.sleep(10);
+            }
+            return state;
+        });
         transcript.ask("listTransactions", () -> admin.listTransactions().all().get().stream().map(t -> t.transactionalId() + " " + t.state()).toList());
         transcript.ask("listTransactions by a pattern", () -> admin.listTransactions(new ListTransactionsOptions().filterOnTransactionalIdPattern("t.*")).all().get().size());
         transcript.ask("listTransactions by an invalid pattern", () -> admin.listTransactions(new ListTransactionsOptions().filterOnTransactionalIdPattern("(")).all().get().size());
