@@ -58,6 +58,7 @@ internal sealed class Stage(Situation situation, BrokerProcess broker, PrivateDi
                     ["offsets.topic_num_partitions"] = "1",
                     ["storage.min_free_bytes"] = $"{ReserveMegabytes << 20}",
                     ["storage.journal_file_bytes"] = $"{4 << 20}",
+                    ["topics.segment_bytes"] = "1GiB",
                     ["storage.journal_bytes"] = $"{8 << 20}",
                     ["storage.retention_check_interval_ms"] = $"{clock.Real(5).TotalMilliseconds:F0}",
                 },

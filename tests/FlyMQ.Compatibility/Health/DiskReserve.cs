@@ -296,6 +296,7 @@ public sealed class DiskReserve
                 ["data_dir"] = disk.Folder,
                 ["storage.min_free_bytes"] = $"{ReserveMb << 20}",
                 ["storage.journal_file_bytes"] = $"{4 << 20}",
+                ["topics.segment_bytes"] = "1GiB",
                 ["storage.journal_bytes"] = $"{8 << 20}",
                 ["storage.tail_memory_bytes"] = $"{16 << 20}",
                 ["metadata.snapshot_every_commands"] = snapshotEvery.ToString(CultureInfo.InvariantCulture),

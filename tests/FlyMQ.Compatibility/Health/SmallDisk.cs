@@ -188,6 +188,7 @@ public sealed class SmallDisk
             {
                 ["storage.min_free_bytes"] = $"{minFreeMb << 20}",
                 ["storage.journal_file_bytes"] = "4194304",
+                ["topics.segment_bytes"] = "1GiB",
                 ["storage.journal_bytes"] = "8388608",
                 ["storage.tail_memory_bytes"] = $"{tailMb << 20}",
                 ["health.probe_interval_ms"] = "100",
