@@ -70,7 +70,7 @@ case $mode in
 esac
 
 # program:package, or a file that the package brings.
-needs=(kcat:kcat openssl:openssl curl:curl jq:jq rsyslogd:rsyslog ip:iproute2 pgrep:procps strace:strace node:nodejs npm:npm javac:default-jdk-headless /usr/lib/python3/dist-packages/kafka:python3-kafka promtool:prometheus
+needs=(kcat:kcat openssl:openssl curl:curl jq:jq chromium:chromium rsyslogd:rsyslog ip:iproute2 pgrep:procps strace:strace node:nodejs npm:npm javac:default-jdk-headless /usr/lib/python3/dist-packages/kafka:python3-kafka promtool:prometheus
   /usr/lib/python3/dist-packages/snappy:python3-snappy /usr/lib/python3/dist-packages/lz4:python3-lz4 /usr/lib/python3/dist-packages/zstandard:python3-zstandard
   /usr/lib/python3/dist-packages/prometheus_client:python3-prometheus-client)
 install_clients() {

@@ -1,4 +1,5 @@
 using System.Net;
+using FlyMQ.Admin.Console;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Broker.Administration;
 using FlyMQ.Security.Users;
@@ -15,6 +16,7 @@ internal sealed class AdminApi(Func<IPEndPoint, AdminClient> newClient, Lazy<Adm
 {
     private readonly AdminEvents _events = new(loggers.CreateLogger("FlyMQ.Admin"));
     private readonly RequestRates _rates = new(time);
+    private readonly ConsoleLogin _console = new(new ConsoleSessions(time));
 
     public AdminCounts Counts => counts;
 
@@ -66,19 +68,23 @@ internal sealed class AdminApi(Func<IPEndPoint, AdminClient> newClient, Lazy<Adm
     private async Task<HttpProblem?> FindProblemAsync(HttpContext context, AdminConnection connection)
     {
         var (request, response) = (context.Request, context.Response);
-        if (BasicCredentials.Read(request.Headers.Authorization) is not { } credentials)
+        if (ConsoleFiles.Serves(request.Path))
         {
-            response.Headers.WWWAuthenticate = "Basic realm=\"FlyMQ\", charset=\"UTF-8\"";
-            return new HttpProblem(StatusCodes.Status401Unauthorized, "The API asks for a user's name and password: curl -u admin:PASSWORD. The first start of the broker has shown the password of admin, and keeps it in the file admin-password of its data folder.");
+            return await ConsoleFiles.AnswerAsync(context).ConfigureAwait(false);
         }
 
-        var login = await connection.Client.LogInAsync(credentials.User, credentials.Password, request.Headers.UserAgent, context.RequestAborted).ConfigureAwait(false);
-        if (!login.IsRight)
+        if (request.Path == ConsoleLogin.Path)
         {
-            return Refusal(login, response);
+            return await _console.AnswerAsync(context, connection.Client).ConfigureAwait(false);
         }
 
-        if (_rates.Count(credentials.User) is { } wait)
+        var (user, refusal) = ConsoleLogin.IsUsedBy(request) ? _console.Resume(context, connection.Client) : await LogInAsync(context, connection.Client).ConfigureAwait(false);
+        if (user is null)
+        {
+            return refusal;
+        }
+
+        if (_rates.Count(user) is { } wait)
         {
             return new HttpProblem(StatusCodes.Status429TooManyRequests, $"A user may send {RequestRates.MaxPerMinute} requests in a minute. An export has all events at once.") { RetryAfter = wait };
         }
@@ -86,14 +92,28 @@ internal sealed class AdminApi(Func<IPEndPoint, AdminClient> newClient, Lazy<Adm
         return await router.Value.AnswerAsync(context, connection).ConfigureAwait(false);
     }
 
-    private static HttpProblem Refusal(PasswordAnswer login, HttpResponse response)
+    private static async Task<(string? User, HttpProblem? Refusal)> LogInAsync(HttpContext context, AdminClient client)
+    {
+        const string challenge = "Basic realm=\"FlyMQ\", charset=\"UTF-8\"";
+        if (BasicCredentials.Read(context.Request.Headers.Authorization) is not { } credentials)
+        {
+            context.Response.Headers.WWWAuthenticate = challenge;
+            return (null, new HttpProblem(StatusCodes.Status401Unauthorized, "The API asks for a user's name and password: curl -u admin:PASSWORD. The first start of the broker has shown the password of admin, and keeps it in the file admin-password of its data folder."));
+        }
+
+        var login = await client.LogInAsync(credentials.User, credentials.Password, context.Request.Headers.UserAgent, context.RequestAborted).ConfigureAwait(false);
+        return login.IsRight ? (credentials.User, null) : (null, Refusal(login, context.Response, challenge));
+    }
+
+    /// <param name="challenge">The way to log in, for the header WWW-Authenticate.</param>
+    internal static HttpProblem Refusal(PasswordAnswer login, HttpResponse response, string challenge)
     {
         if (login.Wait > TimeSpan.Zero)
         {
             return new HttpProblem(StatusCodes.Status429TooManyRequests, "Too many failed logins. Passwords are not checked for a while.") { RetryAfter = login.Wait };
         }
 
-        response.Headers.WWWAuthenticate = "Basic realm=\"FlyMQ\", charset=\"UTF-8\"";
+        response.Headers.WWWAuthenticate = challenge;
         return new HttpProblem(StatusCodes.Status401Unauthorized, "Wrong user name or password.");
     }
 

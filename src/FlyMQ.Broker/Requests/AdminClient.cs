@@ -25,7 +25,7 @@ public sealed class AdminClient
     private readonly Authenticator _authenticator;
     private readonly ClientInfo _client;
     private readonly Dictionary<string, Login> _logins = [];
-    private volatile bool _hasFailed;
+    private volatile bool _hasFailed, _hasSession;
 
     internal AdminClient(AccessControl accessControl, Authenticator authenticator, string listener, IPEndPoint remote)
     {
@@ -33,8 +33,8 @@ public sealed class AdminClient
         _client = new ClientInfo(NoNumber, listener, remote);
     }
 
-    /// <summary>Whether a request of this connection has shown the right password.</summary>
-    public bool IsLoggedIn => _logins.Count > 0;
+    /// <summary>Whether a request of this connection has shown the right password, or a session.</summary>
+    public bool IsLoggedIn => _logins.Count > 0 || _hasSession;
 
     /// <summary>Whether a login of this connection has failed. It is set before the delay of the answer, and any thread may read it.</summary>
     public bool HasFailed => _hasFailed;
@@ -45,6 +45,52 @@ public sealed class AdminClient
     /// </summary>
     /// <param name="software">The name that the client gives itself.</param>
     public async ValueTask<PasswordAnswer> LogInAsync(string user, ReadOnlyMemory<byte> password, string? software, CancellationToken cancellation)
+    {
+        var answer = await CheckAsync(user, password, software, cancellation).ConfigureAwait(false);
+        if (!answer.IsRight)
+        {
+            return answer;
+        }
+
+        // A proxy may send the requests of several users over one connection.
+        _client.Principal = Principal.User(user);
+        if (!_logins.ContainsKey(user))
+        {
+            if (_logins.Count == MaxUsers)
+            {
+                LogOut();
+            }
+
+            _authenticator.Succeeded(_logins[user] = LoginOf(user), isRenewal: false);
+        }
+
+        return answer;
+    }
+
+    /// <summary>Checks a password like <see cref="LogInAsync"/>, for a login that outlasts this connection. The session is null unless the password is right.</summary>
+    internal async ValueTask<(PasswordAnswer Answer, AdminSession? Session)> OpenSessionAsync(string user, ReadOnlyMemory<byte> password, string? software, CancellationToken cancellation)
+    {
+        // The user is read first. So a password that is changed during the check gives a session that is not current.
+        var before = _authenticator.UserOrNull(user);
+        var answer = await CheckAsync(user, password, software, cancellation).ConfigureAwait(false);
+        if (!answer.IsRight)
+        {
+            return (answer, null);
+        }
+
+        var (authenticator, login) = (_authenticator, LoginOf(user));
+        authenticator.Succeeded(login, isRenewal: false);
+        return (answer, new AdminSession(user, before, authenticator.UserOrNull, () => authenticator.LoggedOut(login)));
+    }
+
+    /// <summary>Makes the session's user the user of this request. The caller has checked that the session is current.</summary>
+    internal void Resume(AdminSession session, string? software)
+    {
+        (_client.Principal, _client.ClientId) = (Principal.User(session.User), software);
+        _hasSession = true;
+    }
+
+    private async ValueTask<PasswordAnswer> CheckAsync(string user, ReadOnlyMemory<byte> password, string? software, CancellationToken cancellation)
     {
         _client.ClientId = software;
         PasswordAnswer answer;
@@ -64,19 +110,6 @@ public sealed class AdminClient
             _hasFailed = true;
             _authenticator.Failed(LoginOf(user), answer.Wait > TimeSpan.Zero ? "Too many failed logins" : "Authentication failed: Invalid username or password");
             await Task.Delay(SaslSession.FailureDelay, _authenticator.Time, cancellation).ConfigureAwait(false);
-            return answer;
-        }
-
-        // A proxy may send the requests of several users over one connection.
-        _client.Principal = Principal.User(user);
-        if (!_logins.ContainsKey(user))
-        {
-            if (_logins.Count == MaxUsers)
-            {
-                LogOut();
-            }
-
-            _authenticator.Succeeded(_logins[user] = LoginOf(user), isRenewal: false);
         }
 
         return answer;

@@ -59,6 +59,9 @@ public sealed class Authenticator
         ? ValueTask.FromResult(new PasswordAnswer(IsRight: false, TimeSpan.Zero))
         : _passwords.CheckAsync(address, user, password, cancellation);
 
+    /// <summary>A user as the newest metadata has it.</summary>
+    public UserImage? UserOrNull(string user) => _users.UserOrNull(user);
+
     /// <summary>Counts a login and tells the observer.</summary>
     public void Succeeded(Login login, bool isRenewal)
     {

@@ -20,6 +20,8 @@ public sealed class UserCredentials(Func<ClusterImage> image)
         return credential is null ? (Invented(now, user, mechanism ?? ScramMechanism.Sha512), false) : (credential, true);
     }
 
+    internal UserImage? UserOrNull(string user) => image().UserOrNull(user);
+
     private static ScramCredential Invented(ClusterImage image, string user, ScramMechanism mechanism)
     {
         var secret = image.Secret.AsSpan();

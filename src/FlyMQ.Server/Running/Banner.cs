@@ -22,6 +22,8 @@ internal static class Banner
 
         WriteEndpoint("metrics", options.Metrics.Enabled, options.Metrics.Listen, metricsPort, "/metrics");
         WriteEndpoint("health", options.Health.Enabled, options.Health.Listen, options.Health.Listen.Port, "/health");
+        var passwordHint = broker.NewAdminPassword is null ? "" : ", with the password below";
+        WriteEndpoint("console", options.Admin.Enabled, options.Admin.Listen, broker.AdminPort, $"/  (log in as {AdminUser.Name}{passwordHint})", options.Admin.Tls);
         WriteEndpoint("admin API", options.Admin.Enabled, options.Admin.Listen, broker.AdminPort, $"/api/v1/audit/events  (user {AdminUser.Name})", options.Admin.Tls);
         output.WriteLine($"  data       {dataDir}  (sync {StorageKeys.Sync.WriteValue(options.Storage.Sync)})");
         if (broker.NewAdminPassword is { } password)

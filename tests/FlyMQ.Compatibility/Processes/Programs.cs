@@ -10,6 +10,7 @@ internal static class Programs
         ["dotnet-counters"] = "none: dotnet tool install --global dotnet-counters",
         ["ip"] = "iproute2",
         ["curl"] = "curl",
+        ["chromium"] = "chromium",
         ["jq"] = "jq",
         ["kcat"] = "kcat",
         ["openssl"] = "openssl",

@@ -163,7 +163,7 @@ public sealed class AdminApiTests : IDisposable
     {
         await using var broker = await StartAsync();
         using var client = Client(broker, Password);
-        foreach (var url in new[] { "/", Events, Export + "?format=csv" })
+        foreach (var url in new[] { "/api", Events, Export + "?format=csv" })
         {
             var answer = await client.GetAsync(url, TestContext.Current.CancellationToken);
             Assert.True(answer.Headers.CacheControl!.NoStore);

@@ -111,6 +111,7 @@ public sealed class BrokerProcessTests : IDisposable
         await _output.Shown.WaitAsync(Patience);
         var banner = _output.ToString();
         Assert.Contains("clients    localhost:19092  (on 127.0.0.1:19092, [::1]:19092)", banner, StringComparison.Ordinal);
+        Assert.Contains("console    http://localhost:8080/  (log in as admin)", banner, StringComparison.Ordinal);
         Assert.Contains("metrics    http://localhost:9094/metrics", banner, StringComparison.Ordinal);
         Assert.Contains("admin API  http://localhost:8080/api/v1/audit/events  (user admin)", banner, StringComparison.Ordinal);
         Assert.DoesNotContain("http://localhost:0", banner, StringComparison.Ordinal);

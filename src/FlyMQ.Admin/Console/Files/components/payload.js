@@ -1,0 +1,76 @@
+import { bytesOf, hex, hexDump } from '../lib/bytes.js';
+import { fill, h } from '../lib/dom.js';
+import { visible } from '../lib/format.js';
+import { copyButton, segments } from './controls.js';
+import { badge, muted } from './layout.js';
+
+const PREVIEW_CHARS = 240;
+
+/** Longer text is shown without colours, and only this many bytes as hex. More would stall the browser. */
+const LARGE = 100_000;
+
+const JSON_TOKEN = /"(?:[^"\\]|\\.)*"|[{[]\s*[}\]]|[{}[\],:]|[^\s{}[\],:"]+/g;
+
+/** The beginning of a key or value, for a table. */
+export function preview(text, encoding) {
+  if (text === null || text === '') return muted(text === null ? 'null' : 'empty');
+  const start = text.slice(0, PREVIEW_CHARS);
+  return encoding
+    ? [badge('plain', 'binary'), ' ', h('code', hex(bytesOf(start, encoding)))]
+    : h('code', visible(start));
+}
+
+/** A whole key or value as JSON, text or hex. */
+export function payload(title, text, encoding) {
+  if (text === null || text === '') return h('section.payload', h('div.row', h('h3', title), preview(text)));
+  const box = h('pre', { tabindex: 0 });
+  const views = {
+    JSON: !encoding && isJson(text) && (() => indented(text)),
+    Text: () => visible(encoding ? new TextDecoder().decode(bytesOf(text, encoding)) : text),
+    Hex: () => hexOf(bytesOf(text, encoding)),
+  };
+  const names = Object.keys(views).filter((name) => views[name]);
+  const first = encoding ? 'Hex' : names[0];
+
+  function show(name) {
+    box.className = name.toLowerCase();
+    fill(box, views[name]());
+  }
+
+  show(first);
+  const choice = segments(
+    `${title} as`,
+    names.map((name) => [name, name]),
+    first,
+    show,
+  );
+  const copy = copyButton(`Copy the ${title.toLowerCase()}${encoding ? ' as base64' : ''}`, text);
+  return h('section.payload', h('div.row', h('h3', title), h('div.row.push', choice, copy)), box);
+}
+
+const hexOf = (bytes) =>
+  hexDump(bytes.subarray(0, LARGE)) + (bytes.length > LARGE ? '\n… An export has the rest.' : '');
+
+function isJson(text) {
+  try {
+    return /^\s*[{[]/.test(text) && Boolean(JSON.parse(text));
+  } catch {
+    return false;
+  }
+}
+
+/** Indents the tokens as they were written. Parsing would round long numbers, and drop repeated keys. */
+function indented(json) {
+  const tokens = json.match(JSON_TOKEN);
+  let depth = 0;
+  const newLine = () => `\n${'  '.repeat(Math.min(depth, 40))}`;
+  const parts = tokens.map((token, i) => {
+    if (token === '{' || token === '[') return (depth++, token + newLine());
+    if (token === '}' || token === ']') return (depth--, newLine() + token);
+    if (token === ',') return token + newLine();
+    if (token === ':') return ': ';
+    const kind = tokens[i + 1] === ':' ? 'name' : token.startsWith('"') ? 'string' : 'literal';
+    return json.length > LARGE ? visible(token) : h(`span.json-${kind}`, visible(token));
+  });
+  return json.length > LARGE ? parts.join('') : parts;
+}

@@ -1,0 +1,67 @@
+import { toBase64, utf8 } from './bytes.js';
+import { queryText } from './router.js';
+
+// A request needs the session's cookie and this token. Other sites, and other ports of this host, cannot read it.
+const TOKEN_KEY = 'flymq.token';
+
+/** The broker has refused a request (RFC 9457). The status is 0 if it did not answer. */
+export class ApiError extends Error {
+  constructor(status, detail) {
+    super(detail);
+    this.status = status;
+  }
+}
+
+/** A tag for templates that escapes the names in a path: path`topics/${name}`. */
+export const path = (texts, ...names) => String.raw(texts, ...names.map(segment));
+
+// Proxies and browsers change some percent-encoded names, such as .. and those with a slash. They leave base64url alone.
+const segment = (name) =>
+  /^[\w.-]+$/.test(name) && /[^.]/.test(name)
+    ? name
+    : `~${toBase64(utf8(name)).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '')}`;
+
+export const get = (address, query, signal) => send('GET', address, { query, signal });
+
+export async function send(method, address, options) {
+  const text = await (await request(method, address, options)).text();
+  return text ? JSON.parse(text) : null;
+}
+
+export async function request(method, address, options = {}) {
+  try {
+    return await fetchOrThrow(method, `api/v1/${address}${queryText(options.query)}`, options);
+  } catch (error) {
+    if (error.status === 401) dispatchEvent(new Event('sessionend'));
+    throw error;
+  }
+}
+
+export const hasSession = () => localStorage.getItem(TOKEN_KEY) !== null;
+
+export const forgetSession = () => localStorage.removeItem(TOKEN_KEY);
+
+export async function logIn(user, password) {
+  const response = await fetchOrThrow('POST', 'session', { body: { user, password } });
+  localStorage.setItem(TOKEN_KEY, (await response.json()).token);
+}
+
+export async function logOut() {
+  await fetchOrThrow('DELETE', 'session', {});
+  forgetSession();
+}
+
+async function fetchOrThrow(method, url, { body, signal }) {
+  const headers = { 'FlyMQ-Session': localStorage.getItem(TOKEN_KEY) ?? 'none' };
+  if (body) headers['Content-Type'] = 'application/json';
+  let response;
+  try {
+    response = await fetch(url, { method, headers, signal, body: body && JSON.stringify(body) });
+  } catch (error) {
+    throw signal?.aborted ? error : new ApiError(0, 'The broker does not answer. Check that it is running.');
+  }
+  if (response.ok) return response;
+  const isProblem = response.headers.get('Content-Type')?.includes('json');
+  const detail = isProblem ? (await response.json()).detail : null;
+  throw new ApiError(response.status, detail ?? `The answer was ${response.status} ${response.statusText}.`);
+}

@@ -1,0 +1,147 @@
+import { configTable } from '../components/configs.js';
+import { select } from '../components/controls.js';
+import { diskUse, healthBadge, healthNotice, nodeBadge, nodeFacts } from '../components/health.js';
+import { badge, card, empty, muted, pageHead, slot, stat, tabs } from '../components/layout.js';
+import { pagedList } from '../components/list.js';
+import { table } from '../components/table.js';
+import { get, path } from '../lib/api.js';
+import { h, update } from '../lib/dom.js';
+import { count, dateTime, NONE, plural, seconds, visible } from '../lib/format.js';
+import { live } from '../lib/live.js';
+import { mayOnCluster, me } from '../lib/me.js';
+import { go } from '../lib/router.js';
+
+const TABS = [
+  { name: 'nodes', label: 'Nodes', needs: 'Describe', content: nodesTab },
+  { name: 'clients', label: 'Clients', needs: 'DescribeConfigs', content: clientsTab },
+  { name: 'transactions', label: 'Transactions', needs: 'Describe', content: transactionsTab },
+  { name: 'configuration', label: 'Configuration', needs: 'DescribeConfigs', content: configurationTab },
+];
+
+export default async function clusterPage(page) {
+  const offered = TABS.filter((tab) => mayOnCluster(tab.needs));
+  const tab = offered.find((one) => one.name === page.parts[1]) ?? offered[0];
+  return [
+    pageHead('Cluster'),
+    tabs(
+      offered.map((one) => [one.label, ['cluster', one.name]]),
+      tab.label,
+    ),
+    await tab.content(page),
+  ];
+}
+
+function nodesTab(page) {
+  const [news, stats, nodes] = [h('div.problem'), slot('.stats'), h('div.tiles')];
+  const id = h('p.muted');
+  live(
+    page,
+    async (signal) => {
+      const cluster = await get('cluster', null, signal);
+      update(news, healthNotice(cluster));
+      update(id, 'Cluster id ', h('code', cluster.cluster_id));
+      update(stats, figures(cluster));
+      update(
+        nodes,
+        cluster.nodes.map((node) => nodeCard(node, cluster)),
+      );
+    },
+    2000,
+  );
+  return [news, card(null, stats), nodes, id];
+}
+
+function figures(cluster) {
+  const trouble = (number, tone) => h('span', { class: number > 0 && `toned ${tone}` }, count(number));
+  const up = cluster.nodes.filter((node) => node.state === 'up').length;
+  return [
+    stat('Nodes up', [up, h('small', `of ${cluster.nodes.length}`)], healthBadge(cluster.status)),
+    stat(
+      'Controller',
+      cluster.controller === null ? 'None' : `Node ${cluster.controller}`,
+      'leads the metadata quorum',
+    ),
+    stat('Partitions', count(cluster.partitions), 'internal ones included'),
+    stat('Under-replicated', trouble(cluster.under_replicated_partitions, 'warn'), 'partitions that lack a replica'),
+    stat('Offline', trouble(cluster.offline_partitions, 'bad'), 'partitions without a leader'),
+  ];
+}
+
+function nodeCard(node, cluster) {
+  const role = node.id === cluster.controller && cluster.nodes.length > 1 && badge('info', 'Controller');
+  return card(
+    `Node ${node.id}`,
+    [
+      h(
+        'div.padded',
+        nodeFacts(node, [
+          ['Address', node.address ?? NONE],
+          ['Rack', node.rack],
+          ['Version', node.version ?? NONE],
+          ['Leads', `${count(node.leaders)} of its ${plural(node.replicas, 'partition')}`],
+        ]),
+      ),
+      h('div.node', diskUse(node.disk)),
+    ],
+    [role, nodeBadge(node)],
+  );
+}
+
+function clientsTab(page) {
+  const columns = [
+    { title: 'Client', kind: 'grow', cell: (client) => visible(client.client_id ?? NONE) },
+    { title: 'User', cell: (client) => visible(client.user) },
+    { title: 'Address', cell: (client) => client.address },
+    { title: 'Software', isOptional: true, cell: (client) => muted(visible(client.software)) },
+    { title: 'Listener', isOptional: true, cell: (client) => muted(client.listener) },
+    { title: 'Node', kind: 'number', cell: (client) => client.node },
+  ];
+  const list = pagedList(page, {
+    address: 'clients',
+    filters: { q: page.query.q },
+    render: (clients) => table(columns, clients),
+    whenEmpty: () =>
+      empty('plug', 'No client is connected', 'Each connection of a producer, consumer or tool appears here.'),
+  });
+  return card(null, [h('div.toolbar', list.search('Filter clients')), list.content]);
+}
+
+function transactionsTab(page) {
+  const columns = [
+    { title: 'Transactional id', kind: 'grow', cell: (one) => visible(one.id) },
+    { title: 'State', cell: (one) => badge(one.started_at ? 'info' : 'plain', one.state) },
+    { title: 'Open since', cell: (one) => dateTime(one.started_at) },
+    { title: 'Topics', isOptional: true, cell: (one) => one.topics.map(({ topic }) => topic).join(', ') || NONE },
+    { title: 'Producer', kind: 'number', isOptional: true, cell: (one) => one.producer_id },
+    { title: 'Timeout', kind: 'number', isOptional: true, cell: (one) => seconds(one.timeout_ms / 1000) },
+  ];
+  const list = pagedList(page, {
+    address: 'transactions',
+    filters: { q: page.query.q },
+    render: (transactions) => table(columns, transactions),
+    whenEmpty: () => empty('right-left', 'No transactions', 'Producers with a transactional.id appear here.'),
+  });
+  return card(null, [h('div.toolbar', list.search('Filter transactions')), list.content]);
+}
+
+async function configurationTab(page) {
+  const { nodes } = await get('cluster', null, page.signal);
+  const id = page.parts[2] ?? String(me.node_id);
+  const list = pagedList(page, {
+    address: path`nodes/${id}/configs`,
+    filters: { q: page.query.q },
+    render: (configs) => configTable(configs),
+    whenEmpty: () => null,
+    everyMs: Infinity,
+  });
+  const choice = select(
+    'node',
+    nodes.map((node) => [node.id, `Node ${node.id}`]),
+    id,
+    {
+      'aria-label': 'Node',
+      onchange: ({ target }) => go(['cluster', 'configuration', target.value], list.filters),
+    },
+  );
+  return card(null, [h('div.toolbar', list.search('Filter keys'), nodes.length > 1 && choice), list.content]);
+}

@@ -1,0 +1,129 @@
+import { timeChart } from '../components/chart.js';
+import { button } from '../components/controls.js';
+import { confirmDanger } from '../components/dialog.js';
+import { clearsIn, groupState, keepsUp, trend } from '../components/lag.js';
+import { card, empty, link, muted, pageHead, slot, stat } from '../components/layout.js';
+import { pagedList } from '../components/list.js';
+import { toast } from '../components/notice.js';
+import { series, spanChoice } from '../components/span.js';
+import { table } from '../components/table.js';
+import { openReset } from '../dialogs/reset.js';
+import { get, path, send } from '../lib/api.js';
+import { h, update } from '../lib/dom.js';
+import { amount, count, NONE, plural, seconds, visible } from '../lib/format.js';
+import { live } from '../lib/live.js';
+import { may } from '../lib/me.js';
+import { go } from '../lib/router.js';
+
+export default async function groupPage(page) {
+  const id = page.parts[1];
+  let detail = await get(path`groups/${id}`, null, page.signal);
+  const [state, summary, stats, members] = [h('span'), h('span'), slot('.stats'), slot()];
+  const inRecords = timeChart(page, { label: 'Lag in records', format: amount });
+  const inSeconds = timeChart(page, { label: 'Lag in seconds', format: seconds, unit: 'seconds' });
+
+  async function load(signal) {
+    const [now, { history }] = await Promise.all([
+      get(path`groups/${id}`, null, signal),
+      get(path`groups/${id}/history`, null, signal),
+    ]);
+    detail = now;
+    update(state, groupState(now.group.state));
+    update(summary, summaryOf(now));
+    update(stats, figures(now.group));
+    update(members, now.members.length ? table(MEMBER_COLUMNS, now.members) : noMembers());
+    await inRecords.show([series('Lag', 'series-1', history, (point) => point.records)], span.ms());
+    await inSeconds.show([series('Behind', 'series-2', history, (point) => point.seconds)], span.ms());
+  }
+
+  const span = spanChoice(page, live(page, load));
+  const offsets = pagedList(page, {
+    address: path`groups/${id}/offsets`,
+    render: (items) => table(offsetColumns(detail.members), items),
+    whenEmpty: () => empty('bookmark', 'No offsets yet', 'The group has not committed an offset.'),
+  });
+  const actions = [
+    span.element,
+    may(detail.group, 'Delete') && button('Delete', () => confirmDelete(id), { symbol: 'trash-can' }),
+    may(detail.group, 'Read') &&
+      button('Reset offsets', () => openReset(detail.group), { symbol: 'clock-rotate-left', kind: 'primary' }),
+  ];
+  return [
+    pageHead(id, { parent: ['Groups', ['groups']], beside: state, text: summary, actions }),
+    card(null, stats),
+    h('div.columns', card('Lag in records', inRecords.element), card('Lag in seconds', inSeconds.element)),
+    card('Offsets', offsets.content),
+    card('Members', members),
+  ];
+}
+
+const summaryOf = ({ group, assignor }) =>
+  [
+    plural(group.members, 'member'),
+    `${group.type} protocol`,
+    assignor && `${visible(assignor)} assignor`,
+    `coordinated by node ${group.coordinator}`,
+  ]
+    .filter(Boolean)
+    .join(' · ');
+
+function figures({ lag }) {
+  const change =
+    lag.trend === null
+      ? NONE
+      : [`${lag.trend >= 0.005 ? '+' : ''}${amount(Math.round(lag.trend * 100) / 100 || 0)}`, h('small', 'records/s')];
+  return [
+    stat('Lag', count(lag.records), 'unread records'),
+    stat('Behind', seconds(lag.seconds), 'age of the oldest unread record'),
+    stat('Trend', change, lag.trend === null ? 'not measured yet' : 'change of the lag'),
+    stat('Cleared in', clearsIn(lag), keepsUp(lag) ? 'the group keeps up' : 'at the present rate'),
+  ];
+}
+
+function offsetColumns(members) {
+  const clients = new Map(members.map((member) => [member.id, member.client_id]));
+  return [
+    { title: 'Topic', cell: ({ topic }) => link(['topics', topic], topic) },
+    { title: 'Partition', kind: 'number', cell: ({ partition }) => partition },
+    { title: 'Committed', kind: 'number', isOptional: true, cell: ({ committed }) => count(committed) },
+    { title: 'End offset', kind: 'number', isOptional: true, cell: (offset) => count(offset.end_offset) },
+    { title: 'Lag', kind: 'number', cell: ({ lag }) => count(lag?.records) },
+    { title: 'Behind', kind: 'number', cell: ({ lag }) => seconds(lag?.seconds) },
+    { title: 'Trend', isOptional: true, cell: ({ lag }) => trend(lag) },
+    { title: 'Read by', isOptional: true, cell: ({ member }) => muted(visible(clients.get(member) ?? NONE)) },
+  ];
+}
+
+const assignmentOf = ({ assignment }) =>
+  assignment.map(({ topic, partitions }) => `${topic}: ${partitions.join(', ')}`).join('; ') || NONE;
+
+const MEMBER_COLUMNS = [
+  { title: 'Client', cell: (member) => visible(member.client_id) },
+  { title: 'Host', cell: (member) => member.host.replace(/^\//, '') },
+  {
+    title: 'Member',
+    kind: 'grow',
+    isOptional: true,
+    cell: (member) => h('code.muted', visible(member.instance_id ?? member.id)),
+  },
+  {
+    title: 'Partitions',
+    kind: 'grow',
+    cell: (member) => h('span', { title: assignmentOf(member) }, visible(assignmentOf(member))),
+  },
+];
+
+const noMembers = () =>
+  h('p.padded.muted', 'No consumer is connected. The group keeps its offsets, and they can be reset.');
+
+const confirmDelete = (id) =>
+  confirmDanger({
+    title: `Delete ${visible(id)}?`,
+    text: 'This deletes the offsets of the group. Its consumers will start again where their auto.offset.reset says.',
+    submit: 'Delete group',
+    async action() {
+      await send('DELETE', path`groups/${id}`);
+      toast(`Deleted the group ${visible(id)}`);
+      go(['groups']);
+    },
+  });

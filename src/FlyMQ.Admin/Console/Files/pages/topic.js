@@ -1,0 +1,101 @@
+import { button } from '../components/controls.js';
+import { confirmDanger } from '../components/dialog.js';
+import { badge, muted, pageHead, tabs } from '../components/layout.js';
+import { toast } from '../components/notice.js';
+import { openProduce } from '../dialogs/produce.js';
+import { get, path, send } from '../lib/api.js';
+import { h, update } from '../lib/dom.js';
+import { amount, bytes, plural } from '../lib/format.js';
+import { live } from '../lib/live.js';
+import { may } from '../lib/me.js';
+import { go, reload } from '../lib/router.js';
+import { topicRates } from '../lib/topic-rates.js';
+import { configurationTab } from './topic/configuration.js';
+import { groupsTab } from './topic/groups.js';
+import { partitionsTab } from './topic/partitions.js';
+import { recordsTab } from './topic/records.js';
+import { topicStatus } from './topics.js';
+
+const TABS = [
+  { name: 'records', label: 'Records', needs: 'Read', content: recordsTab },
+  { name: 'partitions', label: 'Partitions', needs: 'Describe', content: partitionsTab },
+  { name: 'groups', label: 'Groups', needs: 'Describe', content: groupsTab },
+  { name: 'configuration', label: 'Configuration', needs: 'DescribeConfigs', content: configurationTab },
+];
+
+export default async function topicPage(page) {
+  const [, name, tabName] = page.parts;
+  const topic = await get(path`topics/${name}`, null, page.signal);
+  const offered = TABS.filter((tab) => may(topic, tab.needs));
+  const tab = offered.find((one) => one.name === tabName) ?? offered[0];
+  const [state, summary, ratesOf] = [h('span.row'), h('span'), topicRates()];
+
+  function show(now) {
+    const rate = ratesOf([now]).get(now.id);
+    const parts = [
+      plural(now.partitions, 'partition'),
+      plural(now.replication_factor, 'replica'),
+      plural(now.records, 'record'),
+      bytes(now.bytes),
+      rate > 0 && `${amount(rate)} records/s`,
+    ];
+    update(state, topicStatus(now), now.internal && badge('plain', 'Internal'));
+    update(summary, muted(parts.filter(Boolean).join(' · ')));
+  }
+
+  let known = topic;
+  live(page, async (signal) => {
+    const now = known ?? (await get(path`topics/${name}`, null, signal));
+    known = null;
+    show(now);
+  });
+  return [
+    pageHead(name, {
+      parent: ['Topics', ['topics']],
+      beside: state,
+      text: summary,
+      actions: !topic.internal && actions(topic),
+    }),
+    tabs(
+      offered.map((one) => [one.label, ['topics', name, one.name]]),
+      tab.label,
+    ),
+    tab.content(page, topic),
+  ];
+}
+
+const actions = (topic) => [
+  may(topic, 'Delete') && [
+    button('Purge', () => confirmPurge(topic.name), { symbol: 'broom' }),
+    button('Delete', () => confirmDelete(topic.name), { symbol: 'trash-can' }),
+  ],
+  may(topic, 'Write') && button('Produce', () => openProduce(topic), { symbol: 'paper-plane', kind: 'primary' }),
+];
+
+async function confirmPurge(name) {
+  const purge = (query) => send('POST', path`topics/${name}/purge`, { query, body: {} });
+  const { records } = await purge({ dry_run: true });
+  confirmDanger({
+    title: `Purge ${name}?`,
+    text: `This deletes all its records, at present ${plural(records, 'record')}. The topic and its configuration stay. It cannot be undone.`,
+    name,
+    submit: 'Purge topic',
+    async action() {
+      toast(`Deleted ${plural((await purge()).records, 'record')}`);
+      reload();
+    },
+  });
+}
+
+const confirmDelete = (name) =>
+  confirmDanger({
+    title: `Delete ${name}?`,
+    text: 'This deletes the topic with all its records, and the offsets that groups have in it. It cannot be undone.',
+    name,
+    submit: 'Delete topic',
+    async action() {
+      await send('DELETE', path`topics/${name}`);
+      toast(`Deleted the topic ${name}`);
+      go(['topics']);
+    },
+  });

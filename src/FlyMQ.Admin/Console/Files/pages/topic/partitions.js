@@ -1,0 +1,58 @@
+import { button, field, input } from '../../components/controls.js';
+import { openForm } from '../../components/dialog.js';
+import { badge, card, status } from '../../components/layout.js';
+import { pagedList } from '../../components/list.js';
+import { toast } from '../../components/notice.js';
+import { table } from '../../components/table.js';
+import { path, send } from '../../lib/api.js';
+import { h, icon } from '../../lib/dom.js';
+import { bytes, count } from '../../lib/format.js';
+import { may } from '../../lib/me.js';
+import { href, reload } from '../../lib/router.js';
+
+export function partitionsTab(page, topic) {
+  const number = ({ partition }) =>
+    may(topic, 'Read')
+      ? h('a.name', { href: href(['topics', topic.name, 'records'], { partition }) }, partition)
+      : partition;
+  const columns = [
+    { title: 'Partition', cell: number },
+    { title: 'Leader', cell: ({ leader }) => (leader === null ? status('bad', 'Offline') : `Node ${leader}`) },
+    {
+      title: 'Replicas',
+      cell: ({ replicas, isr }) =>
+        h(
+          'span.chips',
+          replicas.map((id) => replica(id, isr.includes(id))),
+        ),
+    },
+    { title: 'Start offset', kind: 'number', isOptional: true, cell: (p) => count(p.start_offset) },
+    { title: 'End offset', kind: 'number', cell: (p) => count(p.end_offset) },
+    { title: 'Size', kind: 'number', isOptional: true, cell: (p) => bytes(p.bytes) },
+  ];
+  const list = pagedList(page, {
+    address: path`topics/${topic.name}/partitions`,
+    render: (items) => table(columns, items),
+    whenEmpty: () => null,
+  });
+  const add =
+    may(topic, 'Alter') && !topic.internal && button('Add partitions', () => openAdd(topic), { symbol: 'plus' });
+  return card('Partitions', list.content, add);
+}
+
+const replica = (id, isInSync) =>
+  isInSync ? badge('plain', id) : badge('warn', icon('triangle-exclamation'), `${id} out of sync`);
+
+function openAdd({ name, partitions }) {
+  const total = input('count', { type: 'number', required: true, min: partitions + 1, value: partitions + 1 });
+  openForm({
+    title: 'Add partitions',
+    text: 'Partitions cannot be removed again. New records of a key may go to another partition than its older ones.',
+    fields: field('Partitions afterwards', total, `The topic has ${count(partitions)} now.`),
+    submit: 'Add partitions',
+    async onSubmit() {
+      toast((await send('POST', path`topics/${name}/partitions`, { body: { count: total.valueAsNumber } })).summary);
+      reload();
+    },
+  });
+}

@@ -1,0 +1,91 @@
+import { get, path } from '../../lib/api.js';
+import { download } from '../../lib/download.js';
+
+const PAGE_SIZE = 100;
+const PREVIEW_BYTES = 2048;
+
+/** The most that the browser keeps for an export. */
+const EXPORT_CHARS = 100_000_000;
+
+/** A search goes on by itself for this many requests, each of at most 2 seconds. */
+const REQUESTS_IN_A_ROW = 5;
+
+/** The records of a topic that match what the page's address asks for, as far as they have been read. */
+export class RecordSearch {
+  records = [];
+  scanned = 0;
+  remaining = 0;
+  isAtEnd = false;
+  #address;
+  #query;
+  #next;
+  #follow;
+
+  /** @param {{key?: string, value?: string, header?: string, partition?: string, from?: string}} filters */
+  constructor(topic, { key, value, header, partition, from }) {
+    this.#address = path`topics/${topic}/records`;
+    this.#query = { key, value, header, partition, from };
+    this.isNewestFirst = !from;
+    this.isFiltered = Boolean(key || value || header);
+  }
+
+  get hasRead() {
+    return this.#next !== undefined;
+  }
+
+  /** Reads one more page. `onProgress` is called after each request. */
+  async readMore(signal, onProgress) {
+    const wanted = this.records.length + PAGE_SIZE;
+    for (let i = 0; i < REQUESTS_IN_A_ROW && this.records.length < wanted; i++) {
+      const order = this.isNewestFirst ? 'desc' : 'asc';
+      const page = await this.#read({ order, cursor: this.#next, limit: wanted - this.records.length }, signal);
+      this.records.push(...page.records);
+      this.scanned += page.scanned_records;
+      this.#follow ??= page.follow;
+      [this.#next, this.isAtEnd, this.remaining] = [page.next, page.end, page.remaining];
+      onProgress?.();
+      if (page.end) break;
+    }
+  }
+
+  /**
+   * Puts the records that have arrived since the last call in front.
+   * @returns {Promise<boolean>} False if the search should start anew, because it has fallen behind or grown too long.
+   */
+  async readNew(signal) {
+    const page = await this.#read({ order: 'asc', cursor: this.#follow, limit: PAGE_SIZE }, signal);
+    this.#follow = page.next;
+    this.records.unshift(...page.records.reverse());
+    this.scanned += page.scanned_records;
+    return page.records.length < PAGE_SIZE && (page.records.length === 0 || this.records.length <= 5 * PAGE_SIZE);
+  }
+
+  /** The record with its whole value, where the list has only the beginning. */
+  async whole(record, signal) {
+    if (!record.truncated) return record;
+    const query = { partition: record.partition, from: record.offset, limit: 1 };
+    const [found] = (await get(this.#address, query, signal)).records;
+    if (found?.offset !== record.offset) throw new Error('The record has been deleted meanwhile.');
+    return found;
+  }
+
+  /** Saves all matching records as JSON Lines, the oldest first. */
+  async exportAll(name, signal) {
+    const parts = [];
+    let [page, records, chars] = [null, 0, 0];
+    do {
+      page = await get(this.#address, { ...this.#query, until: 'latest', limit: 10_000, cursor: page?.next }, signal);
+      parts.push(page.records.map((record) => `${JSON.stringify(record)}\n`).join(''));
+      records += page.records.length;
+      chars += parts.at(-1).length;
+      if (chars > EXPORT_CHARS)
+        throw new Error('An export may have 100 MB. Narrow the search, or use flymq-cli consume.');
+    } while (!page.end);
+    download(name, new Blob(parts, { type: 'application/jsonl' }));
+    return records;
+  }
+
+  #read(query, signal) {
+    return get(this.#address, { ...this.#query, max_value_bytes: PREVIEW_BYTES, ...query }, signal);
+  }
+}

@@ -1,0 +1,119 @@
+import { button } from '../../components/controls.js';
+import { card, command, empty, muted, slot } from '../../components/layout.js';
+import { toast } from '../../components/notice.js';
+import { preview } from '../../components/payload.js';
+import { opener, table } from '../../components/table.js';
+import { openRecord } from '../../dialogs/record.js';
+import { fill, h, update } from '../../lib/dom.js';
+import { amount, bytes, count, dateTime, NONE, plural } from '../../lib/format.js';
+import { live } from '../../lib/live.js';
+import { may } from '../../lib/me.js';
+import { rememberQuery } from '../../lib/router.js';
+import { recordFilters } from './record-filters.js';
+import { RecordSearch } from './record-search.js';
+
+/** The record browser. */
+export function recordsTab(page, topic) {
+  const [body, foot, summary] = [slot('.records'), h('div.card-foot'), h('span.muted', { role: 'status' })];
+  const follow = button('Follow', () => start({ ...query, follow: query.follow ? null : 'true' }), {
+    symbol: 'tower-broadcast',
+  });
+  let query, search, stopped;
+
+  function start(newQuery) {
+    stopped?.abort();
+    stopped = new AbortController();
+    query = newQuery;
+    rememberQuery(query);
+    fill(page.problems);
+    fill(summary, 'Reading…');
+    search = new RecordSearch(topic.name, query);
+    follow.hidden = !search.isNewestFirst;
+    follow.ariaPressed = String(isFollowing());
+    const load = (cancel) => (search.hasRead ? readNew(cancel) : readMore(cancel));
+    live({ ...page, signal: signal() }, load, isFollowing() ? 1000 : Infinity);
+  }
+
+  const readMore = (cancel) =>
+    search.readMore(cancel, () => show({ isBusy: true })).finally(() => cancel.aborted || show());
+
+  async function readNew(cancel) {
+    if (!(await search.readNew(cancel))) {
+      const newest = new RecordSearch(topic.name, query);
+      await newest.readMore(cancel);
+      search = newest;
+    }
+    show();
+  }
+
+  const signal = () => AbortSignal.any([page.signal, stopped.signal]);
+  const isFollowing = () => Boolean(query.follow) && search.isNewestFirst;
+
+  function show({ isBusy } = {}) {
+    if (!search.hasRead) return [summary, body, foot].forEach((part) => fill(part));
+    const { records, isFiltered, isAtEnd, scanned, remaining } = search;
+    const open = (record) => openRecord(topic, record, () => search.whole(record, page.signal));
+    const key = ({ partition, offset }) => `${partition}:${offset}`;
+    update(body, records.length ? table(columns(open), records, { key }) : nothing(isBusy));
+    update(
+      summary,
+      isFiltered ? `${count(records.length)} found in ${plural(scanned, 'record')}` : plural(records.length, 'record'),
+    );
+    const more = () => readMore(signal());
+    update(
+      foot,
+      !isAtEnd &&
+        !isFollowing() && [
+          h('span', `${amount(remaining)} more to ${isFiltered ? 'search' : 'read'}`),
+          isBusy ? h('span', 'Reading…') : button(isFiltered ? 'Search on' : 'Load more', more),
+        ],
+    );
+  }
+
+  function nothing(isBusy) {
+    if (!search.isAtEnd) return empty('magnifying-glass', isBusy ? 'Searching…' : 'Nothing found so far');
+    if (isFollowing())
+      return empty('tower-broadcast', 'Waiting for records', 'New records appear here as they arrive.');
+    if (search.isFiltered || query.from || query.partition)
+      return empty('magnifying-glass', 'No record matches', 'The search tells upper from lower case.');
+    return may(topic, 'Write')
+      ? empty(
+          'inbox',
+          'No records yet',
+          'Produce one with the button above, or in a terminal.',
+          command(`echo hello | flymq-cli produce ${topic.name}`),
+        )
+      : empty('inbox', 'No records yet');
+  }
+
+  const save = async () =>
+    toast(`Exported ${plural(await search.exportAll(`${topic.name}.jsonl`, page.signal), 'record')}`);
+  addEventListener('produced', () => start(query), { signal: page.signal });
+  start(page.query);
+  return card(null, [
+    recordFilters(topic, page.query, (filters) => start({ ...filters, follow: query.follow })),
+    h('div.toolbar.record-tools', summary, h('div.row.push', follow, button('Export', save, { symbol: 'download' }))),
+    body,
+    foot,
+  ]);
+}
+
+const columns = (open) => [
+  { title: 'Time', kind: 'tight', cell: (record) => opener(timeOf(record), () => open(record)) },
+  { title: 'Partition', kind: 'number tight', isOptional: true, cell: (record) => record.partition },
+  { title: 'Offset', kind: 'number tight', isOptional: true, cell: (record) => count(record.offset) },
+  { title: 'Key', kind: 'key', isOptional: true, cell: (record) => preview(record.key, record.key_encoding) },
+  { title: 'Value', kind: 'grow', cell: (record) => preview(record.value, record.value_encoding) },
+  {
+    title: 'Size',
+    kind: 'number tight',
+    isOptional: true,
+    cell: (record) => muted(record.value === null ? NONE : bytes(record.value_bytes)),
+  },
+];
+
+function timeOf({ timestamp }) {
+  if (timestamp < 0) return 'no time';
+  const [date, time] = dateTime(timestamp).split(' ');
+  return [h('span.muted.optional', `${date} `), time, muted(`.${String(timestamp % 1000).padStart(3, '0')}`)];
+}

@@ -1,0 +1,124 @@
+using Confluent.Kafka.Admin;
+using FlyMQ.Compatibility.Brokers;
+using Microsoft.Playwright;
+using static Microsoft.Playwright.Assertions;
+
+namespace FlyMQ.Compatibility.Browser;
+
+/// <summary>Each change that the console offers, checked with a Kafka client.</summary>
+[Trait("long", "console")]
+public sealed class ConsoleChanges
+{
+    [Fact]
+    public async Task A_topic_is_configured_grown_purged_and_deleted_and_so_is_its_group()
+    {
+        await using var broker = await ConsoleTab.StartBrokerAsync();
+        using var kafka = new KafkaView(broker.Address);
+        await kafka.CreateAsync("orders");
+        await kafka.ProduceAsync("orders", "one", "two");
+        await kafka.CommitAsync("billing", "orders", 1);
+        await using var tab = await ConsoleTab.OpenAsync(broker);
+
+        await tab.FollowAsync("Topics");
+        await tab.Button("Create topic").ClickAsync();
+        await tab.Dialog.GetByLabel("Name").FillAsync("orders");
+        await tab.Page.Keyboard.PressAsync("Enter");
+        await Expect(tab.Dialog.GetByRole(AriaRole.Alert)).ToContainTextAsync("exists");
+        await tab.Page.Keyboard.PressAsync("Escape");
+
+        await tab.Page.Keyboard.PressAsync("Control+k");
+        await tab.Page.Keyboard.TypeAsync("bill");
+        await tab.Page.Keyboard.PressAsync("Enter");
+        await Expect(tab.Figure("Lag")).ToHaveTextAsync("1");
+        await tab.SubmitAsync("Delete");
+        Assert.Empty((await kafka.Admin.ListConsumerGroupsAsync()).Valid);
+
+        await tab.GoToAsync("topics/orders/configuration");
+        await tab.SubmitAsync("Edit retention.ms", ("Value", "7200000"));
+        Assert.Equal("7200000", await kafka.ConfigOfAsync("orders", "retention.ms"));
+        await Expect(tab.Rows().First).ToContainTextAsync("2 h");
+
+        await tab.FollowAsync("Partitions");
+        await tab.SubmitAsync("Add partitions", ("Partitions afterwards", "60"));
+        Assert.Equal(60, kafka.PartitionsOf("orders"));
+        await tab.Button("Next").ClickAsync();
+        await Expect(tab.Rows().Locator("td:first-child"))
+            .ToHaveTextAsync(Enumerable.Range(50, 10).Select(i => $"{i}"));
+
+        await tab.SubmitAsync("Purge", ("to confirm", "orders"));
+        Assert.Empty(kafka.Read("orders"));
+        await tab.SubmitAsync("Delete", ("to confirm", "orders"));
+        Assert.Null(kafka.PartitionsOf("orders"));
+        await Expect(tab.Main).ToContainTextAsync("No topics yet");
+    }
+
+    [Fact]
+    public async Task A_new_user_is_offered_only_what_its_rules_allow_until_it_is_deleted()
+    {
+        await using var broker = await ConsoleTab.StartBrokerAsync(
+            ("authorization.enabled", "true"),
+            ("authorization.super_users", "User:admin;User:ANONYMOUS")
+        );
+        using var kafka = new KafkaView(broker.Address);
+        await kafka.CreateAsync("orders");
+        await kafka.CreateAsync("salaries");
+        await kafka.ProduceAsync("orders", "one");
+        await using var tab = await ConsoleTab.OpenAsync(broker);
+
+        await tab.FollowAsync("Access");
+        await tab.SubmitAsync(
+            "Add user",
+            ("Name", "anna"),
+            ("Password", Secrets.Right),
+            ("Password again", Secrets.Right)
+        );
+        var anna = Assert.Single(
+            (await kafka.Admin.DescribeUserScramCredentialsAsync(["anna"])).UserScramCredentialsDescriptions
+        );
+        Assert.Equal(2, anna.ScramCredentialInfos.Count);
+
+        await tab.FollowAsync("Rules (ACLs)");
+        await tab.Button("Add rules").ClickAsync();
+        await tab.Dialog.Locator("[name=user]").FillAsync("anna");
+        await tab.Dialog.Locator("[name=resource_name]").FillAsync("orders");
+        await tab.Dialog.GetByLabel("Read").CheckAsync();
+        await tab.Dialog.GetByLabel("Write", new() { Exact = true }).CheckAsync();
+        await tab.SubmitDialogAsync();
+        await tab.Rows("Write").GetByRole(AriaRole.Button).ClickAsync();
+        await tab.SubmitDialogAsync();
+        var rule = Assert.Single((await kafka.Admin.DescribeAclsAsync(RulesOf("User:anna"))).AclBindings);
+        Assert.Equal(("orders", AclOperation.Read), (rule.Pattern.Name, rule.Entry.Operation));
+
+        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Log out" }).ClickAsync();
+        await tab.LogInAsync("anna", Secrets.Right);
+        await tab.FollowAsync("Topics");
+        await Expect(tab.Page.Locator(".menu a")).ToHaveTextAsync(["Topics", "Groups"]);
+        await Expect(tab.Rows().GetByRole(AriaRole.Link)).ToHaveTextAsync(["orders"]);
+        await Expect(tab.Main.GetByRole(AriaRole.Button)).ToHaveCountAsync(0);
+        await tab.FollowAsync("orders");
+        await Expect(tab.Rows("one")).ToHaveCountAsync(1);
+        await Expect(tab.Main.Locator(".page-head button")).ToHaveCountAsync(0);
+
+        await kafka.Admin.AlterUserScramCredentialsAsync([
+            new UserScramCredentialDeletion { User = "anna", Mechanism = ScramMechanism.ScramSha256 },
+        ]);
+        await Expect(tab.Main).ToContainTextAsync("Your session has ended.");
+        await tab.LogInAsync("admin", Secrets.Right);
+        await tab.FollowAsync("Access");
+        await tab.SubmitAsync("Delete anna");
+        var users = await kafka.Admin.DescribeUserScramCredentialsAsync([]);
+        Assert.Equal(["admin"], users.UserScramCredentialsDescriptions.Select(user => user.User));
+    }
+
+    private static AclBindingFilter RulesOf(string principal) =>
+        new()
+        {
+            PatternFilter = new() { Type = ResourceType.Any, ResourcePatternType = ResourcePatternType.Any },
+            EntryFilter = new()
+            {
+                Principal = principal,
+                Operation = AclOperation.Any,
+                PermissionType = AclPermissionType.Any,
+            },
+        };
+}
