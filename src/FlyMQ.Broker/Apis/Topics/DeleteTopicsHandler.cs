@@ -82,12 +82,18 @@ internal sealed class DeleteTopicsHandler(IMetadataQuorum metadata, AuditedChang
     // A refusal must not reveal a topic's name or id to a client that may not describe the topic. Such a client gets back only what it has sent.
     private static DeletableTopicResult? Denied(RequestContext context, string? name, TopicImage? topic)
     {
-        if ((name ?? topic?.Name) is not { } asked || context.IsAllowed(AclOperation.Delete, Resource.Topic(asked)))
+        if ((name ?? topic?.Name) is not { } asked)
         {
             return null;
         }
 
+        // As in Kafka, a deletion by name needs the right to describe, too. A rule may deny it beside one that allows to delete.
         var isKnown = context.IsAllowedWithoutAudit(AclOperation.Describe, Resource.Topic(asked));
+        if (context.IsAllowed(AclOperation.Delete, Resource.Topic(asked)) && (name is null || isKnown || context.IsAllowed(AclOperation.Describe, Resource.Topic(asked))))
+        {
+            return null;
+        }
+
         return isKnown && topic is null ? null : new DeletableTopicResult
         {
             Name = name ?? (isKnown ? asked : null), TopicId = name is null ? topic!.Id : Guid.Empty, ErrorCode = ErrorCode.TopicAuthorizationFailed,

@@ -29,7 +29,7 @@ import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * Asks a broker every API: without any right, with the rights that it needs, with each of them missing, and with all rights where one is denied. Prints the errors, names
+ * Asks a broker every API: without any right, with the rights that it needs, with each of them missing, with all rights where one is denied, and with a resource that may not be described. Prints the errors, names
  * and ids of each answer. The clients differ by their address, which access rules can name: this works on a listener without authentication.
  * <p>Usage: {@code AccessTable HOST:PORT}. The broker allows everybody everything as long as there is no rule.
  */
@@ -88,6 +88,11 @@ public final class AccessTable {
         column(name, "all rights", version, request, all(), null);
         for (Right denied : rights) {
             column(name, denied + " denied", version, request, all(), denied);
+        }
+        for (Right right : rights) {
+            if (right.operation() != AclOperation.DESCRIBE) {
+                column(name, right + " but hidden", version, request, rights, new Right(AclOperation.DESCRIBE, right.type(), right.name()));
+            }
         }
     }
 
