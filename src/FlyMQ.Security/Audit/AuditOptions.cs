@@ -33,6 +33,9 @@ public sealed record AuditOptions
     /// <summary>The file of the private key that signs checkpoints. It is created if there is none. Null: <c>audit.key</c> in <see cref="Folder"/>, which also gets the public key.</summary>
     public string? KeyFile { get; init; }
 
+    /// <summary>The name or number of the group that gets <see cref="Folder"/> at the broker's start; null to leave it as it is.</summary>
+    public string? Group { get; init; }
+
     /// <summary>No two lines have the same time. The pages of a cluster's merged trails end at a time, so they could not divide such lines.</summary>
     public bool HasDistinctTimes { get; init; }
 

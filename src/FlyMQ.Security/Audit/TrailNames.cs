@@ -9,7 +9,7 @@ internal static class TrailNames
 
     private const string Prefix = "audit-", Plain = ".log", TimeFormat = "yyyyMMdd'T'HHmmss'Z'", Torn = "torn-";
 
-    /// <summary><c>audit-20261224T235959Z-000000000123.log</c>: the time of archiving and the number of the last line.</summary>
+    /// <summary><c>audit-20261224T235959Z-000000000123.log</c>: the time of archiving, or of its newest event if that is later, and the number of the last line.</summary>
     /// <param name="attempt">Above 0 when the name is taken.</param>
     public static string Archive(DateTimeOffset time, long lastSeq, int attempt) =>
         string.Create(CultureInfo.InvariantCulture, $"{Prefix}{time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture)}-{lastSeq:D12}{(attempt == 0 ? "" : $"-{attempt}")}{Plain}");

@@ -179,6 +179,25 @@ public sealed class AuditReaderTests : IDisposable
         Assert.Contains(""",auth.failure,"'=HYPERLINK(""http://evil"",""x"")",::1,"'@SUM(1,2)",'-1,success,""", rows[31], StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("a;=1+1;", "\"a;'=1+1;\"")]
+    [InlineData("a\t@SUM(1)", "\"a\t'@SUM(1)\"")]
+    [InlineData("a\n-1;b", "\"a\n'-1;b\"")]
+    [InlineData("a; \"+1\"", "\"a;' \"\"+1\"\"\"")]
+    [InlineData(" =1", "' =1")]
+    [InlineData("CN=a-b", "CN=a-b")]
+    public void No_cell_is_a_formula_wherever_a_spreadsheet_splits_a_csv_export(string name, string field)
+    {
+        using (var writer = _folder.Writer(_time))
+        {
+            writer.Append([new TrailEntry(new AuditEvent(AuditType.AuthFailure, new AuditOrigin(name, "::1", name), "User:" + name, "Authenticate"), _time.GetUtcNow())]);
+        }
+
+        var csv = Encoding.UTF8.GetString(Export(AuditFormat.Csv));
+        Assert.Contains($",auth.failure,{field},::1,", csv, StringComparison.Ordinal);
+        Assert.All(csv.Split(';', '\t', '\n'), cell => Assert.DoesNotMatch("^[ \"]*[-=+@]", cell));
+    }
+
     private int Count(AuditQuery query)
     {
         var all = AuditReader.All(OsFiles.Instance, _folder.Options.Folder, query).Count();

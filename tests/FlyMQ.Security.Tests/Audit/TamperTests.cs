@@ -125,6 +125,17 @@ public sealed class TamperTests : IDisposable
         Assert.Equal($"The end was cut: Line {whole.Last.Seq} was removed.", Verify(2, cut, whole.Last).Problem?.Text);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void Deleted_last_files_are_found_without_a_known_head(int files)
+    {
+        _files[^files..].ToList().ForEach(File.Delete);
+        var problem = _folder.Verify().Problem;
+        Assert.Equal(_folder.Current, problem?.File);
+        Assert.StartsWith("The file is missing, and with it any lines after line ", problem?.Text, StringComparison.Ordinal);
+    }
+
     [Fact]
     [Trait("long", "sizes")]
     public void An_edit_of_a_compressed_archive_is_found_unless_its_lines_are_the_same()

@@ -1,13 +1,14 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
+using System.Text.RegularExpressions;
 
 namespace FlyMQ.Security.Audit.Reading;
 
 /// <summary>Writes events for other programs, one after the other.</summary>
-public static class AuditExport
+public static partial class AuditExport
 {
-    private static readonly SearchValues<char> Quoted = SearchValues.Create(",\"\r\n");
+    private static readonly SearchValues<char> Quoted = SearchValues.Create(",;\t\"\r\n");
 
     public static void Write(IEnumerable<AuditRecord> records, AuditFormat format, Stream output)
     {
@@ -55,17 +56,24 @@ public static class AuditExport
         {
             string?[] fields =
             [
-                r.Id, r.Timestamp, r.Type, r.User, r.ClientIp, r.Resource, r.Action, r.Result, Encoding.UTF8.GetString(r.Details.Span), r.NodeId.ToString(CultureInfo.InvariantCulture),
+                r.Id, r.Timestamp, r.Type, r.User, r.ClientIp, r.Resource, r.Action, r.Result, DetailsOf(r), r.NodeId.ToString(CultureInfo.InvariantCulture),
                 r.Seq.ToString(CultureInfo.InvariantCulture), r.Previous, r.Hash,
             ];
             output.Write(Encoding.UTF8.GetBytes(string.Join(',', fields.Select(Field)) + "\r\n"));
         }
     }
 
-    // A spreadsheet would take a text that begins with one of these for a formula. The apostrophe makes it a text.
+    // JSON has an escape for the semicolon, so the details need no apostrophe and keep their values.
+    private static string DetailsOf(AuditRecord record) => Encoding.UTF8.GetString(record.Details.Span).Replace(";", @"\u003B", StringComparison.Ordinal);
+
+    // A spreadsheet that splits at semicolons or tabs ignores our quotes. For it a cell also begins after each of those, and after a line break.
+    [GeneratedRegex("""^(?=[\t\r\n])|(?<=^|[;\t\r\n])(?=[ "]*[-=+@＝＋－＠])""")]
+    private static partial Regex Formulas();
+
+    // The apostrophe makes a text of what a spreadsheet would take for a formula.
     private static string Field(string? text)
     {
-        var safe = text is ['=' or '+' or '-' or '@' or '\t' or '\r' or '\n' or '＝' or '＋' or '－' or '＠', ..] ? "'" + text : text ?? "";
+        var safe = Formulas().Replace(text ?? "", "'");
         return safe.AsSpan().ContainsAny(Quoted) ? $"\"{safe.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : safe;
     }
 }

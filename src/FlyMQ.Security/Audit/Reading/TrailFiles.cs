@@ -59,7 +59,7 @@ internal static class TrailFiles
     }
 
     // What the disk cannot read prevents neither a new line nor an order of the files. Whoever reads the lines themselves gets the error.
-    private static bool TryNext(TrailLines lines)
+    public static bool TryNext(TrailLines lines)
     {
         try
         {

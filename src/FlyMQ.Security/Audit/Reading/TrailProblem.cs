@@ -6,6 +6,6 @@ namespace FlyMQ.Security.Audit.Reading;
 /// <param name="Text">What was found, as a sentence.</param>
 public sealed record TrailProblem(string File, long Line, string Text)
 {
-    /// <summary>The line has no end. If a broker is writing the trail, look again: it may have an end by then.</summary>
+    /// <summary>The line has no end, or the last file is missing. If a broker is writing the trail, look again: it may be done by then.</summary>
     public bool IsUnfinished { get; init; }
 }

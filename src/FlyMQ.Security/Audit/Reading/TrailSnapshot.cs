@@ -15,7 +15,11 @@ internal sealed class TrailSnapshot : IDisposable
         Paths = paths;
         _currentPath = currentPath;
         _current = current;
+        HasCurrent = current is not null;
     }
+
+    /// <summary>Whether <c>audit.log</c> exists, even if it is empty.</summary>
+    public bool HasCurrent { get; }
 
     /// <summary>The files in the order of their lines.</summary>
     public IReadOnlyList<string> Paths { get; }

@@ -47,7 +47,7 @@ public sealed class TrailVerifier
             }
         }
 
-        return verifier.Result(trail.Paths, Path.Combine(folder, TrailNames.Current));
+        return verifier.Result(trail.Paths, Path.Combine(folder, TrailNames.Current), trail.HasCurrent);
     }
 
     private void Read(TrailLines lines, string path)
@@ -162,7 +162,7 @@ public sealed class TrailVerifier
         return null;
     }
 
-    private TrailVerification Result(IReadOnlyList<string> paths, string current)
+    private TrailVerification Result(IReadOnlyList<string> paths, string current, bool hasCurrent)
     {
         var last = _previous ?? ChainHead.Start;
         if (_first > Math.Max(_deletedThrough, _lostThrough) + 1)
@@ -179,6 +179,12 @@ public sealed class TrailVerifier
             _problem ??= new TrailProblem(
                 paths.Count > 0 ? paths[^1] : current, _lineInFile,
                 known.Seq > last.Seq ? $"The end was cut: {Missing(last.Seq + 1, known.Seq)}" : $"Line {known.Seq} is not the one that is known: it was replaced, and all lines after it.");
+        }
+
+        if (!hasCurrent)
+        {
+            // A broker that archives the file is without one for a moment.
+            _problem ??= new TrailProblem(current, 1, $"The file is missing, and with it any lines after line {last.Seq}.") { IsUnfinished = true };
         }
 
         return new TrailVerification

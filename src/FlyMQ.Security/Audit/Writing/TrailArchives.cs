@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.IO.Compression;
 using FlyMQ.Files;
+using FlyMQ.Security.Audit.Reading;
 
 namespace FlyMQ.Security.Audit.Writing;
 
@@ -12,6 +13,9 @@ internal sealed class TrailArchives(IFiles files, AuditOptions options, TimeProv
 
     /// <summary>Whether some archives are not compressed yet.</summary>
     public bool HasPlain => Entries().Any(e => TrailNames.IsPlainArchive(e.Name));
+
+    /// <summary>The archive that retention has read last, and the time of its newest event.</summary>
+    private (string Name, DateTimeOffset Latest) _read;
 
     /// <summary>Compresses all archives that are not compressed yet.</summary>
     /// <param name="goesOn">Is asked before each archive, and may delete archives.</param>
@@ -101,7 +105,7 @@ internal sealed class TrailArchives(IFiles files, AuditOptions options, TimeProv
         var last = 0L;
         foreach (var (entry, archivedAt, lastSeq) in entries.Select(Archive).Where(a => a.LastSeq >= 0).OrderBy(a => a.LastSeq).ThenBy(a => a.Entry.Name, StringComparer.Ordinal))
         {
-            if (archivedAt >= oldest && bytes <= options.RetentionBytes)
+            if (bytes <= options.RetentionBytes && (archivedAt >= oldest || LatestEventOf(entry.Name) >= oldest))
             {
                 break;
             }
@@ -134,6 +138,24 @@ internal sealed class TrailArchives(IFiles files, AuditOptions options, TimeProv
     {
         var oldest = time.GetUtcNow().AddDays(-options.RetentionDays);
         Delete([.. Entries().Where(e => TrailNames.TryReadTornBytes(e.Name, out var at) && at < oldest).Select(e => e.Name)]);
+    }
+
+    // A release has named archives by the clock alone, which may have been years behind their events.
+    private DateTimeOffset LatestEventOf(string name)
+    {
+        if (_read.Name != name)
+        {
+            var latest = DateTimeOffset.MinValue;
+            using var lines = TrailLines.Open(files, Path.Combine(options.Folder, name));
+            while (TrailFiles.TryNext(lines))
+            {
+                latest = TrailEnd.TimeOf(lines.Line.Span) is var at && at > latest ? at : latest;
+            }
+
+            _read = (name, latest);
+        }
+
+        return _read.Latest;
     }
 
     private static (FolderEntry Entry, DateTimeOffset ArchivedAt, long LastSeq) Archive(FolderEntry entry) =>

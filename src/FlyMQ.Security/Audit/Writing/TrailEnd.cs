@@ -13,7 +13,17 @@ internal sealed record TrailEnd(long Length, ChainHead? Head, string LastDay = "
     /// <summary>Bytes at the end of a file that one write may have written: no more than these can be torn.</summary>
     public const int MaxTornBytes = TrailWriter.MaxBatchBytes + (3 * LineWriter.MaxBytes);
 
-    private const int DayPosition = 58, DayLength = 10, PageBytes = 4096;
+    private const int DayPosition = 58, DayLength = 10, TimeLength = 27, PageBytes = 4096;
+
+    /// <summary>The time of the last line.</summary>
+    public DateTimeOffset LastTime { get; private init; }
+
+    /// <summary>The time of a line's event; the earliest of all times if the line is damaged.</summary>
+    public static DateTimeOffset TimeOf(ReadOnlySpan<byte> line) =>
+        line.Length > DayPosition + TimeLength
+        && DateTimeOffset.TryParse(System.Text.Encoding.ASCII.GetString(line.Slice(DayPosition, TimeLength)), System.Globalization.CultureInfo.InvariantCulture, out var time)
+            ? time
+            : DateTimeOffset.MinValue;
 
     public static TrailEnd Read(IFile file)
     {
@@ -70,7 +80,7 @@ internal sealed record TrailEnd(long Length, ChainHead? Head, string LastDay = "
             if (ChainSeal.TryRead(line, out var seal))
             {
                 var day = line.Length > DayPosition + DayLength ? System.Text.Encoding.ASCII.GetString(line.Slice(DayPosition, DayLength)) : "";
-                return new TrailEnd(start + end, seal.Head, day, line.IndexOf("\"type\":\"audit.checkpoint\""u8) is >= 0 and < DayPosition + 40);
+                return new TrailEnd(start + end, seal.Head, day, line.IndexOf("\"type\":\"audit.checkpoint\""u8) is >= 0 and < DayPosition + 40) { LastTime = TimeOf(line) };
             }
 
             rest = rest[..begin];

@@ -40,6 +40,9 @@ internal sealed class TrailWriter : IDisposable
     private string _day = "";
     private int _unsigned;
 
+    /// <summary>The latest time of the file's events. The clock may have been set back since.</summary>
+    private DateTimeOffset _latest;
+
     /// <param name="files">The file system.</param>
     /// <param name="options">The trail's options.</param>
     /// <param name="nodeId">The node whose trail it is.</param>
@@ -246,6 +249,7 @@ internal sealed class TrailWriter : IDisposable
             Head = end.Head ?? TrailFiles.LastLine(_files, _options.Folder);
             damage = end.IsUnreadable ? "The disk cannot read the end of the file." : end.Head is null && end.Length > 0 ? "The end of the file is damaged." : null;
             (_length, _day, _unsigned) = (end.Length, end.LastDay, end.IsSigned ? 0 : _options.CheckpointLines);
+            _latest = end.LastTime;
             if (!end.IsUnreadable)
             {
                 Secure(file, end.Length);
@@ -303,7 +307,7 @@ internal sealed class TrailWriter : IDisposable
 
     private string Keep(byte[] torn, DateTimeOffset now)
     {
-        var path = Path.Combine(_options.Folder, _tornCopy ??= TrailNames.TornBytes(now, Head.Seq));
+        var path = Path.Combine(_options.Folder, _tornCopy ??= TrailNames.TornBytes(Latest(now), Head.Seq));
         if (!_files.FileExists(path))
         {
             AtomicFile.Replace(_files, path, torn);
@@ -356,13 +360,16 @@ internal sealed class TrailWriter : IDisposable
         string archive;
         do
         {
-            archive = Path.Combine(_options.Folder, TrailNames.Archive(now, Head.Seq, attempt++));
+            archive = Path.Combine(_options.Folder, TrailNames.Archive(Latest(now), Head.Seq, attempt++));
         }
         while (_files.FileExists(archive) || _files.FileExists(archive + TrailNames.Compressed));
         _files.Rename(_path, archive);
-        _isFolderSynced = false;
+        (_isFolderSynced, _latest) = (false, default);
         Archived++;
     }
+
+    // Retention and queries take the time in a file's name for that of its newest event.
+    private DateTimeOffset Latest(DateTimeOffset time) => time > _latest ? time : _latest;
 
     private int Write(IReadOnlyList<TrailEntry> entries, DateTimeOffset now)
     {
@@ -371,6 +378,7 @@ internal sealed class TrailWriter : IDisposable
         while (taken < entries.Count && _batch.WrittenCount < MaxBatchBytes)
         {
             var entry = entries[taken++];
+            _latest = Latest(entry.Time);
             head = _lines.Write(entry, head, _batch);
             unsigned = entry.Event.Type == AuditType.TrailCheckpoint ? 0 : unsigned + 1;
             if (unsigned >= _options.CheckpointLines)
