@@ -66,6 +66,8 @@ spec:
             # Without authentication (security.protocols) a NetworkPolicy has to say who may connect.
             - name: FLYMQ_SECURITY_ALLOW_ANONYMOUS
               value: "true"
+            - name: FLYMQ_SECURITY_ALLOW_ANONYMOUS_MONITORING
+              value: 'true'
             # The kubelet asks from outside the pod.
             - name: FLYMQ_HEALTH_LISTEN
               value: "*:9095"

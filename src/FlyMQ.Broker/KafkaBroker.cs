@@ -218,6 +218,9 @@ public sealed class KafkaBroker : IAsyncDisposable
     /// <summary>When the certificate of the listeners with TLS expires; null when no listener has one.</summary>
     public DateTimeOffset? CertificateExpiry => _listeners.CertificateExpiry;
 
+    /// <summary>The reason why that certificate is not valid now; null if it is, or there is none.</summary>
+    internal string? CertificateInvalidity => _listeners.CertificateInvalidity;
+
     /// <summary>The request metrics of each API.</summary>
     public IEnumerable<ApiMetrics> Requests => _apis.Metrics;
 

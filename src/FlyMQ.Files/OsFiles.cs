@@ -7,6 +7,9 @@ namespace FlyMQ.Files;
 /// <summary>The operating system's files (Linux).</summary>
 public sealed class OsFiles : IFiles
 {
+    /// <summary>The rights of new folders (0750). They guard the files, so that a group can be given a folder with all that is ever in it.</summary>
+    public const UnixFileMode ClosedToOthers = (UnixFileMode)0b111_101_000;
+
     public static readonly OsFiles Instance = new();
 
     private OsFiles()
@@ -56,14 +59,14 @@ public sealed class OsFiles : IFiles
             CreateFolder(parent);
         }
 
-        Guard(() => Directory.CreateDirectory(path), path);
+        Guard(() => Directory.CreateDirectory(path, ClosedToOthers), path);
         if (parent is not null)
         {
             SyncFolder(parent);
         }
     }
 
-    public void CreateFolderUnsynced(string path) => Guard(() => Directory.CreateDirectory(path), path);
+    public void CreateFolderUnsynced(string path) => Guard(() => Directory.CreateDirectory(path, ClosedToOthers), path);
 
     public void Rename(string from, string to) => Guard(() => File.Move(from, to, overwrite: true), to);
 

@@ -34,6 +34,8 @@ internal sealed class CurrentImageHandler<TRequest, TResponse>(
             throw new CloseConnectionException("The node reaches no quorum, and cannot change metadata.");
         }
 
+        // Another node may have deleted the user.
+        context.Client.RequireUser();
         return await handler.HandleAsync(request, context).ConfigureAwait(false);
     }
 }

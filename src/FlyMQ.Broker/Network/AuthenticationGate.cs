@@ -117,7 +117,7 @@ internal sealed class AuthenticationGate(Authenticator authenticator, RequestDis
 
     /// <summary>Names the client by its certificate, if it has shown one.</summary>
     /// <returns>False if no rule makes a name of the certificate's subject. The connection is to be closed then.</returns>
-    public bool LetInByCertificate(ConnectionContext connection, ClientInfo client, PrincipalRules rules, NetworkEvents events)
+    public bool LetInByCertificate(ConnectionContext connection, ClientInfo client, TlsOptions tls, NetworkEvents events)
     {
         if (connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate is not { } certificate)
         {
@@ -125,7 +125,7 @@ internal sealed class AuthenticationGate(Authenticator authenticator, RequestDis
         }
 
         var subject = SubjectName.Of(certificate.SubjectName);
-        if (rules.NameOf(subject) is not { } name)
+        if (tls.PrincipalRules.NameOf(subject) is not { } name)
         {
             var reason = $"No rule of security.tls.principal_mapping_rules applies to {subject}.";
             authenticator.Failed(ByCertificate(client, subject), reason);
@@ -134,9 +134,15 @@ internal sealed class AuthenticationGate(Authenticator authenticator, RequestDis
         }
 
         client.Principal = Principal.User(name);
+        client.HasForeignCertificate = tls.AcceptsForeignCertificates;
         authenticator.Succeeded(ByCertificate(client, name), isRenewal: false);
         return true;
     }
+
+    /// <summary>Counts and records a TLS handshake that has failed because of the client's certificate.</summary>
+    /// <param name="subject">Null if the client has shown none that can be read.</param>
+    public void RefuseCertificate(string listener, System.Net.IPEndPoint remote, string? subject, string reason) =>
+        authenticator.Failed(new Login(ConnectionId: 0, listener, remote, "SSL", subject, ClientId: null), $"Authentication failed: {reason}");
 
     /// <summary>Call when the connection has ended.</summary>
     public void Leave(ClientInfo client)
@@ -220,7 +226,7 @@ internal sealed class AuthenticationGate(Authenticator authenticator, RequestDis
         var min = isToken ? 0 : RequestHeader.FixedSize;
         return size >= min && size <= authenticator.Options.MaxReceiveBytes
             ? size
-            : throw new CloseConnectionException($"A request of {size} bytes before authentication; accepted: {min} to {authenticator.Options.MaxReceiveBytes} (security.sasl_max_receive_bytes). Is the client configured for this kind of listener?");
+            : throw new CloseConnectionException(OtherProtocols.Explain(size) ?? $"A request of {size} bytes before authentication; accepted: {min} to {authenticator.Options.MaxReceiveBytes} (security.sasl_max_receive_bytes). Is the client configured for this kind of listener?");
     }
 
     private async ValueTask AnswerAsync(ReadOnlySequence<byte> frame, ClientInfo client, ResponseWriter output, ITimer? eviction, TimeProvider time, CancellationToken ending)

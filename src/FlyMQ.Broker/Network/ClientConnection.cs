@@ -375,7 +375,7 @@ internal sealed class ClientConnection
         size = BinaryPrimitives.ReadInt32BigEndian(bytes);
         return size >= RequestHeader.FixedSize && size <= _limits.SocketRequestMaxBytes
             ? true
-            : throw new CloseConnectionException($"A request of {size} bytes; accepted: {RequestHeader.FixedSize} to {_limits.SocketRequestMaxBytes} (network.socket_request_max_bytes).");
+            : throw new CloseConnectionException(OtherProtocols.Explain(size) ?? $"A request of {size} bytes; accepted: {RequestHeader.FixedSize} to {_limits.SocketRequestMaxBytes} (network.socket_request_max_bytes).");
     }
 
     /// <summary>Starts a request, and answers it or passes it to the answer loop.</summary>

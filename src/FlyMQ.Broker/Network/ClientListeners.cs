@@ -95,6 +95,9 @@ internal sealed class ClientListeners : IAsyncDisposable
     /// <summary>When the first certificate of the broker's chain expires; null when no listener has one.</summary>
     public DateTimeOffset? CertificateExpiry => _certificates?.Expiry;
 
+    /// <inheritdoc cref="TlsCertificates.Invalidity"/>
+    public string? CertificateInvalidity => _certificates?.Invalidity;
+
     /// <summary>Adds TLS to the listener of the admin API. Each connection gets the newest certificate.</summary>
     public void UseTlsForHttp(ListenOptions listen) => _termination.UseForHttp(listen, () => _certificates!.ForHttp);
 
@@ -222,7 +225,9 @@ internal sealed class ClientListeners : IAsyncDisposable
                 listen.Use(next => connection => AdmitAsync(connection, binding.Protocol.IsEncrypted, next));
                 if (binding.Protocol.IsEncrypted)
                 {
-                    _termination.Use(listen, (remote, tryKeep) => _certificates!.ForClient(remote, binding.Protocol.HasSasl, tryKeep), _certificates!.AsksClients(binding.Protocol.HasSasl));
+                    CertificateRefusal refuse = (remote, subject, reason) => _services.Gate!.RefuseCertificate(binding.Name, remote, subject, reason);
+                    _termination.Use(
+                        listen, (remote, tryKeep) => _certificates!.ForClient(remote, binding.Protocol.HasSasl, tryKeep, refuse), _certificates!.AsksClients(binding.Protocol.HasSasl) ? refuse : null);
                 }
 
                 listen.Run(connection => ServeAsync(connection, NewClient(binding, connection)));
@@ -348,7 +353,7 @@ internal sealed class ClientListeners : IAsyncDisposable
         try
         {
             var isIn = client.Sasl is null
-                ? client.Protocol != SecurityProtocol.Ssl || _services.Gate!.LetInByCertificate(context, client, _certificates!.PrincipalRules, _services.Events)
+                ? client.Protocol != SecurityProtocol.Ssl || _services.Gate!.LetInByCertificate(context, client, _tls, _services.Events)
                 : await _services.Gate!.LetInAsync(context, client, _services, _stopping.Token).ConfigureAwait(false);
             if (!isIn)
             {

@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Connections;
 namespace FlyMQ.Broker.Network;
 
 /// <summary>
-/// Looks at a connection once a second. Ends it when its client has gone, sends no requests any more, or is too slow with requests or answers whose memory others need.
+/// Looks at a connection once a second. Ends it when its client has gone, has lost its user, sends no requests any more, or is too slow with requests or answers whose memory others need.
 /// </summary>
 internal sealed class ConnectionHeartbeat(ClientConnection connection, ConnectionContext context, ResponseWriter output, NetworkLimits limits, ConnectionServices services)
 {
@@ -24,6 +24,12 @@ internal sealed class ConnectionHeartbeat(ClientConnection connection, Connectio
     public void Beat()
     {
         connection.EndSession();
+        if (connection.Client.Sasl is { IsUserDeleted: true })
+        {
+            EndDeletedUser();
+            return;
+        }
+
         if (connection.IsEnding && services.Time.GetElapsedTime(_endingSince ??= services.Time.GetTimestamp()).TotalMilliseconds > limits.RequestStallMs
             && (services.ArePlacesShort() || services.ConnectionMemory.IsShort || connection.HoldsUpOtherAddresses))
         {
@@ -78,6 +84,20 @@ internal sealed class ConnectionHeartbeat(ClientConnection connection, Connectio
         {
             services.Events.Idle(connection.Client.ConnectionId, connection.Client.Remote, (long)idle.TotalMilliseconds);
             connection.Drain();
+        }
+    }
+
+    // Answers under way have until the next beat, so that a user who deletes itself gets one. A fetch could wait for days.
+    private void EndDeletedUser()
+    {
+        if (connection.IsDraining)
+        {
+            connection.DropRequests();
+            context.Abort(new ConnectionAbortedException(connection.Client.UserDeleted));
+        }
+        else
+        {
+            connection.Close(connection.Client.UserDeleted);
         }
     }
 

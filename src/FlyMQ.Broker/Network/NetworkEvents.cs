@@ -42,6 +42,9 @@ internal sealed partial class NetworkEvents(ILogger logger)
     [LoggerMessage(1010, LogLevel.Warning, "{Reason} The old certificate stays in use, which is valid until {Expiry}.")]
     public partial void CertificatesRefused(string reason, DateTimeOffset expiry);
 
+    [LoggerMessage(1030, LogLevel.Warning, "{Reason} Clients that check it cannot connect.")]
+    public partial void CertificateInvalid(string reason);
+
     [LoggerMessage(1011, LogLevel.Warning, "Refusing the certificate of {Remote}, for '{Subject}' from '{Issuer}': {Faults}. It has to be valid, for clients, and from an authority of security.tls.client_authorities_file.")]
     public partial void ClientCertificateRefused(IPEndPoint remote, string subject, string issuer, string faults);
 

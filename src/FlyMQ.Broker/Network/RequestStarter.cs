@@ -316,6 +316,7 @@ internal sealed class RequestStarter(ClientConnection connection, PipeReader inp
 
     private Dispatched Dispatch(in ReadOnlySequence<byte> frame, long arrivedAt, RequestMemory.Share? share, RequestTurn? turn, ProduceRoom? room)
     {
+        _client.RequireUser();
         var dispatched = _dispatcher.Start(frame, _client, arrivedAt, turn, room, ending);
         if (!dispatched.NeedsFrame && (share is not null || !dispatched.Started.IsCompleted))
         {

@@ -59,6 +59,9 @@ public sealed class ClientInfo(long connectionId, string listener, IPEndPoint re
     /// <summary>The user that the client has authenticated as.</summary>
     public Principal Principal { get; set; } = Principal.Anonymous;
 
+    /// <summary>The client's certificate is from an authority that only the machine trusts. Many may issue any name, so it makes no super user.</summary>
+    internal bool HasForeignCertificate { get; set; }
+
     /// <summary>The rights that the client has used so far.</summary>
     internal KnownAccess Access { get; init; } = new(memory: null);
 
@@ -80,6 +83,18 @@ public sealed class ClientInfo(long connectionId, string listener, IPEndPoint re
 
     /// <summary>The client as the audit trail names it.</summary>
     public AuditOrigin Origin(string? clientId) => new(Principal.Name, Host[1..], clientId, AuditedListener ?? Listener);
+
+    /// <exception cref="CloseConnectionException">The user that the client has logged in as is deleted.</exception>
+    internal void RequireUser()
+    {
+        if (Sasl is { IsUserDeleted: true })
+        {
+            throw new CloseConnectionException(UserDeleted);
+        }
+    }
+
+    /// <summary>The reason to close the connection of a deleted user.</summary>
+    internal string UserDeleted => $"The user {Principal.Name} has been deleted.";
 
     private static string Kept(string told) => told.Length > MaxNameLength ? told[..MaxNameLength] : told;
 }

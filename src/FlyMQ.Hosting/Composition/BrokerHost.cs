@@ -7,6 +7,7 @@ using FlyMQ.Broker;
 using FlyMQ.Broker.Guarding;
 using FlyMQ.Broker.Logging;
 using FlyMQ.Broker.Network;
+using FlyMQ.Hosting.Options;
 using FlyMQ.Hosting.Running;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
@@ -50,6 +51,7 @@ internal sealed class BrokerHost : IRunningBroker
     private Guid _directoryId;
     private readonly AdminCounts _adminCounts = new();
     private IReadOnlyList<string> _anonymous = [];
+    private string? _foreignCertificates;
     private RaftMetadataQuorum _metadata = null!;
     private AuditTrail? _audit;
     private bool _hasNewAdmin;
@@ -130,6 +132,8 @@ internal sealed class BrokerHost : IRunningBroker
             ConnectionsLackMemory = _broker.ConnectionsLackMemory,
             CanAdmitNewAddress = _broker.CanAdmitNewAddress,
             Anonymous = _anonymous,
+            CertificateInvalidity = _broker.CertificateInvalidity,
+            ForeignCertificates = _foreignCertificates,
         };
     }
 
@@ -214,6 +218,7 @@ internal sealed class BrokerHost : IRunningBroker
         var identity = FolderIdentity.Check(_files, options.DataDir, _nodeId, options.Cluster.IsCluster);
         StartExporters(options, BrokerResource.Of(options.Tracing, _nodeId, identity.DirectoryId), exports, time, loggers);
         await StartMetadataAsync(options, identity, watch, time, loggers, cancellation);
+        GuardAccess(options, new ServerEvents(loggers.CreateLogger("FlyMQ.Server")));
 
         _clusterWatch = options.Cluster.IsCluster ? new ClusterWatch(_nodeId) : null;
         var configs = new ConfigResolver(_nodeId, options.KafkaBrokerConfigs);
@@ -281,6 +286,21 @@ internal sealed class BrokerHost : IRunningBroker
         ];
     }
 
+    /// <summary>Gives the audit trail to its group, and warns of all that is open.</summary>
+    private void GuardAccess(BrokerOptions options, ServerEvents events)
+    {
+        if (options.Audit is { Enabled: true, Group: { } group })
+        {
+            FolderRights.ShareTrail(options.DataDir, options.Audit.Folder, group);
+        }
+
+        _foreignCertificates = AccessWarnings.OfAuthorities(options);
+        foreach (var warning in AccessWarnings.Of(options).Append(FolderRights.WarningOf(options.DataDir)).OfType<string>())
+        {
+            events.Configuration(warning);
+        }
+    }
+
     private AdminListener? AdminOf(BrokerOptions options, BrokerWatch watch, TimeProvider time, ILoggerFactory loggers)
     {
         var (folder, readers) = (options.Audit.Enabled ? options.Audit.Folder : null, new TrailReaders(_audit));
@@ -338,6 +358,11 @@ internal sealed class BrokerHost : IRunningBroker
 
         _directoryId = identity.DirectoryId;
         identity.Require(_metadata.Image);
+        if (identity.IsUpgraded)
+        {
+            await InitialCredentials.MarkAsync(_metadata, options.DataDir, options.AdminPassword, cancellation);
+        }
+
         var admin = identity.CreateAdmin(_metadata.Image, options.AdminPassword);
         await identity.FoundAsync(_metadata, cancellation, admin?.User);
         NewAdminPassword = admin?.NewPassword;

@@ -31,6 +31,10 @@ internal static class AuditKeys
         "key_file", OptionalText("a file's path", p => p.Length > 0 && !p.Contains('\0', StringComparison.Ordinal)), null,
         "The file of the private key that signs the trail (ECDSA P-256, PEM). The broker creates it if there is none; `<data_dir>/audit/audit.key` when unset.");
 
+    public static readonly OptionKey<string?> Group = Section.Key(
+        "group", OptionalText("the name or number of a group of this machine", g => g.Length > 0 && !g.Contains('\0', StringComparison.Ordinal)), null,
+        "The group that may read the trail, and nothing else of a closed data folder. The broker's user has to be in it.");
+
     public static string FolderIn(string dataDir) => Path.Combine(dataDir, "audit");
 
     public static AuditOptions Read(OptionValues values) => new()
@@ -43,5 +47,6 @@ internal static class AuditKeys
         RetentionBytes = values.Get(RetentionBytes),
         CheckpointLines = values.Get(CheckpointEvents),
         KeyFile = values.Get(KeyFile),
+        Group = values.Get(Group),
     };
 }

@@ -30,6 +30,7 @@ public sealed record BrokerOptions
         Listeners = ListenerOptions.Of(values);
         Sasl = SecurityKeys.Read(values);
         AdminPassword = values.Get(SecurityKeys.AdminPassword);
+        AllowAnonymousMonitoring = values.Get(SecurityKeys.AllowAnonymousMonitoring);
         Tls = TlsKeys.Read(values);
         OAuth = OAuthKeys.Read(values);
         Node = NodeOptions.From(values);
@@ -77,6 +78,9 @@ public sealed record BrokerOptions
     public IReadOnlyList<ListenerOptions> Listeners { get; init; }
 
     public SaslOptions Sasl { get; init; }
+
+    /// <summary>Whether other machines are meant to read metrics and health checks.</summary>
+    public bool AllowAnonymousMonitoring { get; init; }
 
     public TlsOptions Tls { get; init; }
 

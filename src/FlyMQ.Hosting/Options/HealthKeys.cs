@@ -26,7 +26,7 @@ internal static class HealthKeys
         "listen",
         OptionTypes.Listen,
         Default.Listen,
-        "The address of the endpoint. Other machines learn only the broker's health from it, so any address is allowed; a pod binds *:9095."
+        "The address of the endpoint. A pod binds *:9095. An address that other machines can reach gets a warning, unless security.allow_anonymous_monitoring is set."
     );
 
     public static readonly OptionKey<int> MemoryLimitMb = Section.Key(

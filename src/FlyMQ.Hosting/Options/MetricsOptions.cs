@@ -39,7 +39,7 @@ internal static class MetricsKeys
 
     public static readonly OptionKey<ListenAddress> Listen = Section.Key(
         "listen", OptionTypes.Listen, new ListenAddress("localhost", 9094),
-        "The address of the metrics page. An address that other machines can reach needs security.allow_anonymous. If it cannot be bound, the broker logs that and runs without the page.");
+        "The address of the metrics page. An address that other machines can reach needs security.allow_anonymous_monitoring. If it cannot be bound, the broker logs that and runs without the page.");
 
     public static readonly OptionKey<int> MaxTopics = Section.Key(
         "max_topics", Whole(0), 10_000,

@@ -155,9 +155,11 @@ internal static class OptionRules
             refuse(MetadataKeys.Listen, values.Get(MetadataKeys.Listen).ToString(), how);
         }
 
-        if (values.Get(MetricsKeys.Enabled) && !values.Get(MetricsKeys.Listen).IsLoopback)
+        if (values.Get(MetricsKeys.Enabled) && !values.Get(MetricsKeys.Listen).IsLoopback && !values.Get(SecurityKeys.AllowAnonymousMonitoring))
         {
-            refuse(MetricsKeys.Listen, values.Get(MetricsKeys.Listen).ToString(), how);
+            refuse(
+                MetricsKeys.Listen, values.Get(MetricsKeys.Listen).ToString(),
+                $"other machines would reach it without authentication; accepted: a loopback address, or {SecurityKeys.AllowAnonymousMonitoring.Name}=true");
         }
     }
 

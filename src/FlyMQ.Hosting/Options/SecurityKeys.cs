@@ -33,6 +33,10 @@ internal static class SecurityKeys
 
     public static readonly OptionKey<bool> AllowPlaintextBeyondLoopback = Section.Renamed("allow_plaintext_beyond_loopback", OptionTypes.Boolean, AllowAnonymous);
 
+    public static readonly OptionKey<bool> AllowAnonymousMonitoring = Section.Key(
+        "allow_anonymous_monitoring", OptionTypes.Boolean, false,
+        "Lets other machines read metrics and health checks, and opens no listener of clients. Those pages name topics, groups and clients. Health checks start without it, with a warning.");
+
     public static readonly OptionKey<string?> AdminPassword = Section.Key(
         "admin_password", OptionalText("any text", _ => true), null,
         "The password of the user admin, whom the first start creates. FLYMQ_ADMIN_PASSWORD sets it, too. Without one the broker makes a password, shows it once and keeps it in the file admin-password of the data folder.", secret: true);

@@ -23,7 +23,11 @@ internal static class TlsKeys
         "Whether clients of an SSL listener show a certificate. Clients of a SASL_SSL listener show a password instead.", "ssl.client.auth");
 
     public static readonly OptionKey<string?> ClientAuthoritiesFile = Section.Key(
-        "client_authorities_file", Path(), null, "The authorities whose certificates clients may show. Those that the machine trusts when unset.");
+        "client_authorities_file", Path(), null, "The authorities whose certificates clients may show. When unset, every authority that the machine trusts: see trust_machine_authorities.");
+
+    public static readonly OptionKey<bool> TrustMachineAuthorities = Section.Key(
+        "trust_machine_authorities", OptionTypes.Boolean, false,
+        "Says that the machine's authorities are meant where client_authorities_file is unset. Without it the broker warns, and their certificates make no super user.");
 
     public static readonly OptionKey<PrincipalRules> PrincipalMappingRules = Section.Key(
         "principal_mapping_rules", Rules, PrincipalRules.Default,
@@ -36,6 +40,7 @@ internal static class TlsKeys
         KeyPassword = values.Get(KeyPassword),
         ClientCertificates = values.Get(ClientAuth),
         ClientAuthoritiesFile = values.Get(ClientAuthoritiesFile),
+        TrustMachineAuthorities = values.Get(TrustMachineAuthorities),
         PrincipalRules = values.Get(PrincipalMappingRules),
         ForAdmin = values.Get(AdminKeys.Enabled) && values.Get(AdminKeys.Tls),
     };

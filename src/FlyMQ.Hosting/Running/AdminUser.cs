@@ -65,6 +65,6 @@ internal sealed record AdminUser(UserImage User, string? NewPassword)
     {
         var salt = ScramHash.NewSalt(RandomNumberGenerator.GetBytes(ScramHash.SaltSeedBytes));
         var salted = ScramHash.SaltedPassword(mechanism, Encoding.UTF8.GetBytes(password), salt, ScramHash.FewestIterations);
-        return ScramHash.Credential(mechanism, salted, salt, ScramHash.FewestIterations);
+        return ScramHash.Credential(mechanism, salted, salt, ScramHash.FewestIterations) with { IsInitial = true };
     })]);
 }

@@ -30,7 +30,7 @@ internal sealed class DataFolder : IDisposable
         FolderIdentity.RequireKnownFormat(OsFiles.Instance, full);
         try
         {
-            Directory.CreateDirectory(full);
+            FolderRights.Create(full);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

@@ -42,6 +42,9 @@ internal sealed class FolderIdentity
     /// <summary>The cluster that the folder has belonged to; empty for a new folder.</summary>
     public Guid ClusterId => _clusterId ?? Guid.Empty;
 
+    /// <summary>The folder has an earlier format, until <see cref="FoundAsync"/> has written its file.</summary>
+    public bool IsUpgraded => _version is not (null or DataFormat.Current);
+
     /// <summary>Names this folder, and is new when it was wiped. It is durable once the cluster is founded or joined.</summary>
     public Guid DirectoryId { get; private init; }
 

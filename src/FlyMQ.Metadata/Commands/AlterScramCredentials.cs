@@ -32,7 +32,7 @@ public sealed record AlterScramCredentials(Guid Id, ImmutableArray<ScramChange> 
         }
 
         var others = (user?.Credentials ?? []).Where(c => c.Mechanism != change.Mechanism);
-        var after = new UserImage(change.User, [.. (change.Credential is { } added ? others.Append(added) : others).OrderBy(c => c.Mechanism)]);
+        var after = new UserImage(change.User, [.. (change.Credential is { } added ? others.Append(added) : others).OrderBy(c => c.Mechanism)]) { CreatedAt = user?.CreatedAt ?? edit.Image.Version };
         if (limits.RefusalOfUser(edit.Image, after) is var (error, message))
         {
             return new CommandItem(change.User, Guid.Empty, -1, error, message);

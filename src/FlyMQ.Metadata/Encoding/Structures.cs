@@ -91,9 +91,13 @@ internal static class Structures
     {
         writer.Text(user.Name);
         writer.List(user.Credentials, Credential);
+        if (user.CreatedAt != 0)
+        {
+            writer.Int(user.CreatedAt);
+        }
     }
 
-    public static UserImage ReadUser(ref MetadataReader reader) => new(reader.Text(), reader.List(ReadCredential));
+    public static UserImage ReadUser(ref MetadataReader reader) => new(reader.Text(), reader.List(ReadCredential)) { CreatedAt = reader.Int() };
 
     public static void Credential(MetadataWriter writer, ScramCredential credential)
     {
@@ -102,10 +106,14 @@ internal static class Structures
         writer.Bytes(credential.Salt.AsSpan());
         writer.Bytes(credential.StoredKey.AsSpan());
         writer.Bytes(credential.ServerKey.AsSpan());
+        if (credential.IsInitial)
+        {
+            writer.Bool(true);
+        }
     }
 
     public static ScramCredential ReadCredential(ref MetadataReader reader) =>
-        new((ScramMechanism)reader.Int(), reader.Int32(), reader.Bytes(), reader.Bytes(), reader.Bytes());
+        new((ScramMechanism)reader.Int(), reader.Int32(), reader.Bytes(), reader.Bytes(), reader.Bytes()) { IsInitial = reader.Bool() };
 
     public static void QuotaEntity(MetadataWriter writer, QuotaEntity entity)
     {

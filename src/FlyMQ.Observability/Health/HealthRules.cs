@@ -25,7 +25,8 @@ internal static class HealthRules
         var connections = ConnectionsProblem(facts);
         var pool = PoolProblem(facts, limits);
         var canary = CanaryProblem(facts, limits);
-        Problem?[] all = [process, recovery, journal, settler, metadata, storage, cluster, memory, logs, groups, connections, pool, canary];
+        var security = SecurityProblem(facts);
+        Problem?[] all = [process, recovery, journal, settler, metadata, storage, cluster, memory, logs, groups, connections, pool, canary, security];
 
         var helpedByRestart = facts.Phase == HealthPhase.Failed || ageMs > limits.StaleAfterMs ? process : HelpedByRestart(journal, facts) ?? settler ?? metadata;
         var unready = process ?? recovery ?? HelpedByRestart(journal, facts) ?? settler ?? metadata ?? SilentDiskProblem(facts, limits) ?? UnreadyInCluster(cluster, facts)
@@ -49,8 +50,8 @@ internal static class HealthRules
                     new ConnectionsCheck(connections, facts.Serving?.Connections ?? 0, facts.Serving?.ConnectionLimit ?? 0),
                     new ThreadPoolCheck(pool, facts.Pool),
                     new CanaryCheck(canary, facts.Serving?.Canary?.Last is { } last ? (long)Math.Round(last.TotalMilliseconds) : null),
-                    // Somebody has decided on it, so it is no problem, but nobody should have to guess it.
-                    new SecurityCheck(null, facts.Serving?.Anonymous ?? [])),
+                    // Somebody has decided on the open listeners, so they are no problem, but nobody should have to guess them.
+                    new SecurityCheck(security, facts.Serving?.Anonymous ?? [])),
                 UptimeText.Of(facts.Uptime),
                 facts.Version)) { Problems = all.OfType<Problem>() };
     }
@@ -206,6 +207,13 @@ internal static class HealthRules
         facts is { Phase: HealthPhase.Serving, Serving.Canary: { } canary } && canary.Pending.TotalMilliseconds >= limits.CanaryTimeoutMs
             ? new Problem("canary_failed", OneLine($"The broker has tried for {Seconds((long)canary.Pending.TotalMilliseconds)} to write a record to itself and read it back. {canary.Failure}"))
             : null;
+
+    private static Problem? SecurityProblem(HealthFacts facts) => facts.Serving switch
+    {
+        { CertificateInvalidity: { } invalidity } => new Problem("certificate_invalid", OneLine(invalidity), Severe: false),
+        { ForeignCertificates: { } warning } => new Problem("machine_authorities", warning, Severe: false),
+        _ => null,
+    };
 
     private static string Seconds(long ms) => string.Create(CultureInfo.InvariantCulture, $"{ms / 1000.0:0.#} s");
 

@@ -64,6 +64,12 @@ public sealed record ServingFacts
     /// <summary>The listeners by which other machines get in without authentication.</summary>
     public IReadOnlyList<string> Anonymous { get; init; } = [];
 
+    /// <summary>The reason why the broker's certificate is not valid now; null if it is, or there is none.</summary>
+    internal string? CertificateInvalidity { get; init; }
+
+    /// <summary>The warning that any authority of the machine may issue the certificates of clients; null if there is no need for one.</summary>
+    internal string? ForeignCertificates { get; init; }
+
     /// <summary>The limit of connections follows from that of open files.</summary>
     public bool IsConnectionLimitOfFiles { get; init; }
 }

@@ -43,9 +43,13 @@ public sealed class Authorizer(AuthorizerOptions options, Func<ClusterImage> ima
 
     /// <summary>The operations that a client may do to a resource. Allocates nothing, unless the rules have changed since the last decision.</summary>
     /// <param name="host">The client's address; an IPv4 address as such, not mapped to IPv6.</param>
-    public OperationSet Allowed(Principal principal, IPAddress host, AclResourceType type, string name)
+    public OperationSet Allowed(Principal principal, IPAddress host, AclResourceType type, string name) => Allowed(principal, host, type, name, mayBeSuperUser: true);
+
+    /// <inheritdoc cref="Allowed(Principal, IPAddress, AclResourceType, string)"/>
+    /// <param name="mayBeSuperUser">False to decide by the rules, whatever the client's name is.</param>
+    public OperationSet Allowed(Principal principal, IPAddress host, AclResourceType type, string name, bool mayBeSuperUser)
     {
-        if (_superUsers.Contains(principal))
+        if (mayBeSuperUser && _superUsers.Contains(principal))
         {
             return OperationSet.Every;
         }
@@ -55,8 +59,12 @@ public sealed class Authorizer(AuthorizerOptions options, Func<ClusterImage> ima
     }
 
     /// <summary>Whether a client may do something to any resource of a type, even if none exists yet. Not for the message path: it reads all rules of the client.</summary>
-    public bool AllowsAny(Principal principal, IPAddress host, AclOperation operation, AclResourceType type) =>
-        Allowed(principal, host, type, NobodysName).Contains(operation) || Index.AllowsAny(principal, host, operation, type);
+    public bool AllowsAny(Principal principal, IPAddress host, AclOperation operation, AclResourceType type) => AllowsAny(principal, host, operation, type, mayBeSuperUser: true);
+
+    /// <inheritdoc cref="AllowsAny(Principal, IPAddress, AclOperation, AclResourceType)"/>
+    /// <param name="mayBeSuperUser">False to decide by the rules, whatever the client's name is.</param>
+    public bool AllowsAny(Principal principal, IPAddress host, AclOperation operation, AclResourceType type, bool mayBeSuperUser) =>
+        Allowed(principal, host, type, NobodysName, mayBeSuperUser).Contains(operation) || Index.AllowsAny(principal, host, operation, type);
 
     /// <summary>Completes when the rules of the image that holds now are in force. They are compiled once, however many callers wait.</summary>
     public async Task<AclIndex> CatchUpAsync()

@@ -13,6 +13,7 @@ public sealed class Authenticator
 
     private const int NonceBytes = 17, KeyBytes = 32;
 
+    private readonly Func<ClusterImage> _image;
     private readonly UserCredentials _users;
     private readonly PasswordCheck _passwords;
     private readonly FailedLogins _failed;
@@ -29,6 +30,7 @@ public sealed class Authenticator
     public Authenticator(SaslOptions options, Func<ClusterImage> image, IAuthenticationObserver? observer, Func<int, byte[]> random, TimeProvider time, BearerTokens? bearer = null)
     {
         (Options, _observer, Time, _random, _bearer) = (options, observer, time, random, bearer);
+        _image = image;
         _users = new UserCredentials(image);
         _failed = new FailedLogins(time);
         // Half of the cores: the others serve clients that have logged in.
@@ -41,6 +43,9 @@ public sealed class Authenticator
     public (long Succeeded, long Failed) Counts => (Interlocked.Read(ref _succeeded), Interlocked.Read(ref _failures));
 
     public TimeProvider Time { get; }
+
+    /// <summary>The newest metadata.</summary>
+    internal ClusterImage Image => _image();
 
     /// <summary>Begins an exchange; null if the mechanism is not enabled.</summary>
     public ISaslExchange? Begin(string mechanism, IPAddress address) => !Options.Mechanisms.Contains(mechanism, StringComparer.Ordinal)

@@ -4,7 +4,7 @@ namespace FlyMQ.Security.Sasl;
 
 /// <summary>
 /// The authentication of one connection: a handshake that chooses the mechanism, its steps, and the same again before the session ends (KIP-368). Used by one request at a time, except
-/// <see cref="IsOver"/>.
+/// <see cref="IsOver"/> and <see cref="IsUserDeleted"/>.
 /// </summary>
 public sealed class SaslSession(Authenticator authenticator, long connectionId, string listener, IPEndPoint remote)
 {
@@ -22,6 +22,10 @@ public sealed class SaslSession(Authenticator authenticator, long connectionId, 
     private long? _renewedAt;
     private long _endsAt;
 
+    // The versions of the metadata when the login began, and when the user was last seen in it.
+    private long _begunAt;
+    private long _seenAt = -1;
+
     /// <summary>The user that the client has authenticated as.</summary>
     public Principal? Principal { get; private set; }
 
@@ -38,6 +42,9 @@ public sealed class SaslSession(Authenticator authenticator, long connectionId, 
 
     /// <summary>The time of the session is over, and the client has not authenticated again. Safe to call from any thread.</summary>
     public bool IsOver => Volatile.Read(ref _endsAt) is not 0 and var end && authenticator.Time.GetTimestamp() >= end;
+
+    /// <summary>The user whose password the client has shown is gone, even if there is a new one of that name. Safe to call from any thread, and cheap enough for each request.</summary>
+    public bool IsUserDeleted => Principal is { } principal && IsDeleted(principal.Name);
 
     /// <summary>Whether the client may authenticate again. Only a session that has an end can be renewed, at most once a second. The login does not count as a renewal, as in Kafka.</summary>
     public bool MayBegin => Failure is null && (Principal is null || (_endsAt != 0 && (_renewedAt is not { } at || authenticator.Time.GetElapsedTime(at) >= ShortestBetweenRenewals)));
@@ -57,7 +64,7 @@ public sealed class SaslSession(Authenticator authenticator, long connectionId, 
 
         if (Principal is null)
         {
-            _mechanism = mechanism;
+            (_mechanism, _begunAt) = (mechanism, authenticator.Image.Version);
         }
         else if (mechanism != _mechanism)
         {
@@ -126,6 +133,24 @@ public sealed class SaslSession(Authenticator authenticator, long connectionId, 
         {
             authenticator.LoggedOut(new Login(connectionId, listener, remote, _mechanism, principal.Name, clientId));
         }
+    }
+
+    private bool IsDeleted(string name)
+    {
+        var image = authenticator.Image;
+        // The users of tokens are not in the metadata.
+        if (image.Version == Volatile.Read(ref _seenAt) || _mechanism == SaslOptions.Bearer)
+        {
+            return false;
+        }
+
+        if (image.UserOrNull(name) is not { } user || user.CreatedAt > _begunAt)
+        {
+            return true;
+        }
+
+        Volatile.Write(ref _seenAt, image.Version);
+        return false;
     }
 
     private long Complete(ISaslExchange exchange, string? clientId)

@@ -40,6 +40,29 @@ public sealed class AuditedUsersTests
     }
 
     [Fact]
+    public async Task One_request_creates_or_deletes_a_user_with_both_mechanisms()
+    {
+        var broker = new AuditedBroker();
+        await broker.InitializeAsync();
+        await using (var client = await broker.ConnectAsync())
+        {
+            sbyte[] both = [1, 2];
+            await AlterAsync(client, new() { Upsertions = [.. both.Select(m => new AlterUserScramCredentialsRequest.ScramCredentialUpsertion { Name = "anna", Mechanism = m, Iterations = 4096, Salt = new byte[8], SaltedPassword = new byte[m * 32] })] });
+            await AlterAsync(client, new() { Deletions = [new() { Name = "anna", Mechanism = 1 }, new() { Name = "anna", Mechanism = 2 }] });
+        }
+
+        Assert.Equal(
+            [
+                $"user.create Create by {Client} SCRAM-Sha256 ->a new password",
+                $"user.modify Alter by {Client} SCRAM-Sha512 ->a new password",
+                $"user.modify Alter by {Client} SCRAM-Sha256 a password>-",
+                $"user.delete Delete by {Client} SCRAM-Sha512 a password>-",
+            ],
+            broker.Trail.About("User:anna"));
+        await broker.DisposeAsync();
+    }
+
+    [Fact]
     public async Task A_changed_quota_has_an_event_with_its_values()
     {
         var broker = new AuditedBroker();

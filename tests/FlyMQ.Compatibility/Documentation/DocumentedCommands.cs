@@ -18,14 +18,31 @@ public sealed class DocumentedCommands
     private static readonly Dictionary<string, string> KafkaScripts = new() { ["kafka-configs.sh"] = Tool.Configs, ["kafka-acls.sh"] = Tool.Acls };
 
     [Fact]
-    public Task Every_command_of_the_observability_page_does_what_the_page_says() => RunPageAsync(
-        "docs/monitoring.md", ["curl", "jq", "kcat", "prometheus", "promtool", "pgrep", "dotnet-counters"], ["./run.sh", "flymq_consumer_group_lag"]);
+    public async Task Every_command_of_the_observability_page_does_what_the_page_says() => await RunAsync(await PageAsync(
+        "docs/monitoring.md", ["curl", "jq", "kcat", "prometheus", "promtool", "pgrep", "dotnet-counters"], ["./run.sh", "flymq_consumer_group_lag"]));
 
     [Fact]
-    public async Task Every_command_of_the_security_page_does_what_the_page_says()
+    public async Task Every_command_of_the_security_page_does_what_the_page_says_beside_the_broker_of_the_README()
     {
         var runClass = Path.Combine(SuiteEnvironment.RequireKafkaPeer(), "run-class.sh");
-        await RunPageAsync("docs/security.md", ["openssl", "curl", "kcat"], ["./run.sh --config", "kafka-acls.sh", "flymq-cli audit verify"], async folder =>
+        var page = await PageAsync("docs/security.md", ["openssl", "curl", "kcat"], ["./run.sh --config", "kafka-acls.sh", "flymq-cli audit verify"]);
+        var readme = ShellBlocks.Of(await TextOfAsync("README.md"));
+        var twoListeners = (await TextOfAsync("docs/security.md")).Split("```json\n")[1].Split("```")[0];
+        string[] blocks =
+        [
+            $"{OwnTerminal}\n{readme[0].Split('\n')[0]}",
+            "until curl --silent --fail localhost:9095/ready; do kill -0 $! && sleep 0.1; done",
+            readme.First(block => block.Contains("kcat -P", StringComparison.Ordinal)),
+            .. page,
+            $"kill \"$(cat data/guarded/.lock)\"\nflock data/guarded/.lock true\ncat > data/guarded.json << 'END'\n{twoListeners}END",
+            page.Single(block => block.StartsWith(OwnTerminal, StringComparison.Ordinal)),
+            """
+            until curl --silent --fail localhost:19095/ready; do kill -0 $! && sleep 0.1; done
+            kcat -C -b localhost:19092 -t orders -e | grep -x 10
+            kcat -L -b localhost:19192 $tls -X sasl.mechanism=SCRAM-SHA-256 -X sasl.username=admin -X sasl.password=second-secret | grep broker.example.org:19192
+            """,
+        ];
+        await RunAsync(blocks, async folder =>
         {
             foreach (var (name, tool) in KafkaScripts)
             {
@@ -65,17 +82,20 @@ public sealed class DocumentedCommands
     /// <param name="path">The page, from the repository's root.</param>
     /// <param name="programs">Programs that it needs.</param>
     /// <param name="parts">Parts of commands that it has. A page without commands would pass.</param>
-    /// <param name="addPrograms">Adds programs to a folder of the path.</param>
-    private static async Task RunPageAsync(string path, string[] programs, string[] parts, Func<string, Task>? addPrograms = null)
+    /// <returns>Its blocks of commands.</returns>
+    private static async Task<IReadOnlyList<string>> PageAsync(string path, string[] programs, string[] parts)
     {
         Require(programs);
-        var page = await File.ReadAllTextAsync(Path.Combine(SuiteEnvironment.RepositoryRoot, path));
+        var page = await TextOfAsync(path);
         var blocks = ShellBlocks.Of(page);
         Assert.All(parts, part => Assert.Contains(blocks, b => b.Contains(part, StringComparison.Ordinal)));
         Assert.Empty(ShellBlocks.CommandsInProse(page));
-        await RunAsync(blocks, addPrograms);
+        return blocks;
     }
 
+    private static Task<string> TextOfAsync(string path) => File.ReadAllTextAsync(Path.Combine(SuiteEnvironment.RepositoryRoot, path));
+
+    /// <param name="addPrograms">Adds programs to a folder of the path.</param>
     private static async Task RunAsync(IReadOnlyList<string> blocks, Func<string, Task>? addPrograms = null)
     {
         var folder = Directory.CreateTempSubdirectory("flymq-documented-");

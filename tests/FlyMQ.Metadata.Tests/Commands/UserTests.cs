@@ -68,6 +68,18 @@ public sealed class UserTests
         Assert.Equal(_image.ConfigBytes, read.ConfigBytes);
     }
 
+    [Fact]
+    public void A_snapshot_keeps_when_a_user_was_created_and_which_credentials_are_initial()
+    {
+        Alter("anna", ScramMechanism.Sha256, Credential(ScramMechanism.Sha256) with { IsInitial = true });
+        var created = _image.Version;
+        Alter("anna", ScramMechanism.Sha512, Credential(ScramMechanism.Sha512));
+
+        var anna = ImageCodec.Decode(ImageCodec.Encode(_image).Span).UserOrNull("anna")!;
+        Assert.Equal(created, anna.CreatedAt);
+        Assert.Equal([true, false], anna.Credentials.Select(c => c.IsInitial));
+    }
+
     /// <summary>The bytes that a release without users writes: the empty list and the empty secret at the end are not there.</summary>
     private static byte[] WithoutUsers(byte[] snapshot)
     {

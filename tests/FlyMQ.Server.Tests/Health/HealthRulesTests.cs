@@ -43,6 +43,7 @@ public sealed class HealthRulesTests
         new("threads wait, and no probe has told of the disk", Well with { Stalls = new(Stuck, Stuck, Stuck), Probe = ProbeFacts.None }, null, null, "healthy"),
         new("threads that ended with the drain", Well with { Phase = HealthPhase.Draining, Stalls = new(Stuck, Stuck, Stuck) }, null, "draining", "unhealthy"),
 
+        new("the certificate has expired", Well with { Serving = Serving with { CertificateInvalidity = "It expired." } }, null, null, "degraded"),
         new("no leader", Well with { Serving = Serving with { LeaderId = null } }, null, "no_leader", "unhealthy"),
         new("fenced by the cluster", Well with { Serving = Serving with { Fenced = true } }, null, "fenced", "unhealthy"),
         new("a node catches up", InCluster(new(IsCatchingUp: true, 2, "orders-0", [])), null, "catching_up", "unhealthy"),

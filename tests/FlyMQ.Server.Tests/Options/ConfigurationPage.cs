@@ -78,7 +78,7 @@ internal static class ConfigurationPage
             | 8080 | the admin API, HTTP (`admin.listen`) |
 
             The default listener binds 127.0.0.1 and ::1 and asks for no password. A listener that other machines reach is refused unless its clients authenticate
-            (`security.protocols`) or `security.allow_anonymous` is `true`.
+            (`security.protocols`) or `security.allow_anonymous` is `true`. Metrics and health checks have `security.allow_anonymous_monitoring`.
 
             ## Keys
 

@@ -44,11 +44,20 @@ public sealed class ListenerRulesTests
     [Theory]
     [InlineData("listeners", "a=10.0.0.1:9092")]
     [InlineData("metadata.listen", "10.0.0.1:9093")]
-    [InlineData("observability.metrics.listen", "*:9094")]
     public void Nothing_listens_beyond_loopback_unless_the_configuration_says_so(string key, string address)
     {
         Assert.Contains("security.allow_anonymous=true", Problem(null, (key, address)), StringComparison.Ordinal);
         Accepted(null, (key, address), ("security.allow_anonymous", "true"));
+    }
+
+    [Fact]
+    public void Metrics_have_a_switch_of_their_own_which_opens_no_listener()
+    {
+        (string, string) metrics = ("observability.metrics.listen", "*:9094"), monitoring = ("security.allow_anonymous_monitoring", "true");
+        Assert.Contains("security.allow_anonymous_monitoring=true", Problem(null, metrics), StringComparison.Ordinal);
+        Accepted(null, metrics, monitoring);
+        Accepted(null, metrics, ("security.allow_anonymous", "true"));
+        Assert.StartsWith("listeners = ", Problem(null, metrics, monitoring, ("listeners", "a=10.0.0.1:9092")), StringComparison.Ordinal);
     }
 
     [Fact]

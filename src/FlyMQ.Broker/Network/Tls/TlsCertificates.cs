@@ -1,3 +1,4 @@
+using System.Formats.Asn1;
 using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography;
@@ -20,6 +21,8 @@ internal sealed class TlsCertificates : IDisposable
     private readonly ITimer _timer;
     private volatile Loaded _now;
     private byte[]? _refused;
+    private Loaded? _waiting;
+    private string? _warned;
 
     /// <exception cref="InvalidDataException">A file cannot be read or used; the message names it.</exception>
     public TlsCertificates(TlsOptions options, NetworkEvents events, TimeProvider time)
@@ -27,20 +30,23 @@ internal sealed class TlsCertificates : IDisposable
         (_options, _events, _time) = (options, events, time);
         CertificateCompression.TurnOff();
         _now = Load(Contents());
+        WarnOnce();
         _timer = time.CreateTimer(_ => Reload(), null, options.ReloadInterval, options.ReloadInterval);
     }
 
     /// <summary>When the first certificate of the broker's chain expires.</summary>
-    public DateTimeOffset Expiry => _now.Expiry;
+    public DateTimeOffset Expiry => _now.Validity.Expiry;
 
-    public PrincipalRules PrincipalRules => _options.PrincipalRules;
+    /// <summary>The reason why the broker's chain is not valid now, as a sentence; null if it is.</summary>
+    public string? Invalidity => _now.Validity.ProblemAt(_time.GetUtcNow());
 
     /// <summary>Whether a listener asks its clients for certificates.</summary>
     public bool AsksClients(bool hasSasl) => !hasSasl && _options.ClientCertificates != ClientCertificates.None;
 
     /// <param name="hasSasl">Whether clients of the listener show who they are by a password, and not by a certificate.</param>
     /// <param name="tryKeep">Grants the memory that a valid client's certificates take beyond the usual. Without it the client is refused.</param>
-    public SslServerAuthenticationOptions ForClient(IPEndPoint remote, bool hasSasl, Func<long, bool> tryKeep)
+    /// <param name="refuse">Is told if the client is refused.</param>
+    public SslServerAuthenticationOptions ForClient(IPEndPoint remote, bool hasSasl, Func<long, bool> tryKeep, CertificateRefusal refuse)
     {
         var now = _now;
         return !AsksClients(hasSasl)
@@ -52,7 +58,7 @@ internal sealed class TlsCertificates : IDisposable
                 // A resumed session does not show the certificate again.
                 AllowTlsResume = false,
                 CertificateChainPolicy = now.Authorities.Policy,
-                RemoteCertificateValidationCallback = (_, shown, chain, errors) => Accepts(remote, now.Authorities, shown, chain, errors, tryKeep),
+                RemoteCertificateValidationCallback = (_, shown, chain, errors) => Accepts(remote, now.Authorities, shown, chain, errors, tryKeep, refuse),
             };
     }
 
@@ -61,7 +67,7 @@ internal sealed class TlsCertificates : IDisposable
 
     public void Dispose() => _timer.Dispose();
 
-    private bool Accepts(IPEndPoint remote, ClientAuthorities authorities, X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors, Func<long, bool> tryKeep)
+    private bool Accepts(IPEndPoint remote, ClientAuthorities authorities, X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors, Func<long, bool> tryKeep, CertificateRefusal refuse)
     {
         if (shown is null)
         {
@@ -70,7 +76,9 @@ internal sealed class TlsCertificates : IDisposable
                 return true;
             }
 
-            _events.Refused(remote, "the client has shown no certificate (security.tls.client_auth).");
+            const string missing = "the client has shown no certificate (security.tls.client_auth).";
+            _events.Refused(remote, missing);
+            refuse(remote, subject: null, missing);
             return false;
         }
 
@@ -84,8 +92,8 @@ internal sealed class TlsCertificates : IDisposable
             return true;
         }
 
-        static string Cut(string name) => name[..Math.Min(name.Length, MaxNameCharacters)];
         _events.ClientCertificateRefused(remote, Cut(shown.Subject), Cut(shown.Issuer), reason);
+        refuse(remote, SubjectOf((X509Certificate2)shown), $"the certificate from '{Cut(shown.Issuer)}' is refused: {reason}");
         // TLS leaves what it has shown us to the finalizer. A stranger's certificate may hold many MiB of OpenSSL until then.
         foreach (var certificate in chain?.ChainElements.Select(element => element.Certificate).Concat(chain.ChainPolicy.ExtraStore) ?? [])
         {
@@ -106,25 +114,70 @@ internal sealed class TlsCertificates : IDisposable
             : "the client's certificates are large, and connections have too little memory left (network.connection_memory_bytes)";
     }
 
+    private static string Cut(string name) => name[..Math.Min(name.Length, MaxNameCharacters)];
+
+    private static string SubjectOf(X509Certificate2 shown)
+    {
+        try
+        {
+            return Cut(SubjectName.Of(shown.SubjectName));
+        }
+        catch (AsnContentException)
+        {
+            return Cut(shown.Subject);
+        }
+    }
+
     private void Reload()
     {
         byte[]? contents = null;
         try
         {
             contents = Contents();
-            if (!contents.AsSpan().SequenceEqual(_now.Contents) && !contents.AsSpan().SequenceEqual(_refused))
+            if (contents.AsSpan().SequenceEqual(_now.Contents))
             {
-                _now = Load(contents);
-                _refused = null;
-                _events.CertificatesLoaded(_options.CertificateFile!, _now.Expiry);
+                (_waiting, _refused) = (null, null);
+            }
+            else if (!contents.AsSpan().SequenceEqual(_refused))
+            {
+                Replace(_waiting is { } waiting && contents.AsSpan().SequenceEqual(waiting.Contents) ? waiting : Load(contents));
             }
         }
         catch (InvalidDataException e)
         {
             // Whoever renews the files may not be done yet.
             _refused = contents;
-            _events.CertificatesRefused(e.Message, _now.Expiry);
+            _events.CertificatesRefused(e.Message, _now.Validity.Expiry);
         }
+
+        WarnOnce();
+    }
+
+    // A certificate that is worse than the one in use waits. Its time may come, or the other one may expire.
+    private void Replace(Loaded next)
+    {
+        var now = _time.GetUtcNow();
+        if (!next.Validity.IsWorseThan(_now.Validity, now))
+        {
+            (_now, _waiting, _refused) = (next, null, null);
+            _events.CertificatesLoaded(_options.CertificateFile!, next.Validity.Expiry);
+        }
+        else if (!ReferenceEquals(next, _waiting))
+        {
+            _waiting = next;
+            _events.CertificatesRefused(next.Validity.ProblemAt(now)!, _now.Validity.Expiry);
+        }
+    }
+
+    private void WarnOnce()
+    {
+        var invalidity = Invalidity;
+        if (invalidity is not null && invalidity != _warned)
+        {
+            _events.CertificateInvalid(invalidity);
+        }
+
+        _warned = invalidity;
     }
 
     /// <summary>A hash over all files: a new certificate may be as long and as old as the one before.</summary>
@@ -135,7 +188,7 @@ internal sealed class TlsCertificates : IDisposable
         {
             if (path is not null)
             {
-                hash.AppendData(Read(path, () => File.ReadAllBytes(path)));
+                hash.AppendData(CertificateFiles.BytesOf(path));
             }
         }
 
@@ -144,39 +197,16 @@ internal sealed class TlsCertificates : IDisposable
 
     private Loaded Load(byte[] contents)
     {
-        var chain = Read(_options.CertificateFile!, () => Certificates(_options.CertificateFile!));
-        var certificate = Read(_options.KeyFile!, () => _options.KeyPassword is { } password
-            ? X509Certificate2.CreateFromEncryptedPemFile(_options.CertificateFile!, password, _options.KeyFile)
-            : X509Certificate2.CreateFromPemFile(_options.CertificateFile!, _options.KeyFile));
-        var context = Read(_options.CertificateFile!, () => SslStreamCertificateContext.Create(certificate, chain, offline: true));
-        var authorities = _options.ClientAuthoritiesFile is { } path ? Read(path, () => Certificates(path)) : null;
+        var context = CertificateFiles.Load(_options.CertificateFile!, _options.KeyFile!, _options.KeyPassword);
+        var authorities = _options.ClientAuthoritiesFile is { } path ? CertificateFiles.CertificatesOf(path) : null;
         return new Loaded(
             contents,
-            chain.Min(c => new DateTimeOffset(c.NotAfter)),
+            new ChainValidity(_options.CertificateFile!, [context.TargetCertificate, .. context.IntermediateCertificates]),
             new SslServerAuthenticationOptions { ServerCertificateContext = context, ApplicationProtocols = [SslApplicationProtocol.Http11] },
             context,
             new ClientAuthorities(authorities, _time));
     }
 
-    private static X509Certificate2Collection Certificates(string path)
-    {
-        var certificates = new X509Certificate2Collection();
-        certificates.ImportFromPemFile(path);
-        return certificates.Count > 0 ? certificates : throw new CryptographicException("there is no certificate in it");
-    }
-
-    private static T Read<T>(string path, Func<T> read)
-    {
-        try
-        {
-            return read();
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException or NotSupportedException)
-        {
-            throw new InvalidDataException($"{path} cannot be used for TLS: {e.Message}", e);
-        }
-    }
-
     private sealed record Loaded(
-        byte[] Contents, DateTimeOffset Expiry, SslServerAuthenticationOptions ForHttp, SslStreamCertificateContext Context, ClientAuthorities Authorities);
+        byte[] Contents, ChainValidity Validity, SslServerAuthenticationOptions ForHttp, SslStreamCertificateContext Context, ClientAuthorities Authorities);
 }

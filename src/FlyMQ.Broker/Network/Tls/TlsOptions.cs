@@ -16,6 +16,12 @@ public sealed record TlsOptions
     /// <summary>PEM: the authorities whose certificates clients may show. Null for those that the machine trusts.</summary>
     public string? ClientAuthoritiesFile { get; init; }
 
+    /// <summary>Whether the operator means the machine's authorities, where there is no <see cref="ClientAuthoritiesFile"/>.</summary>
+    public bool TrustMachineAuthorities { get; init; }
+
+    /// <summary>Clients get in with a certificate of any authority of the machine, and nobody has asked for that.</summary>
+    internal bool AcceptsForeignCertificates => ClientCertificates != ClientCertificates.None && ClientAuthoritiesFile is null && !TrustMachineAuthorities;
+
     /// <summary>Whether a client of an SSL listener has to show a certificate. A SASL_SSL listener asks for a password instead.</summary>
     public ClientCertificates ClientCertificates { get; init; }
 

@@ -62,6 +62,12 @@ internal sealed class TlsRecordTransport(IDuplexPipe transport, Action<string> r
             throw Refuse("the client begins in the format of SSL 2, and not with a record of TLS.");
         }
 
+        if (_bytes == 0 && !_lastRead.IsEmpty && OtherProtocols.ExplainOnTls(_header[0]) is { } mistake)
+        {
+            Below.AdvanceTo(result.Buffer.Start);
+            throw Refuse(mistake);
+        }
+
         if (_isEstablished && _leftOfBody == 0 && !_lastRead.IsEmpty && (_header[0] is not (Data or Alert) || _emptyRecords > MaxEmptyRecords + (_bytes / BytesForNewKeys)))
         {
             Below.AdvanceTo(result.Buffer.Start);

@@ -20,14 +20,14 @@ internal sealed class TlsTermination(NetworkEvents events, ConnectionMemory memo
 
     /// <param name="listen">The listener.</param>
     /// <param name="optionsFor">Returns the certificate and the checks for a client. The checks ask the function for the memory that the client's certificates keep.</param>
-    /// <param name="asksForCertificates">Whether those options make the client send certificates.</param>
-    public void Use(ListenOptions listen, Func<IPEndPoint, Func<long, bool>, SslServerAuthenticationOptions> optionsFor, bool asksForCertificates) =>
-        Use(listen, optionsFor, asksForCertificates, ConnectionMemory.BytesOfHandshake);
+    /// <param name="refuse">Is told of malformed certificates. Null if those options do not make the client send any.</param>
+    public void Use(ListenOptions listen, Func<IPEndPoint, Func<long, bool>, SslServerAuthenticationOptions> optionsFor, CertificateRefusal? refuse) =>
+        Use(listen, optionsFor, refuse, ConnectionMemory.BytesOfHandshake);
 
     /// <summary>Adds TLS to the admin API. Its own limit on connections bounds the handshakes. If they counted as memory of Kafka's connections, they could keep Kafka clients out.</summary>
-    public void UseForHttp(ListenOptions listen, Func<SslServerAuthenticationOptions> options) => Use(listen, (_, _) => options(), asksForCertificates: false, countedBytes: 0);
+    public void UseForHttp(ListenOptions listen, Func<SslServerAuthenticationOptions> options) => Use(listen, (_, _) => options(), refuse: null, countedBytes: 0);
 
-    private void Use(ListenOptions listen, Func<IPEndPoint, Func<long, bool>, SslServerAuthenticationOptions> optionsFor, bool asksForCertificates, int countedBytes)
+    private void Use(ListenOptions listen, Func<IPEndPoint, Func<long, bool>, SslServerAuthenticationOptions> optionsFor, CertificateRefusal? refuse, int countedBytes)
     {
         listen.Use(next => async connection =>
         {
@@ -38,7 +38,7 @@ internal sealed class TlsTermination(NetworkEvents events, ConnectionMemory memo
             };
             var handshake = new HandshakeTransport(records, _firstSteps, _laterSteps, _largeSteps, FailedLogins.NetworkOf(remote.Address), Refused)
             {
-                Guard = asksForCertificates ? memory.Requests.Guard : MemoryGuard.None,
+                Guard = refuse is not null ? memory.Requests.Guard : MemoryGuard.None,
                 Closed = connection.ConnectionClosed,
             };
             connection.Transport = handshake;
@@ -52,7 +52,9 @@ internal sealed class TlsTermination(NetworkEvents events, ConnectionMemory memo
             }
             catch (Exception e) when (e is CryptographicException or AsnContentException)
             {
-                Refused($"the client's certificate is malformed: {e.Message}");
+                var reason = $"the client's certificate is malformed: {e.Message}";
+                Refused(reason);
+                refuse?.Invoke(remote, subject: null, reason);
             }
             catch (NotSupportedException) when (!handshake.IsOver)
             {

@@ -28,8 +28,7 @@ internal sealed class HealthSection(BrokerWatch watch, bool isCluster = false) :
         ("connections", static c => c.Connections, ["connections_at_limit"]),
         ("threadpool", static c => c.Threadpool, ["threadpool_starved"]),
         ("canary", static c => c.Canary, ["canary_failed"]),
-        // Always healthy: it only tells.
-        ("security", static c => c.Security, []),
+        ("security", static c => c.Security, ["certificate_invalid", "machine_authorities"]),
     ];
 
     public IReadOnlyList<MetricFamily> Families => [Ok, Problem];
