@@ -1,9 +1,7 @@
-using System.Text;
 using FlyMQ.Files;
 using FlyMQ.Metadata;
 using FlyMQ.Security;
 using FlyMQ.Security.Audit;
-using FlyMQ.Security.Users;
 using FlyMQ.Server.Running;
 using Microsoft.Extensions.Logging;
 
@@ -27,7 +25,7 @@ internal sealed partial class AdminPassword(string folder, string? configured, I
         var stored = metadata.Image.UserOrNull(AdminUser.Name);
         if (!File.Exists(_reset))
         {
-            if (configured is not null && stored?.Credentials.All(IsOfConfigured) == false)
+            if (configured is not null && stored?.Credentials.All(c => AdminUser.Fits(c, configured)) == false)
             {
                 NoEffect(logger, _reset);
             }
@@ -48,13 +46,6 @@ internal sealed partial class AdminPassword(string folder, string? configured, I
 
         Delete(_reset);
         return admin?.NewPassword;
-    }
-
-    private bool IsOfConfigured(ScramCredential stored)
-    {
-        var password = Encoding.UTF8.GetBytes(configured!);
-        var salted = ScramHash.SaltedPassword(stored.Mechanism, password, stored.Salt.AsSpan(), stored.Iterations);
-        return ScramHash.StoredKey(stored.Mechanism, salted).AsSpan().SequenceEqual(stored.StoredKey.AsSpan());
     }
 
     // Durable, or a power loss could bring the request back and undo a later change of the password.

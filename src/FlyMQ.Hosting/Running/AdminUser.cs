@@ -61,6 +61,13 @@ internal sealed record AdminUser(UserImage User, string? NewPassword)
         }
     }
 
+    /// <summary>Whether a credential is that of a password.</summary>
+    public static bool Fits(ScramCredential stored, string password)
+    {
+        var salted = ScramHash.SaltedPassword(stored.Mechanism, Encoding.UTF8.GetBytes(password), stored.Salt.AsSpan(), stored.Iterations);
+        return ScramHash.StoredKey(stored.Mechanism, salted).AsSpan().SequenceEqual(stored.StoredKey.AsSpan());
+    }
+
     private static UserImage UserOf(string password) => new(Name, [.. Enum.GetValues<ScramMechanism>().Select(mechanism =>
     {
         var salt = ScramHash.NewSalt(RandomNumberGenerator.GetBytes(ScramHash.SaltSeedBytes));

@@ -1,6 +1,5 @@
-using System.Text;
+using FlyMQ.Files;
 using FlyMQ.Metadata;
-using FlyMQ.Security.Users;
 
 namespace FlyMQ.Hosting.Running;
 
@@ -17,26 +16,23 @@ internal static class InitialCredentials
     )
     {
         var path = Path.Combine(folder, AdminUser.FileName);
-        string?[] passwords = [configured, File.Exists(path) ? File.ReadAllText(path).Trim() : null];
+        string?[] passwords =
+        [
+            configured,
+            File.Exists(path) ? WrittenText.Decode(File.ReadAllBytes(path)).Trim() : null,
+        ];
         if (metadata.Image.UserOrNull(AdminUser.Name) is not { } admin)
         {
             return;
         }
 
         var initial = admin
-            .Credentials.Where(c => !c.IsInitial && passwords.OfType<string>().Any(password => Fits(c, password)))
+            .Credentials.Where(c => !c.IsInitial && passwords.OfType<string>().Any(p => AdminUser.Fits(c, p)))
             .Select(c => c with { IsInitial = true })
             .ToList();
         if (initial.Count > 0)
         {
             await AdminUser.AddAsync(metadata, admin with { Credentials = [.. initial] }, cancellation);
         }
-    }
-
-    private static bool Fits(ScramCredential credential, string password)
-    {
-        var (mechanism, iterations, salt, storedKey, _) = credential;
-        var salted = ScramHash.SaltedPassword(mechanism, Encoding.UTF8.GetBytes(password), salt.AsSpan(), iterations);
-        return storedKey.AsSpan().SequenceEqual(ScramHash.StoredKey(mechanism, salted));
     }
 }
