@@ -83,6 +83,37 @@ public sealed class TransactionTests
     }
 
     [Fact]
+    public void Under_version_2_only_the_marker_of_its_own_transaction_refuses_a_verified_batch()
+    {
+        var scene = new Scene();
+        Write(scene, producer: 7, sequence: 0);
+
+        var (next, guarded) = Verified(epoch: 1);
+        Mark(epoch: 1);
+        Assert.Equal(2, scene.Appended(next, guarded).Value);
+
+        Mark(epoch: 2);
+        (next, guarded) = Verified(epoch: 2);
+        Mark(epoch: 3);
+        scene.Refused(ErrorCode.InvalidProducerEpoch, next, guarded);
+
+        (byte[], AppendOptions) Verified(short epoch) =>
+            (
+                Scene.Batch(producer: 7, epoch: epoch, sequence: 0, transactional: true),
+                Scene.All with
+                {
+                    Transaction = scene.Partition.BeginVerification(7, epoch)! with { BeginsEpoch = true },
+                }
+            );
+
+        void Mark(short epoch) =>
+            Assert.Equal(
+                ErrorCode.None,
+                scene.Partition.AppendMarker(new TransactionMarker(7, epoch, true, 0) { RaisesEpoch = true }).Error
+            );
+    }
+
+    [Fact]
     public void A_guard_holds_for_one_producer_under_one_leader()
     {
         var scene = new Scene();

@@ -84,7 +84,11 @@ internal sealed partial class ProducerStates
             );
         }
 
-        return isVerified && !(_states.GetValueOrDefault(batch.ProducerId)?.LastMarkerOffset >= guard!.LogEnd)
+        // Under version 2 a marker of the batch's own epoch ends the transaction before. The marker of this one has a
+        // higher epoch, which has refused the batch already.
+        return
+            isVerified
+            && (guard!.BeginsEpoch || !(_states.GetValueOrDefault(batch.ProducerId)?.LastMarkerOffset >= guard.LogEnd))
             ? ProducerVerdict.Accept
             : Invalid($"The transaction of producer {batch.ProducerId} has ended before this batch came.");
     }
