@@ -124,9 +124,13 @@ public sealed class OtlpMetricsExport
         Librdkafka.EnsureLoaded();
         var port = FreePorts.Take(1);
         await using var receiver = await OtlpReceiver.StartAsync(port);
-        await using var broker = await StartAsync(port, ("observability.metrics.otlp.interval_ms", "3600000"));
+        await using var broker = await StartAsync(
+            port, ("observability.metrics.otlp.interval_ms", "3600000"), ("observability.tracing.enabled", "true"), ("observability.tracing.sample_rate", "1"),
+            ("observability.tracing.endpoint", string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{port}")), ("observability.tracing.batch_delay_ms", "50"));
         await broker.CreateTopicAsync("orders", 2);
         await ProduceAndReadAsync(broker);
+        // The end waits two seconds. On a busy machine a first export takes longer, because its code is compiled then. So spans and a scrape go first.
+        await Until.TrueAsync("spans are taken", async () => (await Scrape.OfAsync(broker.MetricsPort))["flymq_trace_spans_exported_total"] > 0, Patience);
         Assert.Empty(receiver.MetricRequests);
         Assert.Equal(0, await broker.StopAsync());
         Assert.Contains(Last(receiver), p => p.Name == "flymq_messages_produced_total" && p.Labels["topic"] == "orders" && p.Value == 10);

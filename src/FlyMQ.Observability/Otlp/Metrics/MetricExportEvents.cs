@@ -13,4 +13,7 @@ internal sealed partial class MetricExportEvents(ILogger logger)
 
     [LoggerMessage(7412, LogLevel.Information, "Metrics are sent to {Endpoint} again, after {Failed} times that failed.")]
     public partial void Working(Uri endpoint, long failed);
+
+    [LoggerMessage(7413, LogLevel.Warning, "The last metrics were not read and sent to {Endpoint} within {BoundMs} ms before the end.")]
+    public partial void EndedWithout(Uri endpoint, long boundMs);
 }

@@ -63,6 +63,10 @@ internal sealed class OtlpMetrics : IAsyncDisposable
             _endpoint.StopRetrying();
             using var bound = new CancellationTokenSource(LastExportBound, _time);
             await ExportAsync(bound.Token).ConfigureAwait(false);
+            if (bound.IsCancellationRequested)
+            {
+                _events.EndedWithout(_options.Connection.Target, (long)LastExportBound.TotalMilliseconds);
+            }
         }
 
         _endpoint.Dispose();

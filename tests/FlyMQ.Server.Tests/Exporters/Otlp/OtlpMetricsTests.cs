@@ -22,6 +22,9 @@ public sealed class OtlpMetricsTests
             Assert.True(SpinWait.SpinUntil(() => counts.Failed >= 3, Patience));
         }
 
-        Assert.Contains("within 150 ms", Assert.Single(log.All.Skip(1)), StringComparison.Ordinal);
+        Assert.Collection(
+            log.All.Skip(1),
+            line => Assert.Contains("within 150 ms", line, StringComparison.Ordinal),
+            line => Assert.StartsWith("The last metrics were not read and sent", line, StringComparison.Ordinal));
     }
 }
