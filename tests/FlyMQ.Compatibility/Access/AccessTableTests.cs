@@ -19,10 +19,11 @@ public sealed class AccessTableTests
     private static readonly KnownDifference[] Known =
     [
         new(
-            ["Fetch by a broker version *, needed rights", "Fetch by a broker version *, all rights"], "*errorCode 0; lastStableOffset *",
+            ["Fetch by a broker version *, needed rights", "Fetch by a broker version *, all rights", "Fetch by a broker version *, CLUSTER_ACTION CLUSTER but hidden"], "*errorCode 0; lastStableOffset *",
             "Everybody with the right is given records.", "No topic has followers yet, so the broker does not know which ones there should be."),
         new(
-            ["Metadata that creates version 10, needed rights", "Metadata that creates version 10, all rights", "Metadata that creates version 10, CREATE CLUSTER denied"], "*errorCode 0; name new.*",
+            ["Metadata that creates version 10, needed rights", "Metadata that creates version 10, all rights", "Metadata that creates version 10, CREATE CLUSTER denied", "Metadata that creates version 10, CREATE CLUSTER but hidden"],
+            "*errorCode 0; name new.*",
             "A topic that is created by a request is in its answer.", "Clients need not ask again."),
     ];
 
