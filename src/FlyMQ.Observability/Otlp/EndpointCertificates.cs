@@ -1,6 +1,5 @@
 using System.Net.Security;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
+using FlyMQ.Broker.Network.Tls;
 using FlyMQ.Security.Certificates;
 using FlyMQ.Server.Options;
 
@@ -27,32 +26,17 @@ internal sealed record EndpointCertificates(EndpointSettings Settings, string? A
         );
     }
 
-    /// <exception cref="InvalidDataException">A file cannot be used. The message names its key and path.</exception>
-    public SslClientAuthenticationOptions ToOptions()
-    {
-        var trusted = Authorities is null
-            ? null
-            : Named(Settings, AuthoritiesKey, Settings.Authorities, () => Certificates(Authorities));
-        var options = new SslClientAuthenticationOptions { CertificateChainPolicy = OfflineChains.Policy(trusted) };
-        if (Chain is not null && Key is not null)
+    /// <exception cref="InvalidDataException">A file cannot be used. The message names its path and the cause.</exception>
+    public SslClientAuthenticationOptions ToOptions() =>
+        new()
         {
-            var chain = Named(Settings, ChainKey, Settings.ClientCertificate, () => Certificates(Chain));
-            options.ClientCertificateContext = Named(Settings, KeyKey, Settings.ClientKey, () =>
-                SslStreamCertificateContext.Create(X509Certificate2.CreateFromPem(Chain, Key), chain, offline: true)
-            );
-        }
-
-        return options;
-    }
-
-    private static X509Certificate2Collection Certificates(string pem)
-    {
-        var certificates = new X509Certificate2Collection();
-        certificates.ImportFromPem(pem);
-        return certificates.Count > 0
-            ? certificates
-            : throw new CryptographicException("there is no certificate in it");
-    }
+            CertificateChainPolicy = OfflineChains.Policy(
+                Settings.Authorities is { } path ? CertificateFiles.CertificatesOf(path) : null
+            ),
+            ClientCertificateContext = Settings is { ClientCertificate: { } chain, ClientKey: { } key }
+                ? CertificateFiles.Load(chain, key, password: null)
+                : null,
+        };
 
     private static T Named<T>(EndpointSettings settings, string key, string? path, Func<T> read)
     {
@@ -60,14 +44,7 @@ internal sealed record EndpointCertificates(EndpointSettings Settings, string? A
         {
             return read();
         }
-        catch (Exception e)
-            when (e
-                    is IOException
-                        or UnauthorizedAccessException
-                        or CryptographicException
-                        or ArgumentException
-                        or NotSupportedException
-            )
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
             throw new InvalidDataException(
                 $"{settings.KeyPrefix}{key} = \"{path}\" cannot be used: {e.Message}; accepted: {OtlpConnection.FileForm}, in PEM",

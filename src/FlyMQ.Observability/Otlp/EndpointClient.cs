@@ -14,7 +14,7 @@ internal sealed class EndpointClient : IDisposable
     private HttpClient _client;
     private string? _refusal;
 
-    /// <exception cref="InvalidDataException">A file cannot be used. The message names its key and path.</exception>
+    /// <exception cref="InvalidDataException">A file cannot be used. The message names its path and the cause.</exception>
     public EndpointClient(EndpointSettings settings, EndpointEvents events)
     {
         (_settings, _events) = (settings, events);

@@ -36,7 +36,7 @@ public sealed class EndpointClientTests : IDisposable
         Assert.Equal("CN=first x y", await GetAsync(client, server));
         Assert.Equal("CN=first x y", await GetAsync(client, server));
         Assert.StartsWith(
-            "The old certificates stay in use. observability.tracing.client_key_file = ",
+            $"The old certificates stay in use. {_authority.ClientKeyFile} cannot be used for TLS: ",
             Assert.Single(_log.All),
             StringComparison.Ordinal
         );
@@ -56,7 +56,7 @@ public sealed class EndpointClientTests : IDisposable
     }
 
     [Fact]
-    public void A_file_that_cannot_be_used_is_named_with_its_key()
+    public void A_file_that_cannot_be_used_is_named_with_the_cause()
     {
         string Refusal(EndpointSettings settings) =>
             Assert.Throws<InvalidDataException>(() => Client(settings)).Message;
@@ -70,7 +70,7 @@ public sealed class EndpointClientTests : IDisposable
         );
         Assert.Contains("no certificate", Refusal(Plain with { Authorities = empty }), StringComparison.Ordinal);
         Assert.Contains(
-            "client_certificate_file",
+            $"{empty} cannot be used for TLS: there is no certificate in it.",
             Refusal(Plain with { ClientCertificate = empty, ClientKey = empty }),
             StringComparison.Ordinal
         );
