@@ -490,6 +490,16 @@ groups:
           description: "Their log is damaged or cannot be opened, or they have no leader. Runbook: the broker's log names each of them and the reason; a store that failed is well again after a restart."
           runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqpartitionsoffline"
 
+      - alert: FlyMQLogCannotBeCleaned
+        expr: sum by (job, instance) (flymq_cleaner_uncleanable_partitions{job="flymq"}) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "FlyMQ at {{ $labels.instance }} cannot compact {{ $value | humanize }} partitions"
+          description: "They keep growing, and their other replicas keep all tombstones. Runbook: the broker's log names each of them and the reason, such as a full disk or a damaged batch."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqlogcannotbecleaned"
+
       - alert: FlyMQPartitionsUnderMinIsr
         expr: sum by (job, instance) (flymq_partitions_under_min_isr{job="flymq"}) > 0
         for: 1m

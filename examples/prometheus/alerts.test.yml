@@ -1267,6 +1267,26 @@ tests:
               description: "Their log is damaged or cannot be opened, or they have no leader. Runbook: the broker's log names each of them and the reason; a store that failed is well again after a restart."
               runbook_url: "/user/runbooks.md#flymqpartitionsoffline"
 
+  # FlyMQLogCannotBeCleaned: a log that fails for good; one whose cleaning fails for a few minutes.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_cleaner_uncleanable_partitions{job="flymq", instance="a:9094"}'
+        values: '0x10 2x30'
+      - series: 'flymq_cleaner_uncleanable_partitions{job="flymq", instance="b:9094"}'
+        values: '0x20 1x9 0x10'
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: FlyMQLogCannotBeCleaned
+        exp_alerts: []
+      - eval_time: 30m
+        alertname: FlyMQLogCannotBeCleaned
+        exp_alerts:
+          - exp_labels: { severity: warning, job: flymq, instance: "a:9094" }
+            exp_annotations:
+              summary: "FlyMQ at a:9094 cannot compact 2 partitions"
+              description: "They keep growing, and their other replicas keep all tombstones. Runbook: the broker's log names each of them and the reason, such as a full disk or a damaged batch."
+              runbook_url: "/user/runbooks.md#flymqlogcannotbecleaned"
+
   # FlyMQPartitionsUnderMinIsr: two of them; a broker that is well.
   - interval: 1m
     input_series:

@@ -45,7 +45,10 @@ public sealed partial class Partition
             var (start, end) = (Log.StartOffset, Log.EndOffset);
             var state = _fenceReason is null ? FollowerState.Fetching : FollowerState.Broken;
             var last = end > start ? Log.LatestEpoch : LeaderEpoch.None;
-            return new ReplicaPosition(Id, state, epoch, start, Log.FlushedOffset, end, last);
+            return new ReplicaPosition(Id, state, epoch, start, Log.FlushedOffset, end, last)
+            {
+                CleanUpTo = Log.CleanUpTo,
+            };
         }
     }
 

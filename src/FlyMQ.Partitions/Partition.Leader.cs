@@ -157,11 +157,17 @@ public sealed partial class Partition
                 return answer.Kind == ReplicaAnswerKind.Restart && !isr.TryRelease(follower) ? default : answer;
             }
 
+            var hasCleaned = follower.CleanUpTo != position.CleanUpTo;
             isr.Note(follower, position, mayJoin, _view, MonotonicMs());
             isInSync = follower.IsInSync;
-            advanced = PublishIfCommitted(isr);
+            // The other followers have to hear how far all have cleaned.
+            advanced = PublishIfCommitted(isr) || hasCleaned;
             _deletions?.CompleteUpTo(isr.LowWatermark(_view.LogStartOffset));
-            answer = answer with { Offset = _view.HighWatermark };
+            answer = answer with
+            {
+                Offset = _view.HighWatermark,
+                CleanOnAll = Offset.Min(Log.CleanUpTo, isr.CleanOnFollowers()),
+            };
         }
 
         if (advanced)

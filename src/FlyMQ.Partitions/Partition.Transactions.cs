@@ -80,10 +80,18 @@ public sealed partial class Partition
     }
 
     /// <summary>
-    /// The number of markers and aborted records in a range of offsets. It is exact for the newest transactions, and
-    /// an estimate further back.
+    /// The number of markers, aborted records and removed records in a range of offsets. It is exact for the newest
+    /// transactions, and an estimate further back.
     /// </summary>
     public long SkippedBetween(Offset from, Offset upTo)
+    {
+        // In the cleaned part the log's own count has the markers and aborted records too.
+        var cleaned = Offset.Max(from, Offset.Min(Log.GapsBelow, upTo));
+        return Math.Max(Log.EstimateRemoved(from, cleaned), SkippedByTransactions(from, cleaned))
+            + SkippedByTransactions(cleaned, upTo);
+    }
+
+    private long SkippedByTransactions(Offset from, Offset upTo)
     {
         if (from >= upTo || _producers.States?.Transactions is null)
         {
@@ -148,7 +156,7 @@ public sealed partial class Partition
             return (highWatermark, AbortedTransactions.None);
         }
 
-        transactions.ForgetBelow(start, start);
+        transactions.ForgetBelow(Offset.Max(start, Log.MarkersRemovedBelow), start);
         return (Offset.Max(start, transactions.LastStableOffset(highWatermark)), transactions.Aborted);
     }
 }

@@ -22,6 +22,9 @@ public ref struct RecordReader
 
     public readonly Record Current => _current;
 
+    /// <summary>The end of the current record in the bytes.</summary>
+    public readonly int Position => _position;
+
     public readonly RecordReader GetEnumerator() => this;
 
     /// <exception cref="CorruptRecordException"/>

@@ -18,6 +18,6 @@ public sealed record BatchPlace(Offset BaseOffset, Offset NextOffset, long Times
     internal static BatchPlace Of(in RecordBatchHeader header, long segmentMaxTimestampMs) => new(
         header.BaseOffset,
         header.NextOffset,
-        header.TimestampType == TimestampType.LogAppendTime || header.BaseTimestamp < 0 ? header.MaxTimestamp : header.BaseTimestamp,
+        header.TimestampType == TimestampType.LogAppendTime || header.HasDeleteHorizon || header.BaseTimestamp < 0 ? header.MaxTimestamp : header.BaseTimestamp,
         segmentMaxTimestampMs);
 }

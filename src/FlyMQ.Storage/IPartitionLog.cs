@@ -1,5 +1,6 @@
 using System.Buffers;
 using FlyMQ.Records;
+using FlyMQ.Storage.Compaction;
 
 namespace FlyMQ.Storage;
 
@@ -49,6 +50,18 @@ public interface IPartitionLog
     int SegmentCount { get; }
 
     PartitionLogMetrics Metrics { get; }
+
+    /// <summary>Below it the cleaner has removed every aborted record, and every record with a successor there.</summary>
+    Offset CleanUpTo => Offset.Zero;
+
+    /// <summary>Offsets below it may have no batch, because this replica or its leader was cleaned. A gap above it is damage.</summary>
+    Offset GapsBelow => Offset.Zero;
+
+    /// <summary>Transaction markers below it may be gone, and aborted records below it are. It rises before a reader can miss a marker.</summary>
+    Offset MarkersRemovedBelow => Offset.Zero;
+
+    /// <summary>Null if the log is not compacted.</summary>
+    CleaningFigures? Cleaning => null;
 
     /// <summary>The reason why this log accepts no more appends, with file and position of any damage; null while it is in service.</summary>
     string? FenceReason { get; }
@@ -114,6 +127,14 @@ public interface IPartitionLog
     /// <paramref name="maxBytes"/>, but with <paramref name="atLeastOneBatch"/> the first in any case (KIP-74).
     /// </summary>
     LogRead Read(Offset from, Offset upTo, int maxBytes, bool atLeastOneBatch);
+
+    /// <summary>
+    /// The offsets in a range that compaction has left without a record. Reads no file, so in a cleaned segment that the range covers in part, the records are taken to be evenly spread.
+    /// </summary>
+    long EstimateRemoved(Offset from, Offset upTo) => 0;
+
+    /// <summary>The records of the batches in a range that was just read from a cleaned part of the log (<see cref="GapsBelow"/>). Reads their headers from files.</summary>
+    long CountRecords(Offset from, Offset upTo) => upTo - from;
 
     /// <summary>The first record at or after a time (ms since 1970) below <paramref name="upTo"/>; null when there is none. May read files.</summary>
     /// <exception cref="SearchMemoryException">A batch and its codec need more memory than <paramref name="maxBytes"/>.</exception>
@@ -181,6 +202,19 @@ public interface ILogListener
     /// <param name="maxEntries">The most entries that it has room for. May be 0.</param>
     /// <returns>Null if a new snapshot is too large, or not worth it.</returns>
     ProducerSnapshot? TakeInlineSnapshot(int maxEntries) => null;
+
+    /// <summary>Called on the cleaner's thread before it plans a pass.</summary>
+    /// <returns>Null while the log must not be cleaned.</returns>
+    CleaningLimits? CleaningLimits() => null;
+
+    /// <summary>The producers that the partition remembers, as a snapshot would have them. Their batches stay, if only as headers. Called on the cleaner's thread.</summary>
+    /// <returns>Null while they are not known.</returns>
+    IReadOnlyList<ProducerSnapshotEntry>? CurrentProducers() => null;
+
+    /// <summary>A pass has ended, and <see cref="IPartitionLog.CleanUpTo"/> may have risen. Called on the cleaner's thread.</summary>
+    void OnCleaned()
+    {
+    }
 }
 
 /// <summary>The reasons for which an append or a read can fail.</summary>

@@ -1,3 +1,5 @@
+using FlyMQ.Storage.Compaction;
+
 namespace FlyMQ.Storage;
 
 /// <summary>The part of a topic's configuration that its logs use. Times in milliseconds, sizes in bytes, −1 without limit.</summary>
@@ -24,6 +26,9 @@ public sealed record LogConfig
 
     /// <summary>False: retention deletes nothing but what lies below the start offset (<c>cleanup.policy</c> without <c>delete</c>).</summary>
     public bool Delete { get; init; } = true;
+
+    /// <summary>Null: the cleaner leaves the log alone.</summary>
+    public CompactionConfig? Compaction { get; init; }
 
     public long FileDeleteDelayMs { get; init; } = 60_000;
 

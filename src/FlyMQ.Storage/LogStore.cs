@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using FlyMQ.Records;
 using FlyMQ.Files;
+using FlyMQ.Storage.Compaction;
 using FlyMQ.Storage.Journal;
 using FlyMQ.Storage.Logs;
 using FlyMQ.Storage.Recovery;
@@ -13,7 +14,7 @@ namespace FlyMQ.Storage;
 /// <summary>
 /// All logs of a node over one journal. Two threads: the journal's writer, which writes what has accumulated, and the settler (<see cref="Settler"/>), which does everything that comes later. A third one
 /// flushes the files of a checkpoint while it lasts. With <see cref="SyncMode.Interval"/> another flushes the journal.
-/// Files that nobody needs any more are removed on a thread of their own (<see cref="FileRemovals"/>).
+/// Files that nobody needs any more are removed on a thread of their own (<see cref="FileRemovals"/>), and compacted logs are cleaned on another (<see cref="LogCleaner"/>).
 /// </summary>
 public sealed class LogStore : ILogStore
 {
@@ -61,6 +62,7 @@ public sealed class LogStore : ILogStore
         _checkpointer = new Checkpointer(Files, options, _logs, Events, Stepped);
         _catalog = new LogCatalog(this, _logs, _folders, _strays, _checkpointer, options.DataDir);
         Cuts = new LogCuts(this);
+        Cleaner = new LogCleaner(this, _logs, options);
         _queue = new SettleQueue(this, _logs, _checkpointer);
         _startsFile = new StartsFile(Files, options.DataDir);
         _roomMaker = new RoomMaker(this, _logs, _queue, _checkpointer, _startsFile, options.Sync);
@@ -172,6 +174,8 @@ public sealed class LogStore : ILogStore
     internal FileRemovals Removals { get; }
 
     internal LogCuts Cuts { get; }
+
+    internal LogCleaner Cleaner { get; }
 
     internal TimeProvider Time { get; }
 
@@ -333,6 +337,10 @@ public sealed class LogStore : ILogStore
     /// <summary>Another of the settler's steps: deletes the folders of deleted logs that could not be deleted at first.</summary>
     public void DeleteLeftFoldersOnce() => _catalog.DeleteLeftFolders();
 
+    /// <summary>The cleaner's step: one pass over each compacted log that needs one, as far as the last checkpoint covers it.</summary>
+    /// <returns>False when no pass was made.</returns>
+    public bool CleanOnce() => !_checkpoints.IsUnderWay && Cleaner.CleanOnce();
+
     /// <summary>Settles everything, flushes it, says so on disk, and frees the journal files that are no longer needed.</summary>
     public void CheckpointOnce() => TryCheckpoint();
 
@@ -400,6 +408,8 @@ public sealed class LogStore : ILogStore
     /// <summary>Records of a log have to be counted. Any thread.</summary>
     internal void QueueToCount(PartitionLog log) => _queue.AddToCount(log);
 
+    internal void WakeSettler() => _settler.WakeOnce();
+
     /// <inheritdoc cref="Settler.RunAsync"/>
     internal Task OnSettlerAsync(Action work) => _settler.RunAsync(work);
 
@@ -466,6 +476,7 @@ public sealed class LogStore : ILogStore
 
     private void CloseCleanly()
     {
+        Cleaner.Stop();
         _journalThreads?.Stop();
         _settler.Stop();
         while (Journal.FlushOnce())
@@ -502,6 +513,7 @@ public sealed class LogStore : ILogStore
 
     private void Close()
     {
+        Cleaner.Stop();
         _journalThreads?.Stop();
         _settler.Stop();
         _settler.RunWork();
@@ -509,6 +521,7 @@ public sealed class LogStore : ILogStore
         CloseLogs();
         Journal.Dispose();
         _settler.Dispose();
+        Cleaner.Dispose();
         _room.EndWaits();
     }
 

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using FlyMQ.Storage.Compaction;
 
 namespace FlyMQ.Storage;
 
@@ -39,6 +40,11 @@ public sealed record LogStoreOptions
     public long JournalBytes { get; init; } = 1L << 30;
 
     public long RetentionCheckIntervalMs { get; init; } = 300_000;
+
+    public CleanerOptions Cleaner { get; init; } = new();
+
+    /// <summary>Returns the cleaner's options if they can be changed while the store runs. Null if <see cref="Cleaner"/> always holds. Called from any thread.</summary>
+    public Func<CleanerOptions>? CleanerNow { get; init; }
 
     /// <summary>The time between the settler's turns while there is something to settle, unless somebody wakes it.</summary>
     public TimeSpan SettleInterval { get; init; } = TimeSpan.FromMilliseconds(500);

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using FlyMQ.Records;
 using FlyMQ.Files;
+using FlyMQ.Storage.Compaction;
 using FlyMQ.Storage.Journal;
 using FlyMQ.Storage.Logs;
 using FlyMQ.Storage.Recovery;
@@ -92,6 +93,14 @@ internal sealed partial class PartitionLog : IPartitionLog
     public int SegmentCount => State.Segments.Length;
 
     public PartitionLogMetrics Metrics { get; } = new();
+
+    public Offset CleanUpTo => State.Cleaner.Progress.CleanUpTo;
+
+    public Offset GapsBelow => State.Cleaner.Progress.GapsBelow;
+
+    public Offset MarkersRemovedBelow => State.Cleaner.Progress.MarkersRemovedBelow;
+
+    public CleaningFigures? Cleaning => Config.Compaction is null ? null : State.Cleaner.Figures;
 
     public string? FenceReason => Volatile.Read(ref _fenceReason);
 
@@ -319,6 +328,10 @@ internal sealed partial class PartitionLog : IPartitionLog
     }
 
     public long BytesBelow(Offset offset) => _search.BytesBelow(offset);
+
+    public long EstimateRemoved(Offset from, Offset upTo) => from < GapsBelow ? RemovedRecords.Estimate(State, from, upTo) : 0;
+
+    public long CountRecords(Offset from, Offset upTo) => RemovedRecords.CountLeft(State, from, upTo);
 
     public TimestampedOffset? FindByTimestamp(long timestampMs, Offset upTo, long maxBytes = long.MaxValue) => _search.FindByTimestamp(timestampMs, upTo, maxBytes);
 
@@ -552,8 +565,9 @@ internal sealed partial class PartitionLog : IPartitionLog
         {
             return new LogRead(LogFault.Fenced, null, ReadsFiles: true, from);
         }
-        catch (TooManyOpenFilesException)
+        catch (IOException e) when (e is TooManyOpenFilesException or RecordsGoneException)
         {
+            // The cleaner has replaced a segment whose file could not be kept open. The next read finds the new one.
             return new LogRead(LogFault.TooManyOpenFiles, null, ReadsFiles: true, from);
         }
         catch (IOException e)

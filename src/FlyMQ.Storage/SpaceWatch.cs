@@ -83,6 +83,9 @@ internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageE
     /// <summary>Asks the disk. Groups and the audit trail may have taken the room that was kept for the indexes of closed segments.</summary>
     public bool HasRoomForIndexes() => Leaves(_reserve.Snapshots, BytesOfSegment);
 
+    /// <summary>Asks the disk. The cleaner goes on where produces are refused, because it makes room.</summary>
+    public bool HasRoomToClean(long bytes) => Leaves(_reserve.Snapshots, bytes);
+
     /// <summary>The bytes that are free on the data folder's disk now.</summary>
     public long FreeBytes() => files.FreeBytes(options.DataDir);
 

@@ -55,6 +55,15 @@ internal sealed partial class StorageEvents(ILogger logger)
     [LoggerMessage(3007, LogLevel.Information, "Deleted segment {BaseOffset} of {Topic}-{Partition} ({Bytes} bytes): {Reason}.")]
     public partial void SegmentDeleted(string topic, int partition, long baseOffset, long bytes, string reason);
 
+    [LoggerMessage(3040, LogLevel.Debug, "Cleaned {Topic}-{Partition} up to offset {Offset} in {ElapsedMs} ms, and removed {Bytes} bytes.")]
+    public partial void LogCleaned(string topic, int partition, long offset, long bytes, long elapsedMs);
+
+    [LoggerMessage(3041, LogLevel.Warning, "{Topic}-{Partition} cannot be compacted, and keeps growing. The cleaner tries again every minute. {Reason}")]
+    public partial void CannotClean(string topic, int partition, string reason);
+
+    [LoggerMessage(3042, LogLevel.Warning, "The cleaner has too little memory, and tries again later. {Message}")]
+    public partial void CleanerLacksMemory(string message);
+
     [LoggerMessage(3008, LogLevel.Warning, "Segments cannot be written for now; their records stay in the journal and in memory, and it is tried again. {Message}")]
     public partial void SettlingStalled(string message);
 

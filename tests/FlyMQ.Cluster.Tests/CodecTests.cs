@@ -28,7 +28,10 @@ public class CodecTests
                 AnyOffset(),
                 AnyOffset(),
                 AnyEpoch()
-            );
+            )
+            {
+                CleanUpTo = AnyOffset(),
+            };
             var answer = new ReplicaAnswer(
                 AnyId(),
                 Any<ReplicaAnswerKind>(),
@@ -37,7 +40,10 @@ public class CodecTests
                 AnyOffset(),
                 AnyEpoch(),
                 _chance.Random.Next()
-            );
+            )
+            {
+                CleanOnAll = AnyOffset(),
+            };
             var heartbeat = new BrokerHeartbeat(AnyLong(), AnyLong(), Any<BrokerCondition>());
 
             Assert.Equal(head, ReplicaFetchHead.Read(Written(head.Write)));

@@ -195,7 +195,7 @@ internal sealed class GroupLags : IAsyncDisposable
         {
             if (partition.Log.Locate(next, mayReadFiles: false) is { } place)
             {
-                position.Place = place;
+                position.Place = From(next, place);
             }
             else
             {
@@ -228,6 +228,9 @@ internal sealed class GroupLags : IAsyncDisposable
         }
     }
 
+    // A group that stands in a gap of a compacted log reads the batch after it next.
+    private static BatchPlace From(Offset next, BatchPlace place) => place.BaseOffset > next ? place with { BaseOffset = next } : place;
+
     private bool IsOther(GroupFigures group) => ReferenceEquals(group.Counters, _others);
 
     private void Read(List<Position> unknown)
@@ -241,9 +244,10 @@ internal sealed class GroupLags : IAsyncDisposable
 
             try
             {
-                if (_readFiles(position.Log, new Offset(position.Next)) is { } place)
+                var next = new Offset(position.Next);
+                if (_readFiles(position.Log, next) is { } place)
                 {
-                    position.Place = place;
+                    position.Place = From(next, place);
                 }
             }
             catch (Exception error)

@@ -212,7 +212,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
                 continue;
             }
 
-            CountConsumed(_slots[i], asked.FetchOffset, out var group);
+            CountConsumed(_slots[i], out var group);
             Trace(i, key, asked.FetchOffset, group);
 
             if (topic is null || topic.Topic != key.Topic || topic.TopicId != key.TopicId)
@@ -241,7 +241,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
     }
 
     // Called once, when the answer is made, because records that were read and released did not reach the client. A client that fetches the same records twice is counted twice.
-    private void CountConsumed(in Slot slot, long fetchOffset, out string? group)
+    private void CountConsumed(in Slot slot, out string? group)
     {
         group = null;
         // A broker that fetches for its replica consumes nothing.
@@ -253,10 +253,10 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
         var whose = services.Attribution.Of(partition.Topic, partition.Id.Partition, context.ClientId, context.Client.Host, context.Client.Fetching);
         group = whose.Group;
         var consumed = partition.Traffic.ConsumedBy(whose.Group);
-        consumed.Fetched(slot.RecordsFrom(fetchOffset), records.Length);
+        consumed.Fetched(slot.Records, records.Length);
         if (whose.Group is null)
         {
-            partition.Traffic.CountUnattributed(whose.Reason, slot.RecordsFrom(fetchOffset));
+            partition.Traffic.CountUnattributed(whose.Reason, slot.Records);
         }
 
         context.Latency.Add(consumed.Latency);
@@ -277,7 +277,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
         }
         else if (slot.Answer.Records is { Length: > 0 } records)
         {
-            trace.Delivered(index, topic, slot.Partition!.Id, fetchOffset, records.Length, (int)slot.RecordsFrom(fetchOffset), group);
+            trace.Delivered(index, topic, slot.Partition!.Id, fetchOffset, records.Length, (int)slot.Records, group);
         }
     }
 
@@ -338,7 +338,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
 
         _trace?.Read(index, readingSince);
         context.Topic ??= partition.Topic;
-        slot.Next = read.NextOffset;
+        slot.Records = read.Records is null ? 0 : RecordsIn(partition, new Offset(asked.FetchOffset), read);
         Fill(answer, read);
         Count(ref slot, read, new Offset(asked.FetchOffset), maxBytes);
         _heldBatches += read.Records?.HeldBatches ?? 0;
@@ -357,6 +357,10 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
         _bytes += bytes;
         _readableBytes += isFull ? Math.Max(bytes, maxBytes) : bytes;
     }
+
+    // Only a cleaned log pays for a second look at the headers.
+    private static long RecordsIn(Partition partition, Offset from, in PartitionRead read) =>
+        read.ReadsFiles && from < partition.Log.GapsBelow ? partition.Log.CountRecords(from, read.NextOffset) : read.NextOffset - from;
 
     private Offset UpTo(in PartitionRead read) => request.IsolationLevel == 1 ? read.LastStableOffset : read.HighWatermark;
 
@@ -395,18 +399,12 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
 
         public PartitionData Answer;
 
-        /// <summary>The offset after the last record of the answer.</summary>
-        public Offset Next;
+        /// <summary>The number of records in the answer from the fetch offset on.</summary>
+        public long Records;
 
         public bool HasRecords;
 
         /// <summary>How many more bytes the answer may hold of this partition.</summary>
         public int Room;
-
-        /// <summary>
-        /// The number of records in the answer from the fetch offset on. Every offset has a record, because there are no control batches and no gaps yet. With transactions or compaction, count from batch
-        /// headers instead.
-        /// </summary>
-        public readonly long RecordsFrom(long fetchOffset) => Next.Value - fetchOffset;
     }
 }

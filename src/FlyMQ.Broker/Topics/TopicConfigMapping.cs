@@ -3,6 +3,7 @@ using FlyMQ.Metadata.Configs;
 using FlyMQ.Partitions;
 using FlyMQ.Records;
 using FlyMQ.Storage;
+using FlyMQ.Storage.Compaction;
 
 namespace FlyMQ.Broker.Topics;
 
@@ -25,8 +26,9 @@ public static class TopicConfigMapping
         // With an entry for each batch the index would take as much memory as the records, and with none a fetch would read the whole segment.
         IndexIntervalBytes = Math.Clamp(config.IndexIntervalBytes, MinIndexInterval, MaxIndexInterval),
         RetentionMs = config.RetentionMs,
-        // Nothing compacts such a log yet. By size, the old values of one key would push out the only values of others.
-        RetentionBytes = config.Compact ? -1 : config.RetentionBytes,
+        RetentionBytes = config.RetentionBytes,
+        // Coordinators compact their logs themselves.
+        Compaction = config.Compact && !isInternal ? CompactionOf(config) : null,
         // Committed offsets have no age.
         Delete = config.Delete && !isInternal,
         FileDeleteDelayMs = config.FileDeleteDelayMs,
@@ -46,6 +48,14 @@ public static class TopicConfigMapping
             Compression = null, CompressionLevel = null,
         }
         : RulesOf(config);
+
+    private static CompactionConfig CompactionOf(TopicConfig config) => new()
+    {
+        MinDirtyRatio = config.MinCleanableDirtyRatio,
+        MinLagMs = config.MinCompactionLagMs,
+        MaxLagMs = config.MaxCompactionLagMs,
+        DeleteRetentionMs = config.DeleteRetentionMs,
+    };
 
     private static PartitionRules RulesOf(TopicConfig config) => new()
     {

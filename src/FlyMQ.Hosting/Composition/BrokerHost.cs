@@ -9,6 +9,7 @@ using FlyMQ.Broker.Logging;
 using FlyMQ.Broker.Network;
 using FlyMQ.Hosting.Options;
 using FlyMQ.Hosting.Running;
+using FlyMQ.Hosting.Options;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Metadata.Raft;
@@ -262,7 +263,7 @@ internal sealed class BrokerHost : IRunningBroker
         var handles = HandleShares.Of(FileHandles.Limit());
         _guard = new MemoryGuard(Math.Min(options.MemoryBytes, MemoryLimit.ByHeap()), ProcessMemory.CanMeasure ? new ProcessMemory(GiveBackMemory) : null, time, loggers.CreateLogger("FlyMQ.Memory"));
         _guard.Start();
-        var storage = options.State.Limit(options.Storage) with { OpenLogFiles = handles.LogFiles, LimitNow = _guard.LimitNow };
+        var storage = options.State.Limit(options.Storage) with { OpenLogFiles = handles.LogFiles, LimitNow = _guard.LimitNow, CleanerNow = new CleanerSettings(configs, _metadata, options.Storage.Cleaner).Now };
         LogStore Open(Func<TopicIdPartition, string?> topicOf) => LogStore.Open(
             _files, storage, id => Broker.Topics.TopicConfigMapping.OfFoundLog(configs, _metadata.Image, id), time,
             loggers.CreateLogger("FlyMQ.Storage"), watch.Recovery, topicOf, cancellation);
@@ -433,6 +434,7 @@ internal sealed class BrokerHost : IRunningBroker
         new ClusterSection(_nodeId, _metadata),
         .. options.Cluster.IsCluster ? [new ReplicationSection(_nodeId, _metadata, _broker.Partitions), new KnownGroupsSection(time)] : Array.Empty<IMetricsSection>(),
         new StorageSection(_logs),
+        new CleanerSection(),
         new RequestsSection(_broker),
         new ClientsSection(_broker),
         new JournalSection(_logs, options.DataDir),

@@ -18,6 +18,7 @@ internal static class MemoryDefaults
     public static IReadOnlyList<(OptionKey Key, int Part)> Shares { get; } =
     [
         (StorageKeys.TailMemoryBytes, 8),
+        (StorageKeys.CleanerBufferBytes, 16),
         (NetworkKeys.RequestMemoryBytes, 8),
         (NetworkKeys.SocketRequestMaxBytes, 16),
         (FetchKeys.MaxBytes, 32),

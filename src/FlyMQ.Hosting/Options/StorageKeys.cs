@@ -51,6 +51,19 @@ internal static class StorageKeys
         "retention_check_interval_ms", Long(1), Defaults.RetentionCheckIntervalMs, "How often the broker looks for segments that retention may delete. An idle broker looks twice a second at most.",
         "log.retention.check.interval.ms");
 
+    public static readonly OptionKey<long> CleanerBackoffMs = Section.Key(
+        "cleaner_backoff_ms", Long(0), Defaults.Cleaner.BackoffMs, "How often the broker looks for [compacted logs](compaction.md) to clean. An idle broker looks twice a second at most.",
+        CleanerSettings.Backoff, dynamic: true);
+
+    public static readonly OptionKey<long> CleanerBufferBytes = Section.Key(
+        "cleaner_buffer_bytes", Long(CleanerSettings.LeastBufferBytes), Defaults.Cleaner.KeyMapBytes,
+        "The maximum memory for the keys of one pass of the cleaner, 30 bytes for each. With more keys a log takes several passes. At most 2 GiB are used.",
+        CleanerSettings.Buffer, dynamic: true);
+
+    public static readonly OptionKey<long> CleanerMaxBytesPerSecond = Section.Key(
+        "cleaner_max_bytes_per_second", Long(0), 0L, "The most bytes a second that the cleaner reads and writes together; 0 for no limit.",
+        CleanerSettings.Rate, dynamic: true);
+
     public static LogStoreOptions Read(OptionValues values) => new()
     {
         DataDir = values.Get(BrokerKeys.DataDir),
@@ -64,6 +77,7 @@ internal static class StorageKeys
         JournalFileBytes = values.Get(JournalFileBytes),
         JournalBytes = values.Get(JournalBytes),
         RetentionCheckIntervalMs = values.Get(RetentionCheckIntervalMs),
+        Cleaner = CleanerSettings.Of(values.Get(CleanerBackoffMs), values.Get(CleanerBufferBytes), values.Get(CleanerMaxBytesPerSecond)),
         LatencyBuckets = values.Get(MetricsKeys.LatencyBuckets),
     };
 }

@@ -194,6 +194,10 @@ public sealed class ConfigResolver(int nodeId, IReadOnlyDictionary<string, strin
             TimestampAfterMaxMs = Number("message.timestamp.after.max.ms"),
             MinInsyncReplicas = Whole("min.insync.replicas"),
             UncleanLeaderElection = bool.Parse(Text("unclean.leader.election.enable")),
+            MinCleanableDirtyRatio = double.Parse(Text("min.cleanable.dirty.ratio"), CultureInfo.InvariantCulture),
+            MinCompactionLagMs = Number("min.compaction.lag.ms"),
+            MaxCompactionLagMs = Number("max.compaction.lag.ms"),
+            DeleteRetentionMs = Number("delete.retention.ms"),
         };
     }
 }

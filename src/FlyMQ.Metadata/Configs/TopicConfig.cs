@@ -48,4 +48,12 @@ public sealed record TopicConfig
     public required int MinInsyncReplicas { get; init; }
 
     public bool UncleanLeaderElection { get; init; }
+
+    public double MinCleanableDirtyRatio { get; init; } = 0.5;
+
+    public long MinCompactionLagMs { get; init; }
+
+    public long MaxCompactionLagMs { get; init; } = long.MaxValue;
+
+    public long DeleteRetentionMs { get; init; } = 86_400_000;
 }

@@ -13,7 +13,7 @@ public static class TopicConfigs
         "topic",
         new ConfigKey("cleanup.policy", List, "delete", ListOf("compact", "delete"),
             "How old records are removed: 'delete' drops whole segments by age and size; 'compact' keeps the last record of every key "
-            + "(records without a key are refused). So far a compacted topic keeps all its records, unless it is __consumer_offsets.")
+            + "(records without a key are refused).")
             { BrokerSynonyms = [new("log.cleanup.policy")] },
         new ConfigKey("compression.gzip.level", Int, "-1", BetweenOr(1, 9, -1),
             "The gzip level when this topic recompresses with gzip; -1 is the codec's own default.") { BrokerSynonyms = [new("compression.gzip.level")] },
@@ -25,8 +25,8 @@ public static class TopicConfigs
         new ConfigKey("compression.zstd.level", Int, "3", Between(-131072, 22),
             "The zstd level when this topic recompresses with zstd.") { BrokerSynonyms = [new("compression.zstd.level")] },
         new ConfigKey("delete.retention.ms", Long, "86400000", AtLeast(0),
-            "How long a compacted topic keeps the marker of a deleted key, in milliseconds.")
-            { NoEffectYet = true, BrokerSynonyms = [new("log.cleaner.delete.retention.ms")] },
+            "How long a compacted topic keeps a tombstone after its first cleaning, in milliseconds. It stays longer while a replica has not cleaned past it.")
+            { BrokerSynonyms = [new("log.cleaner.delete.retention.ms")] },
         new ConfigKey("errors.deadletterqueue.group.enable", ConfigType.Boolean, "false", Any,
             "Whether share groups may use this topic as their dead-letter queue.") { NoEffectYet = true },
         new ConfigKey("file.delete.delay.ms", Long, "60000", AtLeast(0),
@@ -52,8 +52,8 @@ public static class TopicConfigs
             "With tiered storage: how long records stay on the broker, in milliseconds; -2 means as retention.ms says.")
             { NoEffectYet = true, BrokerSynonyms = [new("log.local.retention.ms")] },
         new ConfigKey("max.compaction.lag.ms", Long, "9223372036854775807", AtLeast(1),
-            "A record of a compacted topic is compacted at the latest this many milliseconds after it was written.")
-            { NoEffectYet = true, BrokerSynonyms = [new("log.cleaner.max.compaction.lag.ms")] },
+            "A compacted log is cleaned when an uncleaned record is this many milliseconds old, whatever its dirty ratio. Its last segment is closed for that.")
+            { BrokerSynonyms = [new("log.cleaner.max.compaction.lag.ms")] },
         new ConfigKey("max.decompressed.message.bytes", Int, "2147483639", Between(1, 2147483639),
             "The most bytes a batch may have after decompression, where the broker has to look into it.")
             { NoEffectYet = true, BrokerSynonyms = [new("max.decompressed.message.bytes")] },
@@ -71,10 +71,10 @@ public static class TopicConfigs
             { BrokerSynonyms = [new("log.message.timestamp.type")] },
         new ConfigKey("min.cleanable.dirty.ratio", ConfigType.Double, "0.5", Between(0, 1),
             "The share of a compacted log that has to be uncompacted before it is compacted again.")
-            { NoEffectYet = true, BrokerSynonyms = [new("log.cleaner.min.cleanable.ratio")] },
+            { BrokerSynonyms = [new("log.cleaner.min.cleanable.ratio")] },
         new ConfigKey("min.compaction.lag.ms", Long, "0", AtLeast(0),
             "A record of a compacted topic is left alone for at least this many milliseconds.")
-            { NoEffectYet = true, BrokerSynonyms = [new("log.cleaner.min.compaction.lag.ms")] },
+            { BrokerSynonyms = [new("log.cleaner.min.compaction.lag.ms")] },
         new ConfigKey("min.insync.replicas", Int, "1", AtLeast(1),
             "A produce with acks=all is refused with NOT_ENOUGH_REPLICAS while fewer replicas than this, and than the partition has, are in sync. So with one replica it refuses nothing.")
             { BrokerSynonyms = [new("min.insync.replicas")] },
@@ -93,7 +93,7 @@ public static class TopicConfigs
         new ConfigKey("remote.storage.enable", ConfigType.Boolean, "false", Form("false", v => v.Equals("false", StringComparison.OrdinalIgnoreCase), "Tiered storage is disabled in the broker"),
             "Tiered storage for this topic. FlyMQ has none, so only 'false' is accepted.") { NoEffectYet = true },
         new ConfigKey("retention.bytes", Long, "-1", Any,
-            "The oldest segments of a partition are deleted while it is larger than this many bytes; -1 for no bound. No effect yet if cleanup.policy includes compact.")
+            "The oldest segments of a partition are deleted while it is larger than this many bytes; -1 for no bound.")
             { BrokerSynonyms = [new("log.retention.bytes")] },
         new ConfigKey("retention.ms", Long, "604800000", AtLeast(-1),
             "A segment is deleted when its newest record is older than this many milliseconds; -1 keeps records for ever.")

@@ -54,7 +54,11 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
 
     public void OnAdvanced(Partition partition, int place)
     {
-        if (partition.Log.FenceReason is not null)
+        var cleanUpTo = partition.Log.CleanUpTo;
+        if (
+            partition.Log.FenceReason is not null
+            || (cleanUpTo > Offset.Zero && Find(partition.Id)?.Told.CleanUpTo != cleanUpTo)
+        )
         {
             NoteChanged(partition.Id);
         }
@@ -146,6 +150,7 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
 
         var isApplied = partition.AppendReplicated(entry.Told, records, said.Offset);
         entry.LeadersStart = said.Start;
+        partition.NoteCleanOnAll(entry.Epoch, said.CleanOnAll);
         if (!records.IsEmpty)
         {
             _appended.Add(partition);

@@ -71,6 +71,18 @@ internal sealed class InSyncReplicas
         return start;
     }
 
+    /// <summary>The least offset that a follower has cleaned up to, in sync or not. One that has not fetched counts as 0.</summary>
+    public Offset CleanOnFollowers()
+    {
+        var least = new Offset(long.MaxValue);
+        foreach (var follower in _followers)
+        {
+            least = Offset.Min(least, follower.CleanUpTo);
+        }
+
+        return least;
+    }
+
     /// <summary>Takes a later state of the same leader epoch.</summary>
     public void Update(ReplicaAssignment assignment)
     {
@@ -117,6 +129,7 @@ internal sealed class InSyncReplicas
         }
 
         follower.Flushed = follower.Start = Unknown;
+        follower.CleanUpTo = Offset.Zero;
         return true;
     }
 
@@ -125,6 +138,7 @@ internal sealed class InSyncReplicas
     public void Note(Follower follower, in ReplicaPosition position, bool mayJoin, ReadView view, long nowMs)
     {
         (follower.Flushed, follower.Start) = (Offset.Min(position.Flushed, position.End), position.Start);
+        follower.CleanUpTo = position.CleanUpTo;
         // Under load the high watermark is always a flush ahead of an outside follower, unless it waits for it.
         var isNear = follower.Flushed >= follower.EndAtLastFetch || HasCaughtUp(follower, view);
         follower.EndAtLastFetch = view.EndOffset;
@@ -208,6 +222,8 @@ internal sealed class InSyncReplicas
         public Offset Flushed { get; set; } = Unknown;
 
         public Offset Start { get; set; } = Unknown;
+
+        public Offset CleanUpTo { get; set; }
 
         public Offset EndAtLastFetch { get; set; } = new(long.MaxValue);
 

@@ -54,10 +54,18 @@ internal sealed class LogReader(IPartitionLog log)
             return nothing;
         }
 
+        var markersFrom = log.MarkersRemovedBelow;
         var read = log.Read(request.Offset, upTo, Math.Max(request.MaxBytes, 0), request.AtLeastOneBatch);
         if (read.Fault != LogFault.None)
         {
             return nothing with { Error = read.Fault.ToErrorCode() };
+        }
+
+        if (markersFrom != log.MarkersRemovedBelow)
+        {
+            // A consumer that is told of an aborted transaction without its marker drops the producer's later ones too.
+            read.Records?.Dispose();
+            return Read(view, request);
         }
 
         return nothing with
@@ -65,7 +73,7 @@ internal sealed class LogReader(IPartitionLog log)
             Records = read.Records,
             ReadsFiles = read.ReadsFiles,
             NextOffset = read.Records is null ? NoOffset : read.NextOffset,
-            Aborted = request.ReadCommitted && read.Records is not null ? view.Aborted.Between(request.Offset, read.NextOffset) : [],
+            Aborted = request.ReadCommitted && read.Records is not null ? view.Aborted.From(markersFrom).Between(request.Offset, read.NextOffset) : [],
         };
     }
 

@@ -47,19 +47,13 @@ internal static class BatchChecks
     /// <param name="batches">Whole ones, which were read for the offsets <paramref name="from"/> to <paramref name="upTo"/>.</param>
     public static string? FindGap(ReadOnlyMemory<byte> batches, Offset from, Offset upTo, Partition partition)
     {
+        from = Offset.Max(from, partition.Log.GapsBelow);
         for (var reader = new RecordBatchReader(batches); reader.MoveNext() && reader.Header.BaseOffset <= from; )
         {
-            from = reader.Header.NextOffset;
+            from = Offset.Max(from, reader.Header.NextOffset);
         }
 
-        return from < upTo && !MayHaveGaps(partition) ? $"the batch at offset {from} is missing" : null;
-    }
-
-    // In this order, so that a start or an end that rises meanwhile makes no whole log look damaged.
-    private static bool MayHaveGaps(Partition partition)
-    {
-        var (start, records, end) = (partition.Log.StartOffset, partition.Log.RecordCount, partition.Log.EndOffset);
-        return partition.Rules.Compact && records < end - start;
+        return from < upTo ? $"the batch at offset {from} is missing" : null;
     }
 
     // In this order, because the epochs of deleted records are forgotten after the start has risen.
@@ -86,6 +80,11 @@ internal sealed class RecordsCopier : IBufferWriter<byte>
                 ? BatchChecks.FindFault(destination, from, partition.Log)
                     ?? BatchChecks.FindGap(destination, from, read.NextOffset, partition)
                 : null;
+        }
+        catch (RecordsGoneException e)
+        {
+            // The cleaner has replaced a segment whose file could not be kept open. The next read finds the new one.
+            throw new TooManyOpenFilesException(e.Message, e);
         }
         catch (IOException e) when (e is not StorageShortageException)
         {

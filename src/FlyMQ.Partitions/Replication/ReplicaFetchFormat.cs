@@ -61,7 +61,10 @@ public readonly record struct ReplicaPosition(
     LeaderEpoch LastEpoch = default
 )
 {
-    public const int Size = 53;
+    public const int Size = 61;
+
+    /// <summary>How far it has cleaned a compacted log.</summary>
+    public Offset CleanUpTo { get; init; }
 
     public static ReplicaPosition Read(ReadOnlySpan<byte> bytes) =>
         new(
@@ -72,7 +75,10 @@ public readonly record struct ReplicaPosition(
             new Offset(BinaryPrimitives.ReadInt64LittleEndian(bytes[33..])),
             new Offset(BinaryPrimitives.ReadInt64LittleEndian(bytes[41..])),
             new LeaderEpoch(BinaryPrimitives.ReadInt32LittleEndian(bytes[49..]))
-        );
+        )
+        {
+            CleanUpTo = new Offset(BinaryPrimitives.ReadInt64LittleEndian(bytes[53..])),
+        };
 
     public void Write(IBufferWriter<byte> writer)
     {
@@ -85,6 +91,7 @@ public readonly record struct ReplicaPosition(
         BinaryPrimitives.WriteInt64LittleEndian(bytes[33..], Flushed.Value);
         BinaryPrimitives.WriteInt64LittleEndian(bytes[41..], End.Value);
         BinaryPrimitives.WriteInt32LittleEndian(bytes[49..], LastEpoch.Value);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes[53..], CleanUpTo.Value);
         writer.Advance(Size);
     }
 }
@@ -120,7 +127,10 @@ public readonly record struct ReplicaAnswer(
     int Length = 0
 )
 {
-    public const int Size = 49;
+    public const int Size = 57;
+
+    /// <summary>How far every assigned replica has cleaned a compacted log.</summary>
+    public Offset CleanOnAll { get; init; }
 
     public static ReplicaAnswer Read(ReadOnlySpan<byte> bytes) =>
         new(
@@ -131,7 +141,10 @@ public readonly record struct ReplicaAnswer(
             new Offset(BinaryPrimitives.ReadInt64LittleEndian(bytes[33..])),
             new LeaderEpoch(BinaryPrimitives.ReadInt32LittleEndian(bytes[41..])),
             BinaryPrimitives.ReadInt32LittleEndian(bytes[45..])
-        );
+        )
+        {
+            CleanOnAll = new Offset(BinaryPrimitives.ReadInt64LittleEndian(bytes[49..])),
+        };
 
     public void Write(Span<byte> bytes)
     {
@@ -143,6 +156,7 @@ public readonly record struct ReplicaAnswer(
         BinaryPrimitives.WriteInt64LittleEndian(bytes[33..], Start.Value);
         BinaryPrimitives.WriteInt32LittleEndian(bytes[41..], Epoch.Value);
         BinaryPrimitives.WriteInt32LittleEndian(bytes[45..], Length);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes[49..], CleanOnAll.Value);
     }
 
     public void Write(IBufferWriter<byte> writer)

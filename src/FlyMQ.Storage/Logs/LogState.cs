@@ -1,4 +1,5 @@
 using FlyMQ.Records;
+using FlyMQ.Storage.Compaction;
 using FlyMQ.Storage.Journal;
 using FlyMQ.Storage.Recovery;
 using FlyMQ.Storage.Segments;
@@ -48,6 +49,8 @@ internal sealed class LogState
     public NextSegment NextSegment { get; }
 
     public RecordTally Records { get; }
+
+    public CleanerState Cleaner { get; } = new();
 
     /// <summary>The log has left the store. Its files may have another name, or none.</summary>
     public bool IsDeleted { get; set; }
@@ -117,6 +120,8 @@ internal sealed class LogState
         EndOffset = FlushedOffset = TailStartOffset = checkpoint.RecoveryPoint;
         HighWatermark = Offset.Min(checkpoint.HighWatermark, EndOffset);
         Records.Restore(checkpoint.Notes);
+        Cleaner.Progress = checkpoint.Cleaner ?? CleanerProgress.None;
+        Cleaner.Checkpointed(checkpoint.SegmentBase, Offset.Zero);
         var last = segments.Length > 0 ? segments[^1] : null;
         NextSegment.Restore(last?.BaseOffset ?? EndOffset, last?.Size ?? 0, checkpoint.SegmentFirstTimestampMs);
         last?.FirstTimestampMs = checkpoint.SegmentFirstTimestampMs;
@@ -163,6 +168,11 @@ internal sealed class LogState
             if (starts)
             {
                 NextSegment.Begin(NextSegment.BaseAfter(EndOffset, baseOffset));
+            }
+
+            if (baseOffset > EndOffset)
+            {
+                Cleaner.Progress = Cleaner.Progress with { GapsBelow = Offset.Max(Cleaner.Progress.GapsBelow, baseOffset) };
             }
 
             NextSegment.Add(size, timestampMs);

@@ -25,6 +25,7 @@ internal sealed class LogTruncation(PartitionLog log)
     /// <summary>Cuts the log in memory.</summary>
     public CutFiles Begin(Offset offset)
     {
+        _state.Cleaner.NoteTruncation();
         log.Settled.Settle();
         lock (_state.Gate)
         {
@@ -51,6 +52,8 @@ internal sealed class LogTruncation(PartitionLog log)
         {
             var end = _state.EndOffset;
             _state.Epochs.TruncateTo(end);
+            _state.Cleaner.Progress = _state.Cleaner.Progress.CutTo(end);
+            _state.Cleaner.NoteTruncation();
             _state.FlushedOffset = Offset.Min(_state.FlushedOffset, end);
             _state.HighWatermark = Offset.Min(_state.HighWatermark, end);
             if (_state.Tail.Count == 0)

@@ -30,11 +30,14 @@ internal sealed class NextSegment(TopicIdPartition id)
     /// <param name="timestampMs">The time of the batch that retention goes by.</param>
     /// <param name="onlyBySize">There are enough small segments.</param>
     public bool IsDue(LogConfig config, int size, Offset next, long timestampMs, bool onlyBySize) =>
-        _bytes > 0
-        && (_isEnded
-            || _bytes + size > config.SegmentBytes
-            || next - BaseOffset > int.MaxValue
-            || (!onlyBySize && (IsIndexFull(config) || IsBeyondSegmentTime(config, timestampMs))));
+        next - BaseOffset > int.MaxValue
+        || (_bytes > 0
+            && (_isEnded
+                || _bytes + size > config.SegmentBytes
+                || (!onlyBySize && (IsIndexFull(config) || IsBeyondSegmentTime(config, timestampMs)))));
+
+    /// <summary>True if the segment's first batch is from a time or before, ms since 1970.</summary>
+    public bool HasBatchSince(long timeMs) => _bytes > 0 && _firstTimestampMs >= 0 && _firstTimestampMs <= timeMs;
 
     /// <summary>New batches belong to a segment without any.</summary>
     public void Begin(Offset baseOffset) => Restore(baseOffset, bytes: 0, firstTimestampMs: -1);

@@ -1,5 +1,6 @@
 using System.Buffers;
 using FlyMQ.Records;
+using FlyMQ.Storage.Compaction;
 using FlyMQ.Storage.Recovery;
 using FlyMQ.Storage.Retention;
 using FlyMQ.Storage.Segments;
@@ -173,9 +174,39 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
             Entries: last?.SavedEntries ?? default,
             SegmentFirstTimestampMs: firstTimestampMs,
             NoProducersBelow: Offset.Min(snapshots.NoneBelow, recoveryPoint),
-            Notes: [.. segments.Select(s => new SegmentNote(s.BaseOffset, s.Records.IsExact ? s.Records.Value : -1, s.UntimedAppendMs, s.NotedMaxTimestampMs))],
+            Notes: [.. segments.Select(NoteOf)],
             Samples: last?.TakeIndexSamples() ?? [],
-            Producers: snapshots.Inline.Settled);
+            Producers: snapshots.Inline.Settled,
+            Cleaner: state.Cleaner.Progress == CleanerProgress.None ? null : state.Cleaner.Progress);
+    }
+
+    public static SegmentNote NoteOf(Segment s) => new(s.BaseOffset, s.Records.IsExact ? s.Records.Value : -1, s.UntimedAppendMs, s.NotedMaxTimestampMs);
+
+    /// <summary>True if the segment that takes new batches has had one since a time, ms since 1970. Any thread.</summary>
+    public bool HasOpenSegmentSince(long timeMs)
+    {
+        lock (state.Gate)
+        {
+            return state.NextSegment.HasBatchSince(timeMs);
+        }
+    }
+
+    /// <summary>Ends the last segment, so that it can be cleaned. A quiet log begins an empty one.</summary>
+    public void CloseSegment()
+    {
+        lock (state.Gate)
+        {
+            if (log.FenceReason is not null || state.Tail.Count > 0 || state.Segments is not [.., { Size: > 0 }])
+            {
+                state.NextSegment.End();
+                return;
+            }
+
+            state.ReplaceSegments(state.Segments.Length, 0, Segment.Create(log.Files, state.EndOffset));
+            state.NextSegment.Begin(state.EndOffset);
+        }
+
+        log.Listener?.OnSnapshotNeeded();
     }
 
     /// <summary>The entries of a segment's indexes that are on disk for sure.</summary>
@@ -189,6 +220,7 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
     {
         var start = flush.Checkpoint.StartOffset;
         log.RaiseStart(start);
+        state.Cleaner.Checkpointed(flush.Checkpoint.SegmentBase, Offset.Max(flush.TrustedSnapshot, flush.Checkpoint.NoProducersBelow));
         if (flush.TrustsSnapshots)
         {
             snapshots.NoteFlushed(flush.UnflushedSnapshots);
@@ -418,17 +450,22 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
     private Segment StartSegment(Offset firstBatch)
     {
         // A piece that could not be written is tried again, and so is its segment.
-        if (state.Segments is [.., { Size: 0 } begun])
+        var baseOffset = NextSegment.BaseAfter(state.TailStartOffset, firstBatch);
+        var begun = state.Segments is [.., { Size: 0 } empty] ? empty : null;
+        if (begun?.BaseOffset >= baseOffset || (begun is not null && baseOffset == state.TailStartOffset))
         {
             return begun;
         }
 
-        var segment = Segment.Create(log.Files, NextSegment.BaseAfter(state.TailStartOffset, firstBatch));
+        // An empty segment gives way if the batch follows a gap that is too wide for its indexes.
+        var segment = Segment.Create(log.Files, baseOffset);
+        var replaced = begun is null ? 0 : 1;
         lock (state.Gate)
         {
-            state.ReplaceSegments(state.Segments.Length, 0, segment);
+            state.ReplaceSegments(state.Segments.Length - replaced, replaced, segment);
         }
 
+        begun?.Unlink();
         return segment;
     }
 }

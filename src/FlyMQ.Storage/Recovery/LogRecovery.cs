@@ -1,6 +1,7 @@
 using System.Globalization;
 using FlyMQ.Records;
 using FlyMQ.Files;
+using FlyMQ.Storage.Compaction;
 using FlyMQ.Storage.Journal;
 using FlyMQ.Storage.Segments;
 
@@ -24,7 +25,13 @@ internal static class LogRecovery
         var found = new List<(Offset Base, long Length)>();
         var snapshots = new List<Offset>();
         var hasEpochs = false;
-        foreach (var entry in files.List(paths.Folder))
+        var entries = files.List(paths.Folder);
+        if (SwapFile.Recover(paths, entries, checkpoint) is { } swapped)
+        {
+            (checkpoint, entries) = (swapped, files.List(paths.Folder));
+        }
+
+        foreach (var entry in entries)
         {
             if (LogFileNames.TryParse(entry.Name, LogFileNames.Log, out var baseOffset))
             {

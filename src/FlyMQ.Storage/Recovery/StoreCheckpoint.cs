@@ -3,13 +3,14 @@ using System.Globalization;
 using System.Text;
 using FlyMQ.Records;
 using FlyMQ.Files;
+using FlyMQ.Storage.Compaction;
 using FlyMQ.Storage.Segments;
 
 namespace FlyMQ.Storage.Recovery;
 
 /// <summary>
 /// The record of what is on disk in segments: one file, replaced whole (<c>log-checkpoint</c>). Everything up to journal record <see cref="CoveredSequence"/>
-/// is settled and flushed; a replay begins with the journal file of <see cref="Generation"/>. Text: a line per log, a line per fence and per inline snapshot, a checksum.
+/// is settled and flushed; a replay begins with the journal file of <see cref="Generation"/>. Text: a line per log, a line per fence, inline snapshot and cleaned log, a checksum.
 /// </summary>
 /// <param name="Fences">
 /// The reasons why logs are out of service for good: records from the journal could not be appended to their segments. The journal does not keep these records, so without
@@ -19,7 +20,7 @@ internal sealed record StoreCheckpoint(
     long CoveredSequence, long Generation, IReadOnlyDictionary<TopicIdPartition, LogCheckpoint> Logs, IReadOnlyDictionary<TopicIdPartition, string> Fences)
 {
     public const string FileName = "log-checkpoint", CleanShutdown = "clean-shutdown";
-    private const string Version = "flymq-log-checkpoint 1", Fenced = "fenced ", Producers = "producers ";
+    private const string Version = "flymq-log-checkpoint 1", Fenced = "fenced ", Producers = "producers ", Cleaned = "cleaned ";
     private const int CrcLine = 9;
 
     public static readonly StoreCheckpoint None = new(0, 1, new Dictionary<TopicIdPartition, LogCheckpoint>(), new Dictionary<TopicIdPartition, string>());
@@ -62,6 +63,11 @@ internal sealed record StoreCheckpoint(
             if (log.Producers is { } snapshot)
             {
                 text.Append(CultureInfo.InvariantCulture, $"{Producers}{id.TopicId:N} {id.Partition} {snapshot.Offset} {Convert.ToBase64String(snapshot.Bytes)}\n");
+            }
+
+            if (log.Cleaner is { } cleaner)
+            {
+                text.Append(CultureInfo.InvariantCulture, $"{Cleaned}{id.TopicId:N} {id.Partition} {string.Join(':', cleaner.ToNumbers())}\n");
             }
         }
 
@@ -136,6 +142,11 @@ internal sealed record StoreCheckpoint(
             logs[id] = logs[id] with { Producers = new InlineSnapshot(new Offset(long.Parse(parts[2], CultureInfo.InvariantCulture)), Convert.FromBase64String(parts[3])) };
         }
 
+        foreach (var parts in LinesOf(Cleaned, fields: 3))
+        {
+            logs[IdIn(parts)] = logs[IdIn(parts)] with { Cleaner = CleanerProgress.From(ItemsIn(parts[2]).First()) };
+        }
+
         var fences = LinesOf(Fenced, fields: 3).ToDictionary(IdIn, parts => parts[2]);
         return new StoreCheckpoint(long.Parse(head[0], CultureInfo.InvariantCulture), long.Parse(head[1], CultureInfo.InvariantCulture), logs, fences);
 
@@ -157,9 +168,11 @@ internal sealed record StoreCheckpoint(
 /// </param>
 /// <param name="Samples">Some of the last segment's index entries after <paramref name="Entries"/>.</param>
 /// <param name="Producers">A snapshot at or below <paramref name="RecoveryPoint"/> that is newer than the log's snapshot files; null when there is none.</param>
+/// <param name="Cleaner">Null for a log that was never cleaned and has no gaps.</param>
 internal readonly record struct LogCheckpoint(
     Offset StartOffset, Offset HighWatermark, Offset RecoveryPoint, Offset SegmentBase, long SegmentBytes, IndexEntries Entries,
-    long SegmentFirstTimestampMs, Offset NoProducersBelow, IReadOnlyList<SegmentNote> Notes, IReadOnlyList<IndexSample> Samples, InlineSnapshot? Producers)
+    long SegmentFirstTimestampMs, Offset NoProducersBelow, IReadOnlyList<SegmentNote> Notes, IReadOnlyList<IndexSample> Samples, InlineSnapshot? Producers,
+    CleanerProgress? Cleaner = null)
 {
     public static readonly LogCheckpoint Empty = new(Offset.Zero, Offset.Zero, Offset.Zero, Offset.Zero, 0, default, -1, Offset.Zero, [], [], null);
 

@@ -149,17 +149,24 @@ internal sealed class Segment
     {
         if (Volatile.Read(ref _references) > 1)
         {
-            try
-            {
-                _log.KeepIfRoom();
-            }
-            catch (IOException)
-            {
-                // They learn it from their next read.
-            }
+            TryKeepOpen();
         }
 
         Volatile.Write(ref _unlinked, true);
+    }
+
+    /// <summary>Keeps the log file open until the last reference goes. False if there is no handle for that.</summary>
+    public bool TryKeepOpen()
+    {
+        try
+        {
+            _log.KeepIfRoom();
+            return _log.IsKept;
+        }
+        catch (IOException)
+        {
+            return false;
+        }
     }
 
     private void DeleteFiles()

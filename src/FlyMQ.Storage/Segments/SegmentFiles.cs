@@ -72,6 +72,25 @@ internal sealed class SegmentFiles(IFiles files, string folder, OpenLogFiles log
         }
     }
 
+    /// <summary>Creates an empty file in the folder, in place of any that has the name. Any thread.</summary>
+    public IFile CreateNamed(string name)
+    {
+        lock (_naming)
+        {
+            Delete(Path.Combine(Folder, name));
+            return files.Open(Path.Combine(Folder, name), FileOpenMode.CreateNew);
+        }
+    }
+
+    /// <summary>Deletes a file of the folder. Any thread.</summary>
+    public void DeleteNamed(string name)
+    {
+        lock (_naming)
+        {
+            Delete(Path.Combine(Folder, name));
+        }
+    }
+
     /// <summary>Gives the folder another name. Files that are open stay open.</summary>
     /// <exception cref="IOException">The folder has kept its name.</exception>
     public void Rename(string newFolder)

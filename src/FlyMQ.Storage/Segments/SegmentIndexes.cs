@@ -109,7 +109,7 @@ internal sealed class SegmentIndexes
         TimeEntry? found = null;
         if (ends is null || !ends.Times.TryFind(timestampMs, IsOlder, out found))
         {
-            if (TimeFile.ReadAround(ends?.Times.First, timestampMs, IsOlder) is { } piece)
+            if (TimeFile.ReadAround(ends?.Times.First, timestampMs, IsOlder) is { } piece && !_segment.IsUnlinked)
             {
                 found = piece.LastWhile(timestampMs, IsOlder);
             }
@@ -354,7 +354,8 @@ internal sealed class SegmentIndexes
 
         var cuts = Cuts;
         var claimed = 0;
-        if (OffsetFile.ReadAround(ends?.Offsets.First, wanted, isBelow) is { } piece)
+        // After the read: the file may be that of a cleaned segment by now, whose first entries are the same.
+        if (OffsetFile.ReadAround(ends?.Offsets.First, wanted, isBelow) is { } piece && !_segment.IsUnlinked)
         {
             if (piece.LastWhile(wanted, isBelow) is not { } entry)
             {

@@ -259,7 +259,8 @@ internal sealed class Settler : IDisposable
         var interval = _options.SettleInterval;
         for (var waited = interval; !_wake.Wait(interval); waited += interval)
         {
-            if (!_queue.IsEmpty || _store.Journal.IsHeld || waited >= _options.IdleInterval || waited >= _retentionInterval)
+            if (!_queue.IsEmpty || _store.Journal.IsHeld || waited >= _options.IdleInterval || waited >= _retentionInterval
+                || waited.TotalMilliseconds >= _store.Cleaner.Options.BackoffMs)
             {
                 return false;
             }
@@ -327,6 +328,7 @@ internal sealed class Settler : IDisposable
             job.RunIfDue();
         }
 
+        _checkpointWanted |= _store.Cleaner.TakeTurn(isCheckpointAhead: _checkpointWanted || _checkpoints.IsUnderWay);
         if (WantsCheckpoint)
         {
             StartCheckpoint();

@@ -2,6 +2,7 @@ using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Records;
+using FlyMQ.Storage.Compaction;
 
 namespace FlyMQ.Broker.Tests.Topics;
 
@@ -31,16 +32,22 @@ public sealed class TopicConfigMappingTests
         Assert.Equal((codec, level), (rules.Compression, rules.CompressionLevel));
     }
 
-    /// <summary>Updates of one key pushed the only values of a hundred others out of the log. Kafka kept them, because it had compacted the updates.</summary>
     [Theory]
-    [InlineData("delete", 1000)]
-    [InlineData("compact,delete", -1)]
-    public void A_topic_that_should_be_compacted_loses_records_by_age_only(string policy, long retentionBytes)
+    [InlineData("delete", false, true, false)]
+    [InlineData("compact", false, false, true)]
+    [InlineData("compact,delete", false, true, true)]
+    [InlineData("compact", true, false, false)]
+    public void The_policy_chooses_retention_and_the_cleaner(string policy, bool isInternal, bool deletes, bool isCleaned)
     {
-        var defaults = new Dictionary<string, string> { ["log.cleanup.policy"] = policy, ["log.retention.bytes"] = "1000", ["log.retention.ms"] = "5000" };
+        var defaults = new Dictionary<string, string>
+        {
+            ["log.cleanup.policy"] = policy, ["log.retention.bytes"] = "1000", ["log.retention.ms"] = "5000", ["log.cleaner.min.cleanable.ratio"] = "0.25",
+            ["log.cleaner.min.compaction.lag.ms"] = "1", ["log.cleaner.max.compaction.lag.ms"] = "2", ["log.cleaner.delete.retention.ms"] = "3",
+        };
 
-        var log = TopicConfigMapping.LogConfigOf(new ConfigResolver(1, defaults).TopicConfig(ClusterImage.Empty, null), isInternal: false);
+        var log = TopicConfigMapping.LogConfigOf(new ConfigResolver(1, defaults).TopicConfig(ClusterImage.Empty, null), isInternal);
 
-        Assert.Equal((true, 5000, retentionBytes), (log.Delete, log.RetentionMs, log.RetentionBytes));
+        Assert.Equal((deletes, 5000, 1000), (log.Delete, log.RetentionMs, log.RetentionBytes));
+        Assert.Equal(isCleaned ? new CompactionConfig { MinDirtyRatio = 0.25, MinLagMs = 1, MaxLagMs = 2, DeleteRetentionMs = 3 } : null, log.Compaction);
     }
 }

@@ -25,6 +25,8 @@ public sealed class KafkaNamesTests
                 ["inter.broker.listener.name"] = "CLIENTS",
                 ["listener.security.protocol.map"] = "CLIENTS:PLAINTEXT",
                 ["listeners"] = "CLIENTS://localhost:9092",
+                ["log.cleaner.backoff.ms"] = "5000",
+                ["log.cleaner.io.max.bytes.per.second"] = "0",
                 ["log.dir"] = "/var/lib/flymq",
                 ["log.dirs"] = "/var/lib/flymq",
                 ["node.id"] = "1",

@@ -1,0 +1,140 @@
+using FlyMQ.Records;
+
+namespace FlyMQ.Storage.Compaction;
+
+/// <summary>Decides what stays of each batch of a log, in the order of their offsets. It has no file and no clock.</summary>
+/// <param name="keys">The last offsets of the keys below <see cref="CleaningRules.UpTo"/>.</param>
+internal sealed class BatchCleaner(
+    CleaningRules rules,
+    KeyMap keys,
+    TransactionOutcomes transactions,
+    KnownProducers producers
+) : IDisposable
+{
+    private readonly BatchThinner _thinner = new();
+    private readonly List<Range> _kept = [];
+
+    // The producers whose current transaction keeps a record, and so needs its marker.
+    private readonly SortedSet<long> _withRecords = [];
+    private LeaderEpoch? _epoch;
+
+    /// <summary>What the tombstones and markers that have stayed so far wait for.</summary>
+    public PendingRemovals Removals { get; private set; } = PendingRemovals.None;
+
+    /// <summary>The offset after the last marker that was removed.</summary>
+    public Offset MarkersRemovedBelow { get; private set; }
+
+    /// <param name="endsSegment">The batch stays even without records, so that readers reach the segment's end.</param>
+    /// <returns>The same memory, nothing, or a new batch that is valid until the next call.</returns>
+    /// <exception cref="CorruptRecordException"/>
+    public ReadOnlyMemory<byte> Clean(ReadOnlyMemory<byte> batch, in RecordBatchHeader header, bool endsSegment)
+    {
+        // A follower learns from the batches where each leader epoch begins, and cuts its log by that.
+        var stays = endsSegment || header.LeaderEpoch != _epoch;
+        _epoch = header.LeaderEpoch;
+        if (header.BaseOffset >= rules.UpTo)
+        {
+            return batch;
+        }
+
+        if (header.IsControl)
+        {
+            return CleanMarker(batch, header, stays);
+        }
+
+        if (header.RecordCount > 0 && !transactions.IsAborted(header) && CleanRecords(batch, header) is { } rest)
+        {
+            if (header.IsTransactional)
+            {
+                _withRecords.Add(header.ProducerId);
+            }
+
+            return rest;
+        }
+
+        return !stays && !producers.Remembers(header) ? default
+            : header is { RecordCount: 0, IsTransactional: false } ? batch
+            : _thinner.Empty(header);
+    }
+
+    public void Dispose() => _thinner.Dispose();
+
+    private ReadOnlyMemory<byte>? CleanRecords(ReadOnlyMemory<byte> batch, in RecordBatchHeader header)
+    {
+        using var opened = OpenedBatch.Open(batch, header, rules.MaxOpenedBytes);
+        var (dropsTombstones, hasTombstone, maxTimestampMs) = (HasExpired(header), false, -1L);
+        var records = opened.Records;
+        _kept.Clear();
+        for (var start = 0; records.MoveNext(); start = records.Position)
+        {
+            var record = records.Current;
+            // A record without a key was written before the topic was compacted. Nothing can replace it.
+            if (
+                record.IsKeyNull
+                || !(keys.HasLater(record.Key, record.Offset) || (record.IsValueNull && dropsTombstones))
+            )
+            {
+                _kept.Add(start..records.Position);
+                hasTombstone |= record.IsValueNull && !record.IsKeyNull;
+                maxTimestampMs = Math.Max(maxTimestampMs, record.TimestampMs);
+            }
+        }
+
+        if (_kept.Count == 0)
+        {
+            return null;
+        }
+
+        var horizonMs = hasTombstone && header.NextOffset <= rules.UpTo ? AwaitRemoval(header) : null;
+        return _kept.Count == header.RecordCount && horizonMs is null
+            ? batch
+            : _thinner.Thin(header with { MaxTimestamp = maxTimestampMs }, opened.RecordBytes.Span, _kept, horizonMs);
+    }
+
+    private ReadOnlyMemory<byte> CleanMarker(ReadOnlyMemory<byte> batch, in RecordBatchHeader header, bool stays)
+    {
+        if (TransactionMarkers.TypeOf(batch.Span, header) is null || _withRecords.Remove(header.ProducerId))
+        {
+            return batch;
+        }
+
+        if (!HasExpired(header))
+        {
+            return AwaitRemoval(header) is { } horizonMs && header.RecordCount == 1
+                ? _thinner.Thin(header, batch.Span[RecordBatchHeader.Size..], [Range.All], horizonMs)
+                : batch;
+        }
+
+        // A start from an older snapshot would find the transaction open, and wait for this marker for ever.
+        if (stays || header.NextOffset > rules.SnapshotAt || producers.NeedsMarker(header))
+        {
+            return batch;
+        }
+
+        MarkersRemovedBelow = header.NextOffset;
+        return default;
+    }
+
+    private bool HasExpired(in RecordBatchHeader header) =>
+        header.HasDeleteHorizon && header.BaseTimestamp <= rules.NowMs && header.NextOffset <= rules.CleanOnAll;
+
+    /// <returns>The delete horizon that the batch has to get (KIP-534); null if it has one.</returns>
+    private long? AwaitRemoval(in RecordBatchHeader header)
+    {
+        var horizonMs = header.HasDeleteHorizon
+            ? header.BaseTimestamp
+            : long.CreateSaturating((Int128)rules.NowMs + rules.DeleteRetentionMs);
+        Removals = Removals.And(
+            horizonMs > rules.NowMs
+                ? PendingRemovals.None with
+                {
+                    AtMs = horizonMs,
+                }
+                : PendingRemovals.None with
+                {
+                    OnceClean = header.NextOffset,
+                }
+        );
+        return header.HasDeleteHorizon ? null : horizonMs;
+    }
+}

@@ -1,0 +1,36 @@
+using FlyMQ.Records;
+
+namespace FlyMQ.Storage.Compaction;
+
+/// <summary>The cleaner's durable state of one log. The checkpoint has it, and so has a newer <see cref="SwapFile"/>.</summary>
+/// <param name="Swaps">How often segments were replaced.</param>
+/// <param name="CleanUpTo">Below it, no key has two records and no record is aborted.</param>
+/// <param name="GapsBelow">Offsets below it may have no batch.</param>
+/// <param name="MarkersRemovedBelow">The offset after the last marker that was removed.</param>
+/// <param name="Removals">When a pass could remove the next tombstone or marker.</param>
+internal sealed record CleanerProgress(
+    long Swaps,
+    Offset CleanUpTo,
+    Offset GapsBelow,
+    Offset MarkersRemovedBelow,
+    PendingRemovals Removals
+)
+{
+    public const int Numbers = 6;
+
+    public static readonly CleanerProgress None = new(0, Offset.Zero, Offset.Zero, Offset.Zero, PendingRemovals.None);
+
+    public static CleanerProgress From(ReadOnlySpan<long> numbers) =>
+        new(numbers[0], new(numbers[1]), new(numbers[2]), new(numbers[3]), new(numbers[4], new(numbers[5])));
+
+    public long[] ToNumbers() =>
+        [Swaps, CleanUpTo.Value, GapsBelow.Value, MarkersRemovedBelow.Value, Removals.AtMs, Removals.OnceClean.Value];
+
+    /// <summary>The state after a truncation. Other records will have the offsets from there on.</summary>
+    public CleanerProgress CutTo(Offset end) =>
+        this with
+        {
+            CleanUpTo = Offset.Min(CleanUpTo, end),
+            MarkersRemovedBelow = Offset.Min(MarkersRemovedBelow, end),
+        };
+}

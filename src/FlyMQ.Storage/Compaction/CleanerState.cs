@@ -1,0 +1,52 @@
+using FlyMQ.Records;
+
+namespace FlyMQ.Storage.Compaction;
+
+/// <summary>The cleaner's part of one log. Any thread may read it; each member says who writes.</summary>
+internal sealed class CleanerState
+{
+    private volatile CleanerProgress _progress = CleanerProgress.None;
+    private volatile CleaningFigures _figures = new();
+    private long _checkpointedBelow;
+    private long _snapshotAt;
+    private int _truncations;
+
+    /// <summary>Replaced under the log's gate.</summary>
+    public CleanerProgress Progress
+    {
+        get => _progress;
+        set => _progress = value;
+    }
+
+    /// <summary>Replaced by the cleaner.</summary>
+    public CleaningFigures Figures
+    {
+        get => _figures;
+        set => _figures = value;
+    }
+
+    /// <summary>The base of the last segment in the checkpoint on disk. No replay writes to the segments before it.</summary>
+    public Offset CheckpointedBelow => new(Volatile.Read(ref _checkpointedBelow));
+
+    /// <summary>A start needs no batch below this offset to know the producers.</summary>
+    public Offset SnapshotAt => new(Volatile.Read(ref _snapshotAt));
+
+    /// <summary>A pass is void if this has changed since it was planned.</summary>
+    public int Truncations => Volatile.Read(ref _truncations);
+
+    /// <summary>The cleaner's. Where the last pass would have ended if its memory had been enough.</summary>
+    public Offset Goal { get; set; }
+
+    /// <summary>The cleaner's. The timestamp of the last failure.</summary>
+    public long? FailedAt { get; set; }
+
+    /// <summary>Called by the settler, and at start.</summary>
+    public void Checkpointed(Offset lastSegment, Offset snapshot)
+    {
+        Volatile.Write(ref _checkpointedBelow, lastSegment.Value);
+        Volatile.Write(ref _snapshotAt, snapshot.Value);
+    }
+
+    /// <summary>Called by the settler before it cuts the log, and again afterwards: a pass may be planned in between.</summary>
+    public void NoteTruncation() => Interlocked.Increment(ref _truncations);
+}

@@ -1,0 +1,11 @@
+using FlyMQ.Records;
+
+namespace FlyMQ.Storage.Compaction;
+
+/// <summary>How far a partition lets its log be cleaned.</summary>
+/// <param name="LastStableOffset">Nothing at or above it is removed, or replaces an older record.</param>
+/// <param name="HighWatermark">Markers below it tell which transactions were aborted.</param>
+/// <param name="CleanOnOthers">
+/// The least <see cref="IPartitionLog.CleanUpTo"/> of the other replicas. Tombstones and markers from there on stay.
+/// </param>
+public readonly record struct CleaningLimits(Offset LastStableOffset, Offset HighWatermark, Offset CleanOnOthers);

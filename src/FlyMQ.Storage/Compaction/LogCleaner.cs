@@ -1,0 +1,266 @@
+using System.Collections.Concurrent;
+using FlyMQ.Files;
+using FlyMQ.Records;
+
+namespace FlyMQ.Storage.Compaction;
+
+/// <summary>
+/// Chooses the compacted logs that need a pass, and cleans them one after the other. It works on a thread that the
+/// settler starts, and that ends when nothing is left. In simulations the test calls <see cref="CleanOnce()"/>.
+/// </summary>
+internal sealed class LogCleaner(
+    LogStore store,
+    ConcurrentDictionary<TopicIdPartition, PartitionLog> logs,
+    LogStoreOptions options
+) : IDisposable
+{
+    /// <summary>A failure seldom passes quickly, and each attempt reads the log again.</summary>
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMinutes(1);
+
+    private readonly Lock _starting = new();
+    private readonly ManualResetEventSlim _stopping = new();
+    private Task _thread = Task.CompletedTask;
+    private long _lastLook = store.Time.GetTimestamp();
+    private volatile bool _wantsCheckpoint;
+    private bool _awaitsCheckpoint;
+
+    public CleanerOptions Options => options.CleanerNow?.Invoke() ?? options.Cleaner;
+
+    private long NowMs => store.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>Called by the settler in each turn. Starts the thread when the backoff or an awaited checkpoint is over.</summary>
+    /// <param name="isCheckpointAhead">A checkpoint is wanted or under way.</param>
+    /// <returns>True if the cleaner needs a checkpoint, because it may touch only segments that one covers.</returns>
+    public bool TakeTurn(bool isCheckpointAhead)
+    {
+        if (_wantsCheckpoint && !_awaitsCheckpoint && !isCheckpointAhead)
+        {
+            (_wantsCheckpoint, _awaitsCheckpoint) = (false, true);
+            return true;
+        }
+
+        var followsCheckpoint = _awaitsCheckpoint && !isCheckpointAhead;
+        var isDue = followsCheckpoint || store.Time.GetElapsedTime(_lastLook).TotalMilliseconds >= Options.BackoffMs;
+        lock (_starting)
+        {
+            if (isDue && _thread.IsCompleted && !_stopping.IsSet)
+            {
+                (_lastLook, _awaitsCheckpoint) = (store.Time.GetTimestamp(), false);
+                if (logs.Any(log => log.Value.Config.Compaction is not null))
+                {
+                    _thread = store.OnOwnThreadAsync(() => Run(mayAskForCheckpoint: !followsCheckpoint));
+                }
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Gives each log that needs it one pass, the dirtiest first.</summary>
+    /// <returns>False when no pass was made.</returns>
+    /// <exception cref="OperationCanceledException">The store closes.</exception>
+    public bool CleanOnce() => CleanOnce(out _);
+
+    /// <summary>Returns when the thread has ended. The settler must still run, because the thread may wait for it.</summary>
+    public void Stop()
+    {
+        lock (_starting)
+        {
+            _stopping.Set();
+        }
+
+        _thread.GetAwaiter().GetResult();
+    }
+
+    public void Dispose() => _stopping.Dispose();
+
+    private void Run(bool mayAskForCheckpoint)
+    {
+        try
+        {
+            for (var goesOn = true; goesOn; )
+            {
+                goesOn = CleanOnce(out var needsCheckpoint);
+                // Once for each backoff, or a busy log with small segments would cause one checkpoint after the other.
+                if (needsCheckpoint && mayAskForCheckpoint)
+                {
+                    (_wantsCheckpoint, mayAskForCheckpoint) = (true, false);
+                    store.WakeSettler();
+                }
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            // The store closes. Each swap so far stays, and the next start goes on from there.
+        }
+        catch (OutOfMemoryException e)
+        {
+            store.Events.CleanerLacksMemory(e.Message);
+        }
+    }
+
+    private bool CleanOnce(out bool needsCheckpoint)
+    {
+        var (hasCleaned, lacksCheckpoint) = (false, false);
+        var compacted = logs.Select(log => log.Value).Where(log => log.Config.Compaction is not null);
+        foreach (var log in compacted.OrderByDescending(log => log.State.Cleaner.Figures.DirtyRatio))
+        {
+            Wait(TimeSpan.Zero);
+            var state = log.State.Cleaner;
+            if (state.FailedAt is { } failedAt && store.Time.GetElapsedTime(failedAt) < RetryInterval)
+            {
+                continue;
+            }
+
+            var truncations = state.Truncations;
+            try
+            {
+                hasCleaned |= Clean(log, truncations, ref lacksCheckpoint);
+                (state.FailedAt, state.Figures) = (null, state.Figures with { Failure = null });
+            }
+            catch (Exception e) when (IsOvertaken(log, truncations, e))
+            {
+                // The next look plans anew.
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException or OutOfMemoryException)
+            {
+                NoteFailure(log, e);
+            }
+        }
+
+        needsCheckpoint = lacksCheckpoint;
+        return hasCleaned;
+    }
+
+    private static bool IsOvertaken(PartitionLog log, int truncations, Exception e) =>
+        e is RecordsGoneException
+        || (e is IOException && (log.FenceReason is not null || log.State.Cleaner.Truncations != truncations));
+
+    private bool Clean(PartitionLog log, int truncations, ref bool needsCheckpoint)
+    {
+        if (
+            log.Config.Compaction is not { } config
+            || log.FenceReason is not null
+            || log.Listener?.CleaningLimits() is not { } limits
+        )
+        {
+            return false;
+        }
+
+        var (state, nowMs) = (log.State.Cleaner, NowMs);
+        if (
+            config.MaxLagMs < nowMs
+            && log.Settled.HasOpenSegmentSince(nowMs - config.MaxLagMs)
+            && store.SmallSegments.MayBegin(log.SegmentCount, waitsForOne: false)
+        )
+        {
+            Commit(log.Settled.CloseSegment);
+        }
+
+        if (log.State.Segments is not [_, .., var last] segments)
+        {
+            state.Figures = state.Figures with { DirtyRatio = 0 };
+            return false;
+        }
+
+        var progress = state.Progress;
+        var removalsAreDue = progress.Removals.AreDue(nowMs, Offset.Min(progress.CleanUpTo, limits.CleanOnOthers));
+        var plan = PlanBelow(last.BaseOffset);
+        state.Figures = state.Figures with { DirtyRatio = plan.DirtyRatio };
+        if (plan.End > state.CheckpointedBelow && IsDue(plan))
+        {
+            needsCheckpoint = true;
+            plan = PlanBelow(state.CheckpointedBelow);
+        }
+
+        return IsDue(plan) && RunPass(log, config, plan, limits, truncations, removalsAreDue);
+
+        CleaningPlan PlanBelow(Offset end) =>
+            CleaningPlan.Of(
+                segments,
+                log.State.NextStart,
+                end,
+                progress.CleanUpTo,
+                limits.LastStableOffset,
+                config,
+                nowMs
+            );
+
+        bool IsDue(CleaningPlan plan) =>
+            removalsAreDue
+            || plan.DirtyFrom < Offset.Min(state.Goal, plan.DirtyUpTo)
+            || plan.IsDirtyEnough(config, nowMs);
+    }
+
+    private bool RunPass(
+        PartitionLog log,
+        CompactionConfig config,
+        CleaningPlan plan,
+        CleaningLimits limits,
+        int truncations,
+        bool removalsAreDue
+    )
+    {
+        var (state, began) = (log.State.Cleaner, store.Time.GetTimestamp());
+        var throttle = new IoThrottle(store.Time, () => Options.MaxBytesPerSecond, Wait);
+        var pass = new CleaningPass(store, log, plan, limits, truncations, throttle, Commit);
+        try
+        {
+            if (!pass.Run(Options, config, new SipHash(NewSecret(), NewSecret()), NowMs, removalsAreDue))
+            {
+                return false;
+            }
+        }
+        finally
+        {
+            state.Figures = state.Figures with
+            {
+                BytesRemoved = state.Figures.BytesRemoved + Math.Max(0, pass.BytesRemoved),
+            };
+        }
+
+        var (took, left) = (store.Time.GetElapsedTime(began), plan with { DirtyFrom = log.CleanUpTo });
+        state.Figures = state.Figures with
+        {
+            DirtyRatio = left.DirtyRatio,
+            Passes = state.Figures.Passes + 1,
+            LastPassEndMs = NowMs,
+            LastPassSeconds = took.TotalSeconds,
+        };
+        store.Events.LogCleaned(
+            log.Topic,
+            log.Id.Partition,
+            log.CleanUpTo.Value,
+            pass.BytesRemoved,
+            (long)took.TotalMilliseconds
+        );
+        log.Listener?.OnCleaned();
+        return true;
+    }
+
+    private void NoteFailure(PartitionLog log, Exception cause)
+    {
+        var state = log.State.Cleaner;
+        var reason = cause is CorruptRecordException { Fault: RecordBatchFault.DecompressionLimitExceeded }
+            ? $"A batch has more than {Options.MaxOpenedBytes} bytes when it is decompressed. Raise storage.cleaner_buffer_bytes."
+            : cause.Message;
+        if (reason != state.Figures.Failure)
+        {
+            store.Events.CannotClean(log.Topic, log.Id.Partition, reason);
+        }
+
+        (state.FailedAt, state.Figures) = (store.Time.GetTimestamp(), state.Figures with { Failure = reason });
+    }
+
+    private void Commit(Action change) => store.OnSettlerAsync(change).GetAwaiter().GetResult();
+
+    private ulong NewSecret() => ((ulong)options.NewSecret() << 32) | options.NewSecret();
+
+    private void Wait(TimeSpan time)
+    {
+        if (_stopping.Wait(time))
+        {
+            throw new OperationCanceledException();
+        }
+    }
+}

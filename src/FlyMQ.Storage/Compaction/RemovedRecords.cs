@@ -1,0 +1,56 @@
+using FlyMQ.Records;
+using FlyMQ.Storage.Logs;
+using FlyMQ.Storage.Segments;
+
+namespace FlyMQ.Storage.Compaction;
+
+/// <summary>Counts records where the difference of two offsets says too many. Any thread.</summary>
+internal static class RemovedRecords
+{
+    /// <inheritdoc cref="IPartitionLog.EstimateRemoved"/>
+    public static long Estimate(LogState log, Offset from, Offset upTo)
+    {
+        lock (log.Gate)
+        {
+            var (segments, removed) = (log.Segments, 0L);
+            upTo = Offset.Min(upTo, log.Cleaner.Progress.GapsBelow);
+            for (
+                var i = Math.Max(0, log.IndexOfSegment(from));
+                i < segments.Length && segments[i].BaseOffset < upTo;
+                i++
+            )
+            {
+                var (first, end) = (segments[i].BaseOffset, log.EndOf(i));
+                var covered = Offset.Min(end, upTo) - Offset.Max(first, from);
+                if (covered > 0)
+                {
+                    // Rounded down, so that a group with a record left never seems to have none.
+                    removed += (long)((Int128)covered * (end - first - segments[i].Records.Value) / (end - first));
+                }
+            }
+
+            return removed;
+        }
+    }
+
+    /// <inheritdoc cref="IPartitionLog.CountRecords"/>
+    public static long CountLeft(LogState log, Offset from, Offset upTo)
+    {
+        var records = 0L;
+        try
+        {
+            foreach (var header in new LogContents(log).HeadersFrom(from).TakeWhile(header => header.BaseOffset < upTo))
+            {
+                var ofBatch = RecordCount.Of(header);
+                records += ofBatch - RecordCount.Below(from, header.BaseOffset, header.NextOffset, ofBatch);
+            }
+
+            return records;
+        }
+        catch (IOException)
+        {
+            // The number is only for metrics. Whoever copies the batches meets the error too.
+            return upTo - from - Estimate(log, from, upTo);
+        }
+    }
+}

@@ -1,0 +1,80 @@
+using System.Buffers.Binary;
+using FlyMQ.Records;
+using FlyMQ.Storage.Recovery;
+
+namespace FlyMQ.Storage.Compaction;
+
+/// <summary>The content of a <see cref="SwapFile"/>: 64-bit numbers, little-endian, and their checksum.</summary>
+/// <param name="Progress">The cleaner's state after the swap.</param>
+/// <param name="Base">The base offset of the new segment.</param>
+/// <param name="End">The base offset of the next. The old segments between the two are deleted.</param>
+/// <param name="NotesBelow">The notes replace the checkpoint's below this offset, which may be several swaps old.</param>
+internal sealed record SwapRecord(
+    CleanerProgress Progress,
+    Offset Base,
+    Offset End,
+    Offset NotesBelow,
+    IReadOnlyList<SegmentNote> Notes
+)
+{
+    private const int HeadNumbers = CleanerProgress.Numbers + 3;
+    private const int NoteNumbers = 4;
+
+    /// <returns>Null unless the bytes were written whole.</returns>
+    public static SwapRecord? Decode(ReadOnlySpan<byte> bytes)
+    {
+        var numbers = new long[bytes.Length / sizeof(long)];
+        for (var i = 0; i < numbers.Length; i++)
+        {
+            numbers[i] = BinaryPrimitives.ReadInt64LittleEndian(bytes[(i * sizeof(long))..]);
+        }
+
+        if (numbers.Length <= HeadNumbers || numbers[^1] != Crc32C.Compute(bytes[..^sizeof(long)]))
+        {
+            return null;
+        }
+
+        var offsets = numbers.AsSpan(CleanerProgress.Numbers);
+        var notes = numbers[HeadNumbers..^1]
+            .Chunk(NoteNumbers)
+            .Select(n => new SegmentNote(new(n[0]), n[1], n[2], n[3]));
+        return new SwapRecord(
+            CleanerProgress.From(numbers),
+            new(offsets[0]),
+            new(offsets[1]),
+            new(offsets[2]),
+            [.. notes]
+        );
+    }
+
+    public byte[] Encode()
+    {
+        long[] numbers =
+        [
+            .. Progress.ToNumbers(),
+            Base.Value,
+            End.Value,
+            NotesBelow.Value,
+            .. Notes.SelectMany(n => (long[])[n.Base.Value, n.Records, n.UntimedAppendMs, n.MaxTimestampMs]),
+        ];
+        var bytes = new byte[(numbers.Length + 1) * sizeof(long)];
+        for (var i = 0; i < numbers.Length; i++)
+        {
+            BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(i * sizeof(long)), numbers[i]);
+        }
+
+        BinaryPrimitives.WriteInt64LittleEndian(
+            bytes.AsSpan(^sizeof(long)),
+            Crc32C.Compute(bytes.AsSpan(..^sizeof(long)))
+        );
+        return bytes;
+    }
+
+    /// <summary>The log's line in an older checkpoint, as it would be after this swap.</summary>
+    public LogCheckpoint Over(LogCheckpoint line) =>
+        line with
+        {
+            Notes = [.. Notes, .. line.Notes.Where(note => note.Base >= NotesBelow)],
+            Cleaner = Progress,
+        };
+}

@@ -1,0 +1,159 @@
+using System.Buffers;
+using FlyMQ.Records;
+using FlyMQ.Simulation.Disk;
+using FlyMQ.Simulation.Storage;
+using FlyMQ.Storage;
+using FlyMQ.Storage.Compaction;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+
+namespace FlyMQ.Simulation.Compaction;
+
+/// <summary>A compacted log on a simulated disk. The test stands for its partition, and says how far it may be cleaned.</summary>
+internal sealed class CompactedLog : ILogListener
+{
+    public const long DayMs = 86_400_000;
+
+    public static readonly LogConfig Eager = new()
+    {
+        Delete = false,
+        IndexIntervalBytes = 150,
+        Compaction = new CompactionConfig { MinDirtyRatio = 0 },
+    };
+
+    private readonly LogStoreOptions _options;
+    private LogConfig _config;
+
+    public CompactedLog(LogConfig? config = null, CleanerOptions? cleaner = null, SimulatedDisk? disk = null)
+    {
+        Disk = disk ?? new SimulatedDisk(new Random(1));
+        _config = config ?? Eager;
+        _options = new LogStoreOptions
+        {
+            DataDir = "/data",
+            Threads = false,
+            MinFreeBytes = 0,
+            ChunkBytes = 8192,
+            JournalFileBytes = 32 << 10,
+            JournalBytes = 256 << 10,
+            NewSecret = Disk.NewSecret,
+            Cleaner = cleaner ?? new CleanerOptions(),
+        };
+        Open();
+    }
+
+    public SimulatedDisk Disk { get; }
+
+    public FakeTimeProvider Time { get; } = new(DateTimeOffset.FromUnixTimeMilliseconds(1_800_000_000_000));
+
+    public LogStore Store { get; private set; } = null!;
+
+    public IPartitionLog Log { get; private set; } = null!;
+
+    public long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    public string Text => Entry.TextOf(Log);
+
+    /// <summary>Null: the log's end.</summary>
+    public Offset? HighWatermark { get; set; }
+
+    /// <summary>Null: the high watermark.</summary>
+    public Offset? LastStableOffset { get; set; }
+
+    public Offset CleanOnOthers { get; set; } = new(long.MaxValue);
+
+    public LeaderEpoch Epoch { get; set; } = new(1);
+
+    public LogConfig Config
+    {
+        get => _config;
+        set => Log.Config = _config = value;
+    }
+
+    public void Open()
+    {
+        Store = LogStore.Open(Disk, _options, _ => _config, Time, NullLogger.Instance);
+        Log = Store.CreateAsync(SmallStore.Orders, "orders", _config).AsTask().GetAwaiter().GetResult();
+        Log.Listener = this;
+    }
+
+    public void Restart()
+    {
+        Disk.LosePower();
+        Open();
+    }
+
+    public void Append(byte[] batch)
+    {
+        RecordBatchHeader.TryRead(batch, out var header);
+        var offset = Log.EndOffset;
+        var append = Log.Append(new ReadOnlySequence<byte>(batch), header, offset, Epoch);
+        Assert.Equal(LogFault.None, append.Fault);
+        if (append.StartsSegment && offset > Offset.Zero)
+        {
+            Log.TakeProducerSnapshot(offset, []);
+        }
+
+        Store.FlushOnce();
+    }
+
+    /// <summary>Appends a batch for each argument: words as in <see cref="Entry.TextOf"/>, or <c>|</c> to end the segment.</summary>
+    public void Write(params string[] batches) => WriteAs(-1, batches);
+
+    /// <summary>The same within a transaction.</summary>
+    public void WriteAs(long producer, params string[] batches)
+    {
+        foreach (var words in batches)
+        {
+            if (words == "|")
+            {
+                Log.EndSegment();
+            }
+            else if (words is "Commit" or "Abort")
+            {
+                Append(
+                    ControlRecord.BuildEndTransactionMarker(Enum.Parse<ControlRecordType>(words), NowMs, producer, 0, 0)
+                );
+            }
+            else
+            {
+                Append(Entry.Batch(words, NowMs, producer, producer < 0 ? -1 : 0, inTransaction: producer >= 0));
+            }
+        }
+    }
+
+    /// <summary>Lets time pass, and cleans until nothing is left to do.</summary>
+    /// <returns>The log afterwards.</returns>
+    public string Clean(long afterMs = 0)
+    {
+        Time.Advance(TimeSpan.FromMilliseconds(afterMs));
+        for (var (passes, idle) = (0, 0); idle < 2; passes++)
+        {
+            Assert.True(passes < 1000, "The cleaner never ends.");
+            Store.CheckpointOnce();
+            idle = Store.CleanOnce() ? 0 : idle + 1;
+        }
+
+        return Text;
+    }
+
+    public void Truncate(Offset offset)
+    {
+        var cut = Log.TruncateAsync(offset).AsTask();
+        Store.FlushOnce();
+        cut.GetAwaiter().GetResult();
+    }
+
+    public CleaningLimits? CleaningLimits() =>
+        new(LastStableOffset ?? HighWatermark ?? Log.EndOffset, HighWatermark ?? Log.EndOffset, CleanOnOthers);
+
+    public IReadOnlyList<ProducerSnapshotEntry> CurrentProducers() => [];
+
+    public void OnSnapshotNeeded() => Log.TakeProducerSnapshot(Log.EndOffset, []);
+
+    public void OnFlushed(Offset flushed) { }
+
+    public void OnFenced(string reason) { }
+
+    public void OnStartOffsetAdvanced(Offset startOffset) { }
+}
