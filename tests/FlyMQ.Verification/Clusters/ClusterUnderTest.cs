@@ -108,6 +108,7 @@ internal sealed class ClusterUnderTest
                     ["metadata.snapshot_every_commands"] = random.Next(2) == 0 ? "20" : "10000",
                     ["audit.on_failure"] = DiskOf(node) is null ? "block" : "continue",
                     ["groups.initial_rebalance_delay_ms"] = "0",
+                    ["transactions.topic_num_partitions"] = "6",
                     ["offsets.topic_num_partitions"] = "5",
                 }
             );

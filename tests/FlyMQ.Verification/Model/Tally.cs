@@ -25,4 +25,9 @@ internal sealed class Tally
     public long LostWithLeader;
     /// <summary>Records that all three stopped nodes have, with the same bytes.</summary>
     public long Compared;
+    /// <summary>Committed transactions that the last reader has seen whole.</summary>
+    public long TransactionsVerified;
+    public long TransactionsAborted;
+    public long TransactionsTimedOut;
+    public long ZombiesFenced;
 }

@@ -47,4 +47,12 @@ internal enum Wrong
     Unhealed,
     /// <summary>A replica that differs from the others, or from what was read.</summary>
     Replica,
+    /// <summary>A read_committed reader sees records of a transaction that is open or aborted.</summary>
+    Uncommitted,
+    /// <summary>A read_committed reader sees only a part of a transaction.</summary>
+    Torn,
+    /// <summary>A request of a producer that has a successor is accepted.</summary>
+    Unfenced,
+    /// <summary>A transaction that blocks readers, though its coordinator has ended it.</summary>
+    Hanging,
 }

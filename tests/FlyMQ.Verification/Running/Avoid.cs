@@ -11,4 +11,6 @@ internal enum Avoid
     SeveralInFlight = 2,
     /// <summary>Topics whose records expire.</summary>
     Retention = 4,
+    /// <summary>Transactional producers and their readers.</summary>
+    Transactions = 8,
 }

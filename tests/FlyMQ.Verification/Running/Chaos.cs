@@ -128,6 +128,7 @@ internal sealed class Chaos(BrokerUnderTest broker, SmallDisk? disk, Load load, 
             // By default a full disk refuses all changes of topics, and the load would report that.
             ["audit.on_failure"] = disk is null ? "block" : "continue",
             ["groups.initial_rebalance_delay_ms"] = "0",
+            ["transactions.topic_num_partitions"] = "6",
         });
     }
 }

@@ -2,6 +2,7 @@ using FlyMQ.Protocol;
 using FlyMQ.Verification.Actors;
 using FlyMQ.Verification.Clusters;
 using FlyMQ.Verification.Model;
+using FlyMQ.Verification.Transactions;
 using FlyMQ.Verification.Wire;
 
 namespace FlyMQ.Verification.Running;
@@ -109,8 +110,10 @@ internal sealed class Load : IAsyncDisposable
         var keepers = Enumerable.Range(0, Keepers).Select(k => new TopicKeeper(this, k, Keepers, RandomOf(100 + k))).ToList();
         await Task.WhenAll(keepers.Select(k => k.CreateAllAsync())).WaitAsync(interrupt);
         List<Task> readers = [.. Enumerable.Range(0, _options.Readers).Select(r => Task.Run(() => new Reader(this, r, _options.Readers, RandomOf(200 + r)).RunAsync(stopReading.Token)))];
+        using var transactions = _options.Avoid.HasFlag(Avoid.Transactions) ? null : new TransactionLoad(this, RandomOf(302), stopReading.Token);
         List<Task> others =
         [
+            Task.Run(() => transactions?.RunAsync(stopProducing.Token) ?? Task.CompletedTask),
             .. keepers.Select(k => Task.Run(() => k.RunAsync(stopProducing.Token))),
             Task.Run(() => new RecordDeleter(this, RandomOf(300)).RunAsync(stopProducing.Token)),
             Task.Run(() => new TimeSeeker(this, RandomOf(301)).RunAsync(stopProducing.Token)),
@@ -124,7 +127,7 @@ internal sealed class Load : IAsyncDisposable
                 await stopProducing.CancelAsync();
                 await Task.WhenAll(others).WaitAsync(Ending, interrupt);
                 // In a new life nothing is under way any more: what is not read now is not there.
-                if (await chaos.KillAndStartAsync() && await ReadTheRestAsync(interrupt) && chaos is ClusterChaos ofCluster)
+                if (await chaos.KillAndStartAsync() && await ReadTheRestAsync(transactions, interrupt) && chaos is ClusterChaos ofCluster)
                 {
                     await stopReading.CancelAsync();
                     await Task.WhenAll(readers).WaitAsync(Ending, interrupt);
@@ -177,8 +180,9 @@ internal sealed class Load : IAsyncDisposable
         }
     }
 
-    private async Task<bool> ReadTheRestAsync(CancellationToken interrupt)
+    private async Task<bool> ReadTheRestAsync(TransactionLoad? transactions, CancellationToken interrupt)
     {
+        await (transactions?.VerifyAsync() ?? Task.CompletedTask).WaitAsync(Ending, interrupt);
         var end = DateTime.UtcNow + Ending;
         while (Topics.Present.SelectMany(t => t.Partitions).FirstOrDefault(p => !p.IsSettled || (Cluster is not null && !p.IsReadIn(Cluster.Life))) is { } behind)
         {

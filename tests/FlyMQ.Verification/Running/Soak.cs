@@ -64,6 +64,8 @@ internal static class Soak
             ("records acknowledged", tally.Acknowledged), ("records verified", tally.Verified), ("records read again", tally.ReadAgain),
             ("records deleted", tally.RecordsDeleted), ("lookups by time", tally.TimeLookups),
             ("offsets committed by groups", tally.Commits),
+            ("transactions verified", tally.TransactionsVerified), ("transactions aborted", tally.TransactionsAborted),
+            ("transactions timed out", tally.TransactionsTimedOut), ("zombies fenced", tally.ZombiesFenced),
             ("topics created", tally.TopicsCreated), ("connections", tally.Connections),
             .. faults, ("wrong", findings.Count),
             .. findings.Counts.Select(c => ($"  {c.Key}", (long)c.Value)),

@@ -32,7 +32,10 @@ public sealed class ClusterLoadTests
             load.Findings.Count == 0,
             $"seed {options.Seed}, evidence in {load.Folder}\n{string.Join('\n', load.Findings.Kept)}"
         );
-        Assert.True(load.Tally is { Verified: > 1000, LeaderChanges: > 0, Compared: > 0 }, Soak.Table(load));
+        Assert.True(
+            load.Tally is { Verified: > 1000, LeaderChanges: > 0, Compared: > 0, TransactionsVerified: > 0 },
+            Soak.Table(load)
+        );
     }
 
     /// <summary>The soak as people run it. It makes every kind of fault before it repeats one.</summary>

@@ -34,6 +34,7 @@ public sealed class VerifyingLoadTests
             // Ends with the first finding. A busy machine may take long to come that far.
             Duration = TimeSpan.FromMinutes(20),
             MaxFindings = 1,
+            Avoid = Avoid.Transactions,
             BeforeStart = (folder, life) =>
             {
                 var acknowledged = load!.Tally.Acknowledged;
@@ -72,6 +73,7 @@ public sealed class VerifyingLoadTests
         TestContext.Current.TestOutputHelper?.WriteLine($"seed {options.Seed}\n{Soak.Table(load)}");
         Assert.True(load.Findings.Count == 0, $"seed {options.Seed}, evidence in {load.Folder}\n{string.Join('\n', load.Findings.Kept)}");
         Assert.True(load.Tally.Verified > 1000, $"only {load.Tally.Verified} records were verified: that is no load");
+        Assert.True(load.Tally is { TransactionsVerified: > 0, ZombiesFenced: > 0 }, Soak.Table(load));
     }
 
     private static void CopyFolder(string from, string to)
