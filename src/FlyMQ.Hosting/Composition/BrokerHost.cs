@@ -9,7 +9,6 @@ using FlyMQ.Broker.Logging;
 using FlyMQ.Broker.Network;
 using FlyMQ.Hosting.Options;
 using FlyMQ.Hosting.Running;
-using FlyMQ.Hosting.Options;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Metadata.Raft;
