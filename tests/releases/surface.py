@@ -123,16 +123,19 @@ def variables(program: Path) -> Iterator[str]:
         yield from (f"variable {name}" for name in given if re.search(rf"\b{name}\b", printed))
 
 
-def commands(program: Path, *words: str) -> Iterator[str]:
+def commands(program: Path, asked: set[str], *words: str) -> Iterator[str]:
     """The commands and flags that the parser's help knows. The flags of keys have entries of their own."""
     name = " ".join([program.name, *words])
+    # Each command costs a process. A check skips those that are newer than its release.
+    if words and f"command {program.name}" in asked and f"command {name}" not in asked:
+        return
     shown = run(program, *words, "--help")
     assert "Usage:" in shown.stdout, shown.stderr
     yield f"command {name}"
     for title, body in re.findall(r"^(Options|Commands):\n((?:  .*\n)+)", shown.stdout, re.MULTILINE):
         for left in re.findall(r"^  (\S.*?)(?:  |$)", body, re.MULTILINE):
             if title == "Commands":
-                yield from commands(program, *words, left.split()[0])
+                yield from commands(program, asked, *words, left.split()[0])
                 continue
             flags = re.findall(r"(?:^|, )(--?[\w?-]+)", left)
             yield from (f"flag {name} {flag}" for flag in flags)
@@ -211,8 +214,8 @@ def served(program: Path, cli: Path, asked: set[str], scratch: Path) -> set[str]
 
 
 def offered(program: Path, cli: Path, source: Path, asked: set[str], scratch: Path) -> set[str]:
-    probes = [keys(program, asked, scratch), values(program, asked), variables(program), commands(program)]
-    probes += [rules(source), declared_metrics(source), *([commands(cli)] if cli.exists() else [])]
+    probes = [keys(program, asked, scratch), values(program, asked), variables(program), commands(program, asked)]
+    probes += [rules(source), declared_metrics(source), *([commands(cli, asked)] if cli.exists() else [])]
     with ThreadPoolExecutor(2) as pool:
         found = pool.map(set, probes)
         ran = {"runs flymq version"} if run(program, "version").stdout.startswith("flymq ") else set()

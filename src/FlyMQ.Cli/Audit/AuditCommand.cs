@@ -11,7 +11,6 @@ internal static class AuditCommand
     public static Command Create()
     {
         var audit = new Command("audit", "Who did what: the audit trail.") { List("list", "Shows recent events."), List("query", "Finds events."), Export(), VerifyCommand.Create(), TailCommand.Create() };
-        audit.Options.Add(DataFolders.Option);
         return audit;
     }
 

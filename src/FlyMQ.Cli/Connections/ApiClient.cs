@@ -22,6 +22,13 @@ internal sealed class ApiClient : IDisposable
         _http.DefaultRequestHeaders.UserAgent.Add(new ProductInfoHeaderValue("flymq-cli", null));
     }
 
+    public Uri Url => _http.BaseAddress!;
+
+    public string User => _user;
+
+    /// <summary>Sends any request, and reads its whole answer, whatever the status.</summary>
+    public Task<HttpResponseMessage> ExchangeAsync(HttpRequestMessage request, CancellationToken cancellation) => _http.SendAsync(request, cancellation);
+
     /// <summary>Gets what is at a path, while it arrives.</summary>
     /// <exception cref="IOException">The broker does not answer, or refuses; the message says why.</exception>
     public async Task<Stream> GetAsync(string path, CancellationToken cancellation) => await (await SendAsync(path, cancellation)).Content.ReadAsStreamAsync(cancellation);

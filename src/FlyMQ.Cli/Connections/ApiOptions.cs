@@ -16,9 +16,9 @@ internal static class ApiOptions
     private static readonly Option<string?> ProfileName = new("--profile") { Description = $"Asks the broker of a profile in {Profile.FilePath}.", HelpName = "name", Recursive = true };
 
     /// <summary>Not recursive: <c>audit query --user</c> chooses events.</summary>
-    private static readonly Option<string?> User = new("--user")
+    public static readonly Option<string?> User = new("--user")
     {
-        Description = $"The user who asks the admin API; {UsualUser} by default. Write it before the command: flymq-cli --user anna audit list", HelpName = "name",
+        Description = $"The user who asks the admin API; {UsualUser} by default. With audit, write it first: flymq-cli --user anna audit list", HelpName = "name",
     };
 
     private static readonly Option<string?> Password = new("--password")

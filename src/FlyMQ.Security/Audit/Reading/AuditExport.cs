@@ -70,8 +70,8 @@ public static partial class AuditExport
     [GeneratedRegex("""^(?=[\t\r\n])|(?<=^|[;\t\r\n])(?=[ "]*[-=+@＝＋－＠])""")]
     private static partial Regex Formulas();
 
-    // The apostrophe makes a text of what a spreadsheet would take for a formula.
-    private static string Field(string? text)
+    /// <summary>A text as a cell of CSV. An apostrophe makes a text of what a spreadsheet would take for a formula.</summary>
+    public static string Field(string? text)
     {
         var safe = Formulas().Replace(text ?? "", "'");
         return safe.AsSpan().ContainsAny(Quoted) ? $"\"{safe.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : safe;

@@ -1,0 +1,61 @@
+using System.CommandLine;
+using System.CommandLine.Invocation;
+using FlyMQ.Cli.Audit;
+using FlyMQ.Cli.Commands;
+using FlyMQ.Cli.Connections;
+using FlyMQ.Cli.Parsing;
+using FlyMQ.Cli.Records;
+using FlyMQ.Cli.Terminals;
+
+namespace FlyMQ.Cli;
+
+/// <summary>The commands of <c>flymq-cli</c>.</summary>
+internal static class CommandLine
+{
+    public static RootCommand Root { get; } = CreateRoot();
+
+    /// <returns>The exit code.</returns>
+    public static async Task<int> RunAsync(string[] arguments, Terminal terminal, CancellationToken cancellation)
+    {
+        var parsed = Root.Parse(arguments, new ParserConfiguration { ResponseFileTokenReplacer = null });
+        if (parsed is { Action: ParseErrorAction, CommandResult.Command: ApiCommand command })
+        {
+            // The library would print the whole help below the mistake.
+            foreach (var error in parsed.Errors)
+            {
+                terminal.Tell($"flymq-cli: {error.Message}");
+            }
+
+            terminal.Tell($"See: {command.FullName} --help");
+            return Exits.Failed;
+        }
+
+        var configuration = new TerminalConfiguration(terminal);
+        var code = await Exits.GuardAsync(terminal, () => parsed.InvokeAsync(configuration, cancellation));
+        // The library ends with 1 then, which stands for a bad answer here.
+        return parsed.Errors.Count > 0 ? Exits.Failed : code;
+    }
+
+    private static RootCommand CreateRoot()
+    {
+        var root = new RootCommand("Asks and administers FlyMQ.")
+        {
+            TopicCommands.Create(),
+            ProduceCommand.Create(),
+            ConsumeCommand.Create(),
+            GroupCommands.Create(),
+            UserCommands.Create(),
+            AclCommands.Create(),
+            QuotaCommands.Create(),
+            ClusterCommands.Create(),
+            TransactionCommands.Create(),
+            ClusterCommands.Health(),
+            TopCommand.Create(),
+            AuditCommand.Create(),
+            CompletionCommand.Create(),
+        };
+        ApiOptions.AddTo(root);
+        root.Options.Add(DataFolders.Option);
+        return root;
+    }
+}

@@ -1,0 +1,146 @@
+using System.CommandLine;
+using System.Net;
+using System.Net.Http.Headers;
+using System.Text.Json;
+using FlyMQ.Cli.Output;
+using FlyMQ.Client.Admin;
+
+namespace FlyMQ.Cli.Connections;
+
+/// <summary>Sends and receives the records of the admin API. Every failure is an <see cref="ApiException"/>.</summary>
+internal sealed class AdminCalls(ApiClient client, CancellationToken cancellation) : IDisposable
+{
+    public const int MaxPerPage = 10_000;
+
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+
+    private bool _hasLoggedIn;
+
+    public Uri Url => client.Url;
+
+    /// <summary>The nodes that a list has lacked. The caller tells the user, and clears the set.</summary>
+    public SortedSet<int> MissingNodes { get; } = [];
+
+    /// <summary>Finds the broker as the audit commands do: the data folder of a cluster's node names its address.</summary>
+    public static AdminCalls Open(ParseResult parsed, CancellationToken cancellation)
+    {
+        var local =
+            !ApiOptions.AreGiven(parsed)
+            && DataFolders.FindTrail(parsed) is { } trail
+            && DataFolders.IsOfCluster(trail, out var url)
+            && url is not null
+                ? ApiOptions.Find(parsed, url)
+                : null;
+        return new AdminCalls(local ?? ApiOptions.Require(parsed), cancellation);
+    }
+
+    public Task<T> GetAsync<T>(ApiPath path) => SendAsync<T>(HttpMethod.Get, path);
+
+    /// <summary>Gets all pages of a list.</summary>
+    public async Task<IReadOnlyList<T>> ListAsync<T>(ApiPath path)
+    {
+        List<T> items = [];
+        string? cursor = null;
+        do
+        {
+            var page = await GetAsync<Page<T>>(path.With("limit", MaxPerPage).With("cursor", cursor));
+            items.AddRange(page.Items);
+            MissingNodes.UnionWith(page.MissingNodes);
+            cursor = page.Next;
+        } while (cursor is not null);
+        return items;
+    }
+
+    public async Task<T> SendAsync<T>(HttpMethod method, ApiPath path, Action<Utf8JsonWriter>? body = null)
+    {
+        while (true)
+        {
+            using var response = await ExchangeAsync(method, path, body);
+            // Before the first success, 429 stands for too many wrong passwords, and waiting would hide that.
+            if (_hasLoggedIn && response.StatusCode == HttpStatusCode.TooManyRequests)
+            {
+                await Task.Delay(response.Headers.RetryAfter?.Delta ?? TimeSpan.FromSeconds(1), cancellation);
+                continue;
+            }
+
+            var bytes = await response.Content.ReadAsByteArrayAsync(cancellation);
+            if (!response.IsSuccessStatusCode)
+            {
+                throw Refusal(response, Parse<ApiProblem>(bytes), path);
+            }
+
+            _hasLoggedIn = true;
+            return Parse<T>(bytes) ?? throw NoAdminApi(response);
+        }
+    }
+
+    public void Dispose() => client.Dispose();
+
+    private static T? Parse<T>(byte[] bytes)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(bytes, Json.TypeOf<T>());
+        }
+        catch (JsonException)
+        {
+            return default;
+        }
+    }
+
+    private async Task<HttpResponseMessage> ExchangeAsync(HttpMethod method, ApiPath path, Action<Utf8JsonWriter>? body)
+    {
+        using var request = new HttpRequestMessage(method, $"{AdminPaths.Root[1..]}/{path.Text}");
+        if (body is not null)
+        {
+            request.Content = new ReadOnlyMemoryContent(Json.ToBytes(body));
+            request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
+        }
+
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        deadline.CancelAfter(Patience);
+        try
+        {
+            return await client.ExchangeAsync(request, deadline.Token);
+        }
+        catch (Exception error)
+            when (error is HttpRequestException or OperationCanceledException && !cancellation.IsCancellationRequested)
+        {
+            var reason = error is HttpRequestException ? error.GetBaseException().Message : "The time is up";
+            var advice = (error as HttpRequestException)?.HttpRequestError switch
+            {
+                HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError =>
+                    "Start the broker, or name its admin API with --url.",
+                HttpRequestError.SecureConnectionError =>
+                    "Check whether it speaks https, and name its certificate's authority in SSL_CERT_FILE.",
+                _ when method != HttpMethod.Get => "The change may have been made. Look before you repeat it.",
+                _ => "Check that this is the admin API's port, and whether it speaks http or https.",
+            };
+            throw new ApiException($"{Url} does not answer: {reason.TrimEnd('.')}. {advice}");
+        }
+    }
+
+    private ApiException Refusal(HttpResponseMessage response, ApiProblem? problem, ApiPath path)
+    {
+        if (problem is null)
+        {
+            return NoAdminApi(response);
+        }
+
+        var advice = (problem.Status, problem.Error) switch
+        {
+            (401, _) => $" You asked {Url} as {client.User}. --user and --password name the user who asks.",
+            (_, "UNKNOWN_TOPIC_OR_PARTITION") => " See: flymq-cli topics list",
+            (_, "GROUP_ID_NOT_FOUND") => " See: flymq-cli groups list",
+            (404, _) when path.Text.StartsWith("users/", StringComparison.Ordinal) => " See: flymq-cli users list",
+            _ => "",
+        };
+        return new ApiException(problem.Detail + advice, problem.Status, problem.Error);
+    }
+
+    private ApiException NoAdminApi(HttpResponseMessage response) =>
+        new(
+            $"{Url} answers {(int)response.StatusCode} {response.ReasonPhrase}, but not as FlyMQ's admin API. Check --url.",
+            (int)response.StatusCode
+        );
+}

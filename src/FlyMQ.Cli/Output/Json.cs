@@ -1,0 +1,67 @@
+using System.Buffers;
+using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using FlyMQ.Cli.Terminals;
+using FlyMQ.Client.Admin;
+
+namespace FlyMQ.Cli.Output;
+
+/// <summary>Writes the records of the admin API as JSON.</summary>
+internal static class Json
+{
+    public static JsonTypeInfo<T> TypeOf<T>() => (JsonTypeInfo<T>)AdminJson.Default.GetTypeInfo(typeof(T))!;
+
+    public static Action<Utf8JsonWriter> Of<T>(T value) => json => JsonSerializer.Serialize(json, value, TypeOf<T>());
+
+    public static Action<Utf8JsonWriter> ArrayOf<T>(IEnumerable<T> items) =>
+        json =>
+        {
+            json.WriteStartArray();
+            foreach (var item in items)
+            {
+                JsonSerializer.Serialize(json, item, TypeOf<T>());
+            }
+
+            json.WriteEndArray();
+        };
+
+    public static Action<Utf8JsonWriter> ObjectOf(params (string Name, Action<Utf8JsonWriter> Write)[] fields) =>
+        json =>
+        {
+            json.WriteStartObject();
+            foreach (var (name, write) in fields)
+            {
+                json.WritePropertyName(name);
+                write(json);
+            }
+
+            json.WriteEndObject();
+        };
+
+    public static ReadOnlyMemory<byte> ToBytes(Action<Utf8JsonWriter> write, bool indented = false)
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        // The default encoder escapes for HTML, which makes quotes and most alphabets unreadable.
+        var options = new JsonWriterOptions
+        {
+            Indented = indented,
+            Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        };
+        using (var json = new Utf8JsonWriter(bytes, options))
+        {
+            write(json);
+        }
+
+        return bytes.WrittenMemory;
+    }
+
+    public static void Write(Terminal terminal, Action<Utf8JsonWriter> write, bool indented)
+    {
+        foreach (var line in Encoding.UTF8.GetString(ToBytes(write, indented).Span).Split('\n'))
+        {
+            terminal.WriteLine(line);
+        }
+    }
+}

@@ -1,0 +1,146 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using System.Text.Json;
+using FlyMQ.Client.Admin;
+
+namespace FlyMQ.Cli.Tests;
+
+/// <summary>Answers that one healthy broker does not give, from a server that plays them back.</summary>
+[Collection(nameof(SharedBroker))]
+public sealed class OtherAnswersTests
+{
+    [Theory]
+    [InlineData("healthy", 0)]
+    [InlineData("degraded", 1)]
+    [InlineData("unhealthy", 1)]
+    public async Task Health_ends_with_1_unless_the_cluster_is_healthy(string status, int code)
+    {
+        var cluster = new ClusterInfo(
+            "id",
+            status,
+            1,
+            1,
+            0,
+            0,
+            0,
+            0,
+            [],
+            [new HealthProblem(2, "a_reason", "What to do.", false)]
+        );
+        var (run, _) = await PlayAsync(
+            "health",
+            (200, JsonSerializer.Serialize(cluster, AdminJson.Default.ClusterInfo))
+        );
+        Assert.Equal([status, "NODE REASON MESSAGE", "2 a_reason What to do."], run.Rows);
+        Assert.Equal(code, run.Code);
+    }
+
+    [Fact]
+    public async Task A_list_has_all_pages_and_names_the_nodes_that_it_lacks()
+    {
+        var (run, requests) = await PlayAsync(
+            "users list",
+            (200, """{"items": [{"name": "a", "mechanisms": []}], "next": "x+y", "total": 2, "missing_nodes": [3]}"""),
+            (429, ""),
+            (200, """{"items": [{"name": "b", "mechanisms": []}], "next": null, "total": 2, "missing_nodes": []}""")
+        );
+        Assert.Equal(["USER MECHANISMS", "a -", "b -"], run.Rows);
+        Assert.Equal((1, "flymq-cli: The answer lacks these nodes, which did not answer: 3\n"), (run.Code, run.Error));
+        Assert.Contains("cursor=x%2By ", requests[2], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_follower_continues_at_its_cursor_after_a_failure()
+    {
+        var (run, requests) = await PlayAsync(
+            "consume t --follow --limit 2",
+            (200, PageOf("a")),
+            (503, "restarting"),
+            (200, PageOf("b"))
+        );
+        Assert.Equal(["a", "b"], run.Succeeded().Lines);
+        Assert.Contains("cursor=after-a&", requests[2], StringComparison.Ordinal);
+
+        static string PageOf(string value) =>
+            JsonSerializer.Serialize(
+                new RecordPage([new RecordInfo(0, 0, 0, null, value, [], 1)], $"after-{value}", true, null, 1, 1, 0),
+                AdminJson.Default.RecordPage
+            );
+    }
+
+    [Fact]
+    public async Task A_batch_that_fails_in_part_names_its_failures()
+    {
+        var (run, _) = await PlayAsync(
+            "produce t",
+            (
+                200,
+                """{"dry_run": false, "failed": 1, "records": [{"partition": 0, "offset": null, "error": "No leader."}]}"""
+            )
+        );
+        run.FailedWith("At line 1 of standard input: No leader.");
+    }
+
+    [Fact]
+    public async Task A_hanging_transaction_is_aborted_after_a_dry_run()
+    {
+        const string Done = """{"dry_run": false, "summary": "It was aborted."}""";
+        const string Abort = "transactions abort t --partition 1 --start-offset 7";
+        var (unconfirmed, asked) = await PlayAsync(Abort, (200, Done));
+        unconfirmed.FailedWith("Add --yes");
+        Assert.StartsWith("POST /api/v1/topics/t/abort?dry_run=true ", asked[0], StringComparison.Ordinal);
+
+        var (run, requests) = await PlayAsync($"{Abort} --yes", (200, Done));
+        Assert.Equal(["It was aborted."], run.Succeeded().Lines);
+        Assert.Matches("""(?s)^POST /api/v1/topics/t/abort .*\{"partition":1,"start_offset":7\}$""", requests[0]);
+    }
+
+    [Theory]
+    [InlineData(200, "<html>", "not as FlyMQ's admin API")]
+    [InlineData(404, "{}", "not as FlyMQ's admin API")]
+    [InlineData(400, """{"title": "", "status": 400, "detail": "\u001B[2J"}""", @"flymq-cli: \u001B[2J")]
+    public async Task A_strange_answer_is_told_as_text(int status, string body, string advice) =>
+        (await PlayAsync("topics list", (status, body))).Run.FailedWith(advice);
+
+    [Fact]
+    public async Task A_broker_that_is_down_is_named_with_what_to_do()
+    {
+        // Bound but not listening, so that the port stays ours and refuses.
+        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        var url = $"http://127.0.0.1:{((IPEndPoint)socket.LocalEndPoint!).Port}/";
+        var run = await CliRun.OfAsync(["health", "--url", url, "--password", "any"], Stream.Null);
+        run.FailedWith($"{url} does not answer: Connection refused. Start the broker");
+    }
+
+    private static async Task<(CliRun Run, List<string> Requests)> PlayAsync(
+        string line,
+        params (int Status, string Body)[] answers
+    )
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var running = CliRun.OfAsync(
+            ["--url", $"http://{listener.LocalEndpoint}", "--password", "any", .. CliRun.Split(line)],
+            new MemoryStream("x"u8.ToArray())
+        );
+        List<string> requests = [];
+        foreach (var (status, body) in answers)
+        {
+            using var client = await listener.AcceptTcpClientAsync().WaitAsync(SharedBroker.Patience);
+            var stream = client.GetStream();
+            using var reader = new StreamReader(stream);
+            var first = await reader.ReadLineAsync();
+            await stream.WriteAsync(
+                Encoding.UTF8.GetBytes(
+                    $"HTTP/1.1 {status} Any\r\nConnection: close\r\nRetry-After: 0\r\nContent-Length: {body.Length}\r\n\r\n{body}"
+                )
+            );
+            // Closing with unread input would reset the connection.
+            requests.Add($"{first}\n{await reader.ReadToEndAsync()}");
+        }
+
+        return (await running, requests);
+    }
+}
