@@ -24,7 +24,6 @@ public sealed class DocumentedCommands
     [Fact]
     public async Task Every_command_of_the_security_page_does_what_the_page_says_beside_the_broker_of_the_README()
     {
-        var runClass = Path.Combine(SuiteEnvironment.RequireKafkaPeer(), "run-class.sh");
         var page = await PageAsync("docs/security.md", ["openssl", "curl", "kcat"], ["./run.sh --config", "kafka-acls.sh", "flymq-cli audit verify"]);
         var readme = ShellBlocks.Of(await TextOfAsync("README.md"));
         var twoListeners = (await TextOfAsync("docs/security.md")).Split("```json\n")[1].Split("```")[0];
@@ -32,7 +31,7 @@ public sealed class DocumentedCommands
         [
             $"{OwnTerminal}\n{readme[0].Split('\n')[0]}",
             "until curl --silent --fail localhost:9095/ready; do kill -0 $! && sleep 0.1; done",
-            readme.First(block => block.Contains("kcat -P", StringComparison.Ordinal)),
+            readme.First(block => block.Contains("./flymq-cli", StringComparison.Ordinal)),
             .. page,
             $"kill \"$(cat data/guarded/.lock)\"\nflock data/guarded/.lock true\ncat > data/guarded.json << 'END'\n{twoListeners}END",
             page.Single(block => block.StartsWith(OwnTerminal, StringComparison.Ordinal)),
@@ -42,15 +41,33 @@ public sealed class DocumentedCommands
             kcat -L -b localhost:19192 $tls -X sasl.mechanism=SCRAM-SHA-256 -X sasl.username=admin -X sasl.password=second-secret | grep broker.example.org:19192
             """,
         ];
-        await RunAsync(blocks, async folder =>
-        {
-            foreach (var (name, tool) in KafkaScripts)
-            {
-                var script = Path.Combine(folder, name);
-                await File.WriteAllTextAsync(script, $"#!/bin/sh\nexec '{runClass}' {tool} \"$@\"\n");
-                File.SetUnixFileMode(script, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-            }
-        });
+        await RunAsync(blocks, AddKafkaScriptsAsync);
+    }
+
+    [Fact]
+    [Trait("long", "clients")]
+    public async Task Every_command_of_the_first_steps_and_of_the_everyday_page_works()
+    {
+        Require(["kcat", "curl"]);
+        var firstSteps = Assert.Single(ShellBlocks.Of(await TextOfAsync("README.md")), block => block.Contains("./flymq-cli", StringComparison.Ordinal));
+        await RunAsync(
+        [
+            $"{OwnTerminal}\nflymq --data_dir data",
+            "until curl --silent --fail localhost:9095/ready; do kill -0 $! && sleep 0.1; done",
+            $"{{\n{firstSteps}\n}} | grep -x hello",
+            .. ShellBlocks.Of(await TextOfAsync("docs/everyday.md")),
+            """
+            [ "$(kcat -C -b localhost:9092 -t greetings -eq)" = hello ]
+            [ "$(kcat -C -b localhost:9092 -t orders -eq -f '%s\n' | sort -n | paste -sd ' ')" = '{"total": 42} 6 7 8 9 10' ]
+            until grep -q '1 of 1 node up' "$TMPDIR"/*.log; do kill -0 $! && sleep 0.1; done
+            [ "$(flymq-cli consume greetings --follow --limit 1)" = hello ]
+            seq 100000 | flymq-cli produce greetings --partition 0
+            flymq-cli consume greetings --follow | head -n 1
+            source <(flymq-cli completion bash)
+            COMP_LINE='flymq-cli topics describe gre' COMP_POINT=29 _flymq_cli flymq-cli gre
+            [ "${COMPREPLY[*]}" = greetings ]
+            """,
+        ], AddKafkaScriptsAsync);
     }
 
     [Fact]
@@ -68,6 +85,17 @@ public sealed class DocumentedCommands
             grep 'topic.create.*Topic:greetings' "$TMPDIR/shown"
             """,
         ]);
+    }
+
+    private static async Task AddKafkaScriptsAsync(string folder)
+    {
+        var runClass = Path.Combine(SuiteEnvironment.RequireKafkaPeer(), "run-class.sh");
+        foreach (var (name, tool) in KafkaScripts)
+        {
+            var script = Path.Combine(folder, name);
+            await File.WriteAllTextAsync(script, $"#!/bin/sh\nexec '{runClass}' {tool} \"$@\"\n");
+            File.SetUnixFileMode(script, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        }
     }
 
     private static void Require(string[] programs)
