@@ -18,7 +18,7 @@ internal sealed class History : IAsyncDisposable
         WatchedGroups = 20;
 
     /// <summary>With more offsets than this, lag is sampled less often, so that the work per second stays the same.</summary>
-    private const int OffsetsPerStep = 20_000;
+    private const int OffsetsPerStep = 2000;
 
     private const int Steps = 3600 / StepSeconds;
 

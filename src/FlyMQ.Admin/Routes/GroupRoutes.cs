@@ -92,16 +92,20 @@ internal static class GroupRoutes
             )
             .DistinctBy(g => g.Id)
             .Where(g => topic is null || g.Topics.Contains(topic));
-        string KeyOf(GroupInfo g) =>
-            sort == "id"
-                ? g.Id
-                : Paging.Key(long.MaxValue - (sort == "lag" ? g.Lag.Records : (long)((g.Lag.Seconds ?? 0) * 1000)))
-                    + g.Id;
+        // Lag changes between two pages, so a cursor into such an order is a rank.
+        var ranked = groups
+            .OrderByDescending(g =>
+                sort == "id" ? 0
+                : sort == "lag" ? g.Lag.Records
+                : g.Lag.Seconds ?? 0
+            )
+            .ThenBy(g => g.Id, StringComparer.Ordinal)
+            .Select((g, rank) => (Group: g, Key: sort == "id" ? g.Id : Paging.Key(rank)));
 
         // A node whose groups are loading lists only some.
         var incomplete = lists.Where(list => list.Response.ErrorCode != ErrorCode.None).Select(list => list.Node);
-        return call.PageOf(groups, g => g.Id, KeyOf, [.. missing.Union(unlisted).Union(incomplete).Order()])
-            .Map(g => WithOperations(call, g));
+        return call.PageOf(ranked, g => g.Group.Id, g => g.Key, [.. missing.Union(unlisted).Union(incomplete).Order()])
+            .Map(g => WithOperations(call, g.Group));
     }
 
     internal static async Task<GroupDetail> GetAsync(AdminCall call)

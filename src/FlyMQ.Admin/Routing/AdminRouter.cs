@@ -17,7 +17,7 @@ using static Microsoft.AspNetCore.Http.StatusCodes;
 namespace FlyMQ.Admin.Routing;
 
 /// <summary>Finds the route of a request whose user is known, and holds the request to what the route declares.</summary>
-internal sealed class AdminRouter
+internal sealed class AdminRouter : IDisposable
 {
     private const int MaxLargeBodyBytes = 16 << 20;
 
@@ -94,6 +94,8 @@ internal sealed class AdminRouter
             ? BadRequests.ProblemOf(context, status, error: null)
             : null;
     }
+
+    public void Dispose() => _services.Dispose();
 
     private async Task GuardAsync(HttpContext context, RequestDelegate next)
     {

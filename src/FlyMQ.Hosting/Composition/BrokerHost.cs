@@ -68,6 +68,7 @@ internal sealed class BrokerHost : IRunningBroker
     private OtlpTracing? _tracing;
     private AdminListener? _admin;
     private AdminCluster? _adminCluster;
+    private AdminRouter? _adminRouter;
 
     private BrokerHost(Action<string> failed, IFiles files) => (_failed, _files) = (failed, files);
 
@@ -173,6 +174,7 @@ internal sealed class BrokerHost : IRunningBroker
             await _admin.DisposeAsync();
         }
 
+        _adminRouter?.Dispose();
         await EndAsync(_adminCluster);
         if (_metrics is not null)
         {
@@ -315,7 +317,7 @@ internal sealed class BrokerHost : IRunningBroker
         // A node of a cluster answers the admin APIs of the others, even without one of its own.
         var trail = _audit is null ? null : new TrailChecker(_files, folder!, _audit, readers);
         _adminCluster = options.Admin.Enabled || options.Cluster.IsCluster ? new AdminCluster(_broker.NewAdminBackend(), watch, trail, events) : null;
-        var router = new Lazy<AdminRouter>(() => new AdminRouter(_adminCluster!, endpoints, loggers));
+        var router = new Lazy<AdminRouter>(() => _adminRouter = new AdminRouter(_adminCluster!, endpoints, loggers));
         var api = new AdminApi(remote => _broker.NewAdminClient(AdminKeys.Section.Name, remote), router, _adminCounts, time, loggers);
         var listener = options.Admin.Enabled ? new AdminListener(options.Admin.Listen, api, options.Admin.Tls ? _broker.UseAdminTls : null, loggers) : null;
         if (cluster is not null)
