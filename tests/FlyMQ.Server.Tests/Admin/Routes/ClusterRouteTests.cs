@@ -46,6 +46,7 @@ public sealed class ClusterRouteTests(SharedBroker shared)
     }
 
     [Fact]
+    [Trait("long", "cluster")]
     public async Task Any_of_three_nodes_does_everything_and_shows_one_that_is_gone()
     {
         using var folder = new TempFolder();
