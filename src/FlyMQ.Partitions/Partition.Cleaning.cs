@@ -7,8 +7,8 @@ namespace FlyMQ.Partitions;
 // What a partition tells the cleaner of a compacted log. Leader and followers each clean their own log.
 public sealed partial class Partition
 {
-    // Under the lock. The leader's last word on how far all replicas have cleaned.
-    private (LeaderEpoch Epoch, Offset Offset) _cleanOnAll;
+    // Under the lock. The leader's last word on how far all replicas have cleaned, and should clean.
+    private (LeaderEpoch Epoch, Offset CleanOnAll, Offset Goal) _cleaning;
 
     CleaningLimits? ILogListener.CleaningLimits()
     {
@@ -19,11 +19,15 @@ public sealed partial class Partition
                 return null;
             }
 
-            var others =
-                _view.IsLeader ? _isr?.CleanOnFollowers() ?? new Offset(long.MaxValue)
-                : _cleanOnAll.Epoch == _following ? _cleanOnAll.Offset
-                : Offset.Zero;
-            return new CleaningLimits(_view.LastStableOffset, _view.HighWatermark, others);
+            var (others, goal) =
+                _view.IsLeader
+                    ? (
+                        _isr?.CleanOnFollowers() ?? new Offset(long.MaxValue),
+                        _isr?.CleanGoal(Offset.Zero) ?? Offset.Zero
+                    )
+                : _cleaning.Epoch == _following ? (_cleaning.CleanOnAll, _cleaning.Goal)
+                : (Offset.Zero, Offset.Zero);
+            return new CleaningLimits(_view.LastStableOffset, _view.HighWatermark, others) { Goal = goal };
         }
     }
 
@@ -43,12 +47,12 @@ public sealed partial class Partition
         Notify();
     }
 
-    /// <summary>Takes what the leader of an epoch has said. It falls when a replica begins again with an empty log.</summary>
-    internal void NoteCleanOnAll(LeaderEpoch epoch, Offset offset)
+    /// <summary>Takes what the leader of an epoch has said. The first offset falls when a replica begins again with an empty log.</summary>
+    internal void NoteCleaning(LeaderEpoch epoch, Offset cleanOnAll, Offset goal)
     {
         lock (_gate)
         {
-            _cleanOnAll = (epoch, offset);
+            _cleaning = (epoch, cleanOnAll, goal);
         }
     }
 }

@@ -48,6 +48,7 @@ public sealed partial class Partition
             return new ReplicaPosition(Id, state, epoch, start, Log.FlushedOffset, end, last)
             {
                 CleanUpTo = Log.CleanUpTo,
+                CleanGoal = Log.CleanGoal,
             };
         }
     }

@@ -157,7 +157,7 @@ public sealed partial class Partition
                 return answer.Kind == ReplicaAnswerKind.Restart && !isr.TryRelease(follower) ? default : answer;
             }
 
-            var hasCleaned = follower.CleanUpTo != position.CleanUpTo;
+            var hasCleaned = (follower.CleanUpTo, follower.CleanGoal) != (position.CleanUpTo, position.CleanGoal);
             isr.Note(follower, position, mayJoin, _view, MonotonicMs());
             isInSync = follower.IsInSync;
             // The other followers have to hear how far all have cleaned.
@@ -167,6 +167,7 @@ public sealed partial class Partition
             {
                 Offset = _view.HighWatermark,
                 CleanOnAll = Offset.Min(Log.CleanUpTo, isr.CleanOnFollowers()),
+                CleanGoal = isr.CleanGoal(Log.CleanGoal),
             };
         }
 

@@ -54,6 +54,9 @@ public interface IPartitionLog
     /// <summary>Below it the cleaner has removed every aborted record, and every record with a successor there.</summary>
     Offset CleanUpTo => Offset.Zero;
 
+    /// <summary>How far the other replicas have to clean, so that this one can remove its tombstones and markers; 0 if none waits for that.</summary>
+    Offset CleanGoal => Offset.Zero;
+
     /// <summary>Offsets below it may have no batch, because this replica or its leader was cleaned. A gap above it is damage.</summary>
     Offset GapsBelow => Offset.Zero;
 

@@ -96,6 +96,8 @@ internal sealed partial class PartitionLog : IPartitionLog
 
     public Offset CleanUpTo => State.Cleaner.Progress.CleanUpTo;
 
+    public Offset CleanGoal => State.Cleaner.Progress is var progress && progress.Removals.OnceClean <= progress.CleanUpTo ? progress.CleanUpTo : Offset.Zero;
+
     public Offset GapsBelow => State.Cleaner.Progress.GapsBelow;
 
     public Offset MarkersRemovedBelow => State.Cleaner.Progress.MarkersRemovedBelow;
@@ -181,6 +183,12 @@ internal sealed partial class PartitionLog : IPartitionLog
         {
             // Begin at the newest snapshot, even if it is below the start offset. Deleted records whose files still exist show the last sequences of their producers.
             var ((offset, producers), isInline) = Snapshots.ReadNewest(first, EndOffset);
+            if (offset < MarkersRemovedBelow)
+            {
+                // Newer snapshots were cut off or lost. This one may show a transaction as open whose marker is gone. The cleaned log has all that a new replica gets.
+                (offset, producers, isInline) = (Offset.Max(first, StartOffset), [], false);
+            }
+
             return read(new RecoveredProducers(offset, producers, offset >= EndOffset ? [] : new LogContents(State).HeadersFrom(offset), isInline));
         }
         finally

@@ -59,10 +59,10 @@ internal sealed partial class StorageEvents(ILogger logger)
     public partial void LogCleaned(string topic, int partition, long offset, long bytes, long elapsedMs);
 
     [LoggerMessage(3041, LogLevel.Warning, "{Topic}-{Partition} cannot be compacted, and keeps growing. The cleaner tries again every minute. {Reason}")]
-    public partial void CannotClean(string topic, int partition, string reason);
+    public partial void CannotClean(Exception? exception, string topic, int partition, string reason);
 
-    [LoggerMessage(3042, LogLevel.Warning, "The cleaner has too little memory, and tries again later. {Message}")]
-    public partial void CleanerLacksMemory(string message);
+    [LoggerMessage(3042, LogLevel.Error, "The cleaner has failed, and tries again later.")]
+    public partial void CleanerFailed(Exception exception);
 
     [LoggerMessage(3008, LogLevel.Warning, "Segments cannot be written for now; their records stay in the journal and in memory, and it is tried again. {Message}")]
     public partial void SettlingStalled(string message);

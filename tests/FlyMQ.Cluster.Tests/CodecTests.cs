@@ -31,6 +31,7 @@ public class CodecTests
             )
             {
                 CleanUpTo = AnyOffset(),
+                CleanGoal = AnyOffset(),
             };
             var answer = new ReplicaAnswer(
                 AnyId(),
@@ -43,6 +44,7 @@ public class CodecTests
             )
             {
                 CleanOnAll = AnyOffset(),
+                CleanGoal = AnyOffset(),
             };
             var heartbeat = new BrokerHeartbeat(AnyLong(), AnyLong(), Any<BrokerCondition>());
 

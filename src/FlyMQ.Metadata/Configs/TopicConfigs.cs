@@ -25,7 +25,7 @@ public static class TopicConfigs
         new ConfigKey("compression.zstd.level", Int, "3", Between(-131072, 22),
             "The zstd level when this topic recompresses with zstd.") { BrokerSynonyms = [new("compression.zstd.level")] },
         new ConfigKey("delete.retention.ms", Long, "86400000", AtLeast(0),
-            "How long a compacted topic keeps a tombstone after its first cleaning, in milliseconds. It stays longer while a replica has not cleaned past it.")
+            "How long a compacted topic keeps a tombstone after every replica has cleaned past it, in milliseconds.")
             { BrokerSynonyms = [new("log.cleaner.delete.retention.ms")] },
         new ConfigKey("errors.deadletterqueue.group.enable", ConfigType.Boolean, "false", Any,
             "Whether share groups may use this topic as their dead-letter queue.") { NoEffectYet = true },

@@ -54,11 +54,7 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
 
     public void OnAdvanced(Partition partition, int place)
     {
-        var cleanUpTo = partition.Log.CleanUpTo;
-        if (
-            partition.Log.FenceReason is not null
-            || (cleanUpTo > Offset.Zero && Find(partition.Id)?.Told.CleanUpTo != cleanUpTo)
-        )
+        if (partition.Log.FenceReason is not null || HasCleaned(partition))
         {
             NoteChanged(partition.Id);
         }
@@ -150,7 +146,7 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
 
         var isApplied = partition.AppendReplicated(entry.Told, records, said.Offset);
         entry.LeadersStart = said.Start;
-        partition.NoteCleanOnAll(entry.Epoch, said.CleanOnAll);
+        partition.NoteCleaning(entry.Epoch, said.CleanOnAll, said.CleanGoal);
         if (!records.IsEmpty)
         {
             _appended.Add(partition);
@@ -205,6 +201,11 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
 
         return false;
     }
+
+    private bool HasCleaned(Partition partition) =>
+        partition.Log is { CleanUpTo.Value: > 0 } log
+        && Find(partition.Id) is { Told: var told }
+        && (told.CleanUpTo, told.CleanGoal) != (log.CleanUpTo, log.CleanGoal);
 
     private Entry? Find(TopicIdPartition id)
     {

@@ -83,6 +83,17 @@ internal sealed class InSyncReplicas
         return least;
     }
 
+    /// <summary>The furthest that this replica or a follower waits for the others to clean.</summary>
+    public Offset CleanGoal(Offset own)
+    {
+        foreach (var follower in _followers)
+        {
+            own = Offset.Max(own, follower.CleanGoal);
+        }
+
+        return own;
+    }
+
     /// <summary>Takes a later state of the same leader epoch.</summary>
     public void Update(ReplicaAssignment assignment)
     {
@@ -138,7 +149,7 @@ internal sealed class InSyncReplicas
     public void Note(Follower follower, in ReplicaPosition position, bool mayJoin, ReadView view, long nowMs)
     {
         (follower.Flushed, follower.Start) = (Offset.Min(position.Flushed, position.End), position.Start);
-        follower.CleanUpTo = position.CleanUpTo;
+        (follower.CleanUpTo, follower.CleanGoal) = (position.CleanUpTo, position.CleanGoal);
         // Under load the high watermark is always a flush ahead of an outside follower, unless it waits for it.
         var isNear = follower.Flushed >= follower.EndAtLastFetch || HasCaughtUp(follower, view);
         follower.EndAtLastFetch = view.EndOffset;
@@ -224,6 +235,8 @@ internal sealed class InSyncReplicas
         public Offset Start { get; set; } = Unknown;
 
         public Offset CleanUpTo { get; set; }
+
+        public Offset CleanGoal { get; set; }
 
         public Offset EndAtLastFetch { get; set; } = new(long.MaxValue);
 

@@ -61,10 +61,13 @@ public readonly record struct ReplicaPosition(
     LeaderEpoch LastEpoch = default
 )
 {
-    public const int Size = 61;
+    public const int Size = 69;
 
     /// <summary>How far it has cleaned a compacted log.</summary>
     public Offset CleanUpTo { get; init; }
+
+    /// <summary>How far it waits for the other replicas to clean.</summary>
+    public Offset CleanGoal { get; init; }
 
     public static ReplicaPosition Read(ReadOnlySpan<byte> bytes) =>
         new(
@@ -78,6 +81,7 @@ public readonly record struct ReplicaPosition(
         )
         {
             CleanUpTo = new Offset(BinaryPrimitives.ReadInt64LittleEndian(bytes[53..])),
+            CleanGoal = new Offset(BinaryPrimitives.ReadInt64LittleEndian(bytes[61..])),
         };
 
     public void Write(IBufferWriter<byte> writer)
@@ -92,6 +96,7 @@ public readonly record struct ReplicaPosition(
         BinaryPrimitives.WriteInt64LittleEndian(bytes[41..], End.Value);
         BinaryPrimitives.WriteInt32LittleEndian(bytes[49..], LastEpoch.Value);
         BinaryPrimitives.WriteInt64LittleEndian(bytes[53..], CleanUpTo.Value);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes[61..], CleanGoal.Value);
         writer.Advance(Size);
     }
 }
@@ -127,10 +132,13 @@ public readonly record struct ReplicaAnswer(
     int Length = 0
 )
 {
-    public const int Size = 57;
+    public const int Size = 65;
 
     /// <summary>How far every assigned replica has cleaned a compacted log.</summary>
     public Offset CleanOnAll { get; init; }
+
+    /// <summary>The furthest that any replica waits for the others to clean.</summary>
+    public Offset CleanGoal { get; init; }
 
     public static ReplicaAnswer Read(ReadOnlySpan<byte> bytes) =>
         new(
@@ -144,6 +152,7 @@ public readonly record struct ReplicaAnswer(
         )
         {
             CleanOnAll = new Offset(BinaryPrimitives.ReadInt64LittleEndian(bytes[49..])),
+            CleanGoal = new Offset(BinaryPrimitives.ReadInt64LittleEndian(bytes[57..])),
         };
 
     public void Write(Span<byte> bytes)
@@ -157,6 +166,7 @@ public readonly record struct ReplicaAnswer(
         BinaryPrimitives.WriteInt32LittleEndian(bytes[41..], Epoch.Value);
         BinaryPrimitives.WriteInt32LittleEndian(bytes[45..], Length);
         BinaryPrimitives.WriteInt64LittleEndian(bytes[49..], CleanOnAll.Value);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes[57..], CleanGoal.Value);
     }
 
     public void Write(IBufferWriter<byte> writer)

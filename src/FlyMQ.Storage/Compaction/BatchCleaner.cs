@@ -105,7 +105,7 @@ internal sealed class BatchCleaner(
                 : batch;
         }
 
-        // A start from an older snapshot would find the transaction open, and wait for this marker for ever.
+        // A start cannot use a snapshot from before a removed marker, and would have to read the whole log.
         if (stays || header.NextOffset > rules.SnapshotAt || producers.NeedsMarker(header))
         {
             return batch;
@@ -118,9 +118,16 @@ internal sealed class BatchCleaner(
     private bool HasExpired(in RecordBatchHeader header) =>
         header.HasDeleteHorizon && header.BaseTimestamp <= rules.NowMs && header.NextOffset <= rules.CleanOnAll;
 
-    /// <returns>The delete horizon that the batch has to get (KIP-534); null if it has one.</returns>
+    /// <returns>The delete horizon that the batch has to get (KIP-534); null if it has one, or gets none yet.</returns>
     private long? AwaitRemoval(in RecordBatchHeader header)
     {
+        // Readers of every replica get the whole retention, counted from when the last one has lost the older records.
+        if (!header.HasDeleteHorizon && header.NextOffset > rules.CleanOnOthers)
+        {
+            Removals = Removals.And(PendingRemovals.None with { OnceClean = header.NextOffset });
+            return null;
+        }
+
         var horizonMs = header.HasDeleteHorizon
             ? header.BaseTimestamp
             : long.CreateSaturating((Int128)rules.NowMs + rules.DeleteRetentionMs);

@@ -81,7 +81,7 @@ internal sealed class CleanedSegment(LogStore store, PartitionLog log, Segment f
         IndexGreatest();
         WriteIndex(LogFileNames.OffsetIndex, _offsetIndex.WrittenSpan);
         WriteIndex(LogFileNames.TimeIndex, _timeIndex.WrittenSpan);
-        Swap.Prepare();
+        Swap.Prepare(log.SegmentCount);
         var untimedAppendMs = old.Max(segment => segment.UntimedAppendMs);
         return new Segment(log.Files, first.BaseOffset, Size, entries: null)
         {

@@ -37,6 +37,9 @@ internal sealed class CleanerState
     /// <summary>The cleaner's. Where the last pass would have ended if its memory had been enough.</summary>
     public Offset Goal { get; set; }
 
+    /// <summary>The cleaner's. How far another replica waits for this one to clean, and since which timestamp.</summary>
+    public (Offset UpTo, long Since)? Awaited { get; set; }
+
     /// <summary>The cleaner's. The timestamp of the last failure.</summary>
     public long? FailedAt { get; set; }
 

@@ -8,4 +8,8 @@ namespace FlyMQ.Storage.Compaction;
 /// <param name="CleanOnOthers">
 /// The least <see cref="IPartitionLog.CleanUpTo"/> of the other replicas. Tombstones and markers from there on stay.
 /// </param>
-public readonly record struct CleaningLimits(Offset LastStableOffset, Offset HighWatermark, Offset CleanOnOthers);
+public readonly record struct CleaningLimits(Offset LastStableOffset, Offset HighWatermark, Offset CleanOnOthers)
+{
+    /// <summary>The greatest <see cref="IPartitionLog.CleanGoal"/> of the replicas.</summary>
+    public Offset Goal { get; init; }
+}

@@ -26,7 +26,7 @@ internal sealed class CleaningPass(
     public long BytesRemoved { get; private set; }
 
     /// <param name="removalsAreDue">The pass is worth its work even if it finds no record to map.</param>
-    /// <returns>False if the partition does not know its producers now.</returns>
+    /// <returns>False if the first dirty batch has no committed marker yet, or the producers are not known.</returns>
     /// <exception cref="RecordsGoneException">The log was cut, or has lost a segment.</exception>
     /// <exception cref="IOException"/>
     /// <exception cref="CorruptRecordException"/>
@@ -44,12 +44,7 @@ internal sealed class CleaningPass(
         }
 
         _state.Goal = upTo > plan.DirtyFrom ? plan.DirtyUpTo : Offset.Zero;
-        if (upTo == plan.DirtyFrom && !removalsAreDue)
-        {
-            throw new IOException($"The transaction at offset {upTo} has no marker.");
-        }
-
-        if (log.Listener?.CurrentProducers() is not { } producers)
+        if ((upTo == plan.DirtyFrom && !removalsAreDue) || log.Listener?.CurrentProducers() is not { } producers)
         {
             return false;
         }
@@ -58,6 +53,7 @@ internal sealed class CleaningPass(
         var rules = new CleaningRules(
             upTo,
             cleanOnAll,
+            limits.CleanOnOthers,
             _state.SnapshotAt,
             nowMs,
             config.DeleteRetentionMs,

@@ -93,9 +93,9 @@ internal sealed class LogCleaner(
         {
             // The store closes. Each swap so far stays, and the next start goes on from there.
         }
-        catch (OutOfMemoryException e)
+        catch (Exception e)
         {
-            store.Events.CleanerLacksMemory(e.Message);
+            store.Events.CleanerFailed(e);
         }
     }
 
@@ -122,7 +122,7 @@ internal sealed class LogCleaner(
             {
                 // The next look plans anew.
             }
-            catch (Exception e) when (e is IOException or UnauthorizedAccessException or OutOfMemoryException)
+            catch (Exception e) when (e is not OperationCanceledException)
             {
                 NoteFailure(log, e);
             }
@@ -148,9 +148,11 @@ internal sealed class LogCleaner(
         }
 
         var (state, nowMs) = (log.State.Cleaner, NowMs);
+        var overdue = OverdueUpTo(log, limits.Goal, config);
+        var isOpenOverdue =
+            log.State.Segments is [.., var open] && open.BaseOffset < overdue && overdue <= log.EndOffset;
         if (
-            config.MaxLagMs < nowMs
-            && log.Settled.HasOpenSegmentSince(nowMs - config.MaxLagMs)
+            (isOpenOverdue || (config.MaxLagMs < nowMs && log.Settled.HasOpenSegmentSince(nowMs - config.MaxLagMs)))
             && store.SmallSegments.MayBegin(log.SegmentCount, waitsForOne: false)
         )
         {
@@ -188,8 +190,25 @@ internal sealed class LogCleaner(
 
         bool IsDue(CleaningPlan plan) =>
             removalsAreDue
-            || plan.DirtyFrom < Offset.Min(state.Goal, plan.DirtyUpTo)
+            || plan.DirtyFrom < Offset.Min(Offset.Max(state.Goal, overdue), plan.DirtyUpTo)
             || plan.IsDirtyEnough(config, nowMs);
+    }
+
+    /// <summary>
+    /// The offset that another replica has waited too long for this one to clean up to; else 0. Without the wait, the
+    /// replicas of a busy log would drive each other from pass to pass.
+    /// </summary>
+    private Offset OverdueUpTo(PartitionLog log, Offset goal, CompactionConfig config)
+    {
+        var state = log.State.Cleaner;
+        if (state.Awaited is not { } known || known.UpTo <= log.CleanUpTo)
+        {
+            state.Awaited = goal > log.CleanUpTo ? (goal, store.Time.GetTimestamp()) : null;
+            return Offset.Zero;
+        }
+
+        var patienceMs = Math.Max(config.DeleteRetentionMs, RetryInterval.TotalMilliseconds);
+        return store.Time.GetElapsedTime(known.Since).TotalMilliseconds >= patienceMs ? known.UpTo : Offset.Zero;
     }
 
     private bool RunPass(
@@ -246,7 +265,7 @@ internal sealed class LogCleaner(
             : cause.Message;
         if (reason != state.Figures.Failure)
         {
-            store.Events.CannotClean(log.Topic, log.Id.Partition, reason);
+            store.Events.CannotClean(cause is IOException ? null : cause, log.Topic, log.Id.Partition, reason);
         }
 
         (state.FailedAt, state.Figures) = (store.Time.GetTimestamp(), state.Figures with { Failure = reason });

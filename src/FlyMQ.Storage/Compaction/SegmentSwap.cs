@@ -43,7 +43,7 @@ internal sealed class SegmentSwap(LogStore store, PartitionLog log)
             swap.Rename(cleaned.BaseOffset);
             Replace(first, old, cleaned, progress);
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or OutOfMemoryException)
+        catch (Exception e)
         {
             // No checkpoint may be written now: it could name segments that the next start replaces.
             store.Fail(

@@ -14,6 +14,7 @@ namespace FlyMQ.Storage.Compaction;
 internal sealed class SwapFile(SegmentFiles files, long number) : IDisposable
 {
     private const string Prefix = "swap-";
+    private const int SpareNotes = 64;
 
     private static readonly string[] Kinds = [LogFileNames.OffsetIndex, LogFileNames.TimeIndex, LogFileNames.Log];
 
@@ -55,10 +56,14 @@ internal sealed class SwapFile(SegmentFiles files, long number) : IDisposable
     /// <summary>Creates one of the new segment's files.</summary>
     public IFile Create(string kind) => files.CreateNamed(NameOf(kind));
 
-    /// <summary>Brings all names to disk, so that <see cref="Commit"/> needs no further file handle.</summary>
-    public void Prepare()
+    /// <summary>Brings all names to disk, and takes the handle and the room that <see cref="Commit"/> needs.</summary>
+    /// <param name="segments">The number of the log's segments.</param>
+    public void Prepare(int segments)
     {
         _file = files.CreateNamed(Name);
+        // The log may get more segments meanwhile.
+        _file.Write(new byte[SwapRecord.SizeWith(segments + SpareNotes)], 0);
+        _file.Flush();
         // This also makes the last swap's renames durable, which the next start would not repeat after this one.
         files.Files.SyncFolder(files.Folder);
     }

@@ -4,7 +4,7 @@ using FlyMQ.Storage.Recovery;
 
 namespace FlyMQ.Storage.Compaction;
 
-/// <summary>The content of a <see cref="SwapFile"/>: 64-bit numbers, little-endian, and their checksum.</summary>
+/// <summary>The content of a <see cref="SwapFile"/>: 64-bit numbers, little-endian, between their count and their checksum.</summary>
 /// <param name="Progress">The cleaner's state after the swap.</param>
 /// <param name="Base">The base offset of the new segment.</param>
 /// <param name="End">The base offset of the next. The old segments between the two are deleted.</param>
@@ -20,16 +20,29 @@ internal sealed record SwapRecord(
     private const int HeadNumbers = CleanerProgress.Numbers + 3;
     private const int NoteNumbers = 4;
 
+    /// <summary>The bytes of a record with so many notes.</summary>
+    public static int SizeWith(int notes) => (HeadNumbers + (notes * NoteNumbers) + 2) * sizeof(long);
+
     /// <returns>Null unless the bytes were written whole.</returns>
     public static SwapRecord? Decode(ReadOnlySpan<byte> bytes)
     {
-        var numbers = new long[bytes.Length / sizeof(long)];
+        if (
+            !BinaryPrimitives.TryReadInt64LittleEndian(bytes, out var count)
+            || count <= HeadNumbers
+            || count >= bytes.Length / sizeof(long)
+        )
+        {
+            return null;
+        }
+
+        bytes = bytes.Slice(sizeof(long), (int)count * sizeof(long));
+        var numbers = new long[count];
         for (var i = 0; i < numbers.Length; i++)
         {
             numbers[i] = BinaryPrimitives.ReadInt64LittleEndian(bytes[(i * sizeof(long))..]);
         }
 
-        if (numbers.Length <= HeadNumbers || numbers[^1] != Crc32C.Compute(bytes[..^sizeof(long)]))
+        if (numbers[^1] != Crc32C.Compute(bytes[..^sizeof(long)]))
         {
             return null;
         }
@@ -51,6 +64,7 @@ internal sealed record SwapRecord(
     {
         long[] numbers =
         [
+            HeadNumbers + (Notes.Count * NoteNumbers) + 1,
             .. Progress.ToNumbers(),
             Base.Value,
             End.Value,
@@ -65,7 +79,7 @@ internal sealed record SwapRecord(
 
         BinaryPrimitives.WriteInt64LittleEndian(
             bytes.AsSpan(^sizeof(long)),
-            Crc32C.Compute(bytes.AsSpan(..^sizeof(long)))
+            Crc32C.Compute(bytes.AsSpan(sizeof(long)..^sizeof(long)))
         );
         return bytes;
     }

@@ -35,7 +35,7 @@ public sealed class CleaningTests
     }
 
     [Fact]
-    public void A_transaction_without_a_marker_is_left_alone_and_reported()
+    public void A_transaction_without_a_marker_is_left_alone()
     {
         var log = new CompactedLog();
         log.Write("a=0", "a=1");
@@ -43,7 +43,7 @@ public sealed class CleaningTests
         log.Write("z=0");
 
         Assert.Equal("a=1 a=2 z=0", log.Clean());
-        Assert.Equal("The transaction at offset 2 has no marker.", log.Log.Cleaning!.Failure);
+        Assert.Equal((2, null), (log.Log.CleanUpTo.Value, log.Log.Cleaning!.Failure));
     }
 
     [Fact]
@@ -226,6 +226,60 @@ public sealed class CleaningTests
     }
 
     [Fact]
+    public void A_disk_that_fills_just_before_the_commit_of_a_swap_does_not_stop_the_store()
+    {
+        var log = new CompactedLog();
+        log.Write("a=1", "a=2", "|", "z=0");
+        log.Store.CheckpointOnce();
+        log.Disk.WhileWaiting = path =>
+            log.Disk.Capacity = path.EndsWith("orders-0", StringComparison.Ordinal)
+                ? log.Disk.UsedBytes
+                : log.Disk.Capacity;
+
+        Assert.True(log.CleanOnce());
+
+        Assert.Equal(("a=2 z=0", null, true), (log.Text, log.Store.Failure, log.Disk.Capacity < long.MaxValue));
+    }
+
+    [Fact]
+    public void An_unexpected_error_is_reported_and_the_cleaner_tries_again()
+    {
+        var log = new CompactedLog();
+        log.Write("a=1", "a=2", "|", "z=0");
+        log.Store.CheckpointOnce();
+        log.Disk.WhileWaiting = _ => throw new InvalidOperationException("A mistake.");
+
+        Assert.Equal((false, "A mistake."), (log.CleanOnce(), log.Log.Cleaning!.Failure));
+
+        log.Disk.WhileWaiting = null;
+        Assert.Equal(("a=2 z=0", null), (log.Clean(afterMs: 60_000), log.Log.Cleaning.Failure));
+    }
+
+    [Fact]
+    public void After_a_cut_no_snapshot_shows_a_transaction_whose_marker_is_gone()
+    {
+        var open = new ProducerSnapshotEntry(7, 0, 0, new Offset(1), 0, 0, 0, CurrentTxnFirstOffset: new Offset(1));
+        var log = new CompactedLog { Snapshot = [open] };
+        log.Write("a=1");
+        log.WriteAs(7, "x=1", "|", "Abort");
+        log.Store.CheckpointOnce();
+        log.Snapshot = [open with { CurrentTxnFirstOffset = new Offset(-1) }];
+        log.Write("b=1", "|", "z=0");
+        // The segments are not joined, so each keeps the snapshot at its base.
+        log.Config = Eager with
+        {
+            SegmentBytes = 100,
+            Compaction = new() { MinDirtyRatio = 0, DeleteRetentionMs = 0 },
+        };
+        log.Clean();
+        Assert.Equal(3, log.Log.MarkersRemovedBelow.Value);
+
+        log.Truncate(new Offset(3));
+
+        Assert.Equal((0, 0), log.Log.RecoverProducers(known => (known.Offset.Value, known.Snapshot.Count)));
+    }
+
+    [Fact]
     public void A_cut_during_a_pass_voids_it()
     {
         var log = new CompactedLog();
@@ -261,8 +315,7 @@ public sealed class CleaningTests
             log.Store.CheckpointOnce();
             log.Disk.LosePowerAfter(changes);
 
-            hasCrashed =
-                Xunit.Record.Exception(() => log.Store.CleanOnce() && log.Store.CleanOnce()) is PowerLossException;
+            hasCrashed = Xunit.Record.Exception(() => log.CleanOnce() && log.CleanOnce()) is PowerLossException;
             log.Restart();
 
             Assert.Null(log.Log.FenceReason);

@@ -62,6 +62,9 @@ internal sealed class CompactedLog : ILogListener
 
     public Offset CleanOnOthers { get; set; } = new(long.MaxValue);
 
+    /// <summary>What the log gets as a snapshot of producers when a segment begins.</summary>
+    public ProducerSnapshotEntry[] Snapshot { get; set; } = [];
+
     public LeaderEpoch Epoch { get; set; } = new(1);
 
     public LogConfig Config
@@ -91,7 +94,7 @@ internal sealed class CompactedLog : ILogListener
         Assert.Equal(LogFault.None, append.Fault);
         if (append.StartsSegment && offset > Offset.Zero)
         {
-            Log.TakeProducerSnapshot(offset, []);
+            Log.TakeProducerSnapshot(offset, Snapshot);
         }
 
         Store.FlushOnce();
@@ -137,6 +140,10 @@ internal sealed class CompactedLog : ILogListener
         return Text;
     }
 
+    /// <summary>One step of the cleaner, which takes a power loss for a failure like any other.</summary>
+    public bool CleanOnce() =>
+        Store.CleanOnce() is var hasCleaned && Disk.IsOff ? throw new PowerLossException() : hasCleaned;
+
     public void Truncate(Offset offset)
     {
         var cut = Log.TruncateAsync(offset).AsTask();
@@ -149,7 +156,7 @@ internal sealed class CompactedLog : ILogListener
 
     public IReadOnlyList<ProducerSnapshotEntry> CurrentProducers() => [];
 
-    public void OnSnapshotNeeded() => Log.TakeProducerSnapshot(Log.EndOffset, []);
+    public void OnSnapshotNeeded() => Log.TakeProducerSnapshot(Log.EndOffset, Snapshot);
 
     public void OnFlushed(Offset flushed) { }
 

@@ -200,7 +200,7 @@ internal sealed class CompactionRun
 
         try
         {
-            Passes += _log.Store.CleanOnce() ? 1 : 0;
+            Passes += _log.CleanOnce() ? 1 : 0;
         }
         catch (PowerLossException)
         {

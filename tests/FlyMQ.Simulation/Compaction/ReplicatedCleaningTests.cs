@@ -26,11 +26,28 @@ public sealed class ReplicatedCleaningTests
         _c.Assign(leader: 1, epoch: 2, 1, 2);
         _c.Fetch(_a);
         Replica.Elect(leader: 3, epoch: 3, _a, _b, _c);
-        Assert.Equal(["k=1 k z=0", "k z=0", "k z=0"], CleanForDays(_c, _a, _b));
+        Assert.Equal("k=1 k z=0", _c.Log.Text);
 
+        // A reader may have just got the old value, and has the whole retention to find the tombstone.
         Roll(_c, _a, _b);
         _c.Produce("z=1");
+        Sync(_c, _a, _b);
+        Assert.Equal("k z=0 z=1", _c.Log.Clean());
+        Assert.Equal("k z=0 z=1", _c.Log.Clean(afterMs: DayMs - 1));
         Assert.Equal(["z=0 z=1", "z=0 z=1", "z=0 z=1"], CleanForDays(_c, _a, _b));
+    }
+
+    [Theory, InlineData(1), InlineData(2)]
+    public void Tombstones_of_a_quiet_topic_go_although_only_one_replica_has_closed_their_segment(int closer)
+    {
+        Replica.Elect(leader: 1, epoch: 1, _a, _b, _c);
+        _a.Produce("k=1");
+        _a.Produce("k");
+        Sync(_a, _b, _c);
+        (closer == 1 ? _a : _b).Log.Log.EndSegment();
+        _a.Produce("z=0");
+
+        Assert.Equal(["z=0", "z=0", "z=0"], CleanForDays(_a, _b, _c));
     }
 
     [Theory]
@@ -193,7 +210,7 @@ public sealed class ReplicatedCleaningTests
     private static string[] CleanForDays(Replica leader, params Replica[] followers)
     {
         string[] logs = [];
-        for (var day = 0; day < 4; day++)
+        for (var day = 0; day < 7; day++)
         {
             Sync(leader, followers);
             logs = Array.ConvertAll([leader, .. followers], (Replica replica) => replica.Log.Clean(afterMs: DayMs));
