@@ -65,6 +65,7 @@ echo "FlyMQ, three nodes in $folder"
 for id in 1 2 3; do
   echo "  node $id  clients localhost:$(port "$id" 0)  http://localhost:$(port "$id" 2)/metrics  http://localhost:$(port "$id" 3)/health  log node-$id.log"
 done
+echo "  console http://localhost:$(port 1 4)/  (log in as admin)"
 [ ! -e "$folder/node-1/admin-password" ] || echo "  admin   password in $folder/node-1/admin-password"
 cat <<END
 Try:

@@ -21,6 +21,7 @@ internal sealed class AdminSession(
     public bool IsCurrent =>
         atLogin is not null
         && userOrNull(user) is { } now
+        && now.CreatedAt == atLogin.CreatedAt
         && now.Credentials.Length == atLogin.Credentials.Length
         && now.Credentials.Zip(atLogin.Credentials).All(p => p.First.StoredKey.SequenceEqual(p.Second.StoredKey));
 

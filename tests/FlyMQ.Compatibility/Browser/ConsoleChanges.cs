@@ -50,6 +50,11 @@ public sealed class ConsoleChanges
         await tab.SubmitAsync("Delete", ("to confirm", "orders"));
         Assert.Null(kafka.PartitionsOf("orders"));
         await Expect(tab.Main).ToContainTextAsync("No topics yet");
+
+        await tab.GoToAsync("audit?type=topic.delete");
+        var export = await tab.Page.RunAndWaitForDownloadAsync(() => tab.Button("Export CSV").ClickAsync());
+        var line = Assert.Single((await File.ReadAllLinesAsync(await export.PathAsync())).Skip(1));
+        Assert.Contains("Topic:orders", line, StringComparison.Ordinal);
     }
 
     [Fact]

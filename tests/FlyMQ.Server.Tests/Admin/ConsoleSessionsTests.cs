@@ -40,6 +40,14 @@ public sealed class ConsoleSessionsTests
     }
 
     [Fact]
+    public void A_session_does_not_pass_to_a_new_user_with_the_same_name_and_password()
+    {
+        var anna = Open("anna");
+        _users["anna"] = _users["anna"] with { CreatedAt = 7 };
+        Assert.Null(UserOf(anna));
+    }
+
+    [Fact]
     public void A_user_who_logs_in_again_and_again_ends_only_its_own_sessions()
     {
         var (anna, first) = (Open("anna"), Open("ben"));

@@ -29,10 +29,12 @@ export async function send(method, address, options) {
 }
 
 export async function request(method, address, options = {}) {
+  const token = localStorage.getItem(TOKEN_KEY);
   try {
     return await fetchOrThrow(method, `api/v1/${address}${queryText(options.query)}`, options);
   } catch (error) {
-    if (error.status === 401) dispatchEvent(new Event('sessionend'));
+    // The user may have logged in anew while the request was on its way.
+    if (error.status === 401 && token === localStorage.getItem(TOKEN_KEY)) dispatchEvent(new Event('sessionend'));
     throw error;
   }
 }
