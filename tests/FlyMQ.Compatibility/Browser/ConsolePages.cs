@@ -4,7 +4,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace FlyMQ.Compatibility.Browser;
 
-/// <summary>Every page in both themes, and on a phone. <c>FLYMQ_SCREENSHOTS</c> names a folder for pictures of them.</summary>
+/// <summary>Every page in both themes, and on a phone. <c>CONSOLE_SCREENSHOTS</c> names a folder for pictures of them.</summary>
 [Trait("long", "console")]
 public sealed class ConsolePages
 {
@@ -52,7 +52,7 @@ public sealed class ConsolePages
             await tab.GoToAsync(place);
             await Expect(tab.Main).ToContainTextAsync(text);
             await Expect(tab.Main.Locator(".slot:empty, .canvas:not(:has(canvas))")).ToHaveCountAsync(0);
-            if (Environment.GetEnvironmentVariable("FLYMQ_SCREENSHOTS") is { Length: > 0 } folder)
+            if (Environment.GetEnvironmentVariable("CONSOLE_SCREENSHOTS") is { Length: > 0 } folder)
             {
                 await tab.Page.ScreenshotAsync(
                     new() { Path = Path.Combine(folder, $"{theme}-{width}-{place.Replace('/', '-')}.png") }

@@ -61,7 +61,7 @@ export function createShell(onLogOut) {
     h('a.brand', { href: href([]) }, h('img', { src: 'console/logo.svg', alt: '', width: 28, height: 28 }), 'FlyMQ'),
     h(
       'button.jump-button',
-      { type: 'button', 'aria-label': 'Go to', onclick: openJump },
+      { type: 'button', onclick: openJump },
       icon('magnifying-glass'),
       h('span', 'Go to'),
       h('kbd', navigator.platform.startsWith('Mac') ? '⌘ K' : 'Ctrl K'),

@@ -50,7 +50,7 @@ export function openReset(group) {
       body[to.value] = to.value === 'time' ? new Date(values.time.value).toISOString() : values[to.value].valueAsNumber;
     const answer = await reset(body, { dry_run: true }).catch((error) => error);
     if (body !== latest) return;
-    fill(plan, answer.partitions ? planOf(answer.partitions) : notice('warn', answer.message));
+    fill(plan, answer.partitions ? planOf(answer.partitions, body.to) : notice('warn', answer.message));
     [previewed, submit.disabled] = [body, !answer.partitions?.length];
   }
 
@@ -71,7 +71,7 @@ export function openReset(group) {
 
 const distanceOf = (move) => (move.old_offset === null ? 0 : move.new_offset - move.old_offset);
 
-function planOf(moves) {
+function planOf(moves, to) {
   const sum = (sign) => moves.reduce((total, move) => total + Math.max(0, sign * distanceOf(move)), 0);
   const [again, skipped] = [sum(-1), sum(1)];
   const effects = [
@@ -83,6 +83,7 @@ function planOf(moves) {
       skipped ? 'warn' : 'info',
       effects.length ? `The group will ${effects.join(', and ')}.` : 'No committed offset will move.',
     ),
+    to === 'latest' && muted('It will also skip the records that arrive until you confirm.'),
     h('div.framed', table(COLUMNS, moves.slice(0, MOST_ROWS))),
     moves.length > MOST_ROWS && muted(`And ${plural(moves.length - MOST_ROWS, 'further partition')}.`),
   ];
