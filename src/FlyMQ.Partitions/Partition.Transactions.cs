@@ -100,7 +100,21 @@ public sealed partial class Partition
 
         lock (_gate)
         {
-            return Math.Min(upTo - from, _producers.States?.Transactions?.SkippedBetween(from, upTo) ?? 0);
+            return Math.Min(upTo - from, _producers.States?.Transactions?.Skipped.CountBetween(from, upTo) ?? 0);
+        }
+    }
+
+    /// <summary>The first offset from one on that is not known to be a marker or an aborted record.</summary>
+    public Offset FirstNotSkipped(Offset from)
+    {
+        if (_producers.States?.Transactions is null)
+        {
+            return from;
+        }
+
+        lock (_gate)
+        {
+            return _producers.States?.Transactions?.Skipped.FirstOutside(from) ?? from;
         }
     }
 
@@ -156,7 +170,7 @@ public sealed partial class Partition
             return (highWatermark, AbortedTransactions.None);
         }
 
-        transactions.ForgetBelow(Offset.Max(start, Log.MarkersRemovedBelow), start);
+        transactions.ForgetBelow(Offset.Max(start, Log.MarkersRemovedBelow));
         return (Offset.Max(start, transactions.LastStableOffset(highWatermark)), transactions.Aborted);
     }
 }

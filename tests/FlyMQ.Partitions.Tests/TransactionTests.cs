@@ -195,6 +195,7 @@ public sealed class TransactionTests
             [1L, 2, 3, 3, 4],
             Enumerable.Range(1, 5).Select(n => scene.Partition.SkippedBetween(end - n, end))
         );
+        Assert.Equal([end, end - 4], new[] { end - 3, end - 4 }.Select(scene.Partition.FirstNotSkipped));
         Assert.InRange(scene.Partition.SkippedBetween(new Offset(500), end), 295, 305);
     }
 

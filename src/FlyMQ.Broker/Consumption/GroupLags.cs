@@ -169,7 +169,7 @@ internal sealed class GroupLags : IAsyncDisposable
         var records = view.HighWatermark.Value - offset;
         // A group whose offset lies below the log's start continues at the start.
         var next = Offset.Max(new Offset(offset), view.LogStartOffset);
-        return (Math.Clamp(records, 0, view.HighWatermark - view.LogStartOffset) - partition.SkippedBetween(next, view.HighWatermark), Math.Max(0, -records), next);
+        return (Math.Clamp(records, 0, view.HighWatermark - view.LogStartOffset) - partition.SkippedBetween(next, view.HighWatermark), Math.Max(0, -records), partition.FirstNotSkipped(next));
     }
 
     // Under the lock. Null if too many are remembered already.

@@ -76,7 +76,8 @@ internal sealed class LostRecords : IAsyncDisposable
             {
                 foreach (var place in places.Of(group))
                 {
-                    if (deleted.TryGetValue(place.Partition, out var gone) && gone.To.Value - Math.Max(place.Offset, gone.From.Value) is > 0 and var lost)
+                    if (deleted.TryGetValue(place.Partition, out var gone) && Offset.Max(new Offset(place.Offset), gone.From) is var from
+                        && gone.To - from - place.Partition.SkippedBetween(from, gone.To) is > 0 and var lost)
                     {
                         _metrics.Lost(group.GroupId, place.Partition, lost);
                     }

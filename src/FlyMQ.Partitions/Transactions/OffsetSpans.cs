@@ -52,12 +52,15 @@ internal sealed class OffsetSpans(int capacity)
         return count;
     }
 
-    public void ForgetBelow(Offset offset)
+    /// <summary>The first offset from one on that is not known to be in the set.</summary>
+    public Offset FirstOutside(Offset offset)
     {
-        while (_spans.Count > 0 && _spans[0].To <= offset)
+        foreach (var span in _spans)
         {
-            _spans.RemoveAt(0);
+            offset = span.IsDense && span.From <= offset && offset < span.To ? span.To : offset;
         }
+
+        return offset;
     }
 
     private void JoinIfAdjacent(int at)

@@ -27,12 +27,14 @@ internal sealed class TransactionIndex
     /// <summary>Transactions whose markers are not committed yet, in the order of the markers.</summary>
     private readonly Queue<(Offset First, Offset Marker)> _ended = new();
 
-    private readonly OffsetSpans _skipped = new(SkippedSpans);
     private int _openSpans;
+
+    /// <summary>The offsets of markers and aborted records. Deleted ones stay, because they are no loss to a group.</summary>
+    public OffsetSpans Skipped { get; } = new(SkippedSpans);
 
     public AbortedTransactions Aborted { get; private set; } = AbortedTransactions.None;
 
-    public int SnapshotEntries => Aborted.All.Length + _skipped.All.Count + _openSpans;
+    public int SnapshotEntries => Aborted.All.Length + Skipped.All.Count + _openSpans;
 
     public IEnumerable<Open> AllOpen => _open.Values;
 
@@ -54,7 +56,7 @@ internal sealed class TransactionIndex
     /// <summary>Notes a marker that is in the log now.</summary>
     public void End(long producerId, Offset marker, bool aborts)
     {
-        _skipped.Add(OffsetSpan.Of(marker, marker + 1));
+        Skipped.Add(OffsetSpan.Of(marker, marker + 1));
         if (!_open.Remove(producerId, out var open))
         {
             return;
@@ -75,7 +77,7 @@ internal sealed class TransactionIndex
         );
         foreach (var span in open.Spans.All)
         {
-            _skipped.Add(span);
+            Skipped.Add(span);
         }
     }
 
@@ -92,14 +94,7 @@ internal sealed class TransactionIndex
     }
 
     /// <summary>The log has nothing of aborted transactions below an offset any more.</summary>
-    public void ForgetBelow(Offset offset, Offset logStart)
-    {
-        Aborted = Aborted.From(offset);
-        _skipped.ForgetBelow(logStart);
-    }
-
-    /// <summary>The number of markers and aborted records in a range. An estimate far behind the log's end.</summary>
-    public long SkippedBetween(Offset from, Offset upTo) => _skipped.CountBetween(from, upTo);
+    public void ForgetBelow(Offset offset) => Aborted = Aborted.From(offset);
 
     public void AddTo(List<ProducerSnapshotEntry> snapshot)
     {
@@ -109,7 +104,7 @@ internal sealed class TransactionIndex
             snapshot.Add(Entry(AbortedEntry, aborted.ProducerId, first, last, aborted.LastStableOffset.Value));
         }
 
-        snapshot.AddRange(_skipped.All.Select(span => Entry(SkippedEntry, -1, span.From, span.To, span.Count)));
+        snapshot.AddRange(Skipped.All.Select(span => Entry(SkippedEntry, -1, span.From, span.To, span.Count)));
         foreach (var open in _open.Values)
         {
             snapshot.AddRange(
@@ -129,7 +124,7 @@ internal sealed class TransactionIndex
                 Aborted = Aborted.With(new AbortedTransaction(entry.ProducerId, first, last, new Offset(number)));
                 break;
             case SkippedEntry:
-                _skipped.Add(new OffsetSpan(first, last, number));
+                Skipped.Add(new OffsetSpan(first, last, number));
                 break;
             case OpenSpanEntry:
                 AddSpan(entry.ProducerId, new OffsetSpan(first, last, number), lastAppendMs);

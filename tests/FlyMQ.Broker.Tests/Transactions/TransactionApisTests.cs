@@ -155,6 +155,22 @@ public sealed class TransactionApisTests(TestBroker broker) : IClassFixture<Test
     }
 
     [Fact]
+    public async Task Deleted_markers_and_aborted_records_are_no_loss_to_a_group()
+    {
+        var producer = await BeginAsync(version2: true);
+        await producer.SendAsync(_name, "aborted");
+        await producer.FinishAsync(commits: false);
+        await producer.SendAsync(_name, "lost");
+        await producer.FinishAsync(commits: true);
+        await _client.CommitAsync(_name, _name, 0);
+        await _client.AskAsync(
+            new DeleteRecordsRequest { Topics = [new() { Name = _name, Partitions = [new() { Offset = -1 }] }] }
+        );
+        await Until.TrueAsync(() => Task.FromResult(broker.Broker.LostBy(_name).Count > 0), "the loss");
+        Assert.Equal(1, Assert.Single(broker.Broker.LostBy(_name)).Records);
+    }
+
+    [Fact]
     public async Task An_administrator_finds_an_open_transaction_and_aborts_it()
     {
         var producer = await BeginAsync(version2: false);
