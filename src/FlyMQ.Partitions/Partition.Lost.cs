@@ -16,7 +16,9 @@ public sealed partial class Partition
         lock (_gate)
         {
             start = before.Value == -1 ? _view.HighWatermark : before;
-            var isPast = Log.LostBelow is { } lost && start >= lost && start <= _view.HighWatermark;
+            // No client may delete the records of a compacted topic, so it gives up only the missing ones.
+            var last = _rules is { Compact: true, Delete: false } ? Log.LostBelow : _view.HighWatermark;
+            var isPast = start >= Log.LostBelow && start <= last && start <= _view.HighWatermark;
             var begins = isPast && _view.IsLeader && !_isGivingUpLost;
             _isGivingUpLost |= begins;
             return begins;

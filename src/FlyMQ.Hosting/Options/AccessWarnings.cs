@@ -42,7 +42,8 @@ internal static class AccessWarnings
     /// <summary>The warning about client certificates of the machine's authorities; null if there is no need for one.</summary>
     public static string? OfAuthorities(BrokerOptions options) =>
         options.Tls.AcceptsForeignCertificates && options.Listeners.Any(l => l.Protocol == SecurityProtocol.Ssl)
-            ? "Clients get in with a certificate of any authority that this machine trusts, though not as super users. "
+            ? "Clients get in with a certificate of any authority that this machine trusts. They are no super users, "
+                + "but they have the roles and rules of whatever name it gives them. "
                 + $"Name your own authority in {TlsKeys.ClientAuthoritiesFile}, or set {TlsKeys.TrustMachineAuthorities}."
             : null;
 

@@ -1,3 +1,4 @@
+using FlyMQ.Broker.Network.Tls;
 using FlyMQ.Security;
 using FlyMQ.Security.Sasl;
 using FlyMQ.Server.Options;
@@ -10,6 +11,27 @@ internal static class NamedFiles
     /// <summary>The files that a start would need and cannot use.</summary>
     /// <param name="config">A configuration without problems.</param>
     public static List<ConfigProblem> ProblemsOf(EffectiveConfig config) =>
+        Unreadable(config) is [_, ..] problems ? problems : ProblemsOfCertificate(config);
+
+    private static List<ConfigProblem> ProblemsOfCertificate(EffectiveConfig config)
+    {
+        var (tls, entry) = (config.Options!.Tls, config.Entries.First(entry => entry.Key == TlsKeys.CertificateFile));
+        try
+        {
+            if (tls is { CertificateFile: { } certificate, KeyFile: { } key } && IsRead(entry, config.Options))
+            {
+                CertificateFiles.Load(certificate, key, tls.KeyPassword);
+            }
+
+            return [];
+        }
+        catch (InvalidDataException error)
+        {
+            return [new ConfigProblem(entry.Key.Name, entry.Text, entry.Source, error.Message)];
+        }
+    }
+
+    private static List<ConfigProblem> Unreadable(EffectiveConfig config) =>
         [
             .. from entry in config.Entries
             where entry.Text.Length > 0 && IsRead(entry, config.Options!)

@@ -30,6 +30,11 @@ internal sealed partial class AdminPassword(string folder, string? configured, I
                 NoEffect(logger, _reset);
             }
 
+            if (stored?.Credentials.Any(c => c.IsInitial) == true && !stored.Credentials.All(c => c.IsInitial))
+            {
+                TwoPasswords(logger);
+            }
+
             return null;
         }
 
@@ -69,6 +74,14 @@ internal sealed partial class AdminPassword(string folder, string? configured, I
             + "exists and has another one. To set it, create the file {ResetFile} and restart"
     )]
     private static partial void NoEffect(ILogger logger, string resetFile);
+
+    [LoggerMessage(
+        7062,
+        LogLevel.Warning,
+        "The user admin has one password for SCRAM-SHA-256 and another for SCRAM-SHA-512, so its first password "
+            + "still logs in. Set one for both with: flymq-cli users set-password admin"
+    )]
+    private static partial void TwoPasswords(ILogger logger);
 
     [LoggerMessage(7061, LogLevel.Warning, "The password of the user admin was reset to the one in {Place}")]
     private static partial void WasReset(ILogger logger, string place);

@@ -42,7 +42,7 @@ internal static class FolderRights
             if (!OthersMayEnter(folder))
             {
                 // The group has to pass through. The folder keeps its own group, which systemd would set back.
-                Directory.GetFileSystemEntries(folder).Where(Path.Exists).ToList().ForEach(Close);
+                Directory.GetFileSystemEntries(folder).Where(Path.Exists).ToList().ForEach(CloseIfOwn);
                 File.SetUnixFileMode(folder, File.GetUnixFileMode(folder) | UnixFileMode.OtherExecute);
             }
         }
@@ -66,6 +66,19 @@ internal static class FolderRights
 
     private static bool OthersMayEnter(string folder) =>
         Directory.Exists(folder) && File.GetUnixFileMode(folder).HasFlag(UnixFileMode.OtherExecute);
+
+    private static void CloseIfOwn(string path)
+    {
+        try
+        {
+            Close(path);
+        }
+        catch (Exception e)
+            when (e is UnauthorizedAccessException or IOException && !Confidential.Contains(Path.GetFileName(path)))
+        {
+            // Another user or the file system has put it there, and has chosen its rights.
+        }
+    }
 
     private static void Close(string path)
     {

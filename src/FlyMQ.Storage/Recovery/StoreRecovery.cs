@@ -203,7 +203,7 @@ internal sealed class StoreRecovery
         foreach (var name in _files.List(_topicsPath).Where(e => e.IsFolder).Select(e => e.Name))
         {
             var (path, dash) = (Path.Combine(_topicsPath, name), name.LastIndexOf('-'));
-            if (name.EndsWith(LogFileNames.DeletedSuffix, StringComparison.Ordinal))
+            if (LogFolderNames.IsDeleted(_files, path))
             {
                 Deleted.Add(path);
             }

@@ -57,6 +57,8 @@ public sealed class FolderRightsTests : IDisposable
         await RunAsync();
         // The folder of a release, after the operator has followed the warning.
         Confidential.ToList().ForEach(name => Open(Path.Combine(Data, name)));
+        // Nobody can change its rights, as with a file of another user.
+        File.CreateSymbolicLink(Path.Combine(Data, "not-ours"), "/proc/self/status");
         var group = Environment.IsPrivilegedProcess ? "daemon" : await OutputOfAsync("id", "-gn");
 
         Assert.Empty(await RunAsync(("audit.group", group)));

@@ -58,6 +58,11 @@ public sealed class UsersTests : IDisposable
         await InitialCredentials.MarkAsync(metadata, _folder.Path, configured: null, CancellationToken.None);
 
         Assert.Equal([true, false], metadata.Image.UserOrNull("admin")!.Credentials.Select(c => c.IsInitial));
+
+        var log = new LogLines();
+        var password = new AdminPassword(_folder.Path, configured: null, metadata, log.CreateLogger("test"));
+        await password.ReviewAsync(isNew: false, Security.Audit.NoAuditTrail.Instance, CancellationToken.None);
+        Assert.Contains("its first password still logs in", Assert.Single(log.All), StringComparison.Ordinal);
     }
 
     [Fact]

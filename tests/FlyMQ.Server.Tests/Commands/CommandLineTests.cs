@@ -103,6 +103,12 @@ public sealed class CommandLineTests
         Assert.Equal(CommandLine.BadConfiguration, code);
         Assert.StartsWith($"flymq: 2 problems in the configuration:\n  security.tls.certificate_file = \"{certificate}\"", error, StringComparison.Ordinal);
         Assert.EndsWith("(flag --security.tls.key_file): the file is empty\n", error, StringComparison.Ordinal);
+
+        await File.WriteAllTextAsync(certificate, "no certificate");
+        await File.WriteAllTextAsync(key, "no key");
+        (code, _, error) = await Run([.. check, "--security.protocols", "clients=SASL_SSL"]);
+        Assert.Equal(CommandLine.BadConfiguration, code);
+        Assert.Contains($"security.tls.certificate_file = \"{certificate}\"", error, StringComparison.Ordinal);
     }
 
     [Fact]

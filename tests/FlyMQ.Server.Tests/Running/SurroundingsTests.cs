@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
@@ -9,6 +10,7 @@ using FlyMQ.Hosting.Running;
 using FlyMQ.Observability.Health;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Data;
+using FlyMQ.Protocol.Messages.Groups;
 using FlyMQ.Server.Running;
 using Microsoft.Extensions.Logging;
 using Connection = FlyMQ.Broker.Tests.Running.Client;
@@ -78,6 +80,8 @@ public sealed class SurroundingsTests : IDisposable
                 "lost+found/#12.log",
                 ".snapshot/hourly.0/a",
                 ".Trash-1000/files/a.log",
+                "backup-2027-01-03/orders.tar.gz",
+                "to-delete/notes.txt",
                 "backup-2026/orders-0/00000000000000000000.log",
             ];
             var paths = names.Select(name => In(Path.Combine(folder, name))).ToList();
@@ -130,17 +134,62 @@ public sealed class SurroundingsTests : IDisposable
                 Assert.Equal([values[2], values[3], "e", "f"], fetched.Values());
             }
         );
+    }
 
-        static async Task<(ErrorCode, long)> DeleteAsync(Connection client, long before)
-        {
-            var request = new DeleteRecordsRequest
+    [Theory]
+    [InlineData("table")]
+    [InlineData("__consumer_offsets")]
+    public async Task A_compacted_topic_gives_up_only_its_missing_records(string topic)
+    {
+        (string, string)[] keys =
+        [
+            ("offsets.topic_num_partitions", "1"),
+            ("offsets.topic_segment_bytes", "1048576"),
+            ("offsets.metadata_max_bytes", "30000"),
+        ];
+        await RunAsync(
+            async (_, client) =>
             {
-                Topics = [new() { Name = "orders", Partitions = [new() { Offset = before }] }],
-                TimeoutMs = 10_000,
-            };
-            var answer = (await client.AskAsync(request)).Topics[0].Partitions[0];
-            return (answer.ErrorCode, answer.LowWatermark);
-        }
+                await client.CreateAsync(
+                    "table",
+                    1,
+                    ("cleanup.policy", "compact"),
+                    ("segment.bytes", "1048576"),
+                    ("min.compaction.lag.ms", "3600000")
+                );
+                await client.CommitAsync("readers", "table", 0);
+                var offset = new OffsetCommitRequest.OffsetCommitRequestPartition
+                {
+                    CommittedMetadata = new('m', 30_000),
+                };
+                var commit = new OffsetCommitRequest
+                {
+                    GroupId = "readers",
+                    Topics = [new() { Name = "table", Partitions = [offset] }],
+                };
+                for (var i = 0; i < 40; i++)
+                {
+                    await client.AppendAsync("table", Batches.Of(offset.CommittedMetadata));
+                    await client.AskAsync(commit, 9);
+                }
+            },
+            keys
+        );
+        var segments = Directory.GetFiles(In($"topics/{topic}-0"), "*.log").Order().ToList();
+        var kept = long.Parse(Path.GetFileNameWithoutExtension(segments[1]), CultureInfo.InvariantCulture);
+        File.Delete(segments[0]);
+
+        await RunAsync(
+            async (_, client) =>
+            {
+                Assert.Equal(-1, (await DeleteAsync(client, before: -1, topic)).LowWatermark);
+                Assert.Equal(-1, (await DeleteAsync(client, kept + 1, topic)).LowWatermark);
+                Assert.Equal((ErrorCode.None, kept), await DeleteAsync(client, kept, topic));
+                await client.CommitAsync("readers", "table", 1);
+                Assert.Equal(40, await client.AppendAsync("table", Batches.Of("more")));
+            },
+            keys
+        );
     }
 
     [Fact]
@@ -200,6 +249,21 @@ public sealed class SurroundingsTests : IDisposable
             },
             ("listeners", $"six=[::1]:{port},four=127.0.0.1:{port},by-name=broker:0")
         );
+    }
+
+    private static async Task<(ErrorCode Error, long LowWatermark)> DeleteAsync(
+        Connection client,
+        long before,
+        string topic = "orders"
+    )
+    {
+        var request = new DeleteRecordsRequest
+        {
+            Topics = [new() { Name = topic, Partitions = [new() { Offset = before }] }],
+            TimeoutMs = 10_000,
+        };
+        var answer = (await client.AskAsync(request)).Topics[0].Partitions[0];
+        return (answer.ErrorCode, answer.LowWatermark);
     }
 
     private static async Task<bool> LogsInAsync(IRunningBroker broker, string password)

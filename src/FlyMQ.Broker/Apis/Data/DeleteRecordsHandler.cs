@@ -57,7 +57,7 @@ internal sealed class DeleteRecordsHandler(PartitionSet partitions, IMetadataQuo
                 {
                     answer.ErrorCode = PartitionLookup.ErrorOfMissing(metadata, topic.Name, asked.PartitionIndex);
                 }
-                else if (metadata.Image.TopicOrNull(partition.Id.TopicId) is { IsInternal: true })
+                else if (metadata.Image.TopicOrNull(partition.Id.TopicId) is { IsInternal: true } && partition.Log.LostBelow?.Value != asked.Offset)
                 {
                     answer.ErrorCode = ErrorCode.InvalidTopicException;
                 }
