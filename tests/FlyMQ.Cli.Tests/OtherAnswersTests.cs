@@ -114,7 +114,21 @@ public sealed class OtherAnswersTests
         run.FailedWith($"{url} does not answer: Connection refused. Start the broker");
     }
 
-    private static async Task<(CliRun Run, List<string> Requests)> PlayAsync(
+    [Fact]
+    public async Task Audit_still_logs_in_where_a_release_has_stored_a_password_with_its_line_end()
+    {
+        var (_, requests) = await PlayWithAsync("any\n", "audit query", (401, ""), (403, ""));
+        Assert.Contains(Convert.ToBase64String("admin:any"u8) + "\r", requests[0], StringComparison.Ordinal);
+        Assert.Contains(Convert.ToBase64String("admin:any\n"u8), requests[1], StringComparison.Ordinal);
+    }
+
+    private static Task<(CliRun Run, List<string> Requests)> PlayAsync(
+        string line,
+        params (int Status, string Body)[] answers
+    ) => PlayWithAsync("any", line, answers);
+
+    private static async Task<(CliRun Run, List<string> Requests)> PlayWithAsync(
+        string password,
         string line,
         params (int Status, string Body)[] answers
     )
@@ -122,7 +136,7 @@ public sealed class OtherAnswersTests
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         var running = CliRun.OfAsync(
-            ["--url", $"http://{listener.LocalEndpoint}", "--password", "any", .. CliRun.Split(line)],
+            ["--url", $"http://{listener.LocalEndpoint}", "--password", password, .. CliRun.Split(line)],
             new MemoryStream("x"u8.ToArray())
         );
         List<string> requests = [];

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
@@ -18,9 +19,12 @@ internal sealed class ApiClient : IDisposable
         _user = user;
         // A proxy may have the API at a path of its own.
         _http.BaseAddress = new Uri(url.GetLeftPart(UriPartial.Path).TrimEnd('/') + '/');
-        _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}")));
+        LogInWith(password);
         _http.DefaultRequestHeaders.UserAgent.Add(new ProductInfoHeaderValue("flymq-cli", null));
     }
+
+    /// <summary>The password as it was given, if that had a line end. Released brokers took it for a part of admin's password.</summary>
+    public string? WithLineEnd { get; set; }
 
     public Uri Url => _http.BaseAddress!;
 
@@ -47,12 +51,23 @@ internal sealed class ApiClient : IDisposable
             throw new IOException($"{_http.BaseAddress} does not answer: {error.Message}", error);
         }
 
+        if (response.StatusCode == HttpStatusCode.Unauthorized && WithLineEnd is { } password)
+        {
+            response.Dispose();
+            WithLineEnd = null;
+            LogInWith(password);
+            return await SendAsync(path, cancellation);
+        }
+
         return response.IsSuccessStatusCode
             ? response
             : throw new IOException($"{_http.BaseAddress} refuses the user {_user}'s request: {await ReasonAsync(response, cancellation)}");
     }
 
     public void Dispose() => _http.Dispose();
+
+    private void LogInWith(string password) =>
+        _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{_user}:{password}")));
 
     private static async Task<string> ReasonAsync(HttpResponseMessage response, CancellationToken cancellation)
     {

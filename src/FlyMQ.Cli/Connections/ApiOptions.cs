@@ -55,7 +55,7 @@ internal static class ApiOptions
             (UsualUser, url.IsLoopback ? DataFolders.AdminPassword(parsed) : null),
         ];
         return known.FirstOrDefault(k => WrittenText.WithoutLineEnd(k.Password ?? "").Length > 0 && (user is null || k.User == user)) is { Password: { } password } found
-            ? new ApiClient(url, WrittenText.WithoutLineEnd(found.User), WrittenText.WithoutLineEnd(password))
+            ? new ApiClient(url, WrittenText.WithoutLineEnd(found.User), WrittenText.WithoutLineEnd(password)) { WithLineEnd = password.EndsWith('\n') || password.EndsWith('\r') ? password : null }
             : null;
     }
 

@@ -79,7 +79,7 @@ internal sealed partial class AdminPassword(string folder, string? configured, I
         7062,
         LogLevel.Warning,
         "The user admin has one password for SCRAM-SHA-256 and another for SCRAM-SHA-512, so its first password "
-            + "still logs in. Set one for both with: flymq-cli users set-password admin"
+            + "still logs in. Set one for both with: flymq-cli users set admin"
     )]
     private static partial void TwoPasswords(ILogger logger);
 
