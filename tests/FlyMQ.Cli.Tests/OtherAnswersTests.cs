@@ -117,7 +117,7 @@ public sealed class OtherAnswersTests
     [Fact]
     public async Task Audit_still_logs_in_where_a_release_has_stored_a_password_with_its_line_end()
     {
-        var (_, requests) = await PlayWithAsync("any\n", "audit query", (401, ""), (403, ""));
+        var (_, requests) = await PlayWithAsync("any\n", "audit list", (401, ""), (403, ""));
         Assert.Contains(Convert.ToBase64String("admin:any"u8) + "\r", requests[0], StringComparison.Ordinal);
         Assert.Contains(Convert.ToBase64String("admin:any\n"u8), requests[1], StringComparison.Ordinal);
     }

@@ -84,5 +84,7 @@ internal class ControlledSemaphore(int initialCount) : IDisposable
 /// <summary>Stands in for .NET's event, of which Coyote does not know. For one thread that waits.</summary>
 internal sealed class ControlledEvent() : ControlledSemaphore(0)
 {
+    public bool IsSet => CurrentCount > 0;
+
     public void Set() => Release();
 }
