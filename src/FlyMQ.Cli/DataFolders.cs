@@ -16,6 +16,9 @@ internal static class DataFolders
         Description = $"The data folder of the broker. Else {Variable}, else {Installed}, else ./{BesideRunScript}.", HelpName = "folder", Recursive = true,
     };
 
+    /// <summary>Whether the command line or the variable names a folder.</summary>
+    public static bool IsNamed(ParseResult parsed) => !string.IsNullOrEmpty(parsed.GetValue(Option)) || !string.IsNullOrEmpty(Environment.GetEnvironmentVariable(Variable));
+
     /// <summary>The folder of an audit trail that this user can read; null when there is none.</summary>
     public static string? FindTrail(ParseResult parsed) => Searched(parsed).Select(folder => Path.Combine(folder, "audit")).FirstOrDefault(CanRead);
 

@@ -20,6 +20,7 @@ public sealed class InputTests(SharedBroker broker)
     [InlineData("topics alter a -c k=1 --delete-config k", "k is given twice")]
     [InlineData("topics purge a --before -1 --yes", "--before does not accept -1")]
     [InlineData("topics purge a --partition '' --yes", "--partition does not accept")]
+    [InlineData("topics purge a --before 1767225600000 --yes", "a time like 2026-01-01T00:00:00Z")]
     [InlineData("topics list -o xml", "xml")]
     [InlineData("consume a --from 02.01.2026", "a time like 2026-01-01T00:00:00Z")]
     [InlineData("consume a --follow --newest-first", "--follow goes neither")]
@@ -47,6 +48,17 @@ public sealed class InputTests(SharedBroker broker)
             Assert.Throws<InvalidDataException>(() => JsonRecord.Parse(Encoding.UTF8.GetBytes(line))).Message,
             StringComparison.Ordinal
         );
+
+    [Fact]
+    public async Task The_data_folder_of_a_node_names_its_address_and_password()
+    {
+        var folder = Path.Combine(broker.Folder, "node");
+        Directory.CreateDirectory(Path.Combine(folder, "audit"));
+        await File.WriteAllTextAsync(Path.Combine(folder, "admin-url"), broker.Url);
+        await File.WriteAllTextAsync(Path.Combine(folder, "admin-password"), SharedBroker.Password);
+        (await CliRun.OfAsync(["topics", "create", "found", "--data-dir", folder], Stream.Null)).Succeeded();
+        Assert.Equal(1, broker.PartitionsOf("found"));
+    }
 
     [Fact]
     public async Task Every_command_has_help_and_is_in_the_reference()

@@ -56,7 +56,7 @@ public sealed class SecurityTests(SharedBroker broker)
             (await broker.RunAsync("acls list --principal carl")).Rows[1..].Order()
         );
 
-        (await broker.TryAsync("acls delete --principal carl --topic other --yes")).FailedWith(
+        (await broker.TryAsync("acls delete --principal carl --topic logs. --yes")).FailedWith(
             "No rule has all of these parts"
         );
         await broker.RunAsync("acls delete --principal carl --deny --yes");

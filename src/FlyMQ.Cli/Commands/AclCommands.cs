@@ -55,7 +55,7 @@ internal static class AclCommands
         new("list", "Lists the rules that have all the given parts.", Parts, async run =>
         {
             List<AclInfo> rules = [];
-            foreach (var filter in FiltersOf(run))
+            foreach (var filter in FiltersOf(run, isExact: false))
             {
                 rules.AddRange(await run.Api.ListAsync<AclInfo>(filter));
             }
@@ -134,11 +134,11 @@ internal static class AclCommands
     private static ApiCommand Delete() =>
         new(
             "delete",
-            "Deletes the rules that \"acls list\" shows with the same options.",
+            "Deletes matching rules. With a resource, prefixed rules need --prefixed and denying rules --deny, as in add.",
             [.. Parts, Inputs.Yes, Inputs.DryRun],
             run =>
             {
-                var filters = FiltersOf(run);
+                var filters = FiltersOf(run, isExact: ResourcesOf(run).Length > 0);
                 if (filters is [{ Text: "acls" }])
                 {
                     throw new IOException("Say which rules to delete, for example with --principal or --topic.");
@@ -194,13 +194,23 @@ internal static class AclCommands
         ];
 
     // A filter of the API has one resource and one operation at most.
-    private static ApiPath[] FiltersOf(Invocation run)
+    private static ApiPath[] FiltersOf(Invocation run, bool isExact)
     {
         var common = new ApiPath("acls")
             .With("principal", PrincipalOf(run))
             .With("host", run.Get(Host))
-            .With("pattern_type", run.Get(Prefixed) ? "Prefixed" : null)
-            .With("permission", run.Get(Deny) ? "Deny" : null);
+            .With(
+                "pattern_type",
+                run.Get(Prefixed) ? "Prefixed"
+                    : isExact ? "Literal"
+                    : null
+            )
+            .With(
+                "permission",
+                run.Get(Deny) ? "Deny"
+                    : isExact ? "Allow"
+                    : null
+            );
         return
         [
             .. ResourcesOf(run)

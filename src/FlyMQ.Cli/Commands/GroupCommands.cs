@@ -158,7 +158,7 @@ internal static class GroupCommands
                                 Json.Of(request)
                             )
                         ),
-                    $"Move the offsets of {run.Get(Names.Group)}"
+                    $"Move the offsets of {run.Get(Names.Group)}{(request.To == "latest" ? " past any newer records too" : "")}"
                 );
             }
         );

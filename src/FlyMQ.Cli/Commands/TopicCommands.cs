@@ -200,7 +200,7 @@ internal static class TopicCommands
                                 Json.Of(request)
                             )
                         ),
-                    $"Delete these records of {run.Get(Names.Topic)}"
+                    $"Delete these {(run.Get(before) is null ? "and any newer " : "")}records of {run.Get(Names.Topic)}"
                 );
             }
         );

@@ -21,17 +21,24 @@ internal sealed class AdminCalls(ApiClient client, CancellationToken cancellatio
     /// <summary>The nodes that a list has lacked. The caller tells the user, and clears the set.</summary>
     public SortedSet<int> MissingNodes { get; } = [];
 
-    /// <summary>Finds the broker as the audit commands do: the data folder of a cluster's node names its address.</summary>
+    /// <summary>
+    /// Finds the broker: by <c>--url</c> or <c>--profile</c>, else by a named data folder, else by the default profile,
+    /// else on this machine. A named folder never leads to the default profile's broker, which may be in production.
+    /// </summary>
     public static AdminCalls Open(ParseResult parsed, CancellationToken cancellation)
     {
-        var local =
-            !ApiOptions.AreGiven(parsed)
-            && DataFolders.FindTrail(parsed) is { } trail
-            && DataFolders.IsOfCluster(trail, out var url)
-            && url is not null
-                ? ApiOptions.Find(parsed, url)
-                : null;
-        return new AdminCalls(local ?? ApiOptions.Require(parsed), cancellation);
+        if (ApiOptions.AreGiven(parsed) || (!DataFolders.IsNamed(parsed) && Profile.Find(null) is not null))
+        {
+            return new AdminCalls(ApiOptions.Require(parsed), cancellation);
+        }
+
+        var url = new Uri(ApiOptions.UsualUrl);
+        if (DataFolders.FindTrail(parsed) is { } trail && DataFolders.IsOfCluster(trail, out var ofNode))
+        {
+            url = ofNode ?? throw new IOException("This node has no admin API on loopback. Name one with --url.");
+        }
+
+        return new AdminCalls(ApiOptions.Require(parsed, url), cancellation);
     }
 
     public Task<T> GetAsync<T>(ApiPath path) => SendAsync<T>(HttpMethod.Get, path);

@@ -6,7 +6,9 @@ namespace FlyMQ.Cli.Connections;
 /// <summary>The options that name a broker's admin API and the user who asks it.</summary>
 internal static class ApiOptions
 {
-    private const string UsualUrl = "http://localhost:8080", UsualUser = "admin", PasswordVariable = "FLYMQ_ADMIN_PASSWORD";
+    public const string UsualUrl = "http://localhost:8080";
+
+    private const string UsualUser = "admin", PasswordVariable = "FLYMQ_ADMIN_PASSWORD";
 
     private static readonly Option<string?> Url = new("--url")
     {
@@ -61,7 +63,7 @@ internal static class ApiOptions
 
     /// <inheritdoc cref="Find"/>
     /// <exception cref="IOException">There is no password, or the profile cannot be used.</exception>
-    public static ApiClient Require(ParseResult parsed) => Find(parsed) ?? throw new IOException(
+    public static ApiClient Require(ParseResult parsed, Uri? local = null) => Find(parsed, local) ?? throw new IOException(
         $"The admin API asks for a password. Give it with --password, {PasswordVariable} or a profile in {Profile.FilePath}. The password of {UsualUser} is in the file {DataFolders.AdminPasswordFile} of the broker's data folder, unless somebody has chosen one.");
 
     public static bool IsUrl(string text) => Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https";

@@ -53,7 +53,10 @@ internal sealed record Position(string? Word = null, long? Offset = null, DateTi
         if (long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var offset))
         {
             // "+5" looks like a shift, and would be taken for the offset 5.
-            return text[0] == '+' ? null : new Position(Offset: offset);
+            // Thirteen digits are milliseconds since 1970 far more often than an offset.
+            return text[0] == '+' || offset is >= 1_000_000_000_000 and < 10_000_000_000_000
+                ? null
+                : new Position(Offset: offset);
         }
 
         return WrittenTime.Read(text, now) is { } time ? new Position(Time: time) : null;

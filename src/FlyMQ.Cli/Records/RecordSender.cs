@@ -16,6 +16,9 @@ internal sealed class RecordSender(AdminCalls api, ApiPath path, ProgressLine pr
     private const int BatchBytes = 512 * 1024;
     private const int FailuresShown = 5;
 
+    /// <summary>The least time between small batches. The API limits a user's requests, whatever their size.</summary>
+    private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(100);
+
     private readonly Lock _gate = new();
 
     /// <summary>The batch that the reader fills, until the sender takes it.</summary>
@@ -46,7 +49,10 @@ internal sealed class RecordSender(AdminCalls api, ApiPath path, ProgressLine pr
             {
                 if (Take() is [_, ..] batch)
                 {
+                    var isSmall = batch.Count < BatchRecords / 2 && batch.Sum(record => record.Bytes) < BatchBytes / 2;
+                    var pause = Task.Delay(isSmall ? Linger : TimeSpan.Zero, token);
                     await SendAsync(batch);
+                    await Task.WhenAny(pause, reading);
                 }
             }
 
