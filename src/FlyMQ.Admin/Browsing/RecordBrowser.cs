@@ -20,8 +20,8 @@ internal sealed class RecordBrowser(AdminCall call, TopicImage topic, RecordQuer
     private const int MaxFetchBytes = 8 << 20,
         MinPartitionBytes = 16 << 10;
 
-    /// <summary>All leaders are waited for, so one without records may delay the others' records this long.</summary>
-    private static readonly TimeSpan WaitOfSeveralLeaders = TimeSpan.FromMilliseconds(200);
+    /// <summary>A waiting fetch holds one of the few connections to its node, and delays other leaders' records.</summary>
+    private static readonly TimeSpan WaitAtOtherNodes = TimeSpan.FromMilliseconds(200);
 
     private readonly TimeProvider _time = call.Parts.Time;
     private readonly ScanBudget _budget = new(call.Parts.Time, call.Parts.Work.OpenedBytes, query.IsSearch);
@@ -175,9 +175,12 @@ internal sealed class RecordBrowser(AdminCall call, TopicImage topic, RecordQuer
     private async Task<bool> FetchAsync(List<PartitionScan> asked, TimeSpan wait)
     {
         var scans = asked.ToDictionary(s => s.Partition);
-        if (wait > WaitOfSeveralLeaders && call.Kafka.ByLeader(topic, scans.Keys).Count > 1)
+        if (
+            wait > WaitAtOtherNodes
+            && call.Kafka.ByLeader(topic, scans.Keys).Any(led => led.Key != call.Cluster.NodeId)
+        )
         {
-            wait = WaitOfSeveralLeaders;
+            wait = WaitAtOtherNodes;
         }
 
         var fetched = await call.Kafka.AskLeadersAsync(topic, scans.Keys, (node, led) =>

@@ -143,15 +143,31 @@ internal sealed class RecordProducer(AdminCall call, TopicImage topic, IReadOnly
             indexes.Add(record.Index);
             if (builder.UncompressedSize > _maxBatchBytes)
             {
-                throw ApiException.Of(
-                    ErrorCode.MessageTooLarge,
-                    "",
-                    $"Record {record.Index + 1} takes {builder.UncompressedSize} bytes, so none was written. The topic's max.message.bytes is {_maxBatchBytes}."
-                );
+                yield return Compressed(record);
+                builder.Reset();
+                indexes = [];
             }
         }
 
-        yield return new Batch(builder.Build(), indexes);
+        if (indexes.Count > 0)
+        {
+            yield return new Batch(builder.Build(), indexes);
+        }
+    }
+
+    // The topic's limit is about compressed batches, so a record that was read may fit only in that form.
+    private Batch Compressed(Decoded record)
+    {
+        using var builder = new RecordBatchBuilder { Compression = CompressionType.Gzip };
+        var bytes = builder.Append(record.Timestamp, record.Key, record.Value, record.Headers).Build();
+        return bytes.Length <= _maxBatchBytes
+            ? new Batch(bytes, [record.Index])
+            : throw ApiException.Of(
+                ErrorCode.MessageTooLarge,
+                "",
+                $"Record {record.Index + 1} takes {bytes.Length} bytes even when compressed, so none was written. "
+                    + $"The topic's max.message.bytes is {_maxBatchBytes}."
+            );
     }
 
     private async Task SendAllAsync(int node, Dictionary<int, Queue<Batch>> partitions)

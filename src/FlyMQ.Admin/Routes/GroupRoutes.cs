@@ -91,6 +91,8 @@ internal static class GroupRoutes
                 )
             )
             .DistinctBy(g => g.Id)
+            // Kafka names all groups to a user who may describe the cluster, but not their lag and members.
+            .Where(g => call.May(AclOperation.Describe, Resource.Group(g.Id)))
             .Where(g => topic is null || g.Topics.Contains(topic));
         // Lag changes between two pages, so a cursor into such an order is a rank.
         var ranked = groups
@@ -167,6 +169,13 @@ internal static class GroupRoutes
     internal static async Task<LagHistory> GetHistoryAsync(AdminCall call)
     {
         var (id, _, _) = await FindAsync(call);
+        var (now, _) = await call.ReportsAsync(new ReportRequest(ReportKind.Groups, Group: id));
+        if (now.SelectMany(r => r.Groups!).SelectMany(g => g.Lags).Any(lag => !MaySee(call, lag.Topic)))
+        {
+            // The history is a sum, from which a hidden topic cannot be left out.
+            return new LagHistory(History.StepSeconds, [], []);
+        }
+
         var (reports, missing) = await call.ReportsAsync(new ReportRequest(ReportKind.LagHistory, Group: id));
         return new LagHistory(History.StepSeconds, MergedHistory.Lag(reports.Select(r => r.LagHistory!)), missing);
     }

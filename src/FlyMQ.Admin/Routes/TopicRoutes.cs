@@ -218,6 +218,16 @@ internal static class TopicRoutes
         var partitions = PartitionsOf(topic, body.Partitions);
         var starts = await call.Kafka.OffsetsAsync(topic, partitions, ListOffsetsTimestamp.Earliest);
         var ends = await call.Kafka.OffsetsAsync(topic, partitions, ListOffsetsTimestamp.Latest);
+        foreach (var partition in partitions.Where(p => body.BeforeOffset > ends[p]))
+        {
+            var end = $"{KafkaRequests.About(topic, partition)} ends at offset {ends[partition]}";
+            throw ApiException.Of(
+                ErrorCode.OffsetOutOfRange,
+                "",
+                $"{end}, before {body.BeforeOffset}. Nothing was deleted."
+            );
+        }
+
         var wanted = body.BeforeTime is { } time ? await call.Kafka.OffsetsAtAsync(topic, ends, time) : ends;
         var cuts = partitions.ToDictionary(
             p => p,

@@ -13,8 +13,6 @@ namespace FlyMQ.Admin.Routes;
 
 internal static class TransactionRoutes
 {
-    private static readonly Resource AllIds = Resource.TransactionalId("*");
-
     public static void Map(IEndpointRouteBuilder api)
     {
         var describe = RouteRight.Each(AclOperation.Describe, AclResourceType.TransactionalId);
@@ -81,7 +79,11 @@ internal static class TransactionRoutes
     internal static async Task<ChangeResult> AbortAsync(AdminCall call, AbortTransaction body)
     {
         call.Require(AclOperation.Read, Resource.Topic(call.Name("topic")));
-        call.Require(AclOperation.Describe, AllIds);
+        if (HiddenId(call) is { } hidden)
+        {
+            call.Require(AclOperation.Describe, hidden);
+        }
+
         var topic = await call.TopicAsync();
         var about = $"The transaction at offset {body.StartOffset} in partition {body.Partition} of {topic.Name}";
         var open = (await ProducersAsync(call, topic, [body.Partition])).Find(p => p.Start == body.StartOffset)
@@ -132,7 +134,7 @@ internal static class TransactionRoutes
     )
     {
         List<Producer> open = [.. producers.Where(p => p.Start is not null)];
-        if (open.Count == 0 || !call.May(AclOperation.Describe, AllIds))
+        if (open.Count == 0 || HiddenId(call) is not null)
         {
             return ([], []);
         }
@@ -163,6 +165,17 @@ internal static class TransactionRoutes
             .ToHashSet();
         return (open.FindAll(p => stillOpen.Contains((p.Partition, p.Start))), []);
     }
+
+    /// <summary>A transactional id, or the beginning of some, that the user may not describe; null if there is none.</summary>
+    private static Resource? HiddenId(AdminCall call) =>
+        call
+            .Image.Acls.Where(rule =>
+                rule is { ResourceType: AclResourceType.TransactionalId, Permission: AclPermission.Deny }
+            )
+            .Select(rule => rule.ResourceName)
+            .Prepend("*")
+            .Select(name => (Resource?)Resource.TransactionalId(name))
+            .FirstOrDefault(id => !call.May(AclOperation.Describe, id!.Value));
 
     private static async Task<(List<(string Id, int Node)> Ids, List<int> Missing)> ListIdsAsync(
         AdminCall call,

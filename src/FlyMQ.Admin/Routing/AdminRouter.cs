@@ -54,6 +54,7 @@ internal sealed class AdminRouter : IDisposable
                 json.TypeInfoResolver = AdminJson.Default;
                 json.PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower;
                 json.NumberHandling = JsonNumberHandling.Strict;
+                json.Converters.Add(new UtcTimes());
                 (json.RespectNullableAnnotations, json.RespectRequiredConstructorParameters) = (true, true);
             });
 

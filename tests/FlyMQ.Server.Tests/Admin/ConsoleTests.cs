@@ -70,7 +70,7 @@ public sealed partial class ConsoleTests : IAsyncLifetime
 
         var files = typeof(ConsoleFiles)
             .Assembly.GetManifestResourceNames()
-            .Where(name => name.StartsWith("console/", StringComparison.Ordinal))
+            .Where(name => name.StartsWith("/console/", StringComparison.Ordinal))
             .Where(name => !name.Contains("/packages/", StringComparison.Ordinal));
         HashSet<Uri> linked = [];
         foreach (

@@ -216,6 +216,29 @@ public sealed class RecordRouteTests(SharedBroker shared)
     }
 
     [Fact]
+    public async Task A_compacted_topic_is_read_across_its_gaps_and_to_its_end()
+    {
+        Dictionary<string, string> configs = new()
+        {
+            ["cleanup.policy"] = "compact",
+            ["max.compaction.lag.ms"] = "1",
+            ["delete.retention.ms"] = "0",
+        };
+        await _api.AskAsync<CreatedTopic>("POST topics", new CreateTopic("gaps", 1, Configs: configs));
+        NewRecord[] replaced = [.. Enumerable.Range(0, 300).Select(i => new NewRecord("gone", $"{i}"))];
+        foreach (var batch in new[] { [new("a", "a")], replaced, [new("b", "b")], replaced, [new("gone")] })
+        {
+            await _api.AskAsync<ProduceResult>("POST topics/gaps/records", new ProduceRecords(batch));
+        }
+
+        await _api.UntilAsync<RecordPage>("topics/gaps/records", page => page is { Records.Count: 2, End: true });
+
+        Assert.Equal([0, 301], (await AllAsync("gaps/records?limit=1")).Select(r => r.Offset));
+        Assert.Equal([301, 0], (await AllAsync("gaps/records?limit=1&order=desc")).Select(r => r.Offset));
+        await _api.RefusesAsync("POST topics/gaps/purge", new PurgeTopic(), 409, "cleanup.policy lacks delete");
+    }
+
+    [Fact]
     public async Task Following_waits_for_a_match_and_takes_in_new_partitions()
     {
         await shared.CreateAsync("followed", 1);
@@ -279,8 +302,9 @@ public sealed class RecordRouteTests(SharedBroker shared)
     private async Task<List<RecordInfo>> AllAsync(string path, string? cursor = null)
     {
         List<RecordInfo> records = [];
-        for (var end = false; !end; )
+        for (var (end, pages) = (false, 0); !end; pages++)
         {
+            Assert.True(pages < 1000, $"{path} does not end.");
             var page = await _api.GetAsync<RecordPage>($"topics/{path}&cursor={cursor}");
             records.AddRange(page.Records);
             (cursor, end) = (page.Next, page.End);

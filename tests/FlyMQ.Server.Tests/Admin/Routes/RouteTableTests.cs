@@ -96,6 +96,8 @@ public sealed class RouteTableTests(SharedBroker shared)
             .AddOpenApi(options =>
                 options.AddOperationTransformer(DescribeAsync).AddDocumentTransformer(DescribeAsync)
             );
+        // The converter of times would hide their type from the generator.
+        builder.Services.ConfigureHttpJsonOptions(options => options.SerializerOptions.Converters.Clear());
         var app = builder.Build();
         AllRoutes.Map(app);
         return app;

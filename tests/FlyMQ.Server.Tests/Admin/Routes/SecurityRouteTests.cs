@@ -215,6 +215,13 @@ public sealed class SecurityRouteTests(SharedBroker shared)
         Assert.Equal(["Write", "Describe"], Assert.Single(await dora.ListAsync<TopicInfo>("topics")).Operations);
         Assert.Equal(["dora.open"], Assert.Single(await dora.ListAsync<GroupInfo>("groups")).Topics);
         Assert.Equal("dora.open", Assert.Single(await dora.ListAsync<GroupOffset>("groups/doras/offsets")).Topic);
+        Assert.Empty((await dora.GetAsync<LagHistory>("groups/doras/history")).History);
+        await _kafka.CommitAsync("not-doras", "closed", 0);
+        await _api.AskAsync<AclChange>(
+            "POST acls",
+            new CreateAcls([new("User:dora", "Cluster", "kafka-cluster", "Describe")])
+        );
+        Assert.Equal("doras", Assert.Single(await dora.ListAsync<GroupInfo>("groups")).Id);
         await dora.AskAsync<ProduceResult>("POST topics/dora.open/records", new ProduceRecords([new(Value: "hello")]));
         await dora.RefusesAsync(
             "POST groups/doras/reset?dry_run=true",

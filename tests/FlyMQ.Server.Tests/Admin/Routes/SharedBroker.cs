@@ -55,6 +55,7 @@ public sealed class SharedBroker : IAsyncLifetime, ICollectionFixture<SharedBrok
             _folder.Path,
             ("listeners", "clients=127.0.0.1:0,guarded=127.0.0.1:0"),
             ("security.protocols", "guarded=SASL_PLAINTEXT"),
+            ("storage.cleaner_backoff_ms", "100"),
             ("metadata.listen", "127.0.0.1:0"),
             // The API has to show the groups that the metrics count together.
             ("observability.metrics.max_groups", "1")

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Confluent.Kafka.Admin;
 using FlyMQ.Client.Admin;
 using static FlyMQ.Server.Tests.Admin.Routes.SharedBroker;
@@ -95,9 +96,19 @@ public sealed class TopicRouteTests(SharedBroker shared)
         );
         await _api.RefusesAsync(
             "POST topics/tuned/records",
-            new ProduceRecords([new(Value: "a"), new(Value: new string('x', 5000))]),
+            new ProduceRecords([new(Value: "a"), new(Value: RandomNumberGenerator.GetHexString(20_000))]),
             413,
             "Record 2"
+        );
+
+        string[] values = ["a", new('x', 20_000), "b"];
+        await _api.AskAsync<ProduceResult>(
+            "POST topics/tuned/records",
+            new ProduceRecords([.. values.Select(v => new NewRecord(Value: v))])
+        );
+        Assert.Equal(
+            values,
+            _kafka.Read("tuned", 0, 3).Select(r => System.Text.Encoding.UTF8.GetString(r.Message.Value!))
         );
 
         async Task<IEnumerable<string>> SetAsync() =>
@@ -118,7 +129,13 @@ public sealed class TopicRouteTests(SharedBroker shared)
             "purged",
             Enumerable.Range(0, 10).Select(i => (i % 2, Epoch + i, (string?)null, $"{i}"))
         );
-        var purge = new PurgeTopic(BeforeTime: DateTimeOffset.FromUnixTimeMilliseconds(Epoch + 5));
+        await _api.RefusesAsync(
+            "POST topics/purged/purge",
+            new PurgeTopic(BeforeOffset: 6),
+            400,
+            "OFFSET_OUT_OF_RANGE"
+        );
+        var purge = $$"""{"before_time": "{{TimeAt(Epoch + 5).TrimEnd('Z')}}"}""";
         PurgedPartition[] expected = [new(0, 0, 3), new(1, 0, 2)];
 
         Assert.Equal(

@@ -40,6 +40,19 @@ public sealed class TransactionRouteTests(SharedBroker shared)
         var abort = new AbortTransaction(0, start);
         await _api.RefusesAsync("POST topics/ledger/abort", abort, 409, "does not hang");
 
+        await _api.ChangeAsync("PUT users/eve", new SetPassword(Api.Password));
+        AclInfo[] rules =
+        [
+            new("User:eve", "Cluster", "kafka-cluster", "Alter"),
+            new("User:eve", "Topic", "ledger", "Read"),
+            new("User:eve", "TransactionalId", "*", "Describe"),
+            new("User:eve", "TransactionalId", "pay", "Describe", "Prefixed", "Deny"),
+        ];
+        await _api.AskAsync<AclChange>("POST acls", new CreateAcls(rules));
+        using var eve = new Api(shared.Broker.AdminPort, "eve");
+        Assert.False(Assert.Single(await eve.ListAsync<ProducerInfo>("topics/ledger/producers")).Hanging);
+        await eve.RefusesAsync("POST topics/ledger/abort", abort, 403, "TRANSACTIONAL_ID_AUTHORIZATION_FAILED");
+
         // Now no coordinator knows the transaction.
         await _kafka.Admin.DeleteTopicsAsync(["__transaction_state"]);
         await _api.UntilAsync<Page<ProducerInfo>>("topics/ledger/producers", page => page.Items is [{ Hanging: true }]);
