@@ -88,7 +88,8 @@ public sealed class ProduceTests(SharedBroker broker)
     public async Task Records_that_the_broker_refuses_are_named()
     {
         await broker.RunAsync("topics create small --config max.message.bytes=1000");
-        (await broker.TryAsync("produce small", new string('x', 2000))).FailedWith("line 1 of standard input");
+        var incompressible = System.Security.Cryptography.RandomNumberGenerator.GetHexString(8000);
+        (await broker.TryAsync("produce small", incompressible)).FailedWith("line 1 of standard input");
         (await broker.TryAsync("produce small --partition 3", "x")).FailedWith("line 1 of standard input");
         (await broker.TryAsync("produce small --key-separator =", "x")).FailedWith(
             "Line 1 of standard input: It has no \"=\""
