@@ -109,7 +109,11 @@ const noGroups = () =>
 const welcome = ({ nodes }) =>
   h(
     'section.card.welcome',
-    h('div', h('h2', 'Your broker is ready'), h('p.muted', 'Create a topic, or point any Kafka client at it.')),
-    command(`echo hello | kcat -P -b ${nodes[0].address} -t greetings`),
+    h(
+      'div',
+      h('h2', 'Your broker is ready'),
+      h('p.muted', `Create a topic, or point any Kafka client at ${nodes[0].address}.`),
+    ),
+    command('echo hello | flymq-cli produce greetings'),
     me.can_create_topics && button('Create topic', openCreateTopic, { symbol: 'plus', kind: 'primary' }),
   );
