@@ -2,6 +2,7 @@ using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using FlyMQ.Compatibility.Clients;
 using FlyMQ.Compatibility.Cluster;
+using FlyMQ.Compatibility.Scenarios;
 
 namespace FlyMQ.Compatibility.Browser;
 
@@ -62,8 +63,26 @@ internal sealed class KafkaView(string bootstrap) : IDisposable
     }
 
     /// <summary>Commits an offset in partition 0, for a group without members.</summary>
-    public Task CommitAsync(string group, string topic, long offset) =>
-        Admin.AlterConsumerGroupOffsetsAsync([new ConsumerGroupTopicPartitionOffsets(group, [new(topic, 0, offset)])]);
+    public Task CommitAsync(string group, string topic, long offset)
+    {
+        var refusal = "";
+        return Until.TrueAsync($"{group} has committed", TryAsync, Patience, () => refusal);
+
+        // The coordinator of a new broker may not be ready yet.
+        async Task<bool> TryAsync()
+        {
+            try
+            {
+                await Admin.AlterConsumerGroupOffsetsAsync([new(group, [new(topic, 0, offset)])]);
+                return true;
+            }
+            catch (AlterConsumerGroupOffsetsException error)
+            {
+                refusal = string.Join(", ", error.Results.SelectMany(result => result.Partitions));
+                return false;
+            }
+        }
+    }
 
     public async Task<long> CommittedAsync(string group, string topic) =>
         (await Admin.ListConsumerGroupOffsetsAsync([new ConsumerGroupTopicPartitions(group, [new(topic, 0)])]))[0]
