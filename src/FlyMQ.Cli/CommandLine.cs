@@ -17,7 +17,10 @@ internal static class CommandLine
     /// <returns>The exit code.</returns>
     public static async Task<int> RunAsync(string[] arguments, Terminal terminal, CancellationToken cancellation)
     {
-        var parsed = Root.Parse(arguments, new ParserConfiguration { ResponseFileTokenReplacer = null });
+        var parsed = Root.Parse(
+            Files.WrittenArguments.WithEmptyValues(arguments),
+            new ParserConfiguration { ResponseFileTokenReplacer = null }
+        );
         if (parsed is { Action: ParseErrorAction, CommandResult.Command: ApiCommand command })
         {
             // The library would print the whole help below the mistake.

@@ -132,7 +132,7 @@ public interface IPartitionLog
     LogRead Read(Offset from, Offset upTo, int maxBytes, bool atLeastOneBatch);
 
     /// <summary>
-    /// The offsets in a range that compaction has left without a record. Reads no file, so in a cleaned segment that the range covers in part, the records are taken to be evenly spread.
+    /// The offsets in a range that compaction has left without a record. Reads no file, so in a cleaned segment that the range covers in part, the number may be too low.
     /// </summary>
     long EstimateRemoved(Offset from, Offset upTo) => 0;
 

@@ -28,6 +28,9 @@ public sealed class InputTests(SharedBroker broker)
     [InlineData("groups reset a --to +5 --yes", "--to does not accept +5")]
     [InlineData("groups reset a --to 0 --topic a: --yes", "like orders or orders:0,2")]
     [InlineData("acls add --principal a --topic a", "Name an --operation")]
+    [InlineData("acls add --principal user:a --deny --operation Read --topic a", "with a capital U")]
+    [InlineData("acls add --principal a,b --operation Read --topic a", "one for each user")]
+    [InlineData("acls add --principal a --operation Read --topic pay*", "Use --prefixed")]
     [InlineData("acls delete --yes", "Say which rules")]
     [InlineData("quotas set --for user=a producer_byte_rate=NaN", "Write a number")]
     public async Task A_mistake_is_answered_with_what_to_do(string line, string advice) =>

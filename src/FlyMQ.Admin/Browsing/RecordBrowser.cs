@@ -107,11 +107,49 @@ internal sealed class RecordBrowser(AdminCall call, TopicImage topic, RecordQuer
             {
                 null => null,
                 { Time: { } time } => await call.Kafka.OffsetsAtAsync(topic, ends, time),
-                _ => ends.ToDictionary(
-                    e => e.Key,
-                    e => position.IsFromEnd ? Math.Max(0, e.Value + position.Offset) : position.Offset
-                ),
+                { IsFromEnd: true, Offset: < 0 } => await new RecordBrowser(
+                    call,
+                    topic,
+                    query.ForCountingBack()
+                ).CountBackAsync(ends, -Math.Max(position.Offset, -long.MaxValue)),
+                _ => ends.ToDictionary(e => e.Key, e => position.IsFromEnd ? e.Value : position.Offset),
             };
+    }
+
+    /// <summary>
+    /// The offsets from which on each partition has so many records. Markers and compaction leave offsets without one.
+    /// Beyond the budget of a page, each offset counts as a record.
+    /// </summary>
+    private async Task<Dictionary<int, long>> CountBackAsync(Dictionary<int, long> ends, long records)
+    {
+        var left = ends.ToDictionary(e => e.Key, _ => records);
+        var scans = query.Partitions.ConvertAll(p => new PartitionScan(
+            new OffsetRange(p, 0, ends[p]),
+            ends[p],
+            query,
+            _budget
+        )
+        {
+            FetchBytes = Math.Clamp(MaxFetchBytes / ends.Count, MinPartitionBytes, 1 << 20),
+            Window = Math.Min(records, 1000) + 1,
+        });
+        _budget.RestartClock();
+        while (
+            scans.FindAll(s => s.HasUnread && left[s.Partition] > 0) is [_, ..] hungry
+            && !_budget.IsSpent
+            && await FetchAsync(hungry, TimeSpan.Zero)
+        )
+        {
+            foreach (var scan in hungry)
+            {
+                for (; scan.Head is not null && left[scan.Partition] > 0; left[scan.Partition]--)
+                {
+                    scan.Take();
+                }
+            }
+        }
+
+        return scans.ToDictionary(s => s.Partition, s => Math.Max(0, s.Left.High - left[s.Partition]));
     }
 
     private async Task MergeAsync(List<PartitionScan> scans)

@@ -48,6 +48,16 @@ internal sealed class RecordQuery
         ];
     }
 
+    // Every record that the other query's reader may see, the newest first and without its value.
+    private RecordQuery(RecordQuery other) =>
+        (Partitions, IsDescending, ReadsCommitted, Limit, _headers) = (
+            other.Partitions,
+            true,
+            other.ReadsCommitted,
+            Paging.MaxLimit,
+            []
+        );
+
     public static QueryParameter[] Parameters { get; } =
     [
         new("partition", "One partition, or several like 0,2,5."),
@@ -88,6 +98,8 @@ internal sealed class RecordQuery
     public TimeSpan Wait { get; }
 
     public bool IsSearch => (_key ?? _wholeKey ?? _value) is not null || _headers.Length > 0;
+
+    public RecordQuery ForCountingBack() => new(this);
 
     public bool Matches(in Record record)
     {

@@ -62,7 +62,7 @@ internal readonly record struct LatencyBucket(float FromMs, float ToMs, int Coun
 /// <param name="Partitions">Those that the node leads.</param>
 internal sealed record TopicReport(string Name, long? RecordsIn, IReadOnlyList<PartitionReport> Partitions);
 
-internal readonly record struct PartitionReport(int Partition, long Start, long End, long Bytes);
+internal readonly record struct PartitionReport(int Partition, long Start, long End, long Bytes, long Records);
 
 /// <param name="Members">0 on nodes that do not coordinate the group.</param>
 /// <param name="Lags">One for each topic. In the report of one group, one for each partition that the node leads.</param>

@@ -66,7 +66,10 @@ internal sealed class NodeReporter(AdminBackend backend, BrokerWatch watch, Hist
                         i,
                         view.LogStartOffset.Value,
                         view.HighWatermark.Value,
-                        partition.Log.SizeInBytes
+                        partition.Log.SizeInBytes,
+                        view.HighWatermark
+                            - view.LogStartOffset
+                            - partition.SkippedBetween(view.LogStartOffset, view.HighWatermark)
                     )
                 );
             }

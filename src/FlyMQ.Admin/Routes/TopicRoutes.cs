@@ -275,7 +275,7 @@ internal static class TopicRoutes
             topic.Partitions[0].Replicas.Length,
             topic.Partitions.Count(p => p.Isr.Length < p.Replicas.Length),
             topic.Partitions.Count(p => !p.HasLeader),
-            isWhole ? led.Sum(p => p.End - p.Start) : null,
+            isWhole ? led.Sum(p => p.Records) : null,
             isWhole ? led.Sum(p => p.Bytes) : null,
             reports.Aggregate((long?)0, (sum, r) => sum + r.RecordsIn),
             AdminCall.OperationNames(call.May(AclOperation.Describe, Resource.Topic(topic.Name)))

@@ -193,7 +193,7 @@ internal static class GroupCommands
             ("partition", p => p.Partition),
             ("old_offset", p => p.OldOffset),
             ("new_offset", p => p.NewOffset),
-            ("new_lag", p => p.EndOffset - p.NewOffset)
+            ("offsets_to_end", p => p.EndOffset - p.NewOffset)
         );
         var summary = $"{(reset.DryRun ? "Would set" : "Set")} {Words.Count(reset.Partitions.Count, "offset")}.";
         return new Answer(Json.Of(reset), grid, new Report().Line(summary).TableIfAny(grid));

@@ -85,7 +85,7 @@ internal static class CommandLine
             command.TreatUnmatchedTokensAsErrors = false;
         }
 
-        var parsed = root.Parse(args, new ParserConfiguration { EnablePosixBundling = false, ResponseFileTokenReplacer = null });
+        var parsed = root.Parse(Files.WrittenArguments.WithEmptyValues(args), new ParserConfiguration { EnablePosixBundling = false, ResponseFileTokenReplacer = null });
         // The broker has its own way to end: signals must not be cut short after the library's two seconds.
         var invocation = new InvocationConfiguration
         {

@@ -24,8 +24,8 @@ internal static class RemovedRecords
                 var covered = Offset.Min(end, upTo) - Offset.Max(first, from);
                 if (covered > 0)
                 {
-                    // Rounded down, so that a group with a record left never seems to have none.
-                    removed += (long)((Int128)covered * (end - first - segments[i].Records.Value) / (end - first));
+                    // All records of the segment may lie in the range, and those that are left are mostly at its end.
+                    removed += Math.Max(0, covered - segments[i].Records.Value);
                 }
             }
 

@@ -138,6 +138,14 @@ public sealed class CommandLineTests
     }
 
     [Fact]
+    public async Task An_empty_flag_does_not_take_the_next_one_for_its_value()
+    {
+        BrokerOptions? started = null;
+        await Run(["--security.admin_password=", "--topics.num_partitions", "3"], options => (started = options).Topics.NumPartitions);
+        Assert.Equal(("", 3), (started!.AdminPassword ?? "", started.Topics.NumPartitions));
+    }
+
+    [Fact]
     public async Task Version_shows_the_version() => Assert.StartsWith("flymq 0.1.0", (await Run(["version"])).Output, StringComparison.Ordinal);
 
     private static async Task<(int Code, string Output, string Error)> Run(

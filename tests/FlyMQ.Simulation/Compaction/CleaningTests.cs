@@ -337,6 +337,7 @@ public sealed class CleaningTests
             (5, 3, 0),
             (log.Log.RecordCount, log.Log.EstimateRemoved(Offset.Zero, end), log.Log.EstimateRemoved(cleaned, end))
         );
+        Assert.Equal(0, log.Log.EstimateRemoved(new Offset(3), cleaned));
         Assert.Equal((3, 4), (log.Log.CountRecords(new Offset(1), cleaned), log.Log.CountRecords(new Offset(4), end)));
     }
 }

@@ -28,6 +28,9 @@ public sealed class TransactionRouteTests(SharedBroker shared)
         Assert.Equal(["committed"], await ValuesAsync("order=asc"));
         Assert.Equal(["committed"], await ValuesAsync("order=desc"));
         Assert.Equal(["aborted", "committed", "open", "behind"], await ValuesAsync("isolation=read_uncommitted"));
+        Assert.Equal(["committed"], await ValuesAsync("from=-1"));
+        Assert.Equal(["committed", "open", "behind"], await ValuesAsync("from=-3&isolation=read_uncommitted"));
+        Assert.Equal(3, (await _api.ListAsync<TopicInfo>("topics")).Single(topic => topic.Name == "ledger").Records);
         var listed = Assert.Single(await _api.ListAsync<TransactionInfo>("transactions?state=Ongoing"));
         Assert.Equal(
             ("pay/1", 600_000, "ledger", true),
