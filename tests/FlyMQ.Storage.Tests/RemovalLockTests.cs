@@ -48,6 +48,7 @@ public sealed class RemovalLockTests : IAsyncLifetime
     public Task Retention_holds_up_no_acknowledgement() => WatchAsync(_log, nameof(IFiles.Delete), () => _store.OnSettlerAsync(() => _log.ApplyRetention()));
 
     [Fact]
+    [Trait("long", "faults")]
     public Task A_deletion_of_records_holds_up_no_acknowledgement() => WatchAsync(_log, nameof(IFiles.Delete), async () =>
     {
         await _log.AdvanceStartOffsetAsync(new Offset(3));
@@ -56,6 +57,7 @@ public sealed class RemovalLockTests : IAsyncLifetime
 
     // Nobody may append to a log that is being truncated or deleted.
     [Fact]
+    [Trait("long", "faults")]
     public Task A_truncation_holds_up_no_acknowledgement() => WatchAsync(_other, nameof(IFile.Truncate), () => _log.TruncateAsync(new Offset(3)).AsTask());
 
     [Fact]

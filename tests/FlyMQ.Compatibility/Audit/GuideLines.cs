@@ -18,8 +18,8 @@ public sealed class GuideLines
         mount --bind var /var
         FLYMQ_ADMIN_PASSWORD=password flymq > log 2>&1 &
         until curl -s -f -o /dev/null http://localhost:9095/ready; do kill -0 $! && sleep 0.1; done
-        curl -s -o /dev/null -u admin:wrong-secret http://localhost:8080/
-        curl -s -o /dev/null -u anna:wrong-secret http://localhost:8080/
+        curl -s -o /dev/null -u admin:wrong-secret http://localhost:8080/api/v1/me
+        curl -s -o /dev/null -u anna:wrong-secret http://localhost:8080/api/v1/me
         until flymq-cli audit query --user anna | grep auth.failure; do sleep 0.1; done
 
         """;

@@ -56,6 +56,7 @@ public sealed class Replication
     }
 
     [Fact]
+    [Trait("long", "cluster")]
     public async Task A_node_copies_again_what_it_has_lost_and_then_leads_with_all_records()
     {
         await using var cluster = await ClusterProcesses.StartAsync(QuickBalance);

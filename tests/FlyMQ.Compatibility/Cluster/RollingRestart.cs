@@ -13,6 +13,7 @@ public sealed class RollingRestart
     private const int Keys = 12;
 
     [Fact]
+    [Trait("long", "cluster")]
     public Task Librdkafka_sees_no_error() => RunAsync(ClientColumns.Confluent, idempotent: true);
 
     [Fact]

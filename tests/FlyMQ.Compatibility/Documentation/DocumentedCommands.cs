@@ -22,6 +22,7 @@ public sealed class DocumentedCommands
         "docs/monitoring.md", ["curl", "jq", "kcat", "prometheus", "promtool", "pgrep", "dotnet-counters"], ["./run.sh", "flymq_consumer_group_lag"]));
 
     [Fact]
+    [Trait("long", "clients")]
     public async Task Every_command_of_the_security_page_does_what_the_page_says_beside_the_broker_of_the_README()
     {
         var page = await PageAsync("docs/security.md", ["openssl", "curl", "kcat"], ["./run.sh --config", "kafka-acls.sh", "flymq-cli audit verify"]);

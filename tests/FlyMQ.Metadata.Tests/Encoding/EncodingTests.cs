@@ -89,13 +89,14 @@ public sealed class EncodingTests
     [Fact]
     public void A_snapshot_has_the_bytes_it_was_released_with()
     {
-        // Without the one field that was appended since, so the same commands still have to give the same image.
+        // Without the fields that were appended since, so the same commands still have to give the same image.
         var image = RandomCommands.Generate(seed: 42, 500).Aggregate(ClusterImage.Empty, (before, command) =>
         {
             var (after, result) = MetadataStateMachine.Apply(before, command);
             return result.ChangedMembership && after.Version > before.Version ? after with { Recent = before.Recent.With(command.Id, result with { ChangedMembership = false }) } : after;
         });
 
+        image = image with { Users = image.Users.SetItems(image.Users.Select(user => KeyValuePair.Create(user.Key, user.Value with { CreatedAt = 0 }))) };
         var hash = Convert.ToHexStringLower(SHA256.HashData(ImageCodec.Encode(image).Span));
         Assert.True(hash == GoldenSnapshot, $"The snapshot's hash is {hash}. It may change when a field was appended, and for no other reason.");
     }
