@@ -12,12 +12,12 @@ namespace FlyMQ.Compatibility.Metrics;
 /// A broker that has something to show on every panel: it recovered from a crash; a group keeps up, one is behind and gone and has lost a record and an offset, one never commits, and somebody reads for no group;
 /// a producer repeats its batches, others lose one; requests fail, and half of them are traced;
 /// clients are asked for their own metrics. An endpoint takes both, and the broker's metrics too. Somebody logs in again and again, over TLS, and the audit trail tells it.
-/// One producer is held to a quota.
+/// One producer is held to a quota. One commits transactions to a compacted topic, and one leaves its transaction open.
 /// </summary>
 internal sealed class DashboardLoad : IAsyncDisposable
 {
     public const string Topics = "orders|payments", Groups = "late|readers|stuck";
-    private const string Orders = "orders", Payments = "payments", Password = "a-secret", Hurried = "hurried";
+    private const string Orders = "orders", Payments = "payments", Ledger = "ledger", Password = "a-secret", Hurried = "hurried";
     private const long BeyondEnd = 1_000_000_000_000;
     private static readonly TimeSpan Retention = TimeSpan.FromDays(1);
     private readonly CancellationTokenSource _end = new();
@@ -47,6 +47,8 @@ internal sealed class DashboardLoad : IAsyncDisposable
             FlyMQ = new Dictionary<string, string>
             {
                 ["observability.clients.forward_endpoint"] = endpoint.Address,
+                ["storage.cleaner_backoff_ms"] = "500",
+                ["transactions.topic_num_partitions"] = "1",
                 ["observability.tracing.enabled"] = "true",
                 ["observability.tracing.endpoint"] = endpoint.Address,
                 ["observability.tracing.protocol"] = "http/protobuf",
@@ -67,7 +69,7 @@ internal sealed class DashboardLoad : IAsyncDisposable
                 .. new Func<Task>[]
                 {
                     load.ProduceAsync, load.RepeatAsync, load.FailAsync, () => load.ReadAsync("readers", commits: true), () => load.ReadAsync("stuck", commits: false), load.ReadForNobodyAsync,
-                    load.LogInAsync, load.HurryAsync,
+                    load.LogInAsync, load.HurryAsync, load.TransactAsync,
                 }.Select(Task.Run),
             ];
             return load;
@@ -106,6 +108,7 @@ internal sealed class DashboardLoad : IAsyncDisposable
             [
                 new TopicSpecification { Name = Orders, NumPartitions = 2, ReplicationFactor = 1, Configs = keep },
                 new TopicSpecification { Name = Payments, NumPartitions = 1, ReplicationFactor = 1, Configs = keep },
+                new TopicSpecification { Name = Ledger, NumPartitions = 1, ReplicationFactor = 1, Configs = new() { ["cleanup.policy"] = "compact", ["max.compaction.lag.ms"] = "1000" } },
             ]);
         }
 
@@ -149,6 +152,29 @@ internal sealed class DashboardLoad : IAsyncDisposable
         while (!_end.IsCancellationRequested)
         {
             await producer.ProduceAsync(Partitions[0], new Message<Null, byte[]> { Value = new byte[100] });
+        }
+    }
+
+    private async Task TransactAsync()
+    {
+        using var forgetful = Transactional("forgetful");
+        forgetful.BeginTransaction();
+        await forgetful.ProduceAsync(Payments, new Message<string, string> { Key = "key", Value = "open" });
+        using var producer = Transactional("accountant");
+        while (!_end.IsCancellationRequested)
+        {
+            producer.BeginTransaction();
+            await producer.ProduceAsync(Ledger, new Message<string, string> { Key = "key", Value = "committed" });
+            producer.CommitTransaction();
+            await Task.Delay(100);
+        }
+
+        IProducer<string, string> Transactional(string id)
+        {
+            var config = new ProducerConfig { BootstrapServers = Broker.Address, TransactionalId = id, TransactionTimeoutMs = 900_000, EnableMetricsPush = false };
+            var made = new ProducerBuilder<string, string>(config).SetLogHandler((_, _) => { }).Build();
+            made.InitTransactions(TimeSpan.FromMinutes(1));
+            return made;
         }
     }
 
@@ -239,5 +265,6 @@ internal sealed class DashboardLoad : IAsyncDisposable
     private ConsumerConfig Consumer(string group) => new()
     {
         BootstrapServers = Broker.Address, GroupId = group, ClientId = $"{group}-1", AutoOffsetReset = AutoOffsetReset.Earliest, AutoCommitIntervalMs = 500,
+        IsolationLevel = IsolationLevel.ReadUncommitted,
     };
 }

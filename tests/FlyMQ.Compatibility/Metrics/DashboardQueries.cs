@@ -37,7 +37,9 @@ public sealed partial class DashboardQueries
         // A quorum of one, and partitions that are all there.
         "flymq_raft_term", "flymq_raft_elections_total", "flymq_partitions_offline", "flymq_storage_stray_logs", "flymq_partitions_under_replicated", "flymq_partitions_under_min_isr",
         // Nothing is wrong.
-        "flymq_health_problem", "resets(", "ALERTS",
+        "flymq_health_problem", "resets(", "ALERTS", "flymq_transactions_timed_out_total", "flymq_cleaner_uncleanable_partitions",
+        // The cleaner keeps up.
+        "flymq_cleaner_dirty_ratio",
         // Nobody asks the admin API.
         "flymq_admin_",
         // Every event reaches the audit trail.
@@ -135,7 +137,7 @@ public sealed partial class DashboardQueries
         else if (MovingRows.Contains(query.Row))
         {
             // Records that the broker writes itself belong to no client.
-            wrong.AddRange(found.Where(s => s.Last == 0 && s.Labels.GetValueOrDefault("topic") != "__consumer_offsets").Select(s => $"{s} is zero under load"));
+            wrong.AddRange(found.Where(s => s.Last == 0 && s.Labels.GetValueOrDefault("topic") is not ("__consumer_offsets" or "__transaction_state")).Select(s => $"{s} is zero under load"));
         }
 
         return wrong;
@@ -167,7 +169,7 @@ public sealed partial class DashboardQueries
         }
 
         Assert.Equal([instance], values["instance"]);
-        Assert.Equal(["__consumer_offsets", "orders", "payments"], values["topic"]);
+        Assert.Equal(["__consumer_offsets", "__transaction_state", "ledger", "orders", "payments"], values["topic"]);
         Assert.Equal(DashboardLoad.Groups.Split('|'), values["group"]);
     }
 

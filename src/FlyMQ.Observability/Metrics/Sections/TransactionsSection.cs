@@ -64,6 +64,7 @@ internal sealed class TransactionsSection(KafkaBroker broker) : IMetricsSection
         page.One(Open, all.DistinctBy(open => open.ProducerId).Count());
         page.One(Oldest, (all.Max(open => (long?)open.AgeMs) ?? 0) / 1000.0);
 
+        page = new SparseSink(page);
         page.Begin(Blocking);
         var blocking = held.Select(one => (one.Partition, First: one.Open.MinBy(open => open.FirstOffset)))
             .Where(one => one.First.AgeMs >= BlockingAfterMs)
