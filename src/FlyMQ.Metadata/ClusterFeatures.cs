@@ -8,12 +8,9 @@ namespace FlyMQ.Metadata;
 /// </summary>
 public static class ClusterFeatures
 {
-    /// <summary>The level of Apache Kafka 4.4, whose APIs and record formats FlyMQ speaks.</summary>
-    private const short Kafka44 = 33;
-
     /// <summary>Each transaction has its own producer epoch, and a produce adds its partitions (KIP-890).</summary>
     private const short EpochPerTransaction = 2;
 
     public static readonly ImmutableSortedDictionary<string, short> Levels =
-        ImmutableSortedDictionary.Create<string, short>(StringComparer.Ordinal).Add("metadata.version", Kafka44).Add("transaction.version", EpochPerTransaction);
+        ImmutableSortedDictionary.Create<string, short>(StringComparer.Ordinal).Add(MetadataVersions.Feature, MetadataVersions.Latest).Add("transaction.version", EpochPerTransaction);
 }

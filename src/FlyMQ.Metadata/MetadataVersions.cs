@@ -1,0 +1,29 @@
+namespace FlyMQ.Metadata;
+
+/// <summary>
+/// The levels of <c>metadata.version</c>. The cluster's finalised level says what nodes may write to the metadata log and
+/// send each other, so that nodes of two releases can run side by side.
+/// </summary>
+public static class MetadataVersions
+{
+    public const string Feature = "metadata.version";
+
+    /// <summary>One node, or three. The number is that of Apache Kafka 4.4. Later levels are FlyMQ's own.</summary>
+    public const short FixedNodes = 33;
+
+    /// <summary>Nodes without a vote, addresses that change, and replicas that move.</summary>
+    public const short ChangingNodes = 34;
+
+    public const short Oldest = FixedNodes;
+    public const short Latest = ChangingNodes;
+
+    /// <summary>The finalised level.</summary>
+    public static short Of(ClusterImage image) => image.Features.GetValueOrDefault(Feature, Oldest);
+
+    /// <summary>Says why <paramref name="what"/> is not possible yet; null if the cluster has the level.</summary>
+    public static string? Lacking(ClusterImage image, short level, string what) =>
+        Of(image) >= level
+            ? null
+            : $"{what} needs {Feature} {level}, and the cluster has {Of(image)}. Upgrade all nodes, and then run "
+                + "\"flymq-cli cluster finalize\".";
+}
