@@ -21,6 +21,12 @@ public sealed record BrokerImage(
     /// <summary>The <c>min.insync.replicas</c> of the broker's own configuration; 0 if it has not told.</summary>
     public int MinInSyncReplicas { get; init; }
 
+    /// <summary>Where the other nodes reach it, as host:port; null if it has not told.</summary>
+    public string? Address { get; init; }
+
+    /// <summary>The folder that <see cref="DirectoryId"/> has replaced.</summary>
+    public Guid FormerDirectoryId { get; init; }
+
     /// <summary>May be given leadership and new replicas.</summary>
     public bool IsActive => !Fenced && !InControlledShutdown;
 

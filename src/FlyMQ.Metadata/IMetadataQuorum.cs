@@ -35,6 +35,9 @@ public interface IMetadataQuorum
 
     ImmutableArray<QuorumVoter> Voters { get; }
 
+    /// <summary>Asks the leader how far each node has copied the log. Null on a single node, and if no leader answers.</summary>
+    Task<QuorumStatus?> DescribeAsync(CancellationToken cancellation) => Task.FromResult<QuorumStatus?>(null);
+
     /// <summary>
     /// Commits a command and answers with what the state machine made of it, once this node's <see cref="Image"/> shows it.
     /// Cancellation abandons the wait, never the command.

@@ -20,6 +20,17 @@ public static class MetadataVersions
     /// <summary>The finalised level.</summary>
     public static short Of(ClusterImage image) => image.Features.GetValueOrDefault(Feature, Oldest);
 
+    /// <exception cref="InvalidDataException">A later release has finalised a level that this one would misread.</exception>
+    public static void RequireKnown(ClusterImage image)
+    {
+        if (Of(image) > Latest)
+        {
+            throw new InvalidDataException(
+                $"The cluster has {Feature} {Of(image)}, and this release reads at most {Latest}. Start a later release."
+            );
+        }
+    }
+
     /// <summary>Says why <paramref name="what"/> is not possible yet; null if the cluster has the level.</summary>
     public static string? Lacking(ClusterImage image, short level, string what) =>
         Of(image) >= level

@@ -62,6 +62,8 @@ public static class CommandCodec
         return head switch
         {
             (CommandType.InitializeCluster, 1, _, _, _) => reader.Struct((ref MetadataReader r) => InitializeCluster.Read(head.Id, ref r)),
+            (CommandType.FinalizeMetadataVersion, 1, _, _, _) => reader.Struct((ref MetadataReader r) => FinalizeMetadataVersion.Read(head.Id, ref r)),
+            (CommandType.RecoverCluster, 1, _, _, _) => reader.Struct((ref MetadataReader r) => RecoverCluster.Read(head.Id, ref r)),
             (CommandType.RegisterBroker, 1, _, _, _) => reader.Struct((ref MetadataReader r) => RegisterBroker.Read(head.Id, ref r)),
             (CommandType.ChangeBrokerState, 1, _, _, _) => reader.Struct((ref MetadataReader r) => ChangeBrokerState.Read(head.Id, ref r)),
             (CommandType.UnregisterBroker, 1, _, _, _) => reader.Struct((ref MetadataReader r) => UnregisterBroker.Read(head.Id, ref r)),

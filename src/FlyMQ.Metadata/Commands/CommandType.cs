@@ -15,6 +15,8 @@ internal enum CommandType
     AlterPartition = 10,
     ElectLeaders = 11,
     AlterScramCredentials = 12,
+    FinalizeMetadataVersion = 13,
+    RecoverCluster = 14,
     WithdrawReplicas = 15,
     CreateAcls = 20,
     DeleteAcls = 21,

@@ -26,6 +26,9 @@ public sealed record RegisterBroker(
     /// <summary>The last process acknowledged records before it flushed them (<c>storage.sync</c>), and did not stop cleanly.</summary>
     public bool MayHaveLostRecords { get; init; }
 
+    /// <summary>See <see cref="BrokerImage.Address"/>. It needs <see cref="MetadataVersions.ChangingNodes"/>.</summary>
+    public string? Address { get; init; }
+
     internal override CommandType Type => CommandType.RegisterBroker;
 
     internal override bool IsVital => true;
@@ -37,18 +40,23 @@ public sealed record RegisterBroker(
         writer.List(Endpoints, Structures.Endpoint);
         writer.Text(Rack);
         writer.Bool(StartFenced);
-        if (DirectoryId != Guid.Empty || MinInSyncReplicas != 0 || MayHaveLostRecords)
+        if (DirectoryId != Guid.Empty || MinInSyncReplicas != 0 || MayHaveLostRecords || Address is not null)
         {
             writer.Uuid(DirectoryId);
             writer.Int(MinInSyncReplicas);
             writer.Bool(MayHaveLostRecords);
+        }
+
+        if (Address is not null)
+        {
+            writer.Text(Address);
         }
     }
 
     internal static RegisterBroker Read(Guid id, ref MetadataReader reader) =>
         new(id, reader.Int32(), reader.Uuid(), reader.List(Structures.ReadEndpoint), reader.TextOrNull(), reader.Bool())
         {
-            DirectoryId = reader.Uuid(), MinInSyncReplicas = reader.Int32(), MayHaveLostRecords = reader.Bool(),
+            DirectoryId = reader.Uuid(), MinInSyncReplicas = reader.Int32(), MayHaveLostRecords = reader.Bool(), Address = reader.TextOrNull(),
         };
 
     internal override CommandResult Apply(ImageEdit edit)
@@ -81,7 +89,8 @@ public sealed record RegisterBroker(
 
         edit.Put(new BrokerImage(BrokerId, epoch, IncarnationId, Endpoints, Rack, sameLife ? previous!.Fenced : StartFenced, InControlledShutdown: false)
         {
-            DirectoryId = DirectoryId, MinInSyncReplicas = MinInSyncReplicas,
+            DirectoryId = DirectoryId, MinInSyncReplicas = MinInSyncReplicas, Address = Address,
+            FormerDirectoryId = Address is null || previous is null ? Guid.Empty : previous.DirectoryId == DirectoryId ? previous.FormerDirectoryId : previous.DirectoryId,
         });
         Leaderships.Return(edit, BrokerId);
         return CommandResult.Ok with { Value = epoch, ChangedMembership = StartFenced && !sameLife && previous is { IsActive: true } };

@@ -42,17 +42,22 @@ internal static class Structures
         writer.Text(broker.Rack);
         writer.Bool(broker.Fenced);
         writer.Bool(broker.InControlledShutdown);
-        if (broker.DirectoryId != Guid.Empty || broker.MinInSyncReplicas != 0)
+        if (broker.DirectoryId != Guid.Empty || broker.MinInSyncReplicas != 0 || broker.Address is not null)
         {
             writer.Uuid(broker.DirectoryId);
             writer.Int(broker.MinInSyncReplicas);
+            if (broker.Address is not null || broker.FormerDirectoryId != Guid.Empty)
+            {
+                writer.Text(broker.Address);
+                writer.Uuid(broker.FormerDirectoryId);
+            }
         }
     }
 
     public static BrokerImage ReadBroker(ref MetadataReader reader) => new(
         reader.Int32(), reader.Int(), reader.Uuid(), reader.List(ReadEndpoint), reader.TextOrNull(), reader.Bool(), reader.Bool())
     {
-        DirectoryId = reader.Uuid(), MinInSyncReplicas = reader.Int32(),
+        DirectoryId = reader.Uuid(), MinInSyncReplicas = reader.Int32(), Address = reader.TextOrNull(), FormerDirectoryId = reader.Uuid(),
     };
 
     public static void Topic(MetadataWriter writer, TopicImage topic)

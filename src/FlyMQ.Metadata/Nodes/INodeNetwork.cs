@@ -9,8 +9,11 @@ namespace FlyMQ.Metadata.Nodes;
 /// </summary>
 public interface INodeNetwork
 {
-    /// <summary>The ids of the other nodes.</summary>
+    /// <summary>The ids of the other voters and registered brokers. They change with the image.</summary>
     ImmutableArray<int> Peers { get; }
+
+    /// <summary>Where a node is reached, this one too, as host:port; null if that is not known.</summary>
+    string? AddressOf(int nodeId) => null;
 
     /// <summary>A connection of the caller's own, so that its requests never queue behind those of others.</summary>
     INodeConnection Connect(int nodeId);

@@ -22,6 +22,18 @@ public enum NodeApi : short
     /// <summary>A node asks another for the checksum of its image at an index.</summary>
     ImageChecksum = 7,
 
+    /// <summary>A node without a vote waits for committed entries.</summary>
+    FollowMetadata = 8,
+
+    /// <summary>A node without metadata asks a voter for its image.</summary>
+    CopyImage = 9,
+
+    /// <summary>A node asks the leader how far the others have copied its log.</summary>
+    QuorumStatus = 10,
+
+    /// <summary>A node asks another for the highest <c>metadata.version</c> that it reads.</summary>
+    MetadataVersion = 11,
+
     /// <summary>A broker tells the controller that it lives.</summary>
     BrokerHeartbeat = 20,
 

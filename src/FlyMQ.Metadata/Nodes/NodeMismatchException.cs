@@ -6,4 +6,7 @@ internal sealed class NodeMismatchException(string message, bool hasWrongOwnId =
 {
     /// <summary>The list of nodes shows that this process is not the node whose id it has.</summary>
     public bool HasWrongOwnId => hasWrongOwnId;
+
+    /// <summary>Another machine has registered under this node's id.</summary>
+    public bool IsReplaced { get; init; }
 }

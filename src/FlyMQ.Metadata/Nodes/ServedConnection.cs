@@ -6,11 +6,12 @@ namespace FlyMQ.Metadata.Nodes;
 /// Answers the requests of a connection whose peer is known. A read is pending while a handler runs, so the peer's
 /// end is noticed at once.
 /// </summary>
-internal sealed class ServedConnection(SocketNodeNetwork network, NodeLink link, int nodeId) : INodePeer
+internal sealed class ServedConnection(SocketNodeNetwork network, NodeLink link, NodeDirectory.Caller caller)
+    : INodePeer
 {
     private readonly CancellationTokenSource _closed = new();
 
-    public int NodeId => nodeId;
+    public int NodeId => caller.NodeId;
 
     public CancellationToken Closed => _closed.Token;
 
@@ -29,6 +30,11 @@ internal sealed class ServedConnection(SocketNodeNetwork network, NodeLink link,
                 await previous.ConfigureAwait(false);
                 var request = link.Input.Begin(size);
                 await link.FillAsync(request, CancellationToken.None).ConfigureAwait(false);
+                if (!network.Directory.Hear(caller))
+                {
+                    return;
+                }
+
                 answering = AnswerAsync(api, request);
             }
         }
@@ -66,7 +72,7 @@ internal sealed class ServedConnection(SocketNodeNetwork network, NodeLink link,
         {
             if (!isHandled && error is not OperationCanceledException && !network.Stopped.IsCancellationRequested)
             {
-                network.Events.HandlerFailed(api, nodeId, error);
+                network.Events.HandlerFailed(api, NodeId, error);
             }
 
             link.Close();

@@ -7,14 +7,14 @@ using System.Security.Authentication;
 namespace FlyMQ.Metadata.Nodes;
 
 /// <inheritdoc/>
-internal sealed class SocketNodeConnection(SocketNodeNetwork network, int nodeId, EndPoint address) : INodeConnection
+internal sealed class SocketNodeConnection(SocketNodeNetwork network, int nodeId) : INodeConnection
 {
     /// <summary>For each address of a host. Linux repeats its first packet after one second.</summary>
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(1.5);
 
-    private readonly string _address = NodeHello.TextOf(address);
     private readonly CancellationTokenSource _disposed = new();
     private volatile NodeLink? _link;
+    private volatile string _address = "";
 
     // A handshake may take longer than a request is allowed to. It goes on then, and serves the next request.
     private volatile Task<NodeLink>? _connecting;
@@ -69,7 +69,7 @@ internal sealed class SocketNodeConnection(SocketNodeNetwork network, int nodeId
 
         try
         {
-            if (!link.IsClosedByPeer)
+            if (!link.IsClosedByPeer && _address == network.AddressOf(nodeId))
             {
                 return link;
             }
@@ -99,6 +99,7 @@ internal sealed class SocketNodeConnection(SocketNodeNetwork network, int nodeId
 
     private async Task<NodeLink> ConnectAsync()
     {
+        _address = network.AddressOf(nodeId) ?? throw new IOException($"the address of node {nodeId} is not known");
         using var late = new CancellationTokenSource(SocketNodeNetwork.HandshakeTimeout, network.Time);
         using var wait = CancellationTokenSource.CreateLinkedTokenSource(late.Token, _disposed.Token, network.Stopped);
         NodeLink? link = null;
@@ -112,11 +113,13 @@ internal sealed class SocketNodeConnection(SocketNodeNetwork network, int nodeId
             }
 
             await network.Hello.WriteAsync(link, wait.Token).ConfigureAwait(false);
-            network.Hello.RequireAnswerOf(
-                nodeId,
-                _address,
-                await NodeHello.ReadAsync(link, wait.Token).ConfigureAwait(false)
-            );
+            var answer = await NodeHello.ReadAsync(link, wait.Token).ConfigureAwait(false);
+            network.Hello.RequireAnswerOf(nodeId, _address, answer);
+            if (network.Directory.ObjectionTo(answer) is { } objection)
+            {
+                throw new NodeMismatchException(objection);
+            }
+
             _link = link;
             // A call of Dispose may have missed the link.
             Interlocked.MemoryBarrier();
@@ -145,6 +148,7 @@ internal sealed class SocketNodeConnection(SocketNodeNetwork network, int nodeId
 
     private async Task<Socket> OpenSocketAsync(CancellationToken cancellation)
     {
+        var address = NodeHello.EndPointOf(_address);
         IPEndPoint[] targets = address is DnsEndPoint named
             ?
             [

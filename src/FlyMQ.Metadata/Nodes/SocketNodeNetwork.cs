@@ -26,17 +26,16 @@ internal sealed class SocketNodeNetwork : INodeNetwork, IAsyncDisposable
     /// <summary>The time that handlers get to end when the network stops.</summary>
     private static readonly TimeSpan LastHandlers = TimeSpan.FromSeconds(2);
 
-    private readonly IReadOnlyDictionary<int, EndPoint> _nodes;
     private readonly ConcurrentDictionary<NodeApi, NodeHandler> _handlers = new();
     private readonly ConcurrentDictionary<NodeLink, bool> _links = new();
-    private readonly ConcurrentDictionary<NodeLink, (int NodeId, Task Ended)> _served = new();
+    private readonly ConcurrentDictionary<NodeLink, (NodeDirectory.Caller Caller, Task Ended)> _served = new();
     private readonly PendingHandshakes _handshakes = new();
     private readonly CancellationTokenSource _stopped = new();
     private readonly Socket _listener;
     private readonly ITimer _sweep;
     private readonly Task _accepting;
 
-    /// <param name="nodes">All nodes, this one included.</param>
+    /// <param name="nodes">The voters.</param>
     /// <param name="tls">Null lets in everybody who knows <paramref name="nodes"/>.</param>
     /// <exception cref="SocketException">The address cannot be bound.</exception>
     public SocketNodeNetwork(
@@ -45,20 +44,28 @@ internal sealed class SocketNodeNetwork : INodeNetwork, IAsyncDisposable
         IPEndPoint listen,
         RaftTls? tls,
         TimeProvider time,
-        ILogger logger
+        ILogger logger,
+        NodeDirectory? directory = null
     )
     {
-        (_nodes, Tls, Time, Events, Hello) = (nodes, tls, time, new NodeEvents(logger), NodeHello.Of(nodeId, nodes));
-        Peers = [.. nodes.Keys.Where(id => id != nodeId).Order()];
+        (Tls, Time, Events) = (tls, time, new NodeEvents(logger));
+        Directory = directory ?? new NodeDirectory(nodeId, nodes, time) { Address = NodeHello.TextOf(nodes[nodeId]) };
         _listener = Bind(listen);
+        if (Directory.Address.EndsWith(":0", StringComparison.Ordinal))
+        {
+            Directory.Address = $"{Directory.Address[..^1]}{((IPEndPoint)_listener.LocalEndPoint!).Port}";
+        }
+
         Events.Listening(nodeId, $"{_listener.LocalEndPoint}");
         _sweep = time.CreateTimer(_ => Sweep(), state: null, SweepEvery, SweepEvery);
         _accepting = AcceptAsync();
     }
 
-    public ImmutableArray<int> Peers { get; }
+    public ImmutableArray<int> Peers => Directory.Peers;
 
-    public NodeHello Hello { get; }
+    public NodeDirectory Directory { get; }
+
+    public NodeHello Hello => Directory.Hello;
 
     public RaftTls? Tls { get; }
 
@@ -71,7 +78,9 @@ internal sealed class SocketNodeNetwork : INodeNetwork, IAsyncDisposable
     /// <summary>The memory that the buffers of all connections have.</summary>
     public long BufferBytes => _links.Sum(link => link.Key.Input.Capacity + link.Key.Output.Capacity);
 
-    public INodeConnection Connect(int nodeId) => new SocketNodeConnection(this, nodeId, _nodes[nodeId]);
+    public INodeConnection Connect(int nodeId) => new SocketNodeConnection(this, nodeId);
+
+    public string? AddressOf(int nodeId) => Directory.AddressOf(nodeId);
 
     public void Serve(NodeApi api, NodeHandler handler) => _handlers[api] = handler;
 
@@ -175,24 +184,29 @@ internal sealed class SocketNodeNetwork : INodeNetwork, IAsyncDisposable
         Watch(link);
         try
         {
-            if (await GreetAsync(link, address).ConfigureAwait(false) is { } nodeId)
+            if (await GreetAsync(link, address).ConfigureAwait(false) is { } caller)
             {
-                _served[link] = (nodeId, ended.Task);
-                await new ServedConnection(this, link, nodeId).RunAsync().ConfigureAwait(false);
+                _served[link] = (caller, ended.Task);
+                await new ServedConnection(this, link, caller).RunAsync().ConfigureAwait(false);
             }
         }
         finally
         {
             Close(link);
             link.Dispose();
-            _served.TryRemove(link, out _);
+            if (_served.TryRemove(link, out var served))
+            {
+                Directory.Release(served.Caller);
+            }
+
             ended.SetResult();
         }
     }
 
-    /// <returns>The peer's id; null if it is refused.</returns>
-    private async Task<int?> GreetAsync(NodeLink link, IPAddress address)
+    /// <returns>Null if the peer is refused.</returns>
+    private async Task<NodeDirectory.Caller?> GreetAsync(NodeLink link, IPAddress address)
     {
+        NodeDirectory.Caller? admitted = null;
         _handshakes.Add(address, link);
         using var late = new CancellationTokenSource(HandshakeTimeout, Time);
         try
@@ -204,20 +218,35 @@ internal sealed class SocketNodeNetwork : INodeNetwork, IAsyncDisposable
                 await link.Encrypt().AuthenticateAsServerAsync(Tls.Server, late.Token).ConfigureAwait(false);
             }
 
-            var caller = await NodeHello.ReadAsync(link, late.Token).ConfigureAwait(false);
+            var hello = await NodeHello.ReadAsync(link, late.Token).ConfigureAwait(false);
+            var refusal = Directory.ObjectionTo(hello);
+            if (refusal is null && Hello.Accepts(hello))
+            {
+                admitted = Directory.TryAdmit(hello, out var known) ? known : null;
+                refusal = admitted is null
+                    ? $"another process with node.id {hello.NodeId} runs at {known.Address}"
+                    : null;
+            }
+
             // A caller that does not fit learns the reason from this answer, and tells its operator.
-            await Hello.WriteAsync(link, late.Token).ConfigureAwait(false);
-            var connections = _served.Count(served => served.Value.NodeId == caller.NodeId);
-            return Hello.Accepts(caller) && _nodes.ContainsKey(caller.NodeId) && connections < MaxConnectionsOfPeer
-                ? caller.NodeId
+            var answer = Hello with { Refusal = refusal, IsCallerReplaced = Directory.IsReplaced(hello) };
+            await answer.WriteAsync(link, late.Token).ConfigureAwait(false);
+            return admitted is { Connections: <= MaxConnectionsOfPeer }
+                ? admitted
                 : throw new IOException(
-                    $"it is node {caller.NodeId} of {caller.Nodes}, with {connections} connections"
+                    refusal
+                        ?? $"it is node {hello.NodeId} of {hello.Nodes}, with {admitted?.Connections ?? 0} connections"
                 );
         }
         catch (Exception error)
         {
             // Strangers can send anything, and TLS has many ways to fail.
             Events.Refused(address.ToString(), error.Message);
+            if (admitted is not null)
+            {
+                Directory.Release(admitted);
+            }
+
             return null;
         }
         finally

@@ -1,9 +1,15 @@
 namespace FlyMQ.Metadata.Raft;
 
-/// <summary>The way in which this node gets entries committed: alone, or with a majority of three.</summary>
+/// <summary>The way in which this node gets entries committed: alone, as one of three voters, or through them.</summary>
 internal interface IVoter : IAsyncDisposable
 {
     int? LeaderId { get; }
+
+    /// <summary>True once this process has been in step with the cluster.</summary>
+    bool HasJoined => false;
+
+    /// <inheritdoc cref="RaftMetadataQuorum.WaitsFor"/>
+    string? WaitsFor => null;
 
     long Elections { get; }
 
@@ -21,6 +27,9 @@ internal interface IVoter : IAsyncDisposable
 
     /// <summary>A proposal has ended without a known outcome.</summary>
     void NoteTimeout();
+
+    /// <inheritdoc cref="IMetadataQuorum.DescribeAsync"/>
+    Task<QuorumStatus?> DescribeAsync(CancellationToken cancellation) => Task.FromResult<QuorumStatus?>(null);
 
     /// <inheritdoc cref="IMetadataQuorum.ReadBarrierAsync"/>
     Task ReadBarrierAsync(CancellationToken cancellation);

@@ -155,7 +155,8 @@ internal sealed class LogApplier : IThreadPoolWorkItem, IAsyncDisposable
         }
     }
 
-    private void Apply(long index, LogEntry entry)
+    /// <summary>Applies the next entry, or an image. An observer has no log, and calls this itself.</summary>
+    public void Apply(long index, LogEntry entry)
     {
         var position = new LogPosition(index, entry.Term);
         if (entry.Image is { } image)
@@ -187,6 +188,7 @@ internal sealed class LogApplier : IThreadPoolWorkItem, IAsyncDisposable
 
     private void Publish(LogPosition position, ClusterChange? change)
     {
+        MetadataVersions.RequireKnown(change?.After ?? Image);
         TaskCompletionSource? moved;
         lock (_lock)
         {
@@ -208,7 +210,7 @@ internal sealed class LogApplier : IThreadPoolWorkItem, IAsyncDisposable
         var (entries, bytes, work) = _sinceSnapshot;
         var isDue =
             entries >= _options.SnapshotEveryCommands || bytes >= _options.SnapshotEveryBytes || work >= MaxReplay;
-        if (isDue && _snapshot.IsCompleted && HasRoomForSnapshot(_snapshotBytes + (2 * bytes)))
+        if (isDue && !_options.IsObserver && _snapshot.IsCompleted && HasRoomForSnapshot(_snapshotBytes + (2 * bytes)))
         {
             _sinceSnapshot = default;
             _snapshot = WriteSnapshotAsync(_applied);

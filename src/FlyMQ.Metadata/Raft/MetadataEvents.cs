@@ -61,6 +61,12 @@ internal sealed partial class MetadataEvents(ILogger logger)
     [LoggerMessage(4019, LogLevel.Warning, "The disk has no room for the metadata log, so this node lets another one lead the quorum")]
     public partial void Resigned();
 
+    [LoggerMessage(4020, LogLevel.Information, "This single node grows into a cluster of the nodes {Voters}. Its topics have one replica until \"flymq-cli cluster balance --replicas 3\"")]
+    public partial void Growing(string voters);
+
+    [LoggerMessage(4021, LogLevel.Warning, "The metadata of node {Node} was not copied yet: {Reason}")]
+    public partial void NotCopied(int node, string reason);
+
     public void Started(int node, string voters, ClusterImage image, long elapsedMs) =>
         Started(logger, node, voters, image.Topics.Count, image.Version, elapsedMs);
 

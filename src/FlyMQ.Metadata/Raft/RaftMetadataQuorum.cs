@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging;
 namespace FlyMQ.Metadata.Raft;
 
 /// <summary>
-/// The metadata quorum over Raft, of one node or of three. A proposal is on the disks of a majority before it is applied
+/// The metadata quorum over Raft, of one voter or of three. A proposal is on the disks of a majority before it is applied
 /// and answered.
 /// </summary>
 public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
@@ -50,7 +50,7 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
     public INodeNetwork? Nodes => _options.Network ?? _sockets;
 
     /// <summary>Whom a starting node of a cluster waits for, as a sentence; null once it has joined.</summary>
-    public string? WaitsFor => (_voter as ClusterVoter)?.WaitsFor;
+    public string? WaitsFor => _voter.WaitsFor;
 
     public ClusterImage Image => _applier.Image;
 
@@ -58,9 +58,9 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
 
     public ImageLimits Limits => _options.Limits;
 
-    public long Term => _log.Term;
+    public long Term => (_voter as Observer)?.Term ?? _log.Term;
 
-    public long CommitIndex => _log.CommitIndex;
+    public long CommitIndex => _voter is Observer ? _applier.Index : _log.CommitIndex;
 
     /// <summary>How far the log's own threads have come, read without a lock.</summary>
     public MetadataProgress Progress
@@ -70,7 +70,7 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
             // In this order, so that entries applied between the reads do not look like work that is left.
             var applied = _applier.Index;
             // With several voters an entry may rightly wait for the others; alone nothing does.
-            return new MetadataProgress(_voter is SoleVoter ? _log.LastIndex : _log.CommitIndex, applied);
+            return new MetadataProgress(_voter is SoleVoter ? _log.LastIndex : CommitIndex, applied);
         }
     }
 
@@ -81,7 +81,7 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
     public ImmutableArray<QuorumVoter> Voters =>
     [
         .. _options.VoterIds.Select(id =>
-            new QuorumVoter(id, id == NodeId ? _log.LastIndex : _voter.LastIndexOf(id), _options.Voters.GetValueOrDefault(id, _options.Listen))),
+            new QuorumVoter(id, id == NodeId ? _log.LastIndex : _voter.LastIndexOf(id), Nodes?.AddressOf(id) is { } address ? NodeHello.EndPointOf(address) : _options.Voters.GetValueOrDefault(id, _options.Listen))),
     ];
 
     internal RaftLog Log => _log;
@@ -180,6 +180,8 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
         }
     }
 
+    public Task<QuorumStatus?> DescribeAsync(CancellationToken cancellation) => _voter.DescribeAsync(cancellation);
+
     public IDisposable Subscribe(Action<ClusterChange> subscriber) => _applier.Subscribe(subscriber);
 
     /// <summary>Leaves the quorum and closes the log; what is committed is on disk already.</summary>
@@ -206,8 +208,29 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
 
     private async Task JoinAsync(ILoggerFactory loggers)
     {
-        _sockets = _options.Network is null ? ClusterVoter.Listen(_options, _time, loggers) : null;
-        var voter = new ClusterVoter(new VoterParts(_options, _log, _applier, Nodes!, _time, _events, Fail, _ended.Token));
+        if (_log.State.HasAllMetadata)
+        {
+            await _log.CommitAsync(_log.LastIndex).ConfigureAwait(false);
+            await ReadBarrierAsync().ConfigureAwait(false);
+        }
+
+        var directory = new NodeDirectory(NodeId, _options.Voters, _time)
+        {
+            Address = NodeHello.TextOf(_options.Address ?? _options.Voters[NodeId]),
+            DirectoryId = _options.DirectoryId,
+            ClusterId = () => VoterParts.ClusterIdOf(_options, _log, _applier),
+            Image = () => _voter.HasJoined ? Image : ClusterImage.Empty,
+        };
+        _sockets = _options.Network is null ? ClusterVoter.Listen(_options, directory, _time, loggers) : null;
+        NodeVersions.Serve(Nodes!);
+        var parts = new VoterParts(_options, _log, _applier, Nodes!, _time, _events, Fail, _ended.Token);
+        if (_options.IsObserver)
+        {
+            _voter = new Observer(parts);
+            return;
+        }
+
+        var voter = new ClusterVoter(parts);
         _voter = voter;
         await voter.StartAsync().ConfigureAwait(false);
     }

@@ -16,8 +16,14 @@ public sealed record RaftOptions
     /// <summary>The address on which this node listens. A single node refuses every connection. With several nodes and without <see cref="Tls"/>, anyone who reaches it can append to the log.</summary>
     public required IPEndPoint Listen { get; init; }
 
-    /// <summary>Every voter's address as the others reach it, this node's included: one or three. Empty: this node alone, by <see cref="Listen"/>.</summary>
+    /// <summary>Every voter's address as the others reach it: one or three. A node that is not among three has no vote. Empty: this node alone, by <see cref="Listen"/>.</summary>
     public ImmutableDictionary<int, EndPoint> Voters { get; init; } = ImmutableDictionary<int, EndPoint>.Empty;
+
+    /// <summary>Where the others reach this node, if its entry in <see cref="Voters"/> does not say. Port 0 stands for the port that it binds.</summary>
+    public EndPoint? Address { get; init; }
+
+    /// <inheritdoc cref="BrokerImage.DirectoryId"/>
+    public Guid DirectoryId { get; init; }
 
     /// <summary>Mutual TLS between the nodes, such as <see cref="ClusterSecret.ToTls"/> gives; null for none.</summary>
     public RaftTls? Tls { get; init; }
@@ -62,6 +68,10 @@ public sealed record RaftOptions
 
     internal ImmutableArray<int> VoterIds => Voters.IsEmpty ? [NodeId] : [.. Voters.Keys.Order()];
 
+    internal ImmutableArray<int> OtherVoters => VoterIds.Remove(NodeId);
+
+    internal bool IsObserver => !Voters.IsEmpty && !Voters.ContainsKey(NodeId);
+
     internal bool Has(Guards guard) => (Guards & guard) != 0;
 
     /// <exception cref="ArgumentException">Names the value and the accepted range.</exception>
@@ -72,7 +82,7 @@ public sealed record RaftOptions
         Require(ElectionTimeoutMaxMs > ElectionTimeoutMinMs, nameof(ElectionTimeoutMaxMs), ElectionTimeoutMaxMs, $"more than {ElectionTimeoutMinMs}");
         Require(
             RequestTimeoutMs > 0 && RequestTimeoutMs <= ElectionTimeoutMinMs, nameof(RequestTimeoutMs), RequestTimeoutMs, $"1 to {ElectionTimeoutMinMs}");
-        Require(Voters.IsEmpty || Voters.ContainsKey(NodeId), nameof(Voters), string.Join(", ", Voters.Keys), $"a set with {NodeId} in it");
+        Require(!IsObserver || (Voters.Count == 3 && Address is not null), nameof(Voters), string.Join(", ", Voters.Keys), $"a set with {NodeId} in it");
         // The engine is not known to be safe with five: the answer to a snapshot can make it commit on two copies.
         Require(Voters.Count is 0 or 1 or 3, nameof(Voters), string.Join(", ", Voters.Keys), "one voter or three");
         Require(SnapshotEveryCommands > 0, nameof(SnapshotEveryCommands), SnapshotEveryCommands, "1 or more");

@@ -77,14 +77,55 @@ public sealed class SocketClusterTests : IAsyncDisposable
     public async Task A_node_with_another_list_is_shown_both()
     {
         _ = (await StartAsync(1), await StartAsync(2));
-        var own = new DnsEndPoint("localhost", ((IPEndPoint)_voters[3]).Port);
-        var three = await StartAsync(3, options => options with { Voters = _voters.SetItem(3, own) });
+        var others = _voters.Remove(3).Add(4, _voters[3]);
+        var four = await StartAsync(3, options => options with { NodeId = 4, Voters = others });
 
-        var both = $"1={_voters[1]},2={_voters[2]},3=";
+        var both = $"1={_voters[1]},2={_voters[2]}";
         await RefusedAsync(
-            three,
-            $"Node 1: its cluster.nodes is {both}{_voters[3]}, and this node's is {both}localhost:{own.Port}."
+            four,
+            $"Node 1: its cluster.nodes is {both},3={_voters[3]}, and this node's is {both},4={_voters[3]}."
         );
+    }
+
+    [Fact]
+    public async Task A_voter_moves_to_another_address_once_its_old_process_is_gone_and_that_one_cannot_come_back()
+    {
+        var (oldFolder, newFolder, address) = (Guid.NewGuid(), Guid.NewGuid(), FreePort.Next());
+        var old = (RaftOptions options) => options with { DirectoryId = oldFolder };
+        var moved = (RaftOptions options) =>
+            options with
+            {
+                DirectoryId = newFolder,
+                Listen = address,
+                Address = address,
+            };
+        var (one, two, three) = (await StartAsync(1), await StartAsync(2), await StartAsync(3, old));
+        await RegisterAsync(three, oldFolder);
+        await three.DisposeAsync();
+
+        three = await StartAsync(3, moved);
+        await RegisterAsync(three, newFolder);
+        await Task.WhenAll(JoinedAsync(one), JoinedAsync(two));
+        await RefusedAsync(await StartAsync(3, old), $"node 3 was replaced by the one at {address}");
+
+        // Node 2 still has the old list.
+        await one.DisposeAsync();
+        await two.DisposeAsync();
+        two = await StartAsync(2);
+        Assert.True((await two.ProposeAsync(Set("moved"))).IsOk);
+        await JoinedAsync(three);
+        Assert.Equal(["moved"], KeysOf(three.Image));
+
+        static async Task RegisterAsync(RaftMetadataQuorum node, Guid folder)
+        {
+            await JoinedAsync(node);
+            var command = new RegisterBroker(Guid.NewGuid(), 3, Guid.NewGuid(), [], null, StartFenced: true);
+            Assert.True(
+                (
+                    await node.ProposeAsync(command with { DirectoryId = folder, Address = node.Nodes!.AddressOf(3) })
+                ).IsOk
+            );
+        }
     }
 
     [Fact]
@@ -191,7 +232,8 @@ public sealed class SocketClusterTests : IAsyncDisposable
                 options,
                 TimeProvider.System,
                 NullLoggerFactory.Instance,
-                (reason, error) => Assert.Fail($"{reason}: {error}")
+                (reason, error) =>
+                    Assert.True(error is NodeMismatchException { IsReplaced: true }, $"{reason}: {error}")
             )
         );
         return _started[^1];

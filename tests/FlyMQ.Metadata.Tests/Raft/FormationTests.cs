@@ -113,18 +113,18 @@ public sealed class FormationTests
     }
 
     [Fact]
-    public async Task A_single_node_and_a_cluster_refuse_each_others_folders()
+    public async Task A_single_nodes_folder_makes_no_observer_and_a_voters_folder_no_single_node()
     {
         var isAlone = true;
         await using var cluster = new TestCluster(options =>
-            isAlone ? options with { Voters = options.Voters.Clear() } : options
+            isAlone ? options with { Voters = options.Voters.Clear() } : options with { Address = options.Listen }
         );
-        await cluster.StartAsync(1);
-        await cluster.SetAsync(1, "alone");
-        await cluster.StopAsync(1);
+        await cluster.StartAsync(4);
+        await cluster.SetAsync(4, "alone");
+        await cluster.StopAsync(4);
 
         isAlone = false;
-        var refusal = await Assert.ThrowsAsync<ClusterFormationException>(() => cluster.StartAsync(1));
+        var refusal = await Assert.ThrowsAsync<ClusterFormationException>(() => cluster.StartAsync(4));
         Assert.Contains("holds the metadata of a single node", refusal.Message, StringComparison.Ordinal);
         await cluster.StartAsync(2);
         await cluster.StopAsync(2);
@@ -132,8 +132,8 @@ public sealed class FormationTests
         isAlone = true;
         refusal = await Assert.ThrowsAsync<ClusterFormationException>(() => cluster.StartAsync(2));
         Assert.Contains("belongs to a cluster of the nodes 1, 2, 3", refusal.Message, StringComparison.Ordinal);
-        await cluster.StartAsync(1);
-        Assert.Equal(["alone"], cluster.KeysOf(1));
+        await cluster.StartAsync(4);
+        Assert.Equal(["alone"], cluster.KeysOf(4));
     }
 
     [Fact]

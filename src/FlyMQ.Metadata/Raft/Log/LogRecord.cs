@@ -40,6 +40,11 @@ internal abstract record LogRecord
                 writer.Int(state.VotedFor);
                 writer.Bool(state.IsVoter);
                 writer.Uuid(state.ClusterId);
+                if (state.IsSeed)
+                {
+                    writer.Bool(true);
+                }
+
                 break;
         }
     }
@@ -59,6 +64,7 @@ internal abstract record LogRecord
                     VotedFor = reader.Int32(),
                     IsVoter = reader.Bool(),
                     ClusterId = reader.Uuid(),
+                    IsSeed = reader.Bool(),
                 }
             ),
             var kind => throw new MetadataFormatException($"a record of kind {kind} is not known to this release"),

@@ -1,5 +1,6 @@
 using FlyMQ.Files;
 using FlyMQ.Metadata.Encoding;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Metadata.Raft.Log;
 
@@ -40,6 +41,22 @@ internal sealed class MetadataFolder(RaftOptions options, MetadataEvents events)
         }
     }
 
+    /// <summary>Opens the folder of whatever quorum. Nothing is created, converted or set aside.</summary>
+    /// <exception cref="InvalidDataException">The metadata is missing or damaged.</exception>
+    public static Opened OpenAsItIs(RaftOptions options)
+    {
+        try
+        {
+            return Path.Combine(options.Folder, LogFile.Name) is var log && options.Files.FileExists(log)
+                ? new MetadataFolder(options, new MetadataEvents(NullLogger.Instance)).Read(mustBeOwn: false)
+                : throw new LogDamagedException(log, "is missing");
+        }
+        catch (LogDamagedException damage)
+        {
+            throw new InvalidDataException($"The metadata cannot be read: {damage.Message}.", damage);
+        }
+    }
+
     private VoterState NewState() =>
         options.VoterIds is [_]
             ? new VoterState(options.VoterIds) { Term = 1, IsVoter = true }
@@ -71,12 +88,20 @@ internal sealed class MetadataFolder(RaftOptions options, MetadataEvents events)
         paged.Retire();
         _files.Delete(log + ".tmp");
         _files.Delete(Path.Combine(_folder, SnapshotFile.Unfinished));
+        return Read(mustBeOwn: true);
+    }
 
+    private Opened Read(bool mustBeOwn)
+    {
         var content = new LogContent(NewState());
         var file = LogFile.Open(_files, _folder, content);
         try
         {
-            RequireOwn(content.State);
+            if (mustBeOwn)
+            {
+                RequireOwn(content.State);
+            }
+
             return WithSnapshot(file, content);
         }
         catch
@@ -101,6 +126,7 @@ internal sealed class MetadataFolder(RaftOptions options, MetadataEvents events)
         }
 
         var image = ImageCodec.Decode(bytes.Span);
+        MetadataVersions.RequireKnown(image);
         if (position.Index > content.Start.Index)
         {
             // The last process ended between the snapshot and the log's record of it.
@@ -127,6 +153,14 @@ internal sealed class MetadataFolder(RaftOptions options, MetadataEvents events)
                     IsVoter = true,
                 };
         RequireOwn(state);
+        if (state.IsAlone && options.VoterIds.Length > 1)
+        {
+            throw new ClusterFormationException(
+                $"The folder {_folder} holds the metadata of a single node of an earlier release. Start it once without "
+                    + "cluster.nodes, which upgrades it."
+            );
+        }
+
         var (position, image) = paged.ReadSnapshot() ?? default;
         List<LogRecord> records =
         [
@@ -165,10 +199,12 @@ internal sealed class MetadataFolder(RaftOptions options, MetadataEvents events)
         var refusal = (state.IsAlone, options.VoterIds is [_]) switch
         {
             (true, true) => null,
-            (true, false) => "holds the metadata of a single node, which cannot become a part of a cluster. "
-                + "Start it without cluster.nodes, or give this node an empty data folder.",
+            (true, false) when options.IsObserver => "holds the metadata of a single node, which can only grow into a "
+                + $"cluster as one of its voters. Name node {options.NodeId} in cluster.nodes, or give it an empty data folder.",
+            (true, false) => null,
             (false, true) => $"belongs to a cluster of the nodes {known}. Start it with that cluster's cluster.nodes.",
-            _ when known != given => $"belongs to a cluster of the nodes {known}, and cluster.nodes names {given}.",
+            _ when known != given => $"belongs to a cluster of the nodes {known}, and cluster.nodes names {given}. "
+                + "Voters cannot be added or removed.",
             _ when state.ClusterId != Guid.Empty
                     && options.ClusterId != Guid.Empty
                     && state.ClusterId != options.ClusterId =>

@@ -29,7 +29,8 @@ internal sealed class RaftLog : IAsyncDisposable
         (_options, _content, _writer) = (options, content, new LogWriter(file, fatal));
         (_durableTerm, _lastIndex, _commitIndex) = (content.State.Term, content.LastIndex, content.Start.Index);
         Reserve = new LogReserve(_writer);
-        if (content.State.IsAlone)
+        DurableState = content.State;
+        if (content.State.IsAlone && options.VoterIds is [_])
         {
             _stoodFor = _won = _durableTerm;
         }
@@ -42,6 +43,9 @@ internal sealed class RaftLog : IAsyncDisposable
 
     /// <summary>The term as it is on disk.</summary>
     public long Term => Volatile.Read(ref _durableTerm);
+
+    /// <summary>The state as it is on disk.</summary>
+    public VoterState DurableState { get; private set; }
 
     /// <summary>The newest state, which may still be on its way to the disk.</summary>
     public VoterState State
@@ -73,6 +77,8 @@ internal sealed class RaftLog : IAsyncDisposable
         lock (_lock)
         {
             Volatile.Write(ref _durableTerm, Math.Max(_durableTerm, state.Term));
+            // If there is a later change, its own flush sets this.
+            DurableState = ReferenceEquals(state, _content.State) ? state : DurableState;
         }
 
         return state;

@@ -18,5 +18,11 @@ internal sealed record VoterState(ImmutableArray<int> Voters)
     /// <summary>Empty until the node has learned it.</summary>
     public Guid ClusterId { get; init; }
 
+    /// <summary>The other two voters have yet to copy this log. The node neither votes nor appends until then.</summary>
+    public bool IsSeed { get; init; }
+
     public bool IsAlone => Voters.Length == 1;
+
+    /// <summary>All entries of this log are committed, and no other node has more.</summary>
+    public bool HasAllMetadata => IsAlone || IsSeed;
 }

@@ -14,9 +14,6 @@ internal sealed class ClusterVoter : IVoter
     private Task _joined = Task.CompletedTask;
     private Task _running = Task.CompletedTask;
 
-    /// <summary>A barrier that began after the last timeout of a proposal.</summary>
-    private volatile Task _afterTimeout = Task.CompletedTask;
-
     public ClusterVoter(VoterParts parts)
     {
         _parts = parts;
@@ -28,26 +25,41 @@ internal sealed class ClusterVoter : IVoter
 
     public RaftEngine Engine { get; }
 
+    public bool HasJoined => Engine.HasJoined;
+
     public string? WaitsFor => Engine.HasJoined ? null : _formation.WaitsFor;
 
     public int? LeaderId => Engine.LeaderId;
 
     public long Elections => Engine.Elections;
 
-    public bool IsBehind => !_afterTimeout.IsCompleted;
+    public bool IsBehind => _proposer.IsBehind;
 
     /// <exception cref="ClusterFormationException">The address cannot be bound.</exception>
-    public static SocketNodeNetwork Listen(RaftOptions options, TimeProvider time, ILoggerFactory loggers)
+    public static SocketNodeNetwork Listen(
+        RaftOptions options,
+        NodeDirectory directory,
+        TimeProvider time,
+        ILoggerFactory loggers
+    )
     {
         try
         {
             var logger = loggers.CreateLogger("FlyMQ.Nodes");
-            return new SocketNodeNetwork(options.NodeId, options.Voters, options.Listen, options.Tls, time, logger);
+            return new SocketNodeNetwork(
+                options.NodeId,
+                options.Voters,
+                options.Listen,
+                options.Tls,
+                time,
+                logger,
+                directory
+            );
         }
         catch (SocketException error)
         {
             var advice =
-                error.SocketErrorCode == SocketError.AddressAlreadyInUse
+                error.SocketErrorCode == SocketError.AddressAlreadyInUse && !options.IsObserver
                     ? $"Another process on this machine may have node.id {options.NodeId} too."
                     : "metadata.listen chooses another address.";
             throw new ClusterFormationException(
@@ -59,20 +71,23 @@ internal sealed class ClusterVoter : IVoter
     public async Task StartAsync()
     {
         await Engine.StartAsync(CancellationToken.None).ConfigureAwait(false);
+        new MetadataFeed(_parts, Engine).Start();
         _joined = _formation.RunAsync();
         _running = RunAsync();
     }
 
-    public long LastIndexOf(int nodeId) => LeaderId == _parts.Options.NodeId ? Engine.Peers[nodeId].LastIndex : -1;
+    public long LastIndexOf(int nodeId) =>
+        LeaderId == _parts.Options.NodeId ? Engine.Progress.Of(nodeId).LastIndex : -1;
 
-    public async Task<CommandResult?> CommitAsync(Proposal proposal, CancellationToken cancellation)
-    {
-        // Most timeouts end with an election, and the barrier passes right after it. So proposals wait for it.
-        await _afterTimeout.WaitAsync(cancellation).ConfigureAwait(false);
-        return await _proposer.CommitAsync(proposal, cancellation).ConfigureAwait(false);
-    }
+    public Task<CommandResult?> CommitAsync(Proposal proposal, CancellationToken cancellation) =>
+        _proposer.ProposeAsync(proposal, cancellation);
 
-    public void NoteTimeout() => _afterTimeout = _proposer.BarrierAsync();
+    public void NoteTimeout() => _proposer.NoteTimeout();
+
+    public async Task<QuorumStatus?> DescribeAsync(CancellationToken cancellation) =>
+        LeaderId == _parts.Options.NodeId
+            ? Engine.Progress.Status()
+            : await _proposer.AskForStatusAsync(cancellation).ConfigureAwait(false);
 
     public async Task ReadBarrierAsync(CancellationToken cancellation)
     {

@@ -14,29 +14,30 @@ internal sealed class Formation(VoterParts parts, RaftEngine engine, Proposer pr
     private const string Leader = "the election of a leader";
 
     private static readonly TimeSpan AskEvery = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
-
-    /// <summary>An ordinary start ends before the first line.</summary>
-    private static readonly TimeSpan SayAfter = TimeSpan.FromSeconds(2),
-        RepeatEvery = TimeSpan.FromSeconds(30);
 
     private readonly int _self = parts.Options.NodeId;
-    private volatile string? _waitsFor = "the other nodes";
-    private (string? Text, long At) _said;
+    private readonly WaitNotice _notice = new(parts);
+    private readonly Seeding _seeding = new(parts);
 
-    public string? WaitsFor => _waitsFor is { } whom ? $"Node {_self} waits for {whom}" : null;
+    public string WaitsFor => _notice.Text;
 
-    private StandingAnswer Own => new(parts.Log.Term, parts.Log.State.IsVoter, parts.ClusterId);
+    private StandingAnswer Own
+    {
+        get
+        {
+            var state = parts.Log.DurableState;
+            return new(parts.Log.Term, state.IsVoter, parts.ClusterId, state.IsSeed);
+        }
+    }
 
     /// <summary>Completes when this node votes, and its image shows all that was committed before its start.</summary>
     /// <exception cref="ClusterFormationException">This node's options or folder do not fit the others.</exception>
     public async Task RunAsync()
     {
         QuorumWire.Serve<Question, StandingAnswer>(parts, NodeApi.Standing, (_, _) => new(Own));
-        _said.At = parts.Time.GetTimestamp();
         using PeerClient self = new(parts, _self, 1),
-            first = new(parts, parts.Network.Peers[0], 1),
-            second = new(parts, parts.Network.Peers[1], 1);
+            first = new(parts, parts.Options.OtherVoters[0], 1),
+            second = new(parts, parts.Options.OtherVoters[1], 1);
         try
         {
             await JoinAsync(self, first, second).ConfigureAwait(false);
@@ -53,14 +54,14 @@ internal sealed class Formation(VoterParts parts, RaftEngine engine, Proposer pr
             parts.Events.Admitted(parts.Applier.Index);
         }
 
-        (engine.HasJoined, _waitsFor) = (true, null);
+        engine.HasJoined = true;
     }
 
     private async Task JoinAsync(PeerClient self, PeerClient first, PeerClient second)
     {
         // Two processes with one id would cast its vote twice. The one that its address does not lead to gives way.
         _ = await AskAsync(self).ConfigureAwait(false);
-        if (parts.Log.State.IsVoter || !parts.Options.Has(Guards.Wiped))
+        if (!_seeding.IsSeed && (parts.Log.State.IsVoter || !parts.Options.Has(Guards.Wiped)))
         {
             engine.Standing = Standing.Voter;
         }
@@ -91,16 +92,36 @@ internal sealed class Formation(VoterParts parts, RaftEngine engine, Proposer pr
             throw new ClusterFormationException($"Node {_self} fits neither of the other nodes. {Sentences(replies)}");
         }
 
-        if (mayAdmit && await TryAdmitAsync(replies).ConfigureAwait(false))
+        if (mayAdmit && await TrySeedAsync(replies, first, second).ConfigureAwait(false))
+        {
+            engine.Standing = Standing.Voter;
+            return;
+        }
+
+        if (mayAdmit && !_seeding.IsSeed && await TryAdmitAsync(replies).ConfigureAwait(false))
         {
             return;
         }
 
-        Say(Obstacle(replies));
+        if (!engine.HasJoined)
+        {
+            _notice.Say(Obstacle(replies));
+        }
+
         await Task.Delay(AskEvery, parts.Time, parts.Ended).ConfigureAwait(false);
     }
 
-    private async Task<bool> TryAdmitAsync(Reply[] replies)
+    private Task<bool> TrySeedAsync(StandingReply[] replies, PeerClient first, PeerClient second) =>
+        (replies[0].Answer, replies[1].Answer) switch
+        {
+            var (a, b) when _seeding.IsSeed => _seeding.TryHandOutAsync([a, b]),
+            ({ } a, { } b) when AreOfTwoClusters(a, b) => Task.FromResult(false),
+            ({ } a, { } b) when Seeding.MayCopy(a, b) => _seeding.TryCopyAsync(first, a.Term),
+            ({ } a, { } b) when Seeding.MayCopy(b, a) => _seeding.TryCopyAsync(second, b.Term),
+            _ => Task.FromResult(false),
+        };
+
+    private async Task<bool> TryAdmitAsync(StandingReply[] replies)
     {
         if (replies is not [{ Answer: { } a }, { Answer: { } b }])
         {
@@ -114,7 +135,7 @@ internal sealed class Formation(VoterParts parts, RaftEngine engine, Proposer pr
             return true;
         }
 
-        if (!a.IsVoter || !b.IsVoter || AreOfTwoClusters(a, b) || (a.IsNew && b.IsNew))
+        if (!a.IsVoter || !b.IsVoter || a.IsSeed || b.IsSeed || AreOfTwoClusters(a, b) || (a.IsNew && b.IsNew))
         {
             return false;
         }
@@ -131,7 +152,7 @@ internal sealed class Formation(VoterParts parts, RaftEngine engine, Proposer pr
         engine.Standing = Standing.Voter;
     }
 
-    private string Obstacle(Reply[] replies)
+    private string Obstacle(StandingReply[] replies)
     {
         if (replies is not [{ Answer: { } a } first, { Answer: { } b } second])
         {
@@ -146,65 +167,31 @@ internal sealed class Formation(VoterParts parts, RaftEngine engine, Proposer pr
         }
 
         (int Id, StandingAnswer Is)[] nodes = [(_self, Own), (first.NodeId, a), (second.NodeId, b)];
+        if (
+            nodes.FirstOrDefault(node => node.Is.IsSeed || (node.Id == _self && _seeding.IsSeed)) is
+            { Is: not null } seed
+        )
+        {
+            return $"two nodes with empty data folders to copy the metadata of node {seed.Id}";
+        }
+
         var used = nodes.Where(node => !node.Is.IsNew).Select(node => node.Id).Order().ToList();
         var empty = nodes.Where(node => !node.Is.IsVoter).Select(node => node.Id).Order().ToList();
         if (used.Count > 0 && empty.Count >= 2)
         {
             return $"a second node with the cluster's metadata. The nodes {string.Join(", ", empty)} have none, and the "
                 + $"data folder of node {string.Join(", ", used)} has belonged to a cluster. "
-                + "A new cluster needs three empty data folders.";
+                + "A new cluster needs three empty data folders. If two are lost for good, see \"flymq cluster recover\".";
         }
 
         return engine.Leader is { IsRemote: true } leader ? $"the metadata from node {leader.NodeId}" : Leader;
     }
 
-    private void Say(string whom)
-    {
-        if (engine.HasJoined)
-        {
-            return;
-        }
-
-        _waitsFor = whom;
-        if (parts.Time.GetElapsedTime(_said.At) >= (whom == _said.Text ? RepeatEvery : SayAfter))
-        {
-            _said = (whom, parts.Time.GetTimestamp());
-            parts.Events.Waiting(_self, whom);
-        }
-    }
-
     private static bool AreOfTwoClusters(StandingAnswer a, StandingAnswer b) =>
         a.ClusterId != Guid.Empty && b.ClusterId != Guid.Empty && a.ClusterId != b.ClusterId;
 
-    private static string Sentences(IEnumerable<Reply> replies) =>
+    private static string Sentences(IEnumerable<StandingReply> replies) =>
         string.Join(" ", replies.Select(reply => $"Node {reply.NodeId}: {reply.Failure!.TrimEnd('.')}."));
 
-    private async Task<Reply> AskAsync(PeerClient client)
-    {
-        try
-        {
-            var answer = await client
-                .AskAsync<Question, StandingAnswer>(NodeApi.Standing, new Question(), Timeout, parts.Ended)
-                .ConfigureAwait(false);
-            return parts.IsForeign(answer.ClusterId)
-                ? new Reply(
-                    client.NodeId,
-                    null,
-                    QuorumWire.OtherCluster(answer.ClusterId, parts.ClusterId),
-                    IsMismatch: true
-                )
-                : new Reply(client.NodeId, answer, null, IsMismatch: false);
-        }
-        catch (NodeMismatchException mismatch) when (mismatch.HasWrongOwnId)
-        {
-            throw new ClusterFormationException($"This process cannot be node {_self}: {mismatch.Message}.");
-        }
-        catch (IOException error)
-        {
-            return new Reply(client.NodeId, null, error.Message, error is NodeMismatchException);
-        }
-    }
-
-    /// <param name="IsMismatch">The node runs, but its options or its folder do not fit this node's.</param>
-    private sealed record Reply(int NodeId, StandingAnswer? Answer, string? Failure, bool IsMismatch);
+    private Task<StandingReply> AskAsync(PeerClient client) => StandingReply.AskAsync(parts, client);
 }

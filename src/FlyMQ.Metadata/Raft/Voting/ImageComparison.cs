@@ -43,8 +43,8 @@ internal sealed class ImageComparison
 
     public async Task RunAsync()
     {
-        using PeerClient first = new(_parts, _parts.Network.Peers[0], 1),
-            second = new(_parts, _parts.Network.Peers[1], 1);
+        using PeerClient first = new(_parts, _parts.Options.OtherVoters[0], 1),
+            second = new(_parts, _parts.Options.OtherVoters[1], 1);
         for (var work = TimeSpan.Zero; ; )
         {
             await Task.Delay(_parts.Options.CompareImagesEvery + (PausePerWork * work), _parts.Time, _parts.Ended)

@@ -39,6 +39,11 @@ internal sealed class PeerClient(VoterParts parts, int nodeId, int connections) 
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             return QuorumWire.ReadAnswer<TAnswer>(answer.Span);
         }
+        catch (NodeMismatchException mismatch) when (mismatch.IsReplaced && api != NodeApi.Standing)
+        {
+            parts.Fatal("this process has no place in the cluster", mismatch);
+            throw;
+        }
         catch (OperationCanceledException)
         {
             // The engine recognises a cancellation by its token.

@@ -12,19 +12,57 @@ internal sealed class Proposer : IDisposable
     private const int Connections = 8;
 
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(2);
 
     private readonly Lock _lock = new();
     private readonly VoterParts _parts;
-    private readonly RaftEngine _engine;
+    private readonly ILeadership _leadership;
     private readonly Dictionary<int, PeerClient> _clients;
     private Task _lastBarrier = Task.CompletedTask;
     private bool _hasBarrierBegun = true;
 
-    public Proposer(VoterParts parts, RaftEngine engine)
+    /// <summary>A barrier that began after the last timeout of a proposal.</summary>
+    private volatile Task _afterTimeout = Task.CompletedTask;
+
+    public Proposer(VoterParts parts, ILeadership leadership)
     {
-        (_parts, _engine) = (parts, engine);
-        _clients = parts.Network.Peers.ToDictionary(id => id, id => new PeerClient(parts, id, Connections));
+        (_parts, _leadership) = (parts, leadership);
+        _clients = parts.Options.OtherVoters.ToDictionary(id => id, id => new PeerClient(parts, id, Connections));
         QuorumWire.Serve<ProposeRequest, ProposeAnswer>(parts, NodeApi.Propose, OnProposeAsync);
+    }
+
+    /// <inheritdoc cref="IVoter.IsBehind"/>
+    public bool IsBehind => !_afterTimeout.IsCompleted;
+
+    public void NoteTimeout() => _afterTimeout = BarrierAsync();
+
+    /// <inheritdoc cref="IVoter.CommitAsync"/>
+    public async Task<CommandResult?> ProposeAsync(Proposal proposal, CancellationToken cancellation)
+    {
+        // Most timeouts end with an election, and the barrier passes right after it. So proposals wait for it.
+        await _afterTimeout.WaitAsync(cancellation).ConfigureAwait(false);
+        return await CommitAsync(proposal, cancellation).ConfigureAwait(false);
+    }
+
+    /// <returns>Null if no other node answers as the leader.</returns>
+    public async Task<QuorumStatus?> AskForStatusAsync(CancellationToken cancellation)
+    {
+        if (_leadership.PresumedLeader is not { } leader || !_clients.TryGetValue(leader, out var client))
+        {
+            return null;
+        }
+
+        try
+        {
+            var answer = await client
+                .AskAsync<Question, StatusAnswer>(NodeApi.QuorumStatus, new Question(), StatusTimeout, cancellation)
+                .ConfigureAwait(false);
+            return answer.Status;
+        }
+        catch (IOException)
+        {
+            return null;
+        }
     }
 
     /// <summary>Completes when this node's image shows the proposal, or a leader has refused it.</summary>
@@ -33,7 +71,7 @@ internal sealed class Proposer : IDisposable
         while (true)
         {
             // The token is taken first, so that no change is missed.
-            using var attempt = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _engine.LeaderChange);
+            using var attempt = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _leadership.LeaderChange);
             var (index, result) = await TryAsync(proposal, attempt.Token).ConfigureAwait(false);
             // A barrier is vital, so a leader refuses it only if no room is left at all.
             if (result is not null && (result.IsOk || !proposal.Command.IsEmpty))
@@ -43,7 +81,7 @@ internal sealed class Proposer : IDisposable
             }
 
             // Without a leader there is nothing to ask, and a new one ends the pause.
-            var pause = _engine.Leader is null ? Timeout.InfiniteTimeSpan : RetryPause;
+            var pause = _leadership.PresumedLeader is null ? Timeout.InfiniteTimeSpan : RetryPause;
             await Task.Delay(pause, _parts.Time, attempt.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
             if (
@@ -98,7 +136,7 @@ internal sealed class Proposer : IDisposable
 
     private async Task<ProposeAnswer> TryAsync(Proposal proposal, CancellationToken attempt)
     {
-        if (_engine.Leader is not { } leader)
+        if (_leadership.PresumedLeader is not { } leader)
         {
             return ProposeAnswer.TryAgain;
         }
@@ -106,14 +144,14 @@ internal sealed class Proposer : IDisposable
         try
         {
             proposal.MayTakeEffect = true;
-            if (!leader.IsRemote)
+            if (leader == _parts.Options.NodeId)
             {
                 return await LeadAsync(proposal, attempt).ConfigureAwait(false);
             }
 
             var request = new ProposeRequest(proposal.Command, proposal.IsVital);
             var timeout = TimeSpan.FromMilliseconds(_parts.Options.ProposalTimeoutMs);
-            return await _clients[leader.NodeId]
+            return await _clients[leader]
                 .AskAsync<ProposeRequest, ProposeAnswer>(NodeApi.Propose, request, timeout, attempt)
                 .ConfigureAwait(false);
         }
@@ -129,20 +167,20 @@ internal sealed class Proposer : IDisposable
     private Task<ProposeAnswer> LeadAsync(Proposal proposal, CancellationToken cancellation) =>
         proposal.Command.IsEmpty && !_parts.Options.Has(Guards.Read)
             ? Task.FromResult(new ProposeAnswer(_parts.Log.CommitIndex, CommandResult.Ok))
-            : _engine.LeadAsync(proposal, cancellation);
+            : _leadership.LeadAsync(proposal, cancellation);
 
     private async ValueTask<ProposeAnswer> OnProposeAsync(INodePeer peer, ProposeRequest request)
     {
         using var span = MetadataSpans.StartReplica(request.Command.Span);
         using var attempt = CancellationTokenSource.CreateLinkedTokenSource(
             peer.Closed,
-            _engine.LeaderChange,
+            _leadership.LeaderChange,
             _parts.Ended
         );
         try
         {
             var proposal = new Proposal(Guid.Empty, request.Command, request.IsVital);
-            return _engine.Leader is { IsRemote: false }
+            return _leadership.PresumedLeader == _parts.Options.NodeId
                 ? await LeadAsync(proposal, attempt.Token).ConfigureAwait(false)
                 : ProposeAnswer.TryAgain;
         }

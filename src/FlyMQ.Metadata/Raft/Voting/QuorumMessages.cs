@@ -22,18 +22,21 @@ internal sealed record Question(long Index = 0) : IQuorumMessage<Question>
     public void Write(MetadataWriter writer) => writer.Int(Index);
 }
 
-internal sealed record StandingAnswer(long Term, bool IsVoter, Guid ClusterId) : IQuorumMessage<StandingAnswer>
+internal sealed record StandingAnswer(long Term, bool IsVoter, Guid ClusterId, bool IsSeed = false)
+    : IQuorumMessage<StandingAnswer>
 {
     /// <summary>The node has never seen an election, nor belonged to a cluster.</summary>
     public bool IsNew => Term == 0 && ClusterId == Guid.Empty;
 
-    public static StandingAnswer Read(ref MetadataReader reader) => new(reader.Int(), reader.Bool(), reader.Uuid());
+    public static StandingAnswer Read(ref MetadataReader reader) =>
+        new(reader.Int(), reader.Bool(), reader.Uuid(), reader.Bool());
 
     public void Write(MetadataWriter writer)
     {
         writer.Int(Term);
         writer.Bool(IsVoter);
         writer.Uuid(ClusterId);
+        writer.Bool(IsSeed);
     }
 }
 

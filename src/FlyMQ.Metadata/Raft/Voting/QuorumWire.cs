@@ -57,7 +57,7 @@ internal static class QuorumWire
                 parts.Ended.ThrowIfCancellationRequested();
                 if (api != NodeApi.Standing && parts.IsForeign(clusterId))
                 {
-                    throw new QuorumRefusedException(OtherCluster(parts.ClusterId, clusterId));
+                    throw new QuorumRefusedException(NodeHello.OtherCluster(parts.ClusterId, clusterId));
                 }
 
                 var answer = await handle(peer, request).ConfigureAwait(false);
@@ -76,7 +76,4 @@ internal static class QuorumWire
             output.Write(writer.Written.Span);
         }
     }
-
-    public static string OtherCluster(Guid its, Guid own) =>
-        $"its data folder belongs to cluster {KafkaUuid.ToText(its)}, not to {KafkaUuid.ToText(own)}";
 }

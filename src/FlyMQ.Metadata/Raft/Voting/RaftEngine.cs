@@ -11,7 +11,7 @@ namespace FlyMQ.Metadata.Raft.Voting;
 /// <summary>
 /// DotNext's Raft, which elects and replicates, with the checks that other nodes' requests pass on their way to it.
 /// </summary>
-internal sealed class RaftEngine : RaftCluster<RaftPeer>
+internal sealed class RaftEngine : RaftCluster<RaftPeer>, ILeadership
 {
     private readonly Lock _lock = new();
     private readonly VoterParts _parts;
@@ -28,12 +28,17 @@ internal sealed class RaftEngine : RaftCluster<RaftPeer>
         : base(new Settings(parts.Options))
     {
         (_parts, _snapshots) = (parts, new SnapshotReceiver(parts));
+        Progress = new ReplicaProgress(parts);
         AuditTrail = EngineLog.Of(parts);
         Logger = new EngineLogger(parts);
         Peers = parts.Options.VoterIds.ToDictionary(id => id, id => new RaftPeer(parts, this, id));
     }
 
     public IReadOnlyDictionary<int, RaftPeer> Peers { get; }
+
+    public ReplicaProgress Progress { get; }
+
+    public int? PresumedLeader => Leader?.NodeId;
 
     public Standing Standing
     {
@@ -51,7 +56,6 @@ internal sealed class RaftEngine : RaftCluster<RaftPeer>
 
     public long Elections => Interlocked.Read(ref _elections);
 
-    /// <summary>Cancelled at the next change of the leader or of its term.</summary>
     public CancellationToken LeaderChange => Volatile.Read(ref _leaderChanged).Token;
 
     protected override ILogger Logger { get; }
@@ -98,7 +102,6 @@ internal sealed class RaftEngine : RaftCluster<RaftPeer>
     /// </remarks>
     public void ReplicateNow() => _ = SynchronizeAsync(commitIndex: -1, CancellationToken.None).AsTask();
 
-    /// <summary>Appends a proposal if this node leads, and waits until it is applied here.</summary>
     public async Task<ProposeAnswer> LeadAsync(Proposal proposal, CancellationToken cancellation)
     {
         if (!IsLeading)

@@ -23,7 +23,6 @@ internal sealed class RaftPeer(VoterParts parts, RaftEngine engine, int nodeId) 
     private readonly PeerClient _client = new(parts, nodeId, connections: 2);
     private readonly TimeSpan _timeout = TimeSpan.FromMilliseconds(parts.Options.RequestTimeoutMs);
     private IRaftClusterMember.ReplicationState _replication;
-    private long _lastIndex = -1;
     private bool _isLost;
 
     event Action<ClusterMemberStatusChangedEventArgs> IClusterMember.MemberStatusChanged
@@ -33,9 +32,6 @@ internal sealed class RaftPeer(VoterParts parts, RaftEngine engine, int nodeId) 
     }
 
     public int NodeId => nodeId;
-
-    /// <summary>The last index that the node has confirmed to this one; −1 before that.</summary>
-    public long LastIndex => Volatile.Read(ref _lastIndex);
 
     public ClusterMemberId Id { get; } = EngineLog.MemberIdOf(nodeId);
 
@@ -95,7 +91,7 @@ internal sealed class RaftPeer(VoterParts parts, RaftEngine engine, int nodeId) 
         var result = (HeartbeatResult)answer.Value;
         if (result != HeartbeatResult.Rejected)
         {
-            Volatile.Write(ref _lastIndex, answer.LastIndex);
+            engine.Progress.Note(nodeId, answer.LastIndex);
         }
 
         if (result == HeartbeatResult.Rejected || request.Bytes >= EngineLog.BatchBytes)

@@ -18,7 +18,12 @@ internal sealed record VoterParts(
 )
 {
     /// <summary>Empty until this node has learned it.</summary>
-    public Guid ClusterId => Log.State.ClusterId is var id && id != Guid.Empty ? id : Applier.Image.ClusterId;
+    public Guid ClusterId => ClusterIdOf(Options, Log, Applier);
+
+    public static Guid ClusterIdOf(RaftOptions options, RaftLog log, LogApplier applier) =>
+        (options.IsObserver ? options.ClusterId : log.State.ClusterId) is var id && id != Guid.Empty
+            ? id
+            : applier.Image.ClusterId;
 
     /// <summary>Whether a node with this cluster id belongs to another cluster.</summary>
     public bool IsForeign(Guid clusterId) =>

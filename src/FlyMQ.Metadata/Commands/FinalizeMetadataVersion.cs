@@ -1,0 +1,21 @@
+using FlyMQ.Metadata.Encoding;
+
+namespace FlyMQ.Metadata.Commands;
+
+/// <summary>Raises <c>metadata.version</c>. The proposer has made sure that every node reads that level.</summary>
+public sealed record FinalizeMetadataVersion(Guid Id, short Level) : MetadataCommand(Id)
+{
+    internal override CommandType Type => CommandType.FinalizeMetadataVersion;
+
+    internal override void Write(MetadataWriter writer) => writer.Int(Level);
+
+    internal static FinalizeMetadataVersion Read(Guid id, ref MetadataReader reader) => new(id, (short)reader.Int());
+
+    internal override CommandResult Apply(ImageEdit edit)
+    {
+        var image = edit.Image;
+        var level = Math.Max(Level, MetadataVersions.Of(image));
+        edit.SetCluster(image.ClusterId, image.Features.SetItem(MetadataVersions.Feature, level), image.Secret);
+        return CommandResult.Ok;
+    }
+}

@@ -1,0 +1,83 @@
+using System.Collections.Immutable;
+using FlyMQ.Metadata.Encoding;
+using FlyMQ.Records;
+
+namespace FlyMQ.Metadata.Commands;
+
+/// <summary>
+/// Gives up the records of nodes that are lost for good, and leaves each partition a replica that may lead. It is
+/// written to the survivor's log while no node runs.
+/// </summary>
+/// <param name="Alone">The survivor becomes a single node, with the only replica of each partition.</param>
+internal sealed record RecoverCluster(Guid Id, int Survivor, ImmutableArray<int> Lost, bool Alone) : MetadataCommand(Id)
+{
+    // The lost voters may have handed out numbers that the survivor never heard of. Clients and logs remember them.
+    private const int EpochGap = 10_000;
+    private const long ProducerIdGap = 1_000_000_000;
+
+    internal override CommandType Type => CommandType.RecoverCluster;
+
+    internal override void Write(MetadataWriter writer)
+    {
+        writer.Int(Survivor);
+        writer.Ints(Lost.AsSpan());
+        writer.Bool(Alone);
+    }
+
+    internal static RecoverCluster Read(Guid id, ref MetadataReader reader) =>
+        new(id, reader.Int32(), reader.Ints(), reader.Bool());
+
+    internal override CommandResult Apply(ImageEdit edit)
+    {
+        edit.SetNextProducerId(edit.Image.NextProducerId + ProducerIdGap);
+        foreach (var broker in edit.Image.Brokers.Values)
+        {
+            edit.Put(broker with { Fenced = true, Epoch = edit.Image.Version, Address = null });
+            if (Alone && broker.Id != Survivor)
+            {
+                edit.RemoveBroker(broker.Id);
+            }
+        }
+
+        foreach (var topic in edit.Image.TopicsById.Values)
+        {
+            edit.Put(topic with { Partitions = [.. topic.Partitions.Select(Recover)] });
+        }
+
+        // The survivor leaves last, and so stays in each ISR that it is in.
+        foreach (var broker in edit.Image.Brokers.Keys.OrderBy(id => id == Survivor))
+        {
+            Leaderships.Leave(edit, broker);
+        }
+
+        return CommandResult.Ok;
+    }
+
+    private PartitionImage Recover(PartitionImage partition)
+    {
+        var fresh = new PartitionImage(
+            PartitionImage.NoLeader,
+            new LeaderEpoch(partition.LeaderEpoch.Value + EpochGap),
+            partition.PartitionEpoch + EpochGap,
+            Replicas: [Survivor],
+            Isr: [Survivor]
+        );
+        var left = partition.Replicas.RemoveRange(Lost);
+        if (Alone || left.IsEmpty)
+        {
+            return Alone ? fresh : fresh with { Replicas = partition.Replicas.SetItem(0, Survivor) };
+        }
+
+        ImmutableArray<int> isr = [.. left.Where(replica => Leaderships.MayLead(partition, replica))];
+        isr = isr.IsEmpty ? [left.MinBy(replica => partition.Incomplete.Contains(replica))] : isr;
+        return partition with
+        {
+            Leader = fresh.Leader,
+            LeaderEpoch = fresh.LeaderEpoch,
+            PartitionEpoch = fresh.PartitionEpoch,
+            Isr = isr,
+            Eligible = [],
+            Incomplete = [.. partition.Incomplete.Union(partition.Replicas.Intersect(Lost)).Except(isr)],
+        };
+    }
+}

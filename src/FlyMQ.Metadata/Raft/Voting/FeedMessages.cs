@@ -1,0 +1,80 @@
+using System.Runtime.InteropServices;
+using FlyMQ.Metadata.Encoding;
+using FlyMQ.Metadata.Raft.Log;
+
+namespace FlyMQ.Metadata.Raft.Voting;
+
+/// <summary>The committed entries after the index that an observer has asked for.</summary>
+/// <param name="NeedsImage">The voter's snapshot has replaced them.</param>
+internal sealed record FeedAnswer(int? Leader, long Term, bool NeedsImage, IReadOnlyList<LogEntry> Entries)
+    : IQuorumMessage<FeedAnswer>
+{
+    public static FeedAnswer Read(ref MetadataReader reader) =>
+        new(
+            reader.Int32() is >= 0 and var leader ? leader : null,
+            reader.Int(),
+            reader.Bool(),
+            reader.List(static (ref r) => new LogEntry(r.Int(), ImmutableCollectionsMarshal.AsArray(r.Bytes())))
+        );
+
+    public void Write(MetadataWriter writer)
+    {
+        writer.Int(Leader ?? -1);
+        writer.Int(Term);
+        writer.Bool(NeedsImage);
+        writer.List(Entries, static (w, entry) =>
+        {
+            w.Int(entry.Term);
+            w.Bytes(entry.Payload.Span);
+        });
+    }
+}
+
+/// <summary>A voter's whole image.</summary>
+internal sealed record ImageAnswer(LogPosition Last, ReadOnlyMemory<byte> Bytes) : IQuorumMessage<ImageAnswer>
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
+
+    public static Task<ImageAnswer> AskAsync(PeerClient voter, CancellationToken cancellation) =>
+        voter.AskAsync<Question, ImageAnswer>(Nodes.NodeApi.CopyImage, new Question(), Timeout, cancellation);
+
+    public static ImageAnswer Read(ref MetadataReader reader) =>
+        new(new LogPosition(reader.Int(), reader.Int()), ImmutableCollectionsMarshal.AsArray(reader.Bytes()));
+
+    public LogEntry ToSnapshot() => new(Last.Term, Bytes) { Image = ImageCodec.Decode(Bytes.Span) };
+
+    public void Write(MetadataWriter writer)
+    {
+        writer.Int(Last.Index);
+        writer.Int(Last.Term);
+        writer.Bytes(Bytes.Span);
+    }
+}
+
+internal sealed record StatusAnswer(QuorumStatus Status) : IQuorumMessage<StatusAnswer>
+{
+    public static StatusAnswer Read(ref MetadataReader reader) =>
+        new(
+            new QuorumStatus(
+                reader.Int32(),
+                reader.Int(),
+                reader.Int(),
+                reader.List(static (ref r) => new QuorumReplica(r.Int32(), r.Bool(), r.Int(), r.Int(), r.Int()))
+            )
+        );
+
+    public void Write(MetadataWriter writer)
+    {
+        writer.Int(Status.LeaderId);
+        writer.Int(Status.Term);
+        writer.Int(Status.CommitIndex);
+        writer.List(Status.Replicas, static (w, replica) =>
+        {
+            w.Int(replica.NodeId);
+            w.Bool(replica.IsVoter);
+            w.Int(replica.LastIndex);
+            w.Int(replica.HeardAtMs);
+            w.Int(replica.CaughtUpAtMs);
+        });
+    }
+}
