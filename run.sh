@@ -43,7 +43,7 @@ fi
 
 export DOTNET_ROOT=${DOTNET_ROOT:-$(dirname "$(readlink -f "$(command -v dotnet)")")}
 export FLYMQ_DEFAULT_DATA_DIR=$root/data
-if [ "${1:-}" = cluster ] && [ "${2:-}" != secret ]; then
+if [ "${1:-}" = cluster ] && [ "${2:-}" != secret ] && [ "${2:-}" != recover ]; then
   exec "$root/eng/local-cluster.sh" "$binary" "${@:2}"
 fi
 exec "$binary" "$@"

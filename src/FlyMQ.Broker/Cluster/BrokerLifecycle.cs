@@ -32,6 +32,7 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
     private static readonly TimeSpan Linger = TimeSpan.FromSeconds(2);
 
     private readonly int _nodeId;
+    private readonly bool _isVoter;
     private readonly INodeNetwork _nodes;
     private readonly IMetadataQuorum _metadata;
     private readonly ILogStore _logs;
@@ -72,7 +73,9 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
         {
             Proposing = membership.Expect,
         };
-        _heartbeats = new Heartbeats(_nodeId, nodes, _controller, Heartbeat, options.Controller, time, events);
+        int[] voters = [.. metadata.Voters.Select(voter => voter.NodeId)];
+        _isVoter = voters.Contains(_nodeId);
+        _heartbeats = new Heartbeats(_nodeId, voters, nodes, _controller, Heartbeat, options.Controller, time, events);
         nodes.Serve(NodeApi.BrokerHeartbeat, _controller.HandleAsync);
     }
 
@@ -80,8 +83,17 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
     /// <exception cref="InvalidOperationException">The cluster does not take this broker.</exception>
     public async Task RegisterAsync(RegisterBroker command, CancellationToken cancellation)
     {
+        if (MetadataVersions.Of(_metadata.Image) >= MetadataVersions.ChangingNodes)
+        {
+            command = command with { Address = _nodes.AddressOf(_nodeId) };
+        }
+
         _membership.Expect(command);
-        _loops.Start("The controller", _controller.RunAsync);
+        if (_isVoter)
+        {
+            _loops.Start("The controller", _controller.RunAsync);
+        }
+
         while (await _metadata.ProposeAsync(command, cancellation).ConfigureAwait(false) is var result)
         {
             if (result.IsOk)
@@ -146,7 +158,8 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
             var image = _metadata.Image;
             await _local.WaitForAsync(image.Version, givenUp.Token).ConfigureAwait(false);
             // If this node leads the quorum, the others would otherwise learn of their leaderships after an election.
-            await UntilAsync(() => !hasLeft || _controller.HaveAllApplied(image), givenUp.Token).ConfigureAwait(false);
+            await UntilAsync(() => !hasLeft || !_isVoter || _controller.HaveAllApplied(image), givenUp.Token)
+                .ConfigureAwait(false);
             var began = _time.GetTimestamp();
             await UntilAsync(() => !hasLeft || !hasClients() || _time.GetElapsedTime(began) > Linger, cancellation)
                 .ConfigureAwait(false);

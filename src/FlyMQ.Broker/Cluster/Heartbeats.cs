@@ -9,6 +9,7 @@ namespace FlyMQ.Broker.Cluster;
 /// <param name="current">Makes the heartbeat of this moment.</param>
 internal sealed class Heartbeats(
     int nodeId,
+    IReadOnlyList<int> voters,
     INodeNetwork nodes,
     Controller own,
     Func<BrokerHeartbeat> current,
@@ -20,18 +21,17 @@ internal sealed class Heartbeats(
     /// <summary>After a failure the next attempt comes this many times sooner, because the voter counts the time.</summary>
     private const int RetriesPerInterval = 5;
 
-    private readonly Dictionary<int, Signal> _due = nodes
-        .Peers.Add(nodeId)
-        .ToDictionary(id => id, _ => new Signal(time));
+    private readonly Dictionary<int, Signal> _due = voters.ToDictionary(id => id, _ => new Signal(time));
 
     private TimeSpan Interval => TimeSpan.FromMilliseconds(options.HeartbeatIntervalMs);
 
     public void Start(BackgroundLoops loops)
     {
-        loops.Start("The node's own heartbeat", BeatHereAsync);
-        foreach (var peer in nodes.Peers)
+        foreach (var voter in voters)
         {
-            loops.Start($"The heartbeat to node {peer}", ending => BeatAsync(peer, ending));
+            loops.Start($"The heartbeat to node {voter}", ending =>
+                voter == nodeId ? BeatHereAsync(ending) : BeatAsync(voter, ending)
+            );
         }
     }
 

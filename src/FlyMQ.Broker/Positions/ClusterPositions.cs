@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Concurrent;
 using FlyMQ.Broker.Consumption;
 using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Replication;
@@ -29,7 +30,12 @@ internal sealed class ClusterPositions : IAsyncDisposable
     private readonly PositionEvents _events;
     private readonly BackgroundLoops _loops;
     private readonly ArrivalExchange _arrivals;
-    private readonly Dictionary<int, Link> _links = [];
+    private readonly GroupCoordinator _groups;
+    private readonly Action<string> _failed;
+
+    // Only the rounds of _linking change the links.
+    private readonly ConcurrentDictionary<int, Link> _links = [];
+    private readonly Rounds _linking;
 
     public ClusterPositions(
         int nodeId,
@@ -46,27 +52,11 @@ internal sealed class ClusterPositions : IAsyncDisposable
         (_nodeId, _nodes, _metadata, _known, _time, _events) = (nodeId, nodes, metadata, known, time, events);
         _loops = new BackgroundLoops(failed);
         _arrivals = new ArrivalExchange(nodeId, arrivals, AskForArrivalsAsync, events);
-        foreach (var node in nodes.Peers.Add(nodeId))
-        {
-            var sender = new PositionSender(
-                node,
-                groups,
-                metadata,
-                (message, ending) => DeliverAsync(node, message, ending),
-                events
-            );
-            _links[node] = new Link(
-                sender,
-                new Rounds(time),
-                new Rounds(time),
-                node == nodeId ? null : nodes.Connect(node)
-            );
-        }
-
+        (_groups, _failed, _linking) = (groups, failed, new Rounds(time));
         groups.Metrics.Relay = OnChanged;
         nodes.Serve(NodeApi.GroupPositions, HandlePositionsAsync);
         nodes.Serve(NodeApi.RefreshPositions, (peer, _, _) =>
-            new ValueTask(_links[peer.NodeId].Sending.NextAsync().WaitAsync(peer.Closed))
+            new ValueTask(NextRoundAsync(peer.NodeId, link => link.Sending).WaitAsync(peer.Closed))
         );
         nodes.Serve(NodeApi.ArrivalTimes, _arrivals.HandleAsync);
     }
@@ -78,18 +68,8 @@ internal sealed class ClusterPositions : IAsyncDisposable
         _loops.Start("The exchange of arrival times", ending =>
             new Rounds(_time).RunAsync(token => _arrivals.LookAsync(_metadata.Image, token), Interval, ending)
         );
-        foreach (var (node, link) in _links)
-        {
-            _loops.Start($"Sending positions to node {node}", ending =>
-                link.Sending.RunAsync(link.Sender.SendAsync, Interval, ending)
-            );
-            if (node != _nodeId)
-            {
-                _loops.Start($"Asking node {node} for positions", ending =>
-                    RefreshAsync(node, link.Refreshing, ending)
-                );
-            }
-        }
+        _loops.Start("Following the cluster's nodes", ending => _linking.RunAsync(_ => LinkAsync(), Interval, ending));
+        _ = _linking.NextAsync();
     }
 
     /// <summary>All groups of the cluster, with every commit before this call whose coordinator answers.</summary>
@@ -98,8 +78,8 @@ internal sealed class ClusterPositions : IAsyncDisposable
         var image = _metadata.Image;
         var rounds = _nodes
             .Peers.Where(peer => image.BrokerOrNull(peer) is { IsActive: true })
-            .Select(peer => _links[peer].Refreshing.NextAsync())
-            .Append(_links[_nodeId].Sending.NextAsync());
+            .Select(peer => NextRoundAsync(peer, link => link.Refreshing))
+            .Append(NextRoundAsync(_nodeId, link => link.Sending));
         await WaitAsync(rounds, cancellation).ConfigureAwait(false);
         cancellation.ThrowIfCancellationRequested();
         return _known.Figures();
@@ -118,7 +98,58 @@ internal sealed class ClusterPositions : IAsyncDisposable
         await _loops.DisposeAsync().ConfigureAwait(false);
         foreach (var link in _links.Values)
         {
-            link.Connection?.Dispose();
+            await link.DisposeAsync().ConfigureAwait(false);
+        }
+    }
+
+    private async Task LinkAsync()
+    {
+        var nodes = _nodes.Peers.Add(_nodeId);
+        foreach (var node in nodes.Where(node => !_links.ContainsKey(node)))
+        {
+            var sender = new PositionSender(
+                node,
+                _groups,
+                _metadata,
+                (message, ending) => DeliverAsync(node, message, ending),
+                _events
+            );
+            var connection = node == _nodeId ? null : _nodes.Connect(node);
+            var link = _links[node] = new Link(
+                sender,
+                new Rounds(_time),
+                new Rounds(_time),
+                connection,
+                new BackgroundLoops(_failed)
+            );
+            link.Loops.Start($"Sending positions to node {node}", ending =>
+                link.Sending.RunAsync(sender.SendAsync, Interval, ending)
+            );
+            if (node != _nodeId)
+            {
+                link.Loops.Start($"Asking node {node} for positions", ending =>
+                    RefreshAsync(node, link.Refreshing, ending)
+                );
+            }
+        }
+
+        foreach (var gone in _links.Keys.Except(nodes))
+        {
+            await _links[gone].DisposeAsync().ConfigureAwait(false);
+            _links.TryRemove(gone, out _);
+        }
+    }
+
+    private async Task NextRoundAsync(int node, Func<Link, Rounds> roundsOf)
+    {
+        if (!_links.ContainsKey(node))
+        {
+            await _linking.NextAsync().ConfigureAwait(false);
+        }
+
+        if (_links.TryGetValue(node, out var link))
+        {
+            await roundsOf(link).NextAsync().ConfigureAwait(false);
         }
     }
 
@@ -130,7 +161,7 @@ internal sealed class ClusterPositions : IAsyncDisposable
 
     private void OnChanged(string group)
     {
-        foreach (var link in _links.Values)
+        foreach (var (_, link) in _links)
         {
             link.Sender.OnChanged(group);
         }
@@ -210,5 +241,18 @@ internal sealed class ClusterPositions : IAsyncDisposable
     /// <param name="Sending">The rounds in which this node tells the other.</param>
     /// <param name="Refreshing">The rounds in which it asks the other to tell.</param>
     /// <param name="Connection">Of the sender; null for this node itself.</param>
-    private sealed record Link(PositionSender Sender, Rounds Sending, Rounds Refreshing, INodeConnection? Connection);
+    private sealed record Link(
+        PositionSender Sender,
+        Rounds Sending,
+        Rounds Refreshing,
+        INodeConnection? Connection,
+        BackgroundLoops Loops
+    ) : IAsyncDisposable
+    {
+        public async ValueTask DisposeAsync()
+        {
+            await Loops.DisposeAsync().ConfigureAwait(false);
+            Connection?.Dispose();
+        }
+    }
 }

@@ -12,15 +12,24 @@ internal static class ClusterKeys
 
     public static readonly OptionSection Section = new(
         "cluster",
-        "The three nodes of a cluster. All of them get the same values. Without these keys a broker is a single node."
+        "The nodes of a cluster. All of them get the same list and secret. Without these keys a broker is a single node."
     );
 
     public static readonly OptionKey<IReadOnlyList<ClusterNode>> Nodes = Section.Key(
         "nodes",
         new NodesType(),
         [],
-        "Every node's id, and the address at which the others reach it. A node listens on the port of its own entry. "
-            + "Host names are resolved again at each connect."
+        "Each voter's id, and the address at which the others reach it. A voter listens on the port of its entry. "
+            + "A node with another id joins without a vote. Host names are resolved again at each connect."
+    );
+
+    public static readonly OptionKey<string?> Address = Section.Key(
+        "address",
+        OptionalText("host or host:port", text => AdvertisedAddress.TryParse(text, out _)),
+        null,
+        "Where the other nodes reach this one. A voter's default is its entry in cluster.nodes. Any other node takes "
+            + "its IP address on the route to the voters, and the port of metadata.listen or else of the first voter. "
+            + "On loopback it takes a free port."
     );
 
     public static readonly OptionKey<string?> Secret = Section.Key(
@@ -47,18 +56,32 @@ internal static class ClusterKeys
         new()
         {
             Nodes = values.Get(Nodes),
+            Self = SelfOf(values, port: values.Get(MetadataKeys.Listen).Port),
             Secret = values.Get(Secret),
             SecretFile = values.Get(SecretFile),
         };
 
     /// <summary>The defaults that follow from this node's entry, as settings for the keys that have none.</summary>
     /// <remarks>Each setting has to be taken before the next one is asked for.</remarks>
-    public static IEnumerable<OptionSetting> DefaultsOf(IReadOnlyDictionary<OptionKey, object?> set)
+    public static IEnumerable<OptionSetting> DefaultsOf(
+        IReadOnlyDictionary<OptionKey, object?> set,
+        Surroundings surroundings
+    )
     {
         const string Source = "default in a cluster";
         var values = new OptionValues(set);
-        var id = values.Get(NodeKeys.Id);
-        if (!IsCluster(values) || values.Get(Nodes).FirstOrDefault(node => node.Id == id) is not { } own)
+        if (!IsCluster(values))
+        {
+            yield break;
+        }
+
+        var voters = values.Get(Nodes);
+        if (SelfOf(values, port: 0) is null && HostTowards(voters, surroundings) is { } found)
+        {
+            yield return new OptionSetting(Address, HostPort.Bracketed(found), Source);
+        }
+
+        if (SelfOf(values, voters[0].IsLoopback ? 0 : voters[0].Port) is not { } own)
         {
             yield break;
         }
@@ -111,8 +134,21 @@ internal static class ClusterKeys
                 Nodes,
                 $"names {doubledAddress.Key} twice; accepted: an address for each node"
             ),
-            not (1 or 3) => (Nodes, $"names {nodes.Count} nodes; accepted: 3 for a cluster, or 1"),
-            _ when nodes.All(node => node.Id != id) => (
+            not (1 or 3) => (
+                Nodes,
+                $"names {nodes.Count} nodes; accepted: 3 for a cluster, or 1. It lists only the voters: a further node "
+                    + "gets the same list, and an id that is not in it"
+            ),
+            3 when SelfOf(values, port: 0) is null => (
+                NodeKeys.Id,
+                $"is not in {Nodes.Name}, and this machine finds no route to those voters; accepted: "
+                    + $"{string.Join(", ", nodes.Select(node => node.Id))}, or another id with {Address.Name}"
+            ),
+            3 when SelfOf(values, port: 0)!.IsLoopback && !nodes.Any(node => node.IsLoopback) => (
+                Address,
+                "the voters cannot reach this node there; accepted: an address that is not on loopback"
+            ),
+            1 when nodes.All(node => node.Id != id) => (
                 NodeKeys.Id,
                 $"is not in {Nodes.Name}; accepted: {string.Join(", ", nodes.Select(node => node.Id))}"
             ),
@@ -125,6 +161,25 @@ internal static class ClusterKeys
             _ => null,
         };
     }
+
+    /// <param name="port">Holds where neither the node's address nor its entry has one.</param>
+    private static ClusterNode? SelfOf(OptionValues values, int port)
+    {
+        var id = values.Get(NodeKeys.Id);
+        var entry = values.Get(Nodes).FirstOrDefault(node => node.Id == id);
+        return values.Get(Address) is { } text && AdvertisedAddress.TryParse(text, out var address)
+            ? new ClusterNode(id, address.Host, address.Port ?? entry?.Port ?? port)
+            : entry;
+    }
+
+    private static string? HostTowards(IReadOnlyList<ClusterNode> voters, Surroundings surroundings) =>
+        voters[0].IsLoopback
+            ? voters[0].Host
+            : voters
+                .SelectMany(voter => voter.Address is IPEndPoint ip ? [ip.Address] : surroundings.Resolve(voter.Host))
+                .Select(surroundings.SourceTowards)
+                .FirstOrDefault(source => source is not null && !IPAddress.IsLoopback(source))
+                ?.ToString();
 
     private sealed class NodesType : OptionType<IReadOnlyList<ClusterNode>>
     {

@@ -5,8 +5,11 @@ namespace FlyMQ.Hosting.Options;
 /// <summary>The nodes of the cluster, and the secret by which they know each other.</summary>
 public sealed record ClusterOptions
 {
-    /// <summary>Empty, or one entry, for a single node.</summary>
+    /// <summary>The voters. Empty, or one entry, for a single node.</summary>
     public IReadOnlyList<ClusterNode> Nodes { get; init; } = [];
+
+    /// <summary>This node, with the address at which the others reach it. Port 0 is the one that it binds.</summary>
+    public ClusterNode? Self { get; init; }
 
     public string? Secret { get; init; }
 

@@ -14,7 +14,7 @@ internal static class MetadataKeys
 
     public static readonly OptionKey<ListenAddress> Listen = Section.Key(
         "listen", OptionTypes.Listen, new ListenAddress("127.0.0.1", 9093),
-        "The address on which this node listens for the other nodes; a single node does not open it. In a cluster the default is the port of this node's entry in cluster.nodes, on every address unless that entry is on loopback.");
+        "The address on which this node listens for the other nodes; a single node does not open it. In a cluster the default is the port of this node's cluster.address, on every address unless that one is on loopback.");
 
     public static readonly OptionKey<int> ElectionTimeoutMinMs = Section.Key(
         "election_timeout_min_ms", Whole(50, 60_000), Defaults.ElectionTimeoutMinMs, "The shortest time without a word from the leader after which a follower stands for election. The actual time is random, between this and the maximum.");

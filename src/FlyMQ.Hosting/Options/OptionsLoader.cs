@@ -48,7 +48,7 @@ internal static class OptionsLoader
             Take(setting);
         }
 
-        foreach (var setting in ClusterKeys.DefaultsOf(values))
+        foreach (var setting in ClusterKeys.DefaultsOf(values, surroundings))
         {
             Take(setting);
         }

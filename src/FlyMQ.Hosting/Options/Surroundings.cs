@@ -10,7 +10,26 @@ internal sealed record Surroundings(Func<string, bool> Exists, Func<string, IRea
 {
     public static Surroundings None { get; } = new(_ => false, _ => []);
 
-    public static Surroundings OfMachine { get; } = new(Path.Exists, AddressesOf);
+    public static Surroundings OfMachine { get; } = new(Path.Exists, AddressesOf) { SourceTowards = SourceOfRouteTo };
+
+    /// <summary>Returns this machine's address on its route to another; null if there is no route.</summary>
+    public Func<IPAddress, IPAddress?> SourceTowards { get; init; } = _ => null;
+
+    private static IPAddress? SourceOfRouteTo(IPAddress target)
+    {
+        try
+        {
+            // Connecting a datagram socket chooses the route, and sends nothing.
+            using var socket = new Socket(target.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
+            socket.Connect(target, port: 1);
+            return ((IPEndPoint)socket.LocalEndPoint!).Address;
+        }
+        catch (SocketException)
+        {
+            // The loader asks for the address instead.
+            return null;
+        }
+    }
 
     private static IReadOnlyList<IPAddress> AddressesOf(string host)
     {

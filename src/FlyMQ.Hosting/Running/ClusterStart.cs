@@ -17,6 +17,7 @@ internal static class ClusterStart
         alone with
         {
             Voters = cluster.Nodes.ToImmutableDictionary(node => node.Id, node => node.Address),
+            Address = cluster.Self?.Address,
             Tls = ClusterSecret.ToTls(SecretOf(cluster, files)),
         };
 

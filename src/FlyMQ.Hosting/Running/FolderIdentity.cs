@@ -167,6 +167,12 @@ internal sealed class FolderIdentity
             result = await metadata.ProposeAsync(founding, cancellation);
         }
 
+        // A single node has nobody to wait for.
+        if (result.IsOk && !_isCluster && MetadataVersions.Of(metadata.Image) < MetadataVersions.Latest)
+        {
+            result = await metadata.ProposeAsync(new FinalizeMetadataVersion(Guid.NewGuid(), MetadataVersions.Latest), cancellation);
+        }
+
         var image = metadata.Image;
         // A cluster that exists starts on a full disk too: only a running broker can delete topics.
         if (!result.IsOk && (image.ClusterId == Guid.Empty || result.Error != ErrorCode.KafkaStorageError))

@@ -7,7 +7,7 @@ using FlyMQ.Server.Options;
 
 namespace FlyMQ.Server.Commands;
 
-/// <summary><c>flymq</c>, <c>flymq config print|check</c>, <c>flymq cluster secret</c>, <c>flymq version</c>. A flag for every configuration key.</summary>
+/// <summary><c>flymq</c>, <c>flymq config print|check</c>, <c>flymq cluster secret|recover</c>, <c>flymq version</c>. A flag for every configuration key.</summary>
 internal static class CommandLine
 {
     public const int Ok = 0;
@@ -70,17 +70,22 @@ internal static class CommandLine
         var version = new Command("version", "Shows the version.");
         version.SetAction(_ => output.Out.WriteLine($"flymq {ProductVersion.Text}"));
 
-        var secret = new Command("secret", "Prints a new secret for cluster.secret. Give all three nodes the same one.");
+        var secret = new Command("secret", "Prints a new secret for cluster.secret. Give all nodes the same one.");
         secret.SetAction(_ => output.Out.WriteLine(ClusterSecret.New()));
 
-        root.Subcommands.Add(new Command("cluster", "A cluster of three nodes.") { secret });
+        var yes = new Option<bool>("--yes") { Description = "Recovers. Without it the command only says what may be missing." };
+        var alone = new Option<bool>("--alone") { Description = "Makes the survivor a single node, which needs no new machines." };
+        var recover = new Command("recover", "Makes a stopped voter a cluster again after the other two are lost for good. Takes the flags with which it ran.") { yes, alone };
+        recover.SetAction(parsed => WithConfig(parsed, loaded => Task.FromResult(RecoverCommand.Run(loaded.Options!, parsed.GetValue(alone), parsed.GetValue(yes), output))));
+
+        root.Subcommands.Add(new Command("cluster", "A cluster of three nodes or more.") { secret, recover });
         root.Subcommands.Add(new Command("config", "The configuration.") { print, check });
         root.Subcommands.Add(version);
 
         var help = root.Options.OfType<HelpOption>().Single();
         help.Action = new HelpWithKeys((HelpAction)help.Action!);
         // Unknown flags are reported with everything else that is wrong, by the loader.
-        foreach (var command in new Command[] { root, print, check })
+        foreach (var command in new Command[] { root, print, check, recover })
         {
             command.TreatUnmatchedTokensAsErrors = false;
         }
@@ -153,7 +158,7 @@ internal static class CommandLine
         {
             if (!tokens[i].StartsWith("--", StringComparison.Ordinal))
             {
-                problems.Add(new ConfigProblem(tokens[i], null, "argument", "unknown; accepted: config print, config check, cluster secret, version, or nothing to run the broker"));
+                problems.Add(new ConfigProblem(tokens[i], null, "argument", "unknown; accepted: config print, config check, cluster secret, cluster recover, version, or nothing to run the broker"));
                 continue;
             }
 

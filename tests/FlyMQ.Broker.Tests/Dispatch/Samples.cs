@@ -307,6 +307,15 @@ internal static class Samples
         [ApiKey.ElectLeaders] = Of<ElectLeadersRequest, ElectLeadersResponse>(
             (_, _) => new ElectLeadersRequest { TopicPartitions = [new() { Topic = SampleBroker.Topic, Partitions = [0] }] },
             (response, _, _) => Assert.Equal(ErrorCode.ElectionNotNeeded, Assert.Single(Assert.Single(response.ReplicaElectionResults).PartitionResult).ErrorCode)),
+        [ApiKey.UpdateFeatures] = Of<UpdateFeaturesRequest, UpdateFeaturesResponse>(
+            (_, _) => new UpdateFeaturesRequest { FeatureUpdates = [new() { Feature = "metadata.version", MaxVersionLevel = 33 }] },
+            (response, _, _) => Assert.Equal(ErrorCode.InvalidUpdateVersion, response.ErrorCode)),
+        [ApiKey.AddRaftVoter] = Of<AddRaftVoterRequest, AddRaftVoterResponse>(
+            (_, _) => new AddRaftVoterRequest { VoterId = 4 },
+            (response, _, _) => Assert.StartsWith("The voters of FlyMQ are fixed", response.ErrorMessage, StringComparison.Ordinal)),
+        [ApiKey.RemoveRaftVoter] = Of<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(
+            (_, _) => new RemoveRaftVoterRequest { VoterId = 4 },
+            (response, _, _) => Assert.StartsWith("The voters of FlyMQ are fixed", response.ErrorMessage, StringComparison.Ordinal)),
         [ApiKey.UnregisterBroker] = Of<UnregisterBrokerRequest, UnregisterBrokerResponse>(
             (_, _) => new UnregisterBrokerRequest { BrokerId = 99 },
             (response, _, _) => Assert.Equal(ErrorCode.BrokerIdNotRegistered, response.ErrorCode)),

@@ -28,7 +28,7 @@ public sealed class CommandLineTests
         Assert.Equal(CommandLine.BadConfiguration, code);
         Assert.Equal("", output);
         Assert.StartsWith("flymq: 4 problems in the configuration:\n", error, StringComparison.Ordinal);
-        Assert.Contains("  start (argument): unknown; accepted: config print, config check, cluster secret, version", error, StringComparison.Ordinal);
+        Assert.Contains("  start (argument): unknown; accepted: config print, config check, cluster secret, cluster recover, version", error, StringComparison.Ordinal);
         Assert.Contains("  the command line (flag): Required argument missing for option: '--node.rack'.", error, StringComparison.Ordinal);
         Assert.Contains("  storage.snyc = \"none\" (flag --storage.snyc): unknown key; the nearest known key is storage.sync", error, StringComparison.Ordinal);
         Assert.Contains("  node.id = \"-1\" (flag --node.id): not accepted", error, StringComparison.Ordinal);

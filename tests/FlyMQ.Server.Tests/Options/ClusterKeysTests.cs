@@ -15,10 +15,31 @@ public sealed class ClusterKeysTests
     [InlineData("1=localhost:1,2=b:1,3=c:1,4=d:1,5=e:1", "names 5 nodes")]
     [InlineData("1=localhost:1,2=localhost:2,2=localhost:3", "names node 2 twice")]
     [InlineData("1=localhost:1,2=b:2,3=B:2", "names b:2 twice")]
-    [InlineData("2=a:1,3=b:1,4=c:1", "node.id = \"1\" (default): is not in cluster.nodes; accepted: 2, 3, 4")]
+    [InlineData(
+        "2=a:1,3=b:1,4=c:1",
+        "node.id = \"1\" (default): is not in cluster.nodes, and this machine finds no route"
+    )]
     [InlineData("1=a,2=b,3=c", "each with host:port")]
     public void A_wrong_list_gets_one_message_with_the_cause(string nodes, string cause) =>
         Assert.Contains(cause, Problem(null, ("cluster.nodes", nodes), HasSecret), StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("4", "d", "4=d:9093")]
+    [InlineData("4", "d:9493", "4=d:9493")]
+    [InlineData("2", "e", "2=e:9193")]
+    public void A_node_listens_and_is_advertised_at_its_own_address(string id, string address, string expected)
+    {
+        var options = Accepted(
+            null,
+            Machines,
+            HasSecret,
+            ("node.id", id),
+            ("cluster.address", address),
+            ("security.allow_anonymous", "true")
+        );
+        Assert.Equal(expected, $"{options.Cluster.Self}");
+        Assert.Equal(expected, $"{id}={options.Listeners[0].Advertised.Host}:{options.Metadata.Listen.Port}");
+    }
 
     [Fact]
     public void A_cluster_needs_one_secret_that_is_long_enough()

@@ -26,6 +26,7 @@ public sealed class OptionReachTests
         To(NodeKeys.Id, o => o.Metadata.NodeId),
         To(NodeKeys.Rack, o => o.Node.Rack),
         To(ClusterKeys.Nodes, o => o.Cluster.Nodes),
+        To(ClusterKeys.Address, o => o.Cluster.Self?.Host),
         To(ClusterKeys.Secret, o => o.Cluster.Secret),
         To(ClusterKeys.SecretFile, o => o.Cluster.SecretFile),
         To(SecurityKeys.Protocols, o => o.Listeners.Where(l => l.Protocol != SecurityProtocol.Plaintext).ToDictionary(l => l.Name, l => l.Protocol)),

@@ -73,9 +73,9 @@ public sealed class ClusterStartTests : IDisposable
     }
 
     [Fact]
-    public async Task A_single_nodes_folder_and_an_unusable_secret_file_are_refused()
+    public async Task A_single_nodes_folder_without_a_vote_and_an_unusable_secret_file_are_refused()
     {
-        await (await StartAsync(1, nodes: "")).DisposeAsync();
+        await (await StartAsync(4, nodes: "")).DisposeAsync();
         Assert.Contains("holds the metadata of a single node", await RefusalAsync(), StringComparison.Ordinal);
 
         File.WriteAllText(SecretFile, "short\n");
@@ -83,7 +83,7 @@ public sealed class ClusterStartTests : IDisposable
         File.Delete(SecretFile);
         Assert.Contains($"{SecretFile} cannot be read", await RefusalAsync(), StringComparison.Ordinal);
 
-        async Task<string> RefusalAsync() => (await Assert.ThrowsAsync<StartException>(() => StartAsync(1))).Message;
+        async Task<string> RefusalAsync() => (await Assert.ThrowsAsync<StartException>(() => StartAsync(4))).Message;
     }
 
     private static int FreePort()

@@ -48,7 +48,7 @@ internal sealed class ApiVersionsHandler(ApiRegistry apis, IMetadataQuorum metad
             ApiKeys = offered,
             FinalizedFeaturesEpoch = image.Version,
             FinalizedFeatures = [.. image.Features.Select(f => new ApiVersionsResponse.FinalizedFeatureKey { Name = f.Key, MinVersionLevel = f.Value, MaxVersionLevel = f.Value })],
-            SupportedFeatures = [.. ClusterFeatures.Levels.Select(f => new ApiVersionsResponse.SupportedFeatureKey { Name = f.Key, MinVersion = f.Value, MaxVersion = f.Value })],
+            SupportedFeatures = [.. ClusterFeatures.Levels.Select(f => new ApiVersionsResponse.SupportedFeatureKey { Name = f.Key, MinVersion = f.Key == MetadataVersions.Feature ? MetadataVersions.Oldest : f.Value, MaxVersion = f.Value })],
         });
     }
 

@@ -63,6 +63,9 @@ import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.UnregisterBrokerRequestData;
+import org.apache.kafka.common.message.UpdateFeaturesRequestData;
+import org.apache.kafka.common.message.AddRaftVoterRequestData;
+import org.apache.kafka.common.message.RemoveRaftVoterRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
@@ -187,6 +190,13 @@ final class Rows {
             new DescribeQuorumRequestData.TopicData().setTopicName("unknown").setPartitions(List.of(new DescribeQuorumRequestData.PartitionData())))), describe);
         table.row("ListPartitionReassignments", 0, () -> new ListPartitionReassignmentsRequestData().setTopics(null), describe);
         table.row("UnregisterBroker", 0, () -> new UnregisterBrokerRequestData().setBrokerId(77), alter);
+        table.row("UpdateFeatures", 2, () -> new UpdateFeaturesRequestData().setValidateOnly(true), alter);
+        table.row("AddRaftVoter", 0, () -> {
+            AddRaftVoterRequestData.ListenerCollection listeners = new AddRaftVoterRequestData.ListenerCollection();
+            listeners.add(new AddRaftVoterRequestData.Listener().setName("CONTROLLER").setHost("127.0.0.1").setPort(9));
+            return new AddRaftVoterRequestData().setClusterId(null).setVoterId(77).setVoterDirectoryId(new Uuid(1, 2)).setListeners(listeners);
+        }, alter);
+        table.row("RemoveRaftVoter", 0, () -> new RemoveRaftVoterRequestData().setClusterId(null).setVoterId(77).setVoterDirectoryId(new Uuid(1, 2)), alter);
         table.row("ElectLeaders", 2, () -> {
             ElectLeadersRequestData.TopicPartitionsCollection all = new ElectLeadersRequestData.TopicPartitionsCollection();
             NAMES.forEach(name -> all.add(new ElectLeadersRequestData.TopicPartitions().setTopic(name).setPartitions(List.of(0))));
