@@ -51,6 +51,8 @@ internal static class CommandLine
 
         root.SetAction(parsed => WithConfig(parsed, loaded => run(loaded.Options!, loaded.Warnings)));
 
+        root.Subcommands.Add(BackupCommand.Create(output, (parsed, then) => WithConfig(parsed, loaded => Task.FromResult(then(loaded.Options!)))));
+
         var print = new Command("print", "Shows the effective configuration and where every value comes from; secrets are masked.");
         print.SetAction(parsed => WithConfig(parsed, loaded =>
         {
