@@ -9,11 +9,11 @@ internal static class DataFolders
 {
     public const string AdminPasswordFile = "admin-password";
 
-    private const string Variable = "FLYMQ_DATA_DIR", Installed = "/var/lib/flymq", BesideRunScript = "data";
+    private const string Variable = "FLYMQ_DATA_DIR", Installed = DefaultDataFolder.OfMachine, BesideRunScript = "data";
 
     public static Option<string?> Option { get; } = new("--data-dir", "--data_dir")
     {
-        Description = $"The data folder of the broker. Else {Variable}, else {Installed}, else ./{BesideRunScript}.", HelpName = "folder", Recursive = true,
+        Description = $"The data folder of the broker. Else {Variable}, else {Installed}, else ./{BesideRunScript}, else ~/.local/share/flymq.", HelpName = "folder", Recursive = true,
     };
 
     /// <summary>Whether the command line or the variable names a folder.</summary>
@@ -57,8 +57,8 @@ internal static class DataFolders
     private static IEnumerable<string> Searched(ParseResult parsed)
     {
         string?[] named = [parsed.GetValue(Option), Environment.GetEnvironmentVariable(Variable)];
-        string[] searched = named.FirstOrDefault(n => !string.IsNullOrEmpty(n)) is { } one ? [GivenPaths.Read(one, "The data folder")] : [Installed, BesideRunScript];
-        return searched.Select(Path.GetFullPath);
+        string?[] searched = named.FirstOrDefault(n => !string.IsNullOrEmpty(n)) is { } one ? [GivenPaths.Read(one, "The data folder")] : [Installed, BesideRunScript, DefaultDataFolder.OfUser];
+        return searched.OfType<string>().Select(Path.GetFullPath);
     }
 
     private static bool CanRead(string trail)

@@ -17,6 +17,7 @@ var environment = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
     .ToDictionary(e => (string)e.Key, e => (string?)e.Value ?? "", StringComparer.Ordinal);
 
 var output = new CommandOutput(Console.Out, Console.Error, environment) { MemoryBytes = memoryBytes, IsContainer = memoryBytes < MemoryLimit.OfMachine(), DiskBytesOf = DiskDefaults.DiskBytesOf };
+output = output with { Surroundings = output.Surroundings with { OwnDataDir = DefaultDataFolder.IsMachinesDenied ? DefaultDataFolder.OfUser : null } };
 var code = await CommandLine.RunAsync(args, output, async (options, warnings) =>
 {
     CrashDeadline.Watch();

@@ -142,7 +142,7 @@ internal static class BrokerKeys
 
     public static readonly OptionKey<string> DataDir = Section.Key(
         "data_dir", Text("a folder's path", p => p.Length > 0 && !p.Contains('\0', StringComparison.Ordinal)), "/var/lib/flymq",
-        "The folder of all data. Only one broker at a time can use it. To survive a power loss, it needs a file system such as XFS, btrfs, or ext4 with its journal.", "log.dirs");
+        "The folder of all data. A user who may not write to the default gets ~/.local/share/flymq. Only one broker at a time can use it. To survive a power loss, it needs a file system such as XFS, btrfs, or ext4 with its journal.", "log.dirs");
 
     public static readonly OptionKey<IReadOnlyDictionary<string, ListenAddress>> Listeners = Section.Key(
         "listeners", OptionTypes.Listeners, new Dictionary<string, ListenAddress> { ["clients"] = new("localhost", 9092) },

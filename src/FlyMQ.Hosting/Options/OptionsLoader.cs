@@ -39,6 +39,10 @@ internal static class OptionsLoader
             0, environment.Where(v => v.Key == DefaultDataDir).Select(v => new OptionSetting(BrokerKeys.DataDir, v.Value, $"environment {DefaultDataDir}")));
         settings.InsertRange(
             0, environment.Where(v => v.Key == AdminPassword).Select(v => new OptionSetting(SecurityKeys.AdminPassword, v.Value, $"environment {AdminPassword}")));
+        if (surroundings.OwnDataDir is { } own)
+        {
+            settings.Insert(0, new OptionSetting(BrokerKeys.DataDir, own, $"default for a user who may not write to {BrokerKeys.DataDir.Default}"));
+        }
 
         var values = new Dictionary<OptionKey, object?>();
         var holds = new Dictionary<OptionKey, OptionSetting>();

@@ -8,6 +8,9 @@ namespace FlyMQ.Hosting.Options;
 /// <param name="Resolve">Returns the addresses of a host name; none if it has none.</param>
 internal sealed record Surroundings(Func<string, bool> Exists, Func<string, IReadOnlyList<IPAddress>> Resolve)
 {
+    /// <summary>The default data folder of a user who may not have the machine's; null for any other.</summary>
+    public string? OwnDataDir { get; init; }
+
     public static Surroundings None { get; } = new(_ => false, _ => []);
 
     public static Surroundings OfMachine { get; } = new(Path.Exists, AddressesOf) { SourceTowards = SourceOfRouteTo };
