@@ -116,7 +116,7 @@ public sealed class KafkaBroker : IAsyncDisposable
             NodeId = parts.NodeId, Codecs = new CodecWork(parts.Time, parts.Work), Limits = parts.Work, Guard = parts.Guard, Threads = _memory.Requests.Turns.Wide,
             Transactions = _transactions.Verifier,
         };
-        _fetching = new FetchServices(lookup, _readers.Owners, parts.Fetch, new WaitingPartitions(_memory), parts.Time);
+        _fetching = new FetchServices(lookup, _readers.Owners, parts.Fetch, new WaitingPartitions(_memory), parts.Time) { Racks = parts.Nodes is null ? null : new RackReplicas(parts.NodeId, parts.Metadata) };
         _sessions = new FetchSessions(parts.Fetch.MaxSessions, parts.Time, Random.Shared) { MaxPartitions = parts.Work.SessionPartitions };
         _apis = Apis(parts);
         SlowRequests = new SlowRequests(parts.Time);
@@ -430,7 +430,8 @@ public sealed class KafkaBroker : IAsyncDisposable
             .Add(new DescribeTopicPartitionsHandler(parts.Metadata, _local.Leaders))
             .Add(Changing(new ElectLeadersHandler(parts.Metadata, _local, Guid.NewGuid)))
             .Add(Changing(new UnregisterBrokerHandler(parts.Metadata, changes, parts.NodeId, Guid.NewGuid)))
-            .Add(new ListPartitionReassignmentsHandler())
+            .Add(Changing(new AlterPartitionReassignmentsHandler(parts.Metadata, changes, Guid.NewGuid)))
+            .Add(Current(new ListPartitionReassignmentsHandler(parts.Metadata)))
             .Add(new DescribeQuorumHandler(parts.Metadata, parts.Time))
             .Add(Changing(new UpdateFeaturesHandler(parts.Metadata, parts.Nodes, changes, Guid.NewGuid)))
             .Add(new AddRaftVoterHandler())
@@ -460,9 +461,14 @@ public sealed class KafkaBroker : IAsyncDisposable
         where TRequest : class, IRequestMessage<TRequest, TResponse>
         where TResponse : class, IResponseMessage<TResponse>
     {
-        handler = _cluster is null ? handler : new CurrentImageHandler<TRequest, TResponse>(handler, _parts.Metadata);
+        handler = Current(handler);
         return _parts.Tracing is { } tracing ? new TracedHandler<TRequest, TResponse>(handler, tracing) : handler;
     }
+
+    private IApiHandler<TRequest, TResponse> Current<TRequest, TResponse>(IApiHandler<TRequest, TResponse> handler)
+        where TRequest : class, IRequestMessage<TRequest, TResponse>
+        where TResponse : class, IResponseMessage<TResponse> =>
+        _cluster is null ? handler : new CurrentImageHandler<TRequest, TResponse>(handler, _parts.Metadata);
 
     // Two of the limits can be changed while the broker runs.
     private NetworkLimits Limits()

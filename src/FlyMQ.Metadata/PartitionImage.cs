@@ -3,7 +3,7 @@ using FlyMQ.Records;
 
 namespace FlyMQ.Metadata;
 
-/// <summary>A partition's replicas and leader. Every change raises <paramref name="PartitionEpoch"/>; a change of leader raises both epochs.</summary>
+/// <summary>A partition's replicas and leader. Every change raises <paramref name="PartitionEpoch"/>; a change of leader or of the set of replicas raises both epochs.</summary>
 /// <param name="Leader">A broker id, or <see cref="NoLeader"/>.</param>
 /// <param name="Replicas">The first one is the preferred leader.</param>
 /// <param name="Isr">The last in-sync replica stays in it while it is away. Empty only after that one has lost its records.</param>
@@ -22,8 +22,27 @@ public sealed record PartitionImage(
     /// </summary>
     public ImmutableArray<int> Eligible { get; init; } = [];
 
-    /// <summary>Replicas that have lost records, and have not been in sync since. Even an unclean election prefers any other.</summary>
+    /// <summary>Replicas that were added or have lost records, and have not been in sync since. Even an unclean election prefers any other.</summary>
     public ImmutableArray<int> Incomplete { get; init; } = [];
+
+    /// <summary>The members of <see cref="Replicas"/> that a move under way has added. They leave if it is cancelled (KIP-455).</summary>
+    public ImmutableArray<int> Adding { get; init; } = [];
+
+    /// <summary>The members of <see cref="Replicas"/> that leave when the move is complete.</summary>
+    public ImmutableArray<int> Removing { get; init; } = [];
+
+    /// <summary>The order of the replicas before the move, so that a cancellation brings the preferred leader back.</summary>
+    public ImmutableArray<int> FormerOrder { get; init; } = [];
+
+    public bool IsMoving => !Adding.IsEmpty || !Removing.IsEmpty;
+
+    /// <summary>The replicas once no move is under way.</summary>
+    public ImmutableArray<int> Target => Removing.IsEmpty ? Replicas : Replicas.RemoveRange(Removing);
+
+    /// <summary>The number of replicas. A move changes it only when it is complete.</summary>
+    public int ReplicationFactor => Replicas.Length - Adding.Length;
+
+    public bool IsUnderReplicated => Isr.Length < ReplicationFactor;
 
     public bool HasLeader => Leader != NoLeader;
 

@@ -49,6 +49,7 @@ public sealed partial class Partition
             {
                 CleanUpTo = Log.CleanUpTo,
                 CleanGoal = Log.CleanGoal,
+                HasReaders = HasReaders,
             };
         }
     }
@@ -66,6 +67,9 @@ public sealed partial class Partition
 
         var reader = new RecordBatchReader(batches);
         var nowMs = NowMs();
+        var stored = LogFault.None;
+        bool advanced;
+        bool fits;
         lock (_gate)
         {
             if (!CanFollow(asked.LeaderEpoch) || _fenceReason is not null || Log.EndOffset != asked.End)
@@ -73,7 +77,6 @@ public sealed partial class Partition
                 return false;
             }
 
-            var stored = LogFault.None;
             while (stored == LogFault.None && reader.MoveNext() && reader.Header.BaseOffset >= Log.EndOffset)
             {
                 var (batch, header) = (new ReadOnlySequence<byte>(reader.Current), reader.Header);
@@ -83,15 +86,22 @@ public sealed partial class Partition
             // Only this much is known to be the leader's too.
             _leadersWatermark = Offset.Min(highWatermark, Log.EndOffset);
             _producers.Expire(nowMs);
-            PublishChange();
-            if (batches.IsEmpty || Log.EndOffset > asked.End || stored != LogFault.None)
-            {
-                return stored == LogFault.None;
-            }
+            _hasLostLeader = false;
+            advanced = PublishChange();
+            fits = batches.IsEmpty || Log.EndOffset > asked.End || stored != LogFault.None;
         }
 
-        Log.Fence($"It ends at offset {asked.End}, inside a batch of its leader's log.");
-        return false;
+        if (advanced)
+        {
+            _watchers.Notify(this);
+        }
+
+        if (!fits)
+        {
+            Log.Fence($"It ends at offset {asked.End}, inside a batch of its leader's log.");
+        }
+
+        return fits && stored == LogFault.None;
     }
 
     /// <summary>Completes when the log is flushed to its end, when the leader changes, or when the time is over.</summary>

@@ -10,6 +10,7 @@ public sealed partial class Partition
 {
     // Null on a partition with one replica, which then pays nothing for them.
     private volatile Watchers? _replicaWatchers;
+    private volatile ReplicaAssignment? _assignment;
 
     // Under the lock. The ISR is null unless this node leads other replicas.
     private InSyncReplicas? _isr;
@@ -23,7 +24,8 @@ public sealed partial class Partition
     /// <returns>False when this node should lead and cannot yet. The call has to be repeated.</returns>
     public bool Assign(ReplicaAssignment assignment)
     {
-        Replicas = new ReplicaCounts(assignment.Isr.Length, assignment.Replicas.Length);
+        Replicas = new ReplicaCounts(assignment.Isr.Length, assignment.ReplicationFactor);
+        _assignment = assignment;
         _replicaWatchers ??= new Watchers();
         if (assignment.Leader != assignment.Self)
         {

@@ -25,6 +25,15 @@ internal static class TopicAuditEvents
     public static AuditEvent Grown(string name, int before, int after, AuditOrigin by) =>
         new(AuditType.TopicModify, by, ResourceOf(name), "Alter") { Changes = [new("partitions", Text(before), Text(after))] };
 
+    public static AuditEvent Reassigned(TopicImage topic, Reassignment move, AuditOrigin by)
+    {
+        var before = topic.Partitions[move.Id.Partition];
+        return new(AuditType.TopicModify, by, ResourceOf(topic.Name), move.Target is null ? "CancelReassignment" : "Reassign")
+        {
+            Changes = [new($"partition.{Text(move.Id.Partition)}.replicas", string.Join(',', before.Target), string.Join(',', move.Target ?? before.FormerOrder))],
+        };
+    }
+
     /// <summary>Records were deleted, so partitions start at later offsets.</summary>
     public static AuditEvent Cut(string name, IEnumerable<(int Partition, Offset Before, Offset After)> starts, AuditOrigin by) =>
         new(AuditType.TopicModify, by, ResourceOf(name), "DeleteRecords")

@@ -31,6 +31,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
     private readonly int _maxBytes = Math.Clamp(request.MaxBytes, 0, Math.Min(services.Limits.MaxBytes, IsOfReplica(request) ? int.MaxValue : context.Quotas.MaxFetchBytes(context)));
     private readonly int _weight = fetch.Partitions.Sum(static p => p.Key.Weight) + FetchKey.WeightOf(context.ClientId ?? "");
     private readonly long _began = services.Time.GetTimestamp();
+    private readonly ClientRack? _rack = IsOfReplica(request) ? null : services.Racks?.RackOf(request.RackId);
     private FetchTrace? _trace = tracing?.Fetch(context, fetch.Partitions.Count);
     private int _bytes;
     private int _heldBatches;
@@ -324,13 +325,19 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
         // Taken before the read: records that arrive in between may count twice, which wakes the fetch early. Taken after it, they could be missed.
         slot.Seen = partition.View;
         var maxBytes = _heldBatches >= MaxHeldBatches ? 0 : Math.Max(0, Math.Min(asked.PartitionMaxBytes, _maxBytes - _bytes));
-        var read = partition.Read(new PartitionReadRequest(
+        var wanted = new PartitionReadRequest(
             new Offset(asked.FetchOffset),
             maxBytes,
             AtLeastOneBatch: _bytes == 0,
             ReadCommitted: request.IsolationLevel == 1,
             new LeaderEpoch(asked.CurrentLeaderEpoch),
-            new LeaderEpoch(asked.LastFetchedEpoch)));
+            new LeaderEpoch(asked.LastFetchedEpoch));
+        if (TrySendToFollower(ref slot, partition, wanted))
+        {
+            return;
+        }
+
+        var read = _rack is { IsHere: true } ? partition.ReadAnyReplica(wanted) : partition.Read(wanted);
         if (read.Records is not null && !IsReplica)
         {
             _trace ??= tracing?.FetchOfSampled(context, _slots.Length, partition.Id, new Offset(asked.FetchOffset), read.NextOffset);
@@ -343,6 +350,26 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
         Count(ref slot, read, new Offset(asked.FetchOffset), maxBytes);
         _heldBatches += read.Records?.HeldBatches ?? 0;
         _mustAnswerNow |= read.Error != ErrorCode.None || read.Diverging is not null || _heldBatches >= MaxHeldBatches;
+    }
+
+    /// <summary>Answers with the follower in the client's rack instead of records (KIP-392), unless the leader has to tell of an error.</summary>
+    private bool TrySendToFollower(ref Slot slot, Partition partition, in PartitionReadRequest wanted)
+    {
+        if (_rack is not { IsHere: false } rack || services.Racks!.FollowerFor(partition, rack.Name, context.Client.Listener, wanted.Offset) is not { } follower)
+        {
+            return false;
+        }
+
+        var read = partition.Read(wanted with { MaxBytes = 0, AtLeastOneBatch = false });
+        read.Records?.Dispose();
+        if (read.Error != ErrorCode.None || read.Diverging is not null)
+        {
+            return false;
+        }
+
+        Fill(slot.Answer, read with { Records = null });
+        (slot.Answer.PreferredReadReplica, slot.HasRecords, _mustAnswerNow) = (follower, false, true);
+        return true;
     }
 
     /// <summary>A partition that has more than the answer may hold counts as full, as in Kafka: waiting would not make it give more.</summary>

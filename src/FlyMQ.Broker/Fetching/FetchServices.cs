@@ -9,4 +9,7 @@ internal sealed record FetchServices(
 {
     /// <summary>The partitions of fetches that wait for the disk. They have places of their own, so that fetches which wait for days keep nobody from reading.</summary>
     public WaitingPartitions Reading { get; init; } = Waiting.WithSameLimits();
+
+    /// <summary>Null on a single node.</summary>
+    public RackReplicas? Racks { get; init; }
 }

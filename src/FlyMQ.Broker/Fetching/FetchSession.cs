@@ -109,7 +109,7 @@ internal sealed class SessionPartition(FetchKey key)
     public bool IsNews(FetchResponse.PartitionData answer)
     {
         var now = (answer.HighWatermark, answer.LastStableOffset, answer.LogStartOffset);
-        var news = LastReturned != now || answer.Records is { Length: > 0 } || answer.ErrorCode != ErrorCode.None || answer.DivergingEpoch is not null;
+        var news = LastReturned != now || answer.Records is { Length: > 0 } || answer.ErrorCode != ErrorCode.None || answer.DivergingEpoch is not null || answer.PreferredReadReplica >= 0;
         // An error is returned each time until it is gone.
         LastReturned = answer.ErrorCode == ErrorCode.None ? now : null;
         return news;

@@ -103,7 +103,7 @@ internal sealed class FetchWaiter(int places, long missingBytes) : IPartitionWat
 
         /// <summary>True when the client has to know at once that the leader epoch or the leader has changed, or that its offset is deleted. Also when a transaction has ended, which frees records that were counted before.</summary>
         public readonly bool HasOtherNews(ReadView view) =>
-            !view.IsLeader || view.LeaderEpoch != Seen.LeaderEpoch || view.LogStartOffset > _fetchOffset
+            view.IsLeader != Seen.IsLeader || view.LeaderEpoch != Seen.LeaderEpoch || view.LogStartOffset > _fetchOffset
             || (Seen.LastStableOffset < Seen.HighWatermark && view.LastStableOffset > Seen.LastStableOffset);
     }
 }

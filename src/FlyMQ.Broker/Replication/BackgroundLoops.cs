@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+
 namespace FlyMQ.Broker.Replication;
 
 /// <summary>Loops that run until their owner ends. One that fails ends the process, because the node would stand still.</summary>
@@ -5,12 +7,13 @@ namespace FlyMQ.Broker.Replication;
 internal sealed class BackgroundLoops(Action<string> failed) : IAsyncDisposable
 {
     private readonly CancellationTokenSource _ending = new();
-    private readonly List<Task> _loops = [];
+    private readonly ConcurrentQueue<Task> _loops = new();
 
     public CancellationToken Ending => _ending.Token;
 
+    /// <summary>Any thread. A loop that comes after the end does not run.</summary>
     public void Start(string name, Func<CancellationToken, Task> loop) =>
-        _loops.Add(Task.Run(() => RunAsync(name, loop)));
+        _loops.Enqueue(Task.Run(() => RunAsync(name, loop)));
 
     /// <summary>May be called again.</summary>
     public async ValueTask DisposeAsync()
@@ -23,6 +26,7 @@ internal sealed class BackgroundLoops(Action<string> failed) : IAsyncDisposable
     {
         try
         {
+            Ending.ThrowIfCancellationRequested();
             await loop(Ending).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (Ending.IsCancellationRequested)

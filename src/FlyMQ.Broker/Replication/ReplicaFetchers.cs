@@ -8,7 +8,7 @@ using FlyMQ.Storage;
 
 namespace FlyMQ.Broker.Replication;
 
-/// <summary>Runs a <see cref="ReplicaFetcher"/> for each other node, on a connection of its own.</summary>
+/// <summary>Runs a <see cref="ReplicaFetcher"/> for each node that leads partitions of this one, on a connection of its own.</summary>
 internal sealed class ReplicaFetchers(
     INodeNetwork nodes,
     ILogStore logs,
@@ -27,41 +27,75 @@ internal sealed class ReplicaFetchers(
     /// <summary>A cut network closes no connection. An answer of some MiB has to arrive within this time.</summary>
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(8);
 
-    private readonly Dictionary<int, ReplicaFetcher> _fetchers = nodes.Peers.ToDictionary(
-        peer => peer,
-        _ => new ReplicaFetcher(logs, discard)
-    );
+    // Guards the table and the start.
+    private readonly Lock _gate = new();
+    private readonly Dictionary<int, Source> _sources = [];
+    private (BackgroundLoops Loops, long BrokerEpoch)? _started;
 
     /// <summary>Fetches a partition from its leader, and from no other node.</summary>
+    /// <param name="leader">Negative if there is none to follow.</param>
     public void OnAssigned(Partition partition, int leader)
     {
-        foreach (var (node, fetcher) in _fetchers)
+        lock (_gate)
         {
-            if (node == leader)
+            if (leader >= 0 && !_sources.ContainsKey(leader))
             {
-                fetcher.Follow(partition, partition.View.LeaderEpoch);
+                _sources[leader] = new Source(new ReplicaFetcher(logs, discard), new Signal(time));
+                StartLoop(leader, _sources[leader]);
             }
-            else
+
+            foreach (var (node, source) in _sources)
             {
-                fetcher.Forget(partition.Id);
+                if (node == leader)
+                {
+                    source.Fetcher.Follow(partition, partition.View.LeaderEpoch);
+                    source.Followed.Set();
+                }
+                else
+                {
+                    source.Fetcher.Forget(partition.Id);
+                }
             }
         }
     }
 
     public void Start(BackgroundLoops loops, long brokerEpoch)
     {
-        foreach (var (node, fetcher) in _fetchers)
+        lock (_gate)
         {
-            loops.Start($"Fetching from node {node}", ending => RunAsync(node, fetcher, brokerEpoch, ending));
+            _started = (loops, brokerEpoch);
+            foreach (var (node, source) in _sources)
+            {
+                StartLoop(node, source);
+            }
         }
     }
 
-    private async Task RunAsync(int node, ReplicaFetcher fetcher, long brokerEpoch, CancellationToken ending)
+    private void StartLoop(int node, Source source)
+    {
+        if (_started is var (loops, brokerEpoch))
+        {
+            loops.Start($"Fetching from node {node}", ending => RunAsync(node, source, brokerEpoch, ending));
+        }
+    }
+
+    private async Task RunAsync(int node, Source source, long brokerEpoch, CancellationToken ending)
+    {
+        while (true)
+        {
+            await source.Followed.WaitAsync(Timeout.InfiniteTimeSpan, ending).ConfigureAwait(false);
+            await FetchAsync(node, source.Fetcher, brokerEpoch, ending).ConfigureAwait(false);
+            source.Fetcher.ResetSession();
+        }
+    }
+
+    /// <summary>Ends, and closes its connection, when the node leads no partition of this one any more.</summary>
+    private async Task FetchAsync(int node, ReplicaFetcher fetcher, long brokerEpoch, CancellationToken ending)
     {
         using var connection = nodes.Connect(node);
         var request = new ArrayBufferWriter<byte>();
         var hasFailed = false;
-        while (true)
+        while (fetcher.HasPartitions)
         {
             // Followers are not paced as producers are, so they get the memory that the settler frees first.
             await logs.WaitForRoomAsync(ending).ConfigureAwait(false);
@@ -106,4 +140,6 @@ internal sealed class ReplicaFetchers(
             }
         }
     }
+
+    private sealed record Source(ReplicaFetcher Fetcher, Signal Followed);
 }

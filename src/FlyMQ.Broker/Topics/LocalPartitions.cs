@@ -38,6 +38,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     private readonly Channel<Action> _steps = Channel.CreateUnbounded<Action>(new UnboundedChannelOptions { SingleReader = true });
     private readonly PendingChanges _changes = new();
     private readonly TopicFiles _files;
+    private readonly ThrottledReplicas _throttled;
     private readonly LocalProgress _progress = new();
     private readonly HashSet<TopicIdPartition> _underWay = [];
     private readonly HashSet<Guid> _toRetry = [];
@@ -72,6 +73,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
         _events = new TopicEvents(loggers.CreateLogger("FlyMQ.Topics"));
         _failed = failed;
         _files = new TopicFiles(error => Post(() => ExceptionDispatchInfo.Throw(error)));
+        _throttled = new ThrottledReplicas(configs, time);
         Leaders = new NamedLeaders(nodeId, partitions);
         _retry = time.CreateTimer(_ => Post(Retry), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _expiry = time.CreateTimer(_ => Post(ExpireProducers), null, ExpiryInterval, ExpiryInterval);
@@ -83,7 +85,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     /// <summary>Told when a partition of this node is led or no longer led. Called on its loop.</summary>
     public event Action<Partition, bool>? LeadershipChanged;
 
-    /// <summary>Told the leader of a partition with several replicas, whenever it may have changed; <see cref="PartitionImage.NoLeader"/> also when the partition closes. Called on its loop.</summary>
+    /// <summary>Told the leader of a partition with several replicas, whenever it may have changed; <see cref="PartitionImage.NoLeader"/> also when this node leads, and when the partition closes. Called on its loop.</summary>
     public event Action<Partition, int>? Assigned;
 
     /// <summary>The leaders that clients are told.</summary>
@@ -124,10 +126,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
 
         _events.CopiesAgain(partition.Topic, partition.Id.Partition, partition.Log.FenceReason ?? "Its leader no longer has the records that follow it.");
         Close(partition);
-        _underWay.Add(partition.Id);
-        _toDiscard.Add((partition.Topic, partition.Id));
-        // Behind the other requests that have come, because each call writes a checkpoint.
-        Post(DiscardLogs);
+        Discard(partition.Log);
     });
 
     /// <summary>Stops following and closes all partitions.</summary>
@@ -194,6 +193,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     {
         _image = change.After;
         _producerExpirationMs = _image.Configs.IsEmpty ? 0 : _configs.BrokerInt(_image, "producer.id.expiration.ms");
+        _throttled.SetRates(_image);
         // Deleted before created: a topic that was created again has the folders of its predecessor's name.
         foreach (var (id, version) in change.Topics)
         {
@@ -231,7 +231,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
         for (var index = 0; index < topic.Partitions.Length; index++)
         {
             var id = new TopicIdPartition(topic.Id, index);
-            if (!topic.Partitions[index].Replicas.Contains(_nodeId) || _underWay.Contains(id))
+            if (_underWay.Contains(id) || !TryKeep(id, topic.Partitions[index]))
             {
                 continue;
             }
@@ -261,6 +261,53 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
         {
             Create(topic, piece, version);
         }
+    }
+
+    /// <summary>False if this node has no replica of a partition, or has to empty it first. A log that a move has outdated is then closed and deleted.</summary>
+    private bool TryKeep(TopicIdPartition id, PartitionImage state)
+    {
+        var isAssigned = state.Replicas.Contains(_nodeId);
+        if ((isAssigned && !state.IsMoving) || _logs.Find(id) is not { } log)
+        {
+            return isAssigned;
+        }
+
+        var partition = _partitions.Find(id);
+        if (isAssigned && !MovedLogs.MayHaveMissedCleaning(log, state, _nodeId, partition?.View.LeaderEpoch ?? LeaderEpoch.None))
+        {
+            return true;
+        }
+
+        if (partition is not null)
+        {
+            Close(partition);
+        }
+
+        if (_logs.Failure is not null)
+        {
+            return false;
+        }
+
+        if (isAssigned)
+        {
+            _events.CopiesAgain(log.Topic, id.Partition, "Its move was interrupted, and compaction may have gone on without it.");
+            Discard(log);
+        }
+        else if (MovedLogs.HasLeft(log, state, _nodeId))
+        {
+            _events.MovedAway(log.Topic, id.Partition);
+            Discard(log);
+        }
+
+        return false;
+    }
+
+    private void Discard(IPartitionLog log)
+    {
+        _underWay.Add(log.Id);
+        _toDiscard.Add((log.Topic, log.Id));
+        // Behind the other requests that have come, because each call writes a checkpoint.
+        Post(DiscardLogs);
     }
 
     private void Create(TopicImage topic, TopicIdPartition[] ids, long version)
@@ -298,7 +345,10 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
         {
             foreach (var log in ids.Select(_logs.Find).OfType<IPartitionLog>())
             {
-                Open(topic, log);
+                if (TryKeep(log.Id, topic.Partitions[log.Id.Partition]))
+                {
+                    Open(topic, log);
+                }
             }
 
             Leaders.Follow(topic);
@@ -406,13 +456,14 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
             ProducerRoom = _partitions.ProducerRoom,
             Deleted = _partitions.Deleted,
         };
+        _throttled.Configure(partition, config);
         _partitions.Add(partition);
         FollowLeader(partition, topic.Partitions[log.Id.Partition]);
     }
 
     private void FollowLeader(Partition partition, PartitionImage state)
     {
-        if (state.Replicas.Length > 1)
+        if (state.Replicas.Length > 1 || partition.IsReplicated)
         {
             Assign(partition, state);
             return;
@@ -442,12 +493,12 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     private void Assign(Partition partition, PartitionImage state)
     {
         var before = partition.View;
-        if (!partition.Assign(new ReplicaAssignment(_nodeId, state.Leader, state.LeaderEpoch, state.PartitionEpoch, state.Replicas, state.Isr, state.Eligible)))
+        if (!partition.Assign(new ReplicaAssignment(_nodeId, state.Leader, state.LeaderEpoch, state.PartitionEpoch, state.Replicas, state.Isr, state.Eligible) { Adding = state.Adding }))
         {
             RetryLater(partition.Id.TopicId);
         }
 
-        Assigned?.Invoke(partition, state.Leader);
+        Assigned?.Invoke(partition, state.Leader == _nodeId ? PartitionImage.NoLeader : state.Leader);
         var after = partition.View;
         if (after.IsLeader != before.IsLeader || (after.IsLeader && after.LeaderEpoch != before.LeaderEpoch))
         {
@@ -464,6 +515,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
         foreach (var partition in partitions)
         {
             partition.Rules = rules;
+            _throttled.Configure(partition, config);
             partition.Log.Config = ofLog;
         }
     }
@@ -509,10 +561,14 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
         });
     }
 
+    // The first image deletes the logs that have moved away.
+    private bool IsKnown(ClusterImage image, IPartitionLog log) =>
+        image.PartitionOrNull(log.Id) is { } state && (state.Replicas.Contains(_nodeId) || MovedLogs.HasLeft(log, state, _nodeId));
+
     // Before the image is followed, for a topic of the image may need the name of such a log's folder.
     private async Task LeaveUnknownLogsAsync(ClusterImage image)
     {
-        var unknown = _logs.Logs.Where(log => image.PartitionOrNull(log.Id)?.Replicas.Contains(_nodeId) != true && log.Topic != TopicNames.Canary).ToLookup(log => image.Deleted.Contains(log.Id.TopicId));
+        var unknown = _logs.Logs.Where(log => !IsKnown(image, log) && log.Topic != TopicNames.Canary).ToLookup(log => image.Deleted.Contains(log.Id.TopicId));
         foreach (var log in unknown[true].DistinctBy(log => log.Id.TopicId))
         {
             _events.DeletionFinished(log.Topic, log.Id.TopicId);

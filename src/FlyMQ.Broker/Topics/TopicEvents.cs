@@ -31,4 +31,7 @@ internal sealed partial class TopicEvents(ILogger logger)
 
     [LoggerMessage(4508, LogLevel.Warning, "Replicas of {Topic} cannot be emptied yet; it is tried again. {Message}")]
     public partial void CannotDiscard(string topic, string message);
+
+    [LoggerMessage(4509, LogLevel.Information, "Deleting this node's replica of {Topic}-{Partition}, which has moved to other nodes.")]
+    public partial void MovedAway(string topic, int partition);
 }

@@ -74,6 +74,7 @@ public static class CommandCodec
             (CommandType.AllocateProducerIds, 1, _, _, _) => reader.Struct((ref MetadataReader r) => AllocateProducerIds.Read(head.Id, ref r)),
             (CommandType.AlterPartition, 1, _, _, _) => reader.Struct((ref MetadataReader r) => AlterPartition.Read(head.Id, ref r)),
             (CommandType.WithdrawReplicas, 1, _, _, _) => reader.Struct((ref MetadataReader r) => WithdrawReplicas.Read(head.Id, ref r)),
+            (CommandType.ReassignPartitions, 1, _, _, _) => reader.Struct((ref MetadataReader r) => ReassignPartitions.Read(head.Id, ref r)),
             (CommandType.CreateAcls, 1, _, _, _) => reader.Struct((ref MetadataReader r) => CreateAcls.Read(head.Id, ref r)),
             (CommandType.DeleteAcls, 1, _, _, _) => reader.Struct((ref MetadataReader r) => DeleteAcls.Read(head.Id, ref r)),
             (CommandType.ElectLeaders, 1, _, _, _) => (MetadataCommand)reader.Struct((ref MetadataReader r) => ElectLeaders.Read(head.Id, ref r)),

@@ -18,6 +18,7 @@ internal enum CommandType
     FinalizeMetadataVersion = 13,
     RecoverCluster = 14,
     WithdrawReplicas = 15,
+    ReassignPartitions = 16,
     CreateAcls = 20,
     DeleteAcls = 21,
     KeepAuditHead = 30,

@@ -83,7 +83,7 @@ internal readonly record struct Leaderships(ClusterImage Image, TopicImage Topic
     /// <summary>The value that the partition's leader goes by. Every node finds the same, because all sources are in the image.</summary>
     public int MinInSync(PartitionImage partition)
     {
-        if (partition.Replicas.Length == 1)
+        if (partition.ReplicationFactor <= 1)
         {
             return 1;
         }
@@ -93,7 +93,7 @@ internal readonly record struct Leaderships(ClusterImage Image, TopicImage Topic
             ?? Image.ConfigsOf(ConfigResource.Broker(broker)).GetValueOrDefault(MinInSyncKey)
             ?? Image.ConfigsOf(ConfigResource.AllBrokers).GetValueOrDefault(MinInSyncKey);
         var wanted = int.TryParse(set, CultureInfo.InvariantCulture, out var value) ? value : Image.BrokerOrNull(broker)?.MinInSyncReplicas ?? 1;
-        return Math.Clamp(wanted, 1, partition.Replicas.Length);
+        return Math.Clamp(wanted, 1, partition.ReplicationFactor);
     }
 
     private PartitionImage ElectIfLedBy(int broker, PartitionImage before, PartitionImage next) =>

@@ -4,7 +4,7 @@ using FlyMQ.Records;
 
 namespace FlyMQ.Metadata.Commands;
 
-/// <summary>Changes many partitions in one command, and copies each topic only once.</summary>
+/// <summary>Changes many partitions in one command, and copies each topic only once. Any change may complete a move.</summary>
 internal static class PartitionEdits
 {
     /// <summary>Changes the partitions that a command names. The result has an item for each, in their order.</summary>
@@ -28,10 +28,11 @@ internal static class PartitionEdits
                 if (topic?.PartitionOrNull(index) is { } before)
                 {
                     before = changed?[index] ?? before;
-                    (error, var next) = change(new Leaderships(edit.Image, topic), before, asked[place]);
+                    var leaderships = new Leaderships(edit.Image, topic);
+                    (error, var next) = change(leaderships, before, asked[place]);
                     if (!ReferenceEquals(next, before))
                     {
-                        (changed ??= topic.Partitions.ToBuilder())[index] = next;
+                        (changed ??= topic.Partitions.ToBuilder())[index] = Moves.CompleteIfDue(leaderships, next);
                     }
                 }
 
@@ -64,7 +65,7 @@ internal static class PartitionEdits
                 var next = before.Replicas.Contains(broker) ? change(leaderships, before) : before;
                 if (!ReferenceEquals(next, before))
                 {
-                    (changed ??= topic.Partitions.ToBuilder())[i] = next;
+                    (changed ??= topic.Partitions.ToBuilder())[i] = Moves.CompleteIfDue(leaderships, next);
                 }
             }
 

@@ -193,6 +193,8 @@ public sealed class ConfigResolver(int nodeId, IReadOnlyDictionary<string, strin
             TimestampBeforeMaxMs = Number("message.timestamp.before.max.ms"),
             TimestampAfterMaxMs = Number("message.timestamp.after.max.ms"),
             MinInsyncReplicas = Whole("min.insync.replicas"),
+            ThrottledAsLeader = ThrottledPartitions.Parse(overrides.GetValueOrDefault("leader.replication.throttled.replicas"), nodeId),
+            ThrottledAsFollower = ThrottledPartitions.Parse(overrides.GetValueOrDefault("follower.replication.throttled.replicas"), nodeId),
             UncleanLeaderElection = bool.Parse(Text("unclean.leader.election.enable")),
             MinCleanableDirtyRatio = double.Parse(Text("min.cleanable.dirty.ratio"), CultureInfo.InvariantCulture),
             MinCompactionLagMs = Number("min.compaction.lag.ms"),

@@ -38,8 +38,6 @@ internal static class ForeignBrokerConfigs
         NotYet("errors.deadletterqueue.auto.create.topics.enable", ConfigType.Boolean, "false", Any, "Whether dead-letter topics of share groups are created when needed."),
         NotYet("errors.deadletterqueue.topic.name.prefix", ConfigType.String, "dlq.", Any, "How the names of dead-letter topics that are created begin."),
         NotYet("follower.fetch.last.tiered.offset.enable", ConfigType.Boolean, "false", Any, "Whether a new replica begins after the records that are in tiered storage."),
-        NotYet("follower.replication.throttled.rate", Long, null, AtLeast(0), "The most bytes a second that throttled replicas fetch."),
-        NotYet("leader.replication.throttled.rate", Long, null, AtLeast(0), "The most bytes a second that throttled replicas are sent."),
         Never("log.cleaner.io.buffer.load.factor", ConfigType.Double, "0.9", Any, "How full compaction's map of keys may get. FlyMQ fills it to 0.8."),
         Never("log.cleaner.io.buffer.size", Int, "524288", AtLeast(0), $"Memory for what compaction reads and writes, in bytes. {Buffers}"),
         NotYet("log.cleaner.threads", Int, "1", AtLeast(0), "Threads that compact."),

@@ -56,4 +56,8 @@ public sealed record TopicConfig
     public long MaxCompactionLagMs { get; init; } = long.MaxValue;
 
     public long DeleteRetentionMs { get; init; } = 86_400_000;
+
+    public ThrottledPartitions ThrottledAsLeader { get; init; } = ThrottledPartitions.None;
+
+    public ThrottledPartitions ThrottledAsFollower { get; init; } = ThrottledPartitions.None;
 }

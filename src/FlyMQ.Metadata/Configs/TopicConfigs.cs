@@ -39,12 +39,12 @@ public static class TopicConfigs
             "Flush to disk after this many milliseconds. The broker's 'storage.sync' decides about flushing for all topics together.")
             { NoEffectYet = true, BrokerSynonyms = [new("log.flush.interval.ms")] },
         new ConfigKey("follower.replication.throttled.replicas", List, "", Throttled,
-            "The replicas whose fetching as follower is throttled: 'partition:broker' pairs, or '*' for all.") { NoEffectYet = true },
+            "The replicas whose fetching as follower is throttled: 'partition:broker' pairs, or '*' for all."),
         new ConfigKey("index.interval.bytes", Int, "4096", AtLeast(0),
             "How many bytes of records there are between two entries of a segment's offset index. Less than 4096 counts as 4096, more than 65536 as 65536.")
             { BrokerSynonyms = [new("log.index.interval.bytes")] },
         new ConfigKey("leader.replication.throttled.replicas", List, "", Throttled,
-            "The replicas whose serving of followers is throttled: 'partition:broker' pairs, or '*' for all.") { NoEffectYet = true },
+            "The replicas whose serving of followers is throttled: 'partition:broker' pairs, or '*' for all."),
         new ConfigKey("local.retention.bytes", Long, "-2", AtLeast(-2),
             "With tiered storage: how many bytes of a partition stay on the broker; -2 means as retention.bytes says.")
             { NoEffectYet = true, BrokerSynonyms = [new("log.local.retention.bytes")] },

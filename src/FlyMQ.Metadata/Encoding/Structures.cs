@@ -79,10 +79,17 @@ internal static class Structures
         writer.Int(partition.PartitionEpoch);
         writer.Ints(partition.Replicas.AsSpan());
         writer.Ints(partition.Isr.AsSpan());
-        if (!partition.Eligible.IsEmpty || !partition.Incomplete.IsEmpty)
+        if (!partition.Eligible.IsEmpty || !partition.Incomplete.IsEmpty || partition.IsMoving)
         {
             writer.Ints(partition.Eligible.AsSpan());
             writer.Ints(partition.Incomplete.AsSpan());
+        }
+
+        if (partition.IsMoving)
+        {
+            writer.Ints(partition.Adding.AsSpan());
+            writer.Ints(partition.Removing.AsSpan());
+            writer.Ints(partition.FormerOrder.AsSpan());
         }
     }
 
@@ -90,6 +97,7 @@ internal static class Structures
         new(reader.Int32(), new LeaderEpoch(reader.Int32()), reader.Int32(), reader.Ints(), reader.Ints())
         {
             Eligible = reader.AtEnd ? [] : reader.Ints(), Incomplete = reader.AtEnd ? [] : reader.Ints(),
+            Adding = reader.AtEnd ? [] : reader.Ints(), Removing = reader.AtEnd ? [] : reader.Ints(), FormerOrder = reader.AtEnd ? [] : reader.Ints(),
         };
 
     public static void User(MetadataWriter writer, UserImage user)

@@ -38,7 +38,12 @@ internal sealed class ClusterWatch(int nodeId)
             for (var i = 0; i < topic.Partitions.Length; i++)
             {
                 var partition = topic.Partitions[i];
-                if (partition.HasLeader && partition.Replicas.Contains(nodeId) && !partition.Isr.Contains(nodeId))
+                if (
+                    partition.HasLeader
+                    && partition.Replicas.Contains(nodeId)
+                    && !partition.Isr.Contains(nodeId)
+                    && !partition.Adding.Contains(nodeId)
+                )
                 {
                     behind++;
                     example ??= $"{topic.Name}-{i}, which node {partition.Leader} leads";

@@ -42,12 +42,12 @@ internal readonly record struct PartitionCounts(int Hosted, int Led, int Offline
         var leads = partition.Leader == nodeId;
         var offline = leads && (local is null || local.Log.FenceReason is not null);
         // A topic cannot ask for more replicas than it has, as where a batch is judged.
-        var wanted = Math.Min(local?.Rules.MinInSyncReplicas ?? 1, partition.Replicas.Length);
+        var wanted = Math.Min(local?.Rules.MinInSyncReplicas ?? 1, partition.ReplicationFactor);
         return new PartitionCounts(
             Hosted + 1,
             Led + (leads ? 1 : 0),
             Offline + (offline ? 1 : 0),
-            UnderReplicated + (leads && partition.Isr.Length < partition.Replicas.Length ? 1 : 0),
+            UnderReplicated + (leads && partition.IsUnderReplicated ? 1 : 0),
             UnderMinIsr + (leads && partition.Isr.Length < wanted ? 1 : 0));
     }
 }

@@ -54,14 +54,24 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
 
     public void OnAdvanced(Partition partition, int place)
     {
-        if (partition.Log.FenceReason is not null || HasCleaned(partition))
+        if (partition.Log.FenceReason is not null || HasCleaned(partition) || HasDeleted(partition))
         {
             NoteChanged(partition.Id);
         }
     }
 
     /// <summary>No answer has come. The leader may or may not have seen the fetch, so the next one names everything.</summary>
-    public void ResetSession() => _hasSession = false;
+    public void ResetSession()
+    {
+        _hasSession = false;
+        lock (_gate)
+        {
+            foreach (var entry in _entries.Values)
+            {
+                entry.Partition.NoteLeaderLost();
+            }
+        }
+    }
 
     /// <summary>Writes the next fetch. May read files.</summary>
     public void WriteFetch(IBufferWriter<byte> request, long brokerEpoch)
@@ -150,6 +160,7 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
         if (!records.IsEmpty)
         {
             _appended.Add(partition);
+            partition.ThrottleOfFetches?.Spend(records.Length);
         }
 
         if (!isApplied || said.Start > entry.Told.Start)
@@ -167,10 +178,11 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
         var position = isAway
             ? new ReplicaPosition(partition.Id, FollowerState.Absent)
             : partition.PositionIn(entry.Epoch);
+        var throttle = partition.ThrottleOfFetches;
         if (position.State == FollowerState.Fetching)
         {
             var isFull = partition.Log.Config.MayUseReserve ? _isFull.Internal : _isFull.Clients;
-            position = isFull ? position with { State = FollowerState.Paused } : position;
+            position = isFull || throttle?.Available() == 0 ? position with { State = FollowerState.Paused } : position;
             if (position.Start < entry.LeadersStart && IsDone(entry.Deletion))
             {
                 entry.Deletion = partition.AdoptStartAsync(entry.Epoch, entry.LeadersStart);
@@ -180,6 +192,7 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
         // These end without an answer from the leader, so the next fetch looks again.
         if (
             position.State == FollowerState.Absent
+            || throttle is not null
             || position.Flushed < position.End
             || position.Start < entry.LeadersStart
         )
@@ -201,6 +214,10 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
 
         return false;
     }
+
+    // The leader must not send consumers here for records that retention has taken.
+    private bool HasDeleted(Partition partition) =>
+        partition.View.LogStartOffset is { Value: > 0 } start && start > Find(partition.Id)?.Told.Start;
 
     private bool HasCleaned(Partition partition) =>
         partition.Log is { CleanUpTo.Value: > 0 } log

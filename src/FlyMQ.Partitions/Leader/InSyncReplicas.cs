@@ -39,7 +39,7 @@ internal sealed class InSyncReplicas
     public Offset EpochStart { get; }
 
     /// <summary>Whether too few replicas are in sync. A topic cannot ask for more than it has.</summary>
-    public bool IsBelow(int minInSync) => _assignment.Isr.Length < Math.Min(minInSync, _assignment.Replicas.Length);
+    public bool IsBelow(int minInSync) => _assignment.Isr.Length < Math.Min(minInSync, _assignment.ReplicationFactor);
 
     /// <summary>The offset that the high watermark may rise to. It stands still below the minimum (KIP-966).</summary>
     public Offset Committed(Offset flushed, int minInSync)
@@ -130,6 +130,14 @@ internal sealed class InSyncReplicas
     public bool MayBeElected(Follower follower) =>
         follower.IsInSync || follower.IsProposed || _assignment.Eligible.Contains(follower.Id);
 
+    /// <summary>Whether the high watermark waits for a follower. A throttle on it would slow the producers.</summary>
+    public bool IsAwaited(int replica) =>
+        Find(replica) is { } follower && (MayBeElected(follower) || follower.JoinsUntilMs is not null);
+
+    /// <summary>Whether a follower is in sync, and a consumer could go on there from an offset.</summary>
+    public bool CanServe(int replica, Offset from) =>
+        Find(replica) is { IsInSync: true } follower && follower.Start <= from && from <= follower.Flushed;
+
     /// <summary>Whether a follower may delete its log: nobody can elect it before it has fetched again.</summary>
     public bool TryRelease(Follower follower)
     {
@@ -190,8 +198,24 @@ internal sealed class InSyncReplicas
                 follower.IsInSync,
                 Math.Max(0, view.EndOffset - Offset.Max(follower.Flushed, view.LogStartOffset)),
                 follower.Flushed >= view.EndOffset ? 0 : nowMs - follower.Goal.SetAtMs
-            )),
+            )
+            {
+                IsAdding = _assignment.Adding.Contains(follower.Id),
+            }),
         ];
+
+    private Follower? Find(int replica)
+    {
+        foreach (var follower in _followers)
+        {
+            if (follower.Id == replica)
+            {
+                return follower;
+            }
+        }
+
+        return null;
+    }
 
     private IsrProposal Propose(ReadView view, long maxLagMs, long nowMs)
     {

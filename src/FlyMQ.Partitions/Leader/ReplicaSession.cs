@@ -72,7 +72,7 @@ public sealed class ReplicaSession(int replica, PartitionSet partitions, Action 
 
     /// <summary>Adds to the answer what has happened since the last call. May read files.</summary>
     /// <param name="mayJoin">The follower's broker is active under <see cref="BrokerEpoch"/>.</param>
-    /// <returns>True when the answer should be sent now. A new high watermark alone can wait.</returns>
+    /// <returns>True when the answer should be sent now. A new high watermark alone waits, unless the follower has readers.</returns>
     public bool Collect(IBufferWriter<byte> answer, bool mayJoin)
     {
         var isDue = false;
@@ -104,7 +104,13 @@ public sealed class ReplicaSession(int replica, PartitionSet partitions, Action 
 
             Enqueue(entry);
             var hasRecords = view.EndOffset > entry.Position.End && entry.Position.State == FollowerState.Fetching;
-            if (!hasRecords && view.LogStartOffset == entry.Told.Start && view.LeaderEpoch == entry.Told.LeaderEpoch)
+            var isAwaited = entry.Position.HasReaders && view.HighWatermark > entry.SentWatermark;
+            if (
+                !hasRecords
+                && !isAwaited
+                && view.LogStartOffset == entry.Told.Start
+                && view.LeaderEpoch == entry.Told.LeaderEpoch
+            )
             {
                 return;
             }
@@ -180,6 +186,8 @@ public sealed class ReplicaSession(int replica, PartitionSet partitions, Action 
             return false;
         }
 
+        var isAwaited = position.HasReaders && said.Offset > entry.SentWatermark;
+        entry.SentWatermark = said.Offset;
         if (said.Kind == ReplicaAnswerKind.Records && TryWriteRecords(entry, said, answer))
         {
             return entry.IsAnswered = true;
@@ -195,7 +203,7 @@ public sealed class ReplicaSession(int replica, PartitionSet partitions, Action 
         // A follower that has not taken a start offset is not hurried again, or the two would never pause.
         var startsLater = said.Start > position.Start && said.Start > entry.UrgedStart;
         entry.UrgedStart = said.Start;
-        return entry.IsAnswered || startsLater;
+        return entry.IsAnswered || startsLater || isAwaited;
     }
 
     private Partition? Watch(Entry entry, Partition? partition)
@@ -220,7 +228,15 @@ public sealed class ReplicaSession(int replica, PartitionSet partitions, Action 
             return false;
         }
 
-        var read = log.Read(from, view.EndOffset, Math.Min(PartitionBytes, _bytesLeft), atLeastOneBatch: true);
+        var throttle = partition.ThrottleOfAnswersTo(replica);
+        var maxBytes = Math.Min(Math.Min(PartitionBytes, _bytesLeft), throttle?.Available() ?? int.MaxValue);
+        if (maxBytes == 0)
+        {
+            _unsettled.Add(entry);
+            return false;
+        }
+
+        var read = log.Read(from, view.EndOffset, maxBytes, atLeastOneBatch: true);
         using var records = read.Records;
         try
         {
@@ -236,6 +252,7 @@ public sealed class ReplicaSession(int replica, PartitionSet partitions, Action 
                     (said with { Length = records.Length }).Write(bytes.Span);
                     answer.Advance(size);
                     _bytesLeft -= size;
+                    throttle?.Spend(records.Length);
                     return true;
                 }
 
@@ -261,6 +278,8 @@ public sealed class ReplicaSession(int replica, PartitionSet partitions, Action 
         public Partition? Partition { get; set; }
 
         public ReplicaAnswer Told { get; set; }
+
+        public Offset SentWatermark { get; set; }
 
         public Offset UrgedStart { get; set; }
 

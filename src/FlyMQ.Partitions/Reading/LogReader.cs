@@ -19,10 +19,10 @@ internal sealed class LogReader(IPartitionLog log)
         _ => ErrorCode.None,
     };
 
-    public PartitionRead Read(ReadView view, in PartitionReadRequest request)
+    public PartitionRead Read(ReadView view, in PartitionReadRequest request, bool mayFollow = false)
     {
         var error = CheckLeader(view, request.CurrentLeaderEpoch);
-        if (error != ErrorCode.None)
+        if (error != ErrorCode.None && !(mayFollow && error == ErrorCode.NotLeaderOrFollower))
         {
             return new PartitionRead(error, NoOffset, NoOffset, NoOffset, null, null, [], false, NoOffset);
         }
@@ -65,7 +65,7 @@ internal sealed class LogReader(IPartitionLog log)
         {
             // A consumer that is told of an aborted transaction without its marker drops the producer's later ones too.
             read.Records?.Dispose();
-            return Read(view, request);
+            return Read(view, request, mayFollow);
         }
 
         return nothing with

@@ -15,7 +15,14 @@ public sealed record ReplicaAssignment(
     ImmutableArray<int> Replicas,
     ImmutableArray<int> Isr,
     ImmutableArray<int> Eligible
-);
+)
+{
+    /// <summary>The replicas that a move under way has added.</summary>
+    public ImmutableArray<int> Adding { get; init; } = [];
+
+    /// <summary>The most that <c>min.insync.replicas</c> can ask for.</summary>
+    public int ReplicationFactor => Replicas.Length - Adding.Length;
+}
 
 /// <summary>The ISR that a leader asks the controller for.</summary>
 /// <param name="BrokerEpochs">One for each member: that of its fetch if it is new, else −1 (KIP-903).</param>
@@ -29,4 +36,8 @@ public sealed record IsrProposal(
 /// <summary>How far a follower is behind, as its leader knows it.</summary>
 /// <param name="Records">The offsets that it has not reported as flushed; all of them before its first fetch.</param>
 /// <param name="Milliseconds">About the time since it last had all that the leader had.</param>
-public readonly record struct FollowerLag(int Replica, bool IsInSync, long Records, long Milliseconds);
+public readonly record struct FollowerLag(int Replica, bool IsInSync, long Records, long Milliseconds)
+{
+    /// <summary>A move under way has added the follower, so it is expected to be behind.</summary>
+    public bool IsAdding { get; init; }
+}

@@ -39,7 +39,7 @@ public enum FollowerState : byte
 
     Fetching,
 
-    /// <summary>The follower's disk is full. It wants the high watermark and the start offset, but no records.</summary>
+    /// <summary>The follower is full or throttled. It wants the high watermark and the start offset, but no records.</summary>
     Paused,
 
     /// <summary>The follower's log is of no use. It asks whether it may delete it.</summary>
@@ -63,6 +63,11 @@ public readonly record struct ReplicaPosition(
 {
     public const int Size = 69;
 
+    private const int ReadersBit = 0x80;
+
+    /// <summary>Consumers fetch from it, so it wants each high watermark at once. Never below metadata.version 34.</summary>
+    public bool HasReaders { get; init; }
+
     /// <summary>How far it has cleaned a compacted log.</summary>
     public Offset CleanUpTo { get; init; }
 
@@ -72,7 +77,7 @@ public readonly record struct ReplicaPosition(
     public static ReplicaPosition Read(ReadOnlySpan<byte> bytes) =>
         new(
             new TopicIdPartition(new Guid(bytes[..16]), BinaryPrimitives.ReadInt32LittleEndian(bytes[16..])),
-            (FollowerState)bytes[20],
+            (FollowerState)(bytes[20] & ~ReadersBit),
             new LeaderEpoch(BinaryPrimitives.ReadInt32LittleEndian(bytes[21..])),
             new Offset(BinaryPrimitives.ReadInt64LittleEndian(bytes[25..])),
             new Offset(BinaryPrimitives.ReadInt64LittleEndian(bytes[33..])),
@@ -80,6 +85,7 @@ public readonly record struct ReplicaPosition(
             new LeaderEpoch(BinaryPrimitives.ReadInt32LittleEndian(bytes[49..]))
         )
         {
+            HasReaders = (bytes[20] & ReadersBit) != 0,
             CleanUpTo = new Offset(BinaryPrimitives.ReadInt64LittleEndian(bytes[53..])),
             CleanGoal = new Offset(BinaryPrimitives.ReadInt64LittleEndian(bytes[61..])),
         };
@@ -89,7 +95,7 @@ public readonly record struct ReplicaPosition(
         var bytes = writer.GetSpan(Size);
         Id.TopicId.TryWriteBytes(bytes);
         BinaryPrimitives.WriteInt32LittleEndian(bytes[16..], Id.Partition);
-        bytes[20] = (byte)State;
+        bytes[20] = (byte)((int)State | (HasReaders ? ReadersBit : 0));
         BinaryPrimitives.WriteInt32LittleEndian(bytes[21..], LeaderEpoch.Value);
         BinaryPrimitives.WriteInt64LittleEndian(bytes[25..], Start.Value);
         BinaryPrimitives.WriteInt64LittleEndian(bytes[33..], Flushed.Value);

@@ -315,7 +315,6 @@ public sealed class AlterConfigsTests(TestBroker broker) : IClassFixture<TestBro
     [InlineData("sasl.login.refresh.buffer.seconds", "100", "No effect in FlyMQ.")]
     [InlineData("metric.reporters", "org.example.Reporter", "No effect in FlyMQ.")]
     [InlineData("log.cleaner.threads", "2", "No effect yet.")]
-    [InlineData("leader.replication.throttled.rate", "1000000", "No effect yet.")]
     public async Task A_key_for_a_part_that_only_Kafka_has_is_kept_and_shown_as_without_effect(string key, string value, string effect)
     {
         await using var client = await broker.ConnectAsync();

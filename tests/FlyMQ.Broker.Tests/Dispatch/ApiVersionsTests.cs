@@ -43,7 +43,7 @@ public sealed class ApiVersionsTests(TestBroker broker) : IClassFixture<TestBrok
                 ApiKey.CreateTopics, ApiKey.DeleteTopics, ApiKey.DeleteRecords, ApiKey.InitProducerId, ApiKey.OffsetForLeaderEpoch,
                 ApiKey.AddPartitionsToTxn, ApiKey.AddOffsetsToTxn, ApiKey.EndTxn, ApiKey.WriteTxnMarkers, ApiKey.TxnOffsetCommit, ApiKey.DescribeAcls,
                 ApiKey.CreateAcls, ApiKey.DeleteAcls, ApiKey.DescribeConfigs, ApiKey.AlterConfigs, ApiKey.DescribeLogDirs, ApiKey.SaslAuthenticate, ApiKey.CreatePartitions, ApiKey.CreateDelegationToken, ApiKey.RenewDelegationToken, ApiKey.ExpireDelegationToken, ApiKey.DescribeDelegationToken, ApiKey.DeleteGroups, ApiKey.ElectLeaders,
-                ApiKey.IncrementalAlterConfigs, ApiKey.ListPartitionReassignments, ApiKey.OffsetDelete, ApiKey.DescribeClientQuotas, ApiKey.AlterClientQuotas,
+                ApiKey.IncrementalAlterConfigs, ApiKey.AlterPartitionReassignments, ApiKey.ListPartitionReassignments, ApiKey.OffsetDelete, ApiKey.DescribeClientQuotas, ApiKey.AlterClientQuotas,
                 ApiKey.DescribeUserScramCredentials, ApiKey.AlterUserScramCredentials, ApiKey.DescribeQuorum, ApiKey.UpdateFeatures, ApiKey.DescribeCluster, ApiKey.DescribeProducers, ApiKey.UnregisterBroker,
                 ApiKey.DescribeTransactions, ApiKey.ListTransactions, ApiKey.ConsumerGroupHeartbeat, ApiKey.GetTelemetrySubscriptions,
                 ApiKey.PushTelemetry, ApiKey.ListConfigResources, ApiKey.DescribeTopicPartitions, ApiKey.AddRaftVoter, ApiKey.RemoveRaftVoter,

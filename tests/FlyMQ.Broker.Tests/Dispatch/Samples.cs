@@ -319,6 +319,9 @@ internal static class Samples
         [ApiKey.UnregisterBroker] = Of<UnregisterBrokerRequest, UnregisterBrokerResponse>(
             (_, _) => new UnregisterBrokerRequest { BrokerId = 99 },
             (response, _, _) => Assert.Equal(ErrorCode.BrokerIdNotRegistered, response.ErrorCode)),
+        [ApiKey.AlterPartitionReassignments] = Of<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(
+            (_, _) => new AlterPartitionReassignmentsRequest { Topics = [new() { Name = SampleBroker.Topic, Partitions = [new()] }] },
+            (response, _, _) => Assert.Equal(ErrorCode.NoReassignmentInProgress, Assert.Single(Assert.Single(response.Responses).Partitions).ErrorCode)),
         [ApiKey.ListPartitionReassignments] = Of<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>((_, _) => new ListPartitionReassignmentsRequest(), (response, _, _) => Assert.Empty(response.Topics)),
         [ApiKey.DescribeClientQuotas] = Of<DescribeClientQuotasRequest, DescribeClientQuotasResponse>((_, _) => new DescribeClientQuotasRequest(), (response, _, _) => Assert.Empty(response.Entries!)),
         [ApiKey.AlterClientQuotas] = Of<AlterClientQuotasRequest, AlterClientQuotasResponse>(

@@ -36,6 +36,7 @@ public sealed class EncodingTests
         new DeleteAcls(A, [Rule]),
         new KeepAuditHead(A, 7, 300, "ab"),
         new AlterClientQuotas(A, [new QuotaChange(new QuotaEntity("anna", QuotaEntity.Default, null), [("producer_byte_rate", 1.5), ("consumer_byte_rate", null)])]),
+        new ReassignPartitions(A, true, [new Reassignment(new TopicIdPartition(B, 1), [7, 8]), new Reassignment(new TopicIdPartition(B, 2), null)]),
         new WithdrawReplicas(A, 7, ReplicaTrouble.Lost, [new TopicIdPartition(B, 1)]),
     ];
 
@@ -60,6 +61,7 @@ public sealed class EncodingTests
         ["DeleteAcls"] = "0113000000150100112233445566778899aabbccddeeff0019000000011400000004076f72646572730807557365723a61022a0804",
         ["KeepAuditHead"] = "01130000001e0100112233445566778899aabbccddeeff00060000000ed804036162",
         ["AlterClientQuotas"] = "0113000000280100112233445566778899aabbccddeeff004d000000014800000005616e6e610100021c0000001370726f64756365725f627974655f7261746501000000000000f83f1c00000013636f6e73756d65725f627974655f72617465000000000000000000",
+        ["ReassignPartitions"] = "0113000000100100112233445566778899aabbccddeeff0032000000010215000000ffeeddccbbaa998877665544332211000201020e1013000000ffeeddccbbaa99887766554433221100040000",
         ["WithdrawReplicas"] = "01130000000f0100112233445566778899aabbccddeeff00180000000e040111000000ffeeddccbbaa9988776655443322110002",
     };
 

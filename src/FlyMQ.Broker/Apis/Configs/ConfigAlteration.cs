@@ -201,7 +201,7 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
         var changed = change.Entries.Select(e => e.Key).ToHashSet(StringComparer.Ordinal);
         var problem = table.Problem(after.Where(kv => changed.Contains(kv.Key)))
             ?? (resource.Type == ConfigResourceType.Topic && image.TopicOrNull(resource.Name) is { } topic
-                ? InternalTopics.Problem(resource.Name, after, image.ConfigsOf(resource), topic.Partitions[0].Replicas.Length)
+                ? InternalTopics.Problem(resource.Name, after, image.ConfigsOf(resource), topic.Partitions[0].Target.Length)
                 : null);
         return problem is null ? (error, message) : (WrongValue(resource.Type), problem);
     }

@@ -12,7 +12,7 @@ namespace FlyMQ.Broker.Apis.Data;
 /// Handles Fetch: returns records of the requested partitions. The handler waits until <c>min_bytes</c> are available or <c>max_wait_ms</c> have passed.
 /// The first batch is sent even if it is larger than <c>max_bytes</c> or <c>partition_max_bytes</c> (KIP-74).
 /// <see cref="FetchRound"/> checks the client's permissions and does the reads.
-/// Supports sessions (KIP-227), leader epochs (KIP-320, KIP-595) and topic ids (KIP-516).
+/// Supports sessions (KIP-227), leader epochs (KIP-320, KIP-595), fetching from followers (KIP-392) and topic ids (KIP-516).
 /// </summary>
 internal sealed class FetchHandler(FetchServices services, FetchSessions sessions, RequestTracing? tracing)
     : IApiHandler<FetchRequest, FetchResponse>
@@ -39,11 +39,12 @@ internal sealed class FetchHandler(FetchServices services, FetchSessions session
 
     // A fetch can wait a long time, and its request stays in memory meanwhile. To save memory, clear the request's lists and strings.
     // This is safe: sessions.Enter() has already taken what the fetch needs.
-    private static void ClearLargeFields(FetchRequest request)
+    private void ClearLargeFields(FetchRequest request)
     {
         request.Topics = [];
         request.ForgottenTopicsData = [];
-        request.RackId = "";
+        // The name of a known rack is shared with the metadata.
+        request.RackId = services.Racks?.RackOf(request.RackId)?.Name ?? "";
         request.ClusterId = null;
     }
 

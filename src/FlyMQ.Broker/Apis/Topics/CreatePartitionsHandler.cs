@@ -132,7 +132,7 @@ internal sealed class CreatePartitionsHandler(IMetadataQuorum metadata, AuditedC
             return (null, ErrorCode.PolicyViolation, $"Cannot add {added} partitions to {asked.Name}: one request may add at most {CreateTopicsHandler.MaxPartitions} to all its topics together.");
         }
 
-        var replicationFactor = topic.Partitions[0].Replicas.Length;
+        var replicationFactor = topic.Partitions[0].Target.Length;
         if (asked.Assignments is not { } told)
         {
             return ReplicaPlacement.Place(image, image.PartitionCount, added, replicationFactor) is { } placed

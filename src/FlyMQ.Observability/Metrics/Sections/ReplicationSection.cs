@@ -105,7 +105,7 @@ internal sealed class ReplicationSection(int nodeId, IMetadataQuorum metadata, P
             followers[lag.Replica] = new Follower(
                 sum.Records + lag.Records,
                 Math.Max(sum.Milliseconds, lag.Records == 0 ? 0 : lag.Milliseconds),
-                sum.OutOfSync + (lag.IsInSync ? 0 : 1)
+                sum.OutOfSync + (lag.IsInSync || lag.IsAdding ? 0 : 1)
             );
         }
 

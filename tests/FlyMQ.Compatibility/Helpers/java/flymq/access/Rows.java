@@ -16,6 +16,7 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.AlterClientQuotasRequestData;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
+import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.CreateAclsRequestData;
@@ -188,6 +189,8 @@ final class Rows {
         table.row("DescribeLogDirs", 4, DescribeLogDirsRequestData::new, describe);
         table.row("DescribeQuorum", 2, () -> new DescribeQuorumRequestData().setTopics(List.of(
             new DescribeQuorumRequestData.TopicData().setTopicName("unknown").setPartitions(List.of(new DescribeQuorumRequestData.PartitionData())))), describe);
+        table.row("AlterPartitionReassignments", 1, () -> new AlterPartitionReassignmentsRequestData().setTopics(NAMES.stream().map(name -> new AlterPartitionReassignmentsRequestData.ReassignableTopic()
+            .setName(name).setPartitions(List.of(new AlterPartitionReassignmentsRequestData.ReassignablePartition()))).toList()), alter);
         table.row("ListPartitionReassignments", 0, () -> new ListPartitionReassignmentsRequestData().setTopics(null), describe);
         table.row("UnregisterBroker", 0, () -> new UnregisterBrokerRequestData().setBrokerId(77), alter);
         table.row("UpdateFeatures", 2, () -> new UpdateFeaturesRequestData().setValidateOnly(true), alter);
