@@ -31,6 +31,7 @@ public class CodecTests
             )
             {
                 CleanUpTo = AnyOffset(),
+                HasReaders = _chance.Chance(0.5),
                 CleanGoal = AnyOffset(),
             };
             var answer = new ReplicaAnswer(
@@ -92,6 +93,18 @@ public class CodecTests
             (scene.Registration(2).DirectoryId, 2),
             (image.Brokers[2].DirectoryId, image.Brokers[2].MinInSyncReplicas)
         );
+    }
+
+    [Fact]
+    public void An_image_keeps_a_move_under_way()
+    {
+        var scene = new MetadataScene(2, 2, 1);
+        scene.Move(1, 3);
+
+        var state = ImageCodec.Decode(ImageCodec.Encode(scene.Image).Span).PartitionOrNull(MetadataScene.Id)!;
+
+        Assert.Equal("leader 2, isr [1 2], incomplete [3], adding [3], removing [2]", Describe.Partition(state));
+        Assert.Equal<int>([2, 1], state.FormerOrder);
     }
 
     private static byte[] Written(Action<IBufferWriter<byte>> write)

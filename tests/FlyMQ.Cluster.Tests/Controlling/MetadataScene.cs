@@ -59,6 +59,10 @@ internal sealed class MetadataScene
     public string Withdraw(int broker, ReplicaTrouble trouble) =>
         Apply(new WithdrawReplicas(Guid.NewGuid(), broker, trouble, [Id]));
 
+    /// <param name="target">Empty to cancel.</param>
+    public string Move(params ImmutableArray<int> target) =>
+        Apply(new ReassignPartitions(Guid.NewGuid(), true, [new(Id, target.IsEmpty ? null : target)]));
+
     public string Elect(bool unclean) => Apply(new ElectLeaders(Guid.NewGuid(), unclean, [Id]));
 
     /// <summary>The leader's request for an ISR, with the epochs of this moment.</summary>

@@ -7,6 +7,9 @@ namespace FlyMQ.Cluster.Tests.Model;
 /// </summary>
 internal sealed record ClusterSettings
 {
+    /// <summary>The topic begins on the first three.</summary>
+    public int Nodes { get; init; } = 3;
+
     public int Partitions { get; init; } = 1;
 
     public int SegmentBytes { get; init; } = 500;

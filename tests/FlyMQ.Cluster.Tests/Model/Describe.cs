@@ -15,7 +15,9 @@ internal static class Describe
     public static string Partition(PartitionImage partition) =>
         $"leader {(partition.HasLeader ? partition.Leader : "none")}, isr {Ids(partition.Isr)}"
         + (partition.Eligible.IsEmpty ? "" : $", eligible {Ids(partition.Eligible)}")
-        + (partition.Incomplete.IsEmpty ? "" : $", incomplete {Ids(partition.Incomplete)}");
+        + (partition.Incomplete.IsEmpty ? "" : $", incomplete {Ids(partition.Incomplete)}")
+        + (partition.Adding.IsEmpty ? "" : $", adding {Ids(partition.Adding)}")
+        + (partition.Removing.IsEmpty ? "" : $", removing {Ids(partition.Removing)}");
 
     public static string Command(MetadataCommand command) =>
         command switch

@@ -27,4 +27,9 @@ internal enum Happening
     ReplacedProcessEnds,
     NewController,
     StoreFailure,
+    FollowerRead,
+    MoveCompleted,
+    MoveCancelled,
+    LeaderMovedAway,
+    MovedLogDeleted,
 }

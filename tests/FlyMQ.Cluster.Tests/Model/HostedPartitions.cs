@@ -1,4 +1,6 @@
+using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
+using FlyMQ.Metadata.Configs;
 using FlyMQ.Partitions;
 using FlyMQ.Partitions.Replication;
 using FlyMQ.Records;
@@ -15,6 +17,8 @@ internal sealed class HostedPartitions(BrokerProcess process)
 
     private readonly World _world = process.World;
     private readonly HashSet<int> _underWay = [];
+    private readonly ThrottledReplicas _throttled = new(process.Configs, process.Clock);
+    private TopicConfig? _config;
     private TopicImage? _topic;
     private PartitionRules _rules = new();
 
@@ -46,12 +50,24 @@ internal sealed class HostedPartitions(BrokerProcess process)
 
             _world.Count(Happening.Discard);
             _world.Tell($"Node {process.Machine} discards partition {index}.");
+            Discard(index);
+        });
+
+    private void Discard(int index)
+    {
+        if (Open[index] is { } partition)
+        {
             Open[index] = null;
             Partitions.Remove(partition);
             process.Fetches.OnAssigned(partition, PartitionImage.NoLeader);
             partition.Close();
-            ChangeFiles(index, () => Store.DiscardAsync([partition.Id]).Done());
-        });
+        }
+
+        if (Store.Failure is null)
+        {
+            ChangeFiles(index, () => Store.DiscardAsync([SimulatedCluster.IdOf(index)]).Done());
+        }
+    }
 
     private IEnumerable<Wait> Follow()
     {
@@ -72,7 +88,9 @@ internal sealed class HostedPartitions(BrokerProcess process)
             return;
         }
 
-        _rules = _rules with { MinInSyncReplicas = process.Configs.TopicConfig(image, _topic).MinInsyncReplicas };
+        _throttled.SetRates(image);
+        _config = process.Configs.TopicConfig(image, _topic);
+        _rules = _rules with { MinInSyncReplicas = _config.MinInsyncReplicas };
         foreach (var partition in Open)
         {
             partition?.Rules = _rules;
@@ -89,9 +107,22 @@ internal sealed class HostedPartitions(BrokerProcess process)
         foreach (var index in Enumerable.Range(0, Open.Length).Where(index => !_underWay.Contains(index)))
         {
             var id = SimulatedCluster.IdOf(index);
+            var state = _topic!.Partitions[index];
+            if (!state.Replicas.Contains(process.Machine))
+            {
+                if (Store.Find(id) is { } left)
+                {
+                    Assert.True(MovedLogs.HasLeft(left, state, process.Machine), "A moved log would stay on the disk.");
+                    _world.Count(Happening.MovedLogDeleted);
+                    Discard(index);
+                }
+
+                continue;
+            }
+
             if (Store.Find(id) is { } log)
             {
-                Assign(Open[index] ??= OpenOn(log), _topic!.Partitions[index]);
+                Assign(Open[index] ??= OpenOn(log), state);
                 continue;
             }
 
@@ -158,7 +189,25 @@ internal sealed class HostedPartitions(BrokerProcess process)
             state.Replicas,
             state.Isr,
             state.Eligible
-        );
+        )
+        {
+            Adding = state.Adding,
+        };
+        _throttled.Configure(partition, _config!);
+        if (state.Replicas.Length == 1 && !partition.IsReplicated)
+        {
+            if (state.Leader != process.Machine)
+            {
+                partition.Resign(state.LeaderEpoch);
+            }
+            else if (!partition.Lead(state.LeaderEpoch))
+            {
+                process.After(RetryMs, Update);
+            }
+
+            return;
+        }
+
         if (!partition.Assign(assignment))
         {
             process.After(RetryMs, Update);

@@ -45,7 +45,7 @@ internal sealed class Invariants(SimulatedCluster cluster)
     {
         foreach (var process in cluster.Processes)
         {
-            foreach (var ledger in cluster.Ledgers)
+            foreach (var ledger in cluster.Ledgers.Where(ledger => cluster.Hosts(process, ledger)))
             {
                 var partition = process.Local.Open[ledger.Partition]!;
                 var log = (SlowLog)partition.Log;
@@ -91,6 +91,7 @@ internal sealed class Invariants(SimulatedCluster cluster)
                 !state.HasLeader || cluster.Quorum.Image.Brokers[state.Leader].IsActive,
                 "A fenced broker leads."
             );
+            Assert.Empty(state.Isr.Union(state.Eligible).Union(state.Incomplete).Except(state.Replicas));
             Assert.Empty(state.Isr.Intersect(state.Eligible));
             Assert.Empty(state.Isr.Union(state.Eligible).Intersect(state.Incomplete));
             if (was?.Partitions[index] is { } former && !ReferenceEquals(former, state))
@@ -127,6 +128,9 @@ internal sealed class Invariants(SimulatedCluster cluster)
     {
         Happening? happening = command switch
         {
+            _ when former.HasLeader && !state.Replicas.Contains(former.Leader) => Happening.LeaderMovedAway,
+            ReassignPartitions { Partitions: [{ Target: null }] } => Happening.MoveCancelled,
+            _ when former.IsMoving && !state.IsMoving => Happening.MoveCompleted,
             _ when former.Eligible.Contains(state.Leader) => Happening.ElectionFromEligible,
             ElectLeaders { Unclean: false } => Happening.PreferredElection,
             AlterPartition when state.Isr.Length < former.Isr.Length => Happening.IsrShrink,

@@ -8,7 +8,7 @@ internal sealed class Network(World world)
     /// <summary>The machine of all clients.</summary>
     public const int Clients = 0;
 
-    private const int Machines = 4;
+    private const int Machines = 5;
 
     private readonly Traffic[] _cut = new Traffic[Machines * Machines];
     private readonly List<Action> _held = [];

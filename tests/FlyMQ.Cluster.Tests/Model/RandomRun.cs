@@ -10,15 +10,20 @@ internal sealed class RandomRun
 
     private readonly SimulatedCluster _cluster;
     private readonly ConfigResource _configured;
+
+    // The fewest replicas that a move asks for; null in a run without moves.
+    private readonly int? _leastReplicas;
     private int _minInSync = 2;
     private bool _hasEnded;
 
     public RandomRun(int seed, List<string> story, PlantedFault fault = PlantedFault.None, bool checksElectable = true)
     {
         World = new World(seed, story);
+        _leastReplicas = seed % 2 == 1 && fault == PlantedFault.None ? World.Any(1, 2, 3) : null;
         var usual = new ClusterSettings();
         var settings = usual with
         {
+            Nodes = _leastReplicas is null ? 3 : 4,
             Partitions = World.Any(1, 2, 2),
             SegmentBytes = World.Any(700, 2000, 5000),
             MaxLagMs = World.Any(500, 1500, 4000),
@@ -50,6 +55,12 @@ internal sealed class RandomRun
         Repeat(longestCalmMs, Strike);
         Repeat(200, () => AtAnyNode((process, ledger) => process.After(0, () => Readers.Read(process, ledger))));
         Repeat(World.Any(500, 1500, 100_000), () => AtAnyNode(Delete));
+        if (_leastReplicas is { } least)
+        {
+            _cluster.Throttle(World.Any("leader", "follower"), World.Any(20_000, 1_000_000));
+            Repeat(World.Any(400, 1500, 4000), () => Move(least));
+        }
+
         // A producer that begins in the midst of it is unknown to all replicas.
         World.After(World.Random.Next(FaultyMs - 1000), () =>
             _cluster.Producers.Add(new Producer(_cluster, World.Any(_cluster.Ledgers), id: 30, acks: -1))
@@ -80,6 +91,18 @@ internal sealed class RandomRun
     {
         var before = Math.Max(0, ledger.KeptFrom(out _).Value - World.Any(0, 1, 2, 10));
         process.Start(Readers.Delete(process, ledger, new Offset(before)));
+    }
+
+    // A cancellation may leave one replica in sync, and the cluster may not know yet that it has lost records.
+    private void Move(int leastReplicas)
+    {
+        if (!_cluster.Nodes.Any(node => node.IsHarmed))
+        {
+            int[] ids = [.. _cluster.Nodes.Select(node => node.Id)];
+            World.Random.Shuffle(ids);
+            var count = World.Chance(0.2) ? 0 : World.Random.Next(leastReplicas, 4);
+            _cluster.Move(World.Any(_cluster.Ledgers).Partition, [.. ids.Take(count)]);
+        }
     }
 
     private void Strike()
@@ -155,7 +178,7 @@ internal sealed class RandomRun
     private void Harm(Node node, int lastsMs)
     {
         var hasOthers = _cluster.Quorum.Topic!.Partitions.All(p => p.Isr.Union(p.Eligible).Any(id => id != node.Id));
-        if (!hasOthers || _minInSync < 2 || _cluster.Nodes.Any(each => each.IsHarmed))
+        if (!hasOthers || _minInSync < 2 || _leastReplicas == 1 || _cluster.Nodes.Any(each => each.IsHarmed))
         {
             return;
         }

@@ -4,7 +4,7 @@ using FlyMQ.Records;
 
 namespace FlyMQ.Cluster.Tests.Model;
 
-/// <summary>What consumers and administrators ask of a node that takes itself for a partition's leader.</summary>
+/// <summary>What consumers and administrators ask of a node.</summary>
 internal static class Readers
 {
     /// <summary>Reads from any offset that the node offers, and asks for the latest one.</summary>
@@ -12,6 +12,7 @@ internal static class Readers
     {
         if (process.Local.Open[ledger.Partition] is not { View: { IsLeader: true } view } partition)
         {
+            ReadFollower(process, ledger);
             return;
         }
 
@@ -89,5 +90,18 @@ internal static class Readers
         }
 
         answer?.Invoke(error);
+    }
+
+    private static void ReadFollower(BrokerProcess process, Ledger ledger)
+    {
+        var from = Offset.Max(Offset.Zero, ledger.End - 10);
+        var request = new PartitionReadRequest(from, 1000, true, false, LeaderEpoch.None, LeaderEpoch.None);
+        var read = process.Local.Open[ledger.Partition]?.ReadAnyReplica(request);
+        Assert.True(read?.Error is null or ErrorCode.None or ErrorCode.NotLeaderOrFollower, $"{read?.Error}");
+        if (read?.Records is { } records)
+        {
+            process.World.Count(Happening.FollowerRead);
+            process.Cluster.Invariants.Show(process, ledger, records, from);
+        }
     }
 }

@@ -2,12 +2,13 @@ using System.Collections.Immutable;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Partitions.Replication;
+using FlyMQ.Protocol;
 using FlyMQ.Records;
 
 namespace FlyMQ.Cluster.Tests.Model;
 
 /// <summary>
-/// Three nodes with one topic, their network and their quorum, and the ledgers that they are held to.
+/// Nodes with one topic, their network and their quorum, and the ledgers that they are held to.
 /// </summary>
 internal sealed class SimulatedCluster
 {
@@ -22,7 +23,7 @@ internal sealed class SimulatedCluster
         (World, Settings, Network) = (world, settings, new Network(world));
         (Quorum, Invariants) = (new Quorum(this), new Invariants(this));
         Ledgers = [.. Enumerable.Range(0, settings.Partitions).Select(index => new Ledger(world, index))];
-        Nodes = [new Node(this, 1), new Node(this, 2), new Node(this, 3)];
+        Nodes = [.. Enumerable.Range(1, settings.Nodes).Select(id => new Node(this, id))];
         Array.ForEach(Nodes, node => node.Start());
         Quorum.Tick();
         Assert.True(
@@ -76,13 +77,17 @@ internal sealed class SimulatedCluster
     private bool IsWhole =>
         Processes.Count == Nodes.Length
         && Producers.TrueForAll(producer => producer.IsIdle)
-        && Quorum.Topic!.Partitions.All(p => p is { HasLeader: true, Isr.Length: 3, Eligible: [], Incomplete: [] })
+        && Quorum.Topic!.Partitions.All(p =>
+            p is { HasLeader: true, IsMoving: false, IsUnderReplicated: false, Eligible: [], Incomplete: [] }
+        )
         && Processes.TrueForAll(p => p.Serves && !p.IsLeaving && p.Local.Version == Quorum.Image.Version)
         && Processes.TrueForAll(p =>
             Array.TrueForAll(Ledgers, l =>
-                p.Local.Open[l.Partition] is { Log.FenceReason: null, View: var view }
-                && view.HighWatermark == view.EndOffset
-                && view.EndOffset == LeaderOf(l).Process.Local.Open[l.Partition]?.View.EndOffset
+                !Hosts(p, l)
+                    ? p.Logs.Store.Find(IdOf(l.Partition)) is null
+                    : p.Local.Open[l.Partition] is { Log.FenceReason: null, View: var view }
+                        && view.HighWatermark == view.EndOffset
+                        && view.EndOffset == LeaderOf(l).Process.Local.Open[l.Partition]?.View.EndOffset
             )
         );
 
@@ -90,9 +95,29 @@ internal sealed class SimulatedCluster
 
     public Node LeaderOf(Ledger ledger) => Nodes[Quorum.Topic!.Partitions[ledger.Partition].Leader - 1];
 
-    public void SetMinInSync(ConfigResource resource, int replicas)
+    public bool Hosts(BrokerProcess process, Ledger ledger) =>
+        Quorum.Topic!.Partitions[ledger.Partition].Replicas.Contains(process.Machine);
+
+    /// <param name="target">Empty to cancel.</param>
+    public ErrorCode Move(int partition, params ImmutableArray<int> target) =>
+        Quorum
+            .Commit(new ReassignPartitions(World.NewId(), true, [new(IdOf(partition), target.IsEmpty ? null : target)]))
+            .OutcomeOf(0)
+            .Error;
+
+    /// <param name="side">"leader" or "follower".</param>
+    public void Throttle(string side, int bytesPerSecond, string replicas = "*")
     {
-        var entry = new ConfigEntryChange("min.insync.replicas", ConfigOperation.Set, $"{replicas}");
+        Set(ConfigResource.AllBrokers, $"{side}.replication.throttled.rate", $"{bytesPerSecond}");
+        Set(ConfigResource.Topic(TopicName), $"{side}.replication.throttled.replicas", replicas);
+    }
+
+    public void SetMinInSync(ConfigResource resource, int replicas) =>
+        Set(resource, "min.insync.replicas", $"{replicas}");
+
+    public void Set(ConfigResource resource, string key, string value)
+    {
+        var entry = new ConfigEntryChange(key, ConfigOperation.Set, value);
         Quorum.Commit(new AlterConfigs(World.NewId(), [new ConfigChange(resource, ReplaceAll: false, [entry])]));
     }
 
