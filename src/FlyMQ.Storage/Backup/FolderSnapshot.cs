@@ -102,6 +102,7 @@ public sealed class FolderSnapshot
 
         PinNewLogs();
         Pin("metadata", isInMemory: _ => true);
+        Pin(Path.Combine("metadata", "log"), isInMemory: _ => true);
         Pin("audit", isInMemory: _ => false);
     }
 
