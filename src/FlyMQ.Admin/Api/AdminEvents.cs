@@ -37,4 +37,7 @@ internal sealed partial class AdminEvents(ILogger logger)
 
     [LoggerMessage(7621, LogLevel.Warning, "The history of traffic and lag lacks a sample.")]
     public partial void NotSampled(Exception exception);
+
+    [LoggerMessage(7622, LogLevel.Information, "Deleting the throttle of moves that are over: {Outcome}")]
+    public partial void ThrottleSwept(string outcome);
 }

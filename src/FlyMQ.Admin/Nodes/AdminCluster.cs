@@ -1,6 +1,8 @@
 using System.Buffers;
+using System.Collections.Concurrent;
 using System.Text.Json;
 using FlyMQ.Admin.Api;
+using FlyMQ.Admin.Balancing;
 using FlyMQ.Broker;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Metadata.Nodes;
@@ -22,7 +24,8 @@ internal sealed class AdminCluster : IAsyncDisposable
     private readonly History _history;
     private readonly NodeReporter _reporter;
     private readonly AdminEvents _events;
-    private readonly Dictionary<int, NodeConnections> _peers = [];
+    private readonly ConcurrentDictionary<int, NodeConnections> _peers = [];
+    private readonly ThrottleSweeper? _sweeper;
 
     /// <param name="trail">Null without an audit trail.</param>
     public AdminCluster(AdminBackend backend, BrokerWatch watch, TrailChecker? trail, AdminEvents events)
@@ -32,12 +35,10 @@ internal sealed class AdminCluster : IAsyncDisposable
         _reporter = new NodeReporter(backend, watch, _history, trail);
         if (backend.Parts.Nodes is { } nodes)
         {
-            _peers = nodes.Peers.ToDictionary(node => node, node => new NodeConnections(nodes, node));
+            _sweeper = new ThrottleSweeper(backend.Parts.Metadata, NodeId, backend.Parts.Time, events);
             nodes.Serve(NodeApi.AdminRequest, new ForwardedRequests(backend).HandleAsync);
             nodes.Serve(NodeApi.AdminReport, HandleReportAsync);
         }
-
-        Nodes = [.. _peers.Keys.Append(NodeId).Order()];
     }
 
     public AdminBackend Backend { get; }
@@ -46,8 +47,8 @@ internal sealed class AdminCluster : IAsyncDisposable
 
     public int NodeId => Backend.Parts.NodeId;
 
-    /// <summary>The ids of all nodes, in order.</summary>
-    public IReadOnlyList<int> Nodes { get; }
+    /// <summary>The ids of all nodes, in order. Nodes come and go.</summary>
+    public IReadOnlyList<int> Nodes => [.. (Backend.Parts.Nodes?.Peers ?? []).Append(NodeId).Order()];
 
     /// <inheritdoc cref="AdminBackend.ServeAsync"/>
     /// <exception cref="IOException">The node did not answer. It may have acted on the request.</exception>
@@ -59,7 +60,7 @@ internal sealed class AdminCluster : IAsyncDisposable
     ) =>
         node == NodeId
             ? Backend.ServeAsync(caller, request, aborted)
-            : _peers[node].AskAsync(NodeApi.AdminRequest, ForwardedRequests.Encode(caller, request), aborted);
+            : PeerOf(node).AskAsync(NodeApi.AdminRequest, ForwardedRequests.Encode(caller, request), aborted);
 
     public Task<(List<NodeReport> Answers, List<int> Missing)> ReportsAsync(
         ReportRequest request,
@@ -74,7 +75,7 @@ internal sealed class AdminCluster : IAsyncDisposable
                 }
 
                 var bytes = JsonSerializer.SerializeToUtf8Bytes(request, NodeJson.Default.ReportRequest);
-                var answer = await _peers[node].AskAsync(NodeApi.AdminReport, bytes, bound);
+                var answer = await PeerOf(node).AskAsync(NodeApi.AdminReport, bytes, bound);
                 return JsonSerializer.Deserialize(answer, NodeJson.Default.NodeReport)!;
             },
             aborted,
@@ -89,8 +90,9 @@ internal sealed class AdminCluster : IAsyncDisposable
     )
         where T : class
     {
-        var answers = await Task.WhenAll(Nodes.Select(TryAsync));
-        return ([.. answers.OfType<T>()], [.. Nodes.Where((_, i) => answers[i] is null)]);
+        var asked = Nodes;
+        var answers = await Task.WhenAll(asked.Select(TryAsync));
+        return ([.. answers.OfType<T>()], [.. asked.Where((_, i) => answers[i] is null)]);
 
         async Task<T?> TryAsync(int node)
         {
@@ -116,6 +118,7 @@ internal sealed class AdminCluster : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        await (_sweeper?.DisposeAsync() ?? ValueTask.CompletedTask);
         await _history.DisposeAsync();
         await Backend.DisposeAsync();
         foreach (var peer in _peers.Values)
@@ -123,6 +126,9 @@ internal sealed class AdminCluster : IAsyncDisposable
             peer.Dispose();
         }
     }
+
+    private NodeConnections PeerOf(int node) =>
+        _peers.GetOrAdd(node, id => new NodeConnections(Backend.Parts.Nodes!, id));
 
     private bool IsFenced(int node) => Backend.Parts.Metadata.Image.BrokerOrNull(node) is not { Fenced: false };
 

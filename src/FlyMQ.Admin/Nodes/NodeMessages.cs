@@ -34,6 +34,7 @@ internal sealed record NodeReport(
     TrailCheck? Trail = null
 );
 
+/// <param name="MinFreeBytes">With less free disk space the node refuses records.</param>
 internal sealed record NodeStatus(
     string Version,
     double UptimeSeconds,
@@ -41,7 +42,8 @@ internal sealed record NodeStatus(
     long MemoryBytes,
     int Connections,
     DiskInfo Disk,
-    IReadOnlyList<HealthProblem> Problems
+    IReadOnlyList<HealthProblem> Problems,
+    long MinFreeBytes = 0
 );
 
 /// <summary>A node's traffic during one step, per second.</summary>

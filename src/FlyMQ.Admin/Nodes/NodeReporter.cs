@@ -5,6 +5,7 @@ using FlyMQ.Broker.Lag;
 using FlyMQ.Client.Admin;
 using FlyMQ.Observability.Health;
 using FlyMQ.Observability.Process;
+using FlyMQ.Storage;
 
 namespace FlyMQ.Admin.Nodes;
 
@@ -43,7 +44,8 @@ internal sealed class NodeReporter(AdminBackend backend, BrokerWatch watch, Hist
             [
                 .. watch.Judge?.Invoke().Problems.Select(p => new HealthProblem(Node, p.Reason, p.Message, p.Severe))
                     ?? [],
-            ]
+            ],
+            (parts.Logs as LogStore)?.FreeBytesNeeded ?? 0
         );
     }
 

@@ -12,6 +12,8 @@ internal static class AllRoutes
         RouteGroupBuilder Area(string tag) => routes.MapGroup(AdminPaths.Root).WithTags(tag);
 
         ClusterRoutes.Map(Area("Cluster"));
+        MoveRoutes.Map(Area("Cluster"));
+        NodeRoutes.Map(Area("Cluster"));
         TopicRoutes.Map(Area("Topics"));
         ConfigRoutes.Map(Area("Configurations"));
         RecordRoutes.Map(Area("Records"));

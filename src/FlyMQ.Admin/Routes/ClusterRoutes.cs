@@ -102,10 +102,7 @@ internal static class ClusterRoutes
     {
         var (image, metadata) = (call.Image, call.Parts.Metadata);
         var partitions = image.Topics.Values.SelectMany(t => t.Partitions).ToList();
-        var (offline, behind) = (
-            partitions.Count(p => !p.HasLeader),
-            partitions.Count(p => p.Isr.Length < p.Replicas.Length)
-        );
+        var (offline, behind) = (partitions.Count(p => !p.HasLeader), partitions.Count(p => p.IsUnderReplicated));
         var nodes = call
             .Cluster.Nodes.Select(id => Describe(call, id, statuses.GetValueOrDefault(id), partitions))
             .ToList();
@@ -155,7 +152,9 @@ internal static class ClusterRoutes
             behind,
             offline,
             nodes,
-            problems
+            problems,
+            MetadataVersions.Of(image),
+            MetadataVersions.Latest
         );
     }
 

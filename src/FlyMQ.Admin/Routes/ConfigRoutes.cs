@@ -3,7 +3,6 @@ using FlyMQ.Client.Admin;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Configs;
-using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Configs;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
@@ -32,14 +31,11 @@ internal static class ConfigRoutes
     internal static async Task<Page<ConfigInfo>> OfTopicAsync(AdminCall call) =>
         await DescribeAsync(call, ConfigResourceType.Topic, (await call.TopicAsync()).Name, node: null);
 
-    internal static Task<Page<ConfigInfo>> OfNodeAsync(AdminCall call) =>
-        int.TryParse(call.Name("node"), out var node) && call.Cluster.Nodes.Contains(node)
-            ? DescribeAsync(call, ConfigResourceType.Broker, $"{node}", node)
-            : throw ApiException.Of(
-                ErrorCode.BrokerIdNotRegistered,
-                "",
-                $"There is no node {call.Name("node")}. There is: {string.Join(", ", call.Cluster.Nodes)}"
-            );
+    internal static Task<Page<ConfigInfo>> OfNodeAsync(AdminCall call)
+    {
+        var node = NodeRoutes.IdOf(call.Name("node"), call.Cluster.Nodes);
+        return DescribeAsync(call, ConfigResourceType.Broker, $"{node}", node);
+    }
 
     internal static async Task<ChangeResult> ChangeAsync(AdminCall call, ChangeConfigs body)
     {

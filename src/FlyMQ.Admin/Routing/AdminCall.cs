@@ -157,18 +157,28 @@ internal sealed class AdminCall(
     }
 
     /// <summary>Waits until this node knows the changes that were just made through another one.</summary>
-    public async Task CatchUpAsync()
+    /// <remarks>Without a quorum the node answers with what it knows.</remarks>
+    public Task CatchUpAsync() => Parts.Metadata.LeaderId is null ? Task.CompletedTask : TryCatchUpAsync(seconds: 1);
+
+    /// <returns>False if the quorum has not answered in time.</returns>
+    public async Task<bool> TryCatchUpAsync(int seconds = 5)
     {
-        if (cluster.Nodes.Count > 1 && Parts.Metadata.LeaderId is not null)
+        if (cluster.Nodes.Count == 1)
         {
-            // Without a quorum the node answers with what it knows.
-            using var bound = new CancellationTokenSource(TimeSpan.FromSeconds(1));
-            await Parts
-                .Metadata.ReadBarrierAsync(bound.Token)
-                .AsTask()
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+            return true;
         }
+
+        using var bound = new CancellationTokenSource(TimeSpan.FromSeconds(seconds));
+        var barrier = Parts.Metadata.ReadBarrierAsync(bound.Token).AsTask();
+        await barrier.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        return barrier.IsCompletedSuccessfully;
     }
+
+    /// <summary>The image, for a decision that must not rest on an old one.</summary>
+    public async Task<ClusterImage> CurrentImageAsync() =>
+        await TryCatchUpAsync()
+            ? Image
+            : throw ApiException.Of(ErrorCode.RequestTimedOut, "", "The metadata quorum does not answer.");
 
     public Task<(List<NodeReport> Answers, List<int> Missing)> ReportsAsync(ReportRequest request) =>
         cluster.ReportsAsync(request, Aborted);

@@ -25,7 +25,7 @@ internal sealed class ClusterTrails(
     private readonly SemaphoreSlim _requests = new(MaxRequests);
 
     /// <summary>The ids of all nodes, in order.</summary>
-    public IReadOnlyList<int> Nodes { get; } = [.. nodes.Peers.Add(nodeId).Order()];
+    public IReadOnlyList<int> Nodes => [.. nodes.Peers.Add(nodeId).Order()];
 
     public async Task<AuditPage> PageAsync(IReadOnlyList<int> asked, TrailRequest request, CancellationToken gone)
     {

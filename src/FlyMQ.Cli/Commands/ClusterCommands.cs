@@ -11,14 +11,24 @@ internal static class ClusterCommands
 {
     private const string Healthy = "healthy";
 
-    public static Command Create() =>
-        new("cluster", "Nodes, their configuration, clients and slow requests.")
+    public static Command Create()
+    {
+        var describe = Describe();
+        describe.Aliases.Add("status");
+        return new("cluster", "Nodes, their replicas, configuration, clients and slow requests.")
         {
-            Describe(),
+            describe,
+            MoveCommands.Balance(),
+            MoveCommands.Drain(),
+            MoveCommands.Moves(),
+            NodeCommands.CanStop(),
+            NodeCommands.FinalizeUpgrade(),
+            NodeCommands.Remove(),
             Configs(),
             Clients(),
             SlowRequests(),
         };
+    }
 
     public static Command Health() =>
         new ApiCommand(
@@ -81,6 +91,11 @@ internal static class ClusterCommands
                             ("Cluster", cluster.ClusterId),
                             ("Status", StatusOf(cluster.Status)),
                             ("Controller", cluster.Controller),
+                            (
+                                "Voters",
+                                Cell.List(cluster.Nodes.Where(n => n.QuorumRole != "observer").Select(n => n.Id))
+                            ),
+                            ("metadata.version", VersionOf(cluster)),
                             ("Topics", cluster.Topics),
                             ("Partitions", cluster.Partitions),
                             ("Under-replicated", Cell.Faults(cluster.UnderReplicatedPartitions, Tone.Warning)),
@@ -91,6 +106,11 @@ internal static class ClusterCommands
                 )
             );
         });
+
+    private static Cell VersionOf(ClusterInfo cluster) =>
+        cluster.MetadataVersion < cluster.LatestMetadataVersion
+            ? $"{cluster.MetadataVersion} (\"flymq-cli cluster finalize\" raises it to {cluster.LatestMetadataVersion})"
+            : $"{cluster.MetadataVersion}";
 
     private static ApiCommand Configs()
     {

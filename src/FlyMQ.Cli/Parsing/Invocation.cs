@@ -65,7 +65,8 @@ internal sealed class Invocation(ParseResult parsed, CancellationToken cancellat
 
     public void Dispose() => _api?.Dispose();
 
-    private async Task ConfirmAsync(Report preview, string question)
+    /// <exception cref="IOException">The user has not agreed.</exception>
+    public async Task ConfirmAsync(Report preview, string question)
     {
         foreach (var line in preview.Lines)
         {

@@ -20,6 +20,8 @@ public sealed record Me(
 /// <param name="NodeId">The node that answered.</param>
 /// <param name="Controller">The leader of the metadata quorum; null while there is none.</param>
 /// <param name="Problems">The reasons of the status, of all nodes.</param>
+/// <param name="MetadataVersion">The finalised <c>metadata.version</c>.</param>
+/// <param name="LatestMetadataVersion">The highest that the answering node reads.</param>
 public sealed record ClusterInfo(
     string ClusterId,
     string Status,
@@ -30,7 +32,9 @@ public sealed record ClusterInfo(
     int UnderReplicatedPartitions,
     int OfflinePartitions,
     IReadOnlyList<NodeInfo> Nodes,
-    IReadOnlyList<HealthProblem> Problems
+    IReadOnlyList<HealthProblem> Problems,
+    int? MetadataVersion = null,
+    int? LatestMetadataVersion = null
 );
 
 /// <summary>One node. The fields from <paramref name="Version"/> on are null if it did not answer.</summary>

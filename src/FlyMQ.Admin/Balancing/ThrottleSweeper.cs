@@ -1,0 +1,83 @@
+using FlyMQ.Admin.Api;
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Commands;
+
+namespace FlyMQ.Admin.Balancing;
+
+/// <summary>
+/// Deletes a <see cref="MoveThrottle"/> when its moves are over, so that no client has to stay for that. Every node
+/// watches, and the controller acts. Touched by its own loop only.
+/// </summary>
+internal sealed class ThrottleSweeper : IAsyncDisposable
+{
+    private const int TopicsOfCommand = 2000;
+
+    private readonly IMetadataQuorum _metadata;
+    private readonly PeriodicTimer _timer;
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly Task _sweeping;
+
+    /// <summary>The throttled topics that had no move at the last look. Theirs may have been about to start.</summary>
+    private Dictionary<Guid, TopicImage> _idle = [];
+
+    /// <summary>Outlasts the lists, which go with their topics.</summary>
+    private bool _ownsRate;
+
+    public ThrottleSweeper(IMetadataQuorum metadata, int nodeId, TimeProvider time, AdminEvents events)
+    {
+        (_metadata, _timer) = (metadata, new PeriodicTimer(TimeSpan.FromSeconds(3), time));
+        _sweeping = SweepAsync(nodeId, events);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _timer.Dispose();
+        await _stopping.CancelAsync();
+        await _sweeping;
+    }
+
+    private static ConfigChange Deletion(ConfigResource resource, string key) =>
+        new(resource, ReplaceAll: false, [new(key, ConfigOperation.Delete, null)]);
+
+    private async Task SweepAsync(int nodeId, AdminEvents events)
+    {
+        try
+        {
+            while (await _timer.WaitForNextTickAsync(_stopping.Token))
+            {
+                if (FindDue(_metadata.Image) is [_, ..] due && _metadata.LeaderId == nodeId)
+                {
+                    // After a refusal the next look finds the same.
+                    var result = await _metadata.ProposeAsync(
+                        new AlterConfigs(Guid.NewGuid(), [.. due]),
+                        _stopping.Token
+                    );
+                    events.ThrottleSwept(result.IsOk ? "done" : result.Message ?? $"{result.Error}");
+                }
+            }
+        }
+        catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
+        {
+            // The broker stops.
+        }
+    }
+
+    private List<ConfigChange> FindDue(ClusterImage image)
+    {
+        var throttled = image.Topics.Values.Where(MoveThrottle.IsSetOn).ToList();
+        var idle = throttled.Where(topic => !topic.Partitions.Any(p => p.IsMoving)).ToDictionary(topic => topic.Id);
+        var due = idle
+            .Values.Where(topic => ReferenceEquals(topic.Configs, _idle.GetValueOrDefault(topic.Id)?.Configs))
+            .Take(TopicsOfCommand)
+            .Select(topic => Deletion(ConfigResource.Topic(topic.Name), MoveThrottle.ReplicasKey))
+            .ToList();
+        _idle = idle;
+        _ownsRate =
+            (_ownsRate || throttled.Count > 0)
+            && image.ConfigsOf(ConfigResource.AllBrokers).ContainsKey(MoveThrottle.RateKey)
+            && !image.Topics.Values.Any(MoveThrottle.IsSetByHandOn);
+        return _ownsRate && due.Count == throttled.Count
+            ? [.. due, Deletion(ConfigResource.AllBrokers, MoveThrottle.RateKey)]
+            : due;
+    }
+}
