@@ -5,7 +5,7 @@ using FlyMQ.Protocol.Messages.Data;
 namespace FlyMQ.Load;
 
 /// <summary>
-/// Sends a batch each millisecond to one partition of a new topic, whatever the broker does, and measures until a consumer has it. The latency begins when the batch
+/// Sends batches at a fixed pace to one partition of a new topic, whatever the broker does, and measures until a consumer has it. The latency begins when the batch
 /// should have been sent. So a pause of the broker counts for every batch that falls into it.
 /// </summary>
 internal sealed partial class FixedRate(Settings settings)
@@ -69,7 +69,7 @@ internal sealed partial class FixedRate(Settings settings)
             // The one producer sends in order, so that a record's offset tells when it was due.
             for (var (next, _) = Load.Consume.Walk(partition.Records, offset); offset < next; offset += settings.BatchRecords)
             {
-                if (offset / settings.BatchRecords >= settings.WarmupSeconds * BatchesPerSecond)
+                if (offset / settings.BatchRecords >= settings.WarmupSeconds * settings.BatchesPerSecond)
                 {
                     latencies.Add(now - DueAt(offset / settings.BatchRecords));
                 }
@@ -84,9 +84,9 @@ internal sealed partial class FixedRate(Settings settings)
         return new Result((long)latencies.Count * settings.BatchRecords, latencies);
     }
 
-    private static long BatchesOf(Settings settings) => (long)((settings.WarmupSeconds + settings.Seconds) * BatchesPerSecond);
+    private static long BatchesOf(Settings settings) => (long)((settings.WarmupSeconds + settings.Seconds) * settings.BatchesPerSecond);
 
-    private long DueAt(long batch) => _began + (batch * (Stopwatch.Frequency / BatchesPerSecond));
+    private long DueAt(long batch) => _began + (batch * (Stopwatch.Frequency / settings.BatchesPerSecond));
 
     // Thread.Sleep knows whole milliseconds only. Stopwatch is Linux's monotonic clock, in nanoseconds.
     public static void SleepUntil(long timestamp)

@@ -20,11 +20,14 @@ internal sealed class Produce(Settings settings)
 
     private Result RunConnection(int index)
     {
-        using var connection = new Connection(settings.Bootstrap);
+        var leaders = settings.Leaders ?? [settings.Bootstrap];
+        var leader = index % Math.Min(leaders.Count, settings.Partitions);
+        using var connection = new Connection(leaders[leader]);
         var frame = new ProduceFrame(settings);
         var producer = settings.IsIdempotent ? new IdempotentProducer(connection, settings) : null;
-        // Connections begin at different partitions, and each goes round all of them.
-        var turns = Math.Max(1, settings.Partitions / settings.PartitionsPerRequest);
+        // Connections begin at different partitions, and each goes round all that its node leads.
+        var led = (settings.Partitions - leader + leaders.Count - 1) / leaders.Count;
+        var turns = Math.Max(1, led / settings.PartitionsPerRequest);
         var firstTurn = index * turns / settings.Connections;
         var inFlight = new Queue<long>();
         var latencies = new List<long>();
@@ -33,7 +36,7 @@ internal sealed class Produce(Settings settings)
         var (requests, answers) = (0L, 0);
         for (var sent = 0; Stopwatch.GetTimestamp() is var now && now < end; sent++)
         {
-            frame.PointTo((firstTurn + sent) % turns * settings.PartitionsPerRequest, producer);
+            frame.PointTo(leader + ((firstTurn + sent) % turns * settings.PartitionsPerRequest * leaders.Count), producer);
             connection.Send(frame.Bytes, sent);
             if (settings.Acks == 0)
             {

@@ -57,7 +57,7 @@ internal sealed class ProduceFrame
         }
     }
 
-    private static byte[] Batch(Settings settings)
+    public static byte[] Batch(Settings settings)
     {
         using var builder = new RecordBatchBuilder { Compression = settings.Compression };
         var value = new byte[settings.RecordBytes];

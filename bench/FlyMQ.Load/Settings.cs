@@ -6,6 +6,12 @@ internal sealed record Settings(
     string Bootstrap, string Topic, int Partitions, int PartitionsPerRequest, int Connections, int InFlight, short Acks, int BatchRecords, int RecordBytes, double Seconds,
     double WarmupSeconds)
 {
+    /// <summary>The nodes of a cluster, which lead the partitions in turn. Null for a single broker.</summary>
+    public IReadOnlyList<string>? Leaders { get; init; }
+
+    /// <summary>The pace of <see cref="FixedRate"/>.</summary>
+    public int BatchesPerSecond { get; init; } = FixedRate.BatchesPerSecond;
+
     public CompressionType Compression { get; init; }
 
     /// <summary>Each connection is an <see cref="IdempotentProducer"/>.</summary>

@@ -2,14 +2,17 @@ using System.Globalization;
 
 namespace FlyMQ.Load.Compare;
 
-/// <summary>A broker that can be compared: its name in the table, and the command that starts it on a port (and the three after it) over a folder.</summary>
+/// <summary>A broker that can be compared: its name in the table, and the command that starts it on a port (and the four after it) over a folder.</summary>
 internal sealed record BrokerKind(string Name, Func<string, int, IReadOnlyList<string>> Command, bool IsFlyMQ = false)
 {
     /// <summary>The number of consecutive ports that a broker takes.</summary>
-    public const int Ports = 4;
+    public const int Ports = 5;
 
     /// <summary>FlyMQ's metrics listen this far after its first port.</summary>
     public const int MetricsPortOffset = 3;
+
+    /// <summary>In a cluster, its topics get <c>flush.messages=1</c>. So both kinds of Kafka can share three warm nodes.</summary>
+    public bool FlushesTopics { get; init; }
 
     public static BrokerKind FlyMQ(string name, string binary, params string[] options) => new(name, (folder, port) =>
     [

@@ -32,6 +32,12 @@ internal sealed class BrokerProcess : IDisposable
 
     public string Bootstrap => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{_port}");
 
+    public int Port => _port;
+
+    public string Folder => _folder;
+
+    public int ProcessId => Refreshed.Id;
+
     /// <summary>User and system time of the process so far.</summary>
     public double CpuSeconds => Refreshed.TotalProcessorTime.TotalSeconds;
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.RegularExpressions;
+using FlyMQ.Load.Cluster;
 
 namespace FlyMQ.Load.Compare;
 
@@ -24,22 +25,32 @@ internal static class CompareCommand
         var retention = new Option<long?>("--retention-mb") { Description = "Each topic keeps only so many MB, so that long runs of the produce cells fit a small disk" };
         var json = new Option<string>("--json") { Description = "The file that gets a line for each run (a new one in artifacts/bench)" };
         var list = new Option<bool>("--list") { Description = "Names the cells and measures nothing" };
-        var command = new Command("compare", "Measures brokers side by side and prints a table in Markdown") { binaries, peer, brokers, pattern, rounds, seconds, quick, check, cold, retention, json, list };
+        var cluster = new Option<bool>("--cluster") { Description = "The cells with three nodes of each broker, 3 rounds of 3 s. Writes a chart beside the JSON" };
+        var limit = new Option<int?>("--limit-seconds") { Description = "Leaves out the runs that do not fit this time" };
+        var command = new Command("compare", "Measures brokers side by side and prints a table in Markdown") { binaries, peer, brokers, pattern, rounds, seconds, quick, check, cold, retention, json, list, cluster, limit };
         command.SetAction(parsed =>
         {
+            var isCluster = parsed.GetValue(cluster);
+            var all = isCluster ? ClusterCells.All(parsed.GetValue(peer)!) : Cells.All;
             if (parsed.GetValue(list))
             {
-                Cells.All.ToList().ForEach(c => Console.WriteLine($"{c.Name,-20} {c.Title}{(c.Quick ? "" : " (not with --quick)")}"));
+                all.ToList().ForEach(c => Console.WriteLine($"{c.Name,-20} {c.Title}{(c.Quick ? "" : " (not with --quick)")}"));
                 return 0;
             }
 
             var (isQuick, isCheck) = (parsed.GetValue(quick), parsed.GetValue(check));
             var retentionBytes = parsed.GetValue(retention) * 1_000_000;
+            if (isCluster && retentionBytes is not null)
+            {
+                return Fail("--retention-mb does not work with --cluster.");
+            }
+
             string[] ownRetention = retentionBytes is null ? [] : ["--storage.retention_check_interval_ms", "1000"];
             string[] kafkaRetention = retentionBytes is null ? [] : ["log.retention.check.interval.ms=1000"];
             List<BrokerKind> builds = [.. parsed.GetValue(binaries)!.Select(text => Build(text, ownRetention))];
             var kafka = parsed.GetValue(peer)!;
             List<BrokerKind> kafkas = [BrokerKind.Apache("kafka", kafka, kafkaRetention), BrokerKind.Apache("kafka-flush", kafka, [.. kafkaRetention, "log.flush.interval.messages=1"])];
+            kafkas[1] = isCluster ? kafkas[0] with { Name = kafkas[1].Name, FlushesTopics = true } : kafkas[1];
             List<BrokerKind> known = [.. builds, .. kafkas];
             var chosen = parsed.GetValue(brokers)?.Split(',') ?? [.. known.Take(builds.Count + (isCheck ? 0 : isQuick ? 1 : 2)).Select(b => b.Name)];
             if (chosen.FirstOrDefault(name => known.Count(b => b.Name == name) != 1) is { } wrong)
@@ -53,7 +64,7 @@ internal static class CompareCommand
                 return Fail($"{absent.Name}: there is no {absent.Command("", 0)[0]}. --brokers chooses others.");
             }
 
-            var cells = Cells.All.Where(c => parsed.GetValue(pattern) is { } wanted ? Regex.IsMatch(c.Name, wanted) : !isQuick || c.Quick).ToList();
+            var cells = all.Where(c => parsed.GetValue(pattern) is { } wanted ? Regex.IsMatch(c.Name, wanted) : !isQuick || c.Quick).ToList();
             if (cells.Count == 0)
             {
                 return Fail("No cell has such a name. --list names them.");
@@ -61,13 +72,14 @@ internal static class CompareCommand
 
             var file = parsed.GetValue(json) ?? Path.Combine("artifacts", "bench", DateTime.UtcNow.ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture) + ".jsonl");
             Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(file))!);
-            List<string> leftOut = isQuick ? [.. known.Except(compared).Select(b => b.Name), .. Cells.All.Except(cells).Select(c => c.Name)] : [];
+            List<string> leftOut = isQuick ? [.. known.Except(compared).Select(b => b.Name), .. all.Except(cells).Select(c => c.Name)] : [];
             // Without a Kafka it is builds of FlyMQ that are compared, and the first one is the old one.
             List<string> against = [.. compared.Intersect(kafkas).DefaultIfEmpty(compared[0]).Select(b => b.Name)];
             var plan = new Plan(
                 compared, against, cells,
-                parsed.GetValue(rounds) ?? (isCheck ? 1 : isQuick ? 2 : 5), parsed.GetValue(seconds) ?? (isCheck ? 0.5 : isQuick ? 4 : 10),
-                isQuick ? QuickLimit : null, isCheck, leftOut, file, parsed.GetValue(cold), retentionBytes);
+                parsed.GetValue(rounds) ?? (isCheck ? 1 : isQuick ? 2 : isCluster ? 3 : 5), parsed.GetValue(seconds) ?? (isCheck ? 0.5 : isQuick ? 4 : isCluster ? 3 : 10),
+                parsed.GetValue(limit) is { } most ? TimeSpan.FromSeconds(most) : isQuick ? QuickLimit : null,
+                isCheck, leftOut, file, parsed.GetValue(cold), retentionBytes) { IsCluster = isCluster };
             return new Comparison(plan).Run() ? 0 : 1;
         });
         return command;

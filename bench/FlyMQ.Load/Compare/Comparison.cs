@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Net.Sockets;
 using System.Text.Json;
+using FlyMQ.Load.Cluster;
 
 namespace FlyMQ.Load.Compare;
 
@@ -27,7 +27,8 @@ internal sealed class Comparison(Plan plan)
         try
         {
             using var readAhead = new ReadAhead(work);
-            List<Contestant> contestants = [.. plan.Brokers.Select(kind => new Contestant(kind, plan, work, interruption.Token))];
+            var clusters = new WarmClusters(plan, work, interruption.Token);
+            List<Contestant> contestants = [.. plan.Brokers.Select(kind => new Contestant(kind, plan, work, clusters, interruption.Token))];
             try
             {
                 whole = Measure(contestants, interruption.Token);
@@ -56,6 +57,13 @@ internal sealed class Comparison(Plan plan)
             Console.WriteLine($"The load had no time left, so that the broker may be quicker than this: {string.Join("; ", busy)}.");
         }
 
+        if (plan.IsCluster)
+        {
+            var chart = Path.ChangeExtension(plan.Json, "svg");
+            Chart.Of(plan, _runs).Save(chart);
+            Console.Error.WriteLine($"The chart is {chart}");
+        }
+
         Console.Error.WriteLine($"{_runs.Count} runs in {Stopwatch.GetElapsedTime(_began).TotalSeconds:F0} s, each a line of {plan.Json}");
         return whole;
     }
@@ -63,22 +71,22 @@ internal sealed class Comparison(Plan plan)
     private bool Measure(List<Contestant> contestants, CancellationToken interrupted)
     {
         var whole = true;
-        for (var round = 1; round <= plan.Rounds; round++)
+        var schedule = from round in Enumerable.Range(1, plan.Rounds) from cell in plan.Cells orderby cell.StageOf(round) select (round, cell);
+        foreach (var (round, cell) in schedule)
         {
-            foreach (var cell in plan.Cells)
+            var mayBeDropped = !plan.IsCluster || cell.StageOf(round) > 0;
+            if (mayBeDropped && Stopwatch.GetElapsedTime(_began).TotalSeconds + ExpectedSeconds(cell, round) > plan.Limit?.TotalSeconds)
             {
-                if (Stopwatch.GetElapsedTime(_began).TotalSeconds + ExpectedSeconds(cell) > plan.Limit?.TotalSeconds)
-                {
-                    _leftOut.Add($"round {round} of \"{cell.Title}\", for want of time");
-                    continue;
-                }
+                _leftOut.Add($"round {round} of \"{cell.Title}\", for want of time");
+                continue;
+            }
 
-                // Who is first takes turns.
-                foreach (var contestant in !cell.IsOfBroker ? contestants.Take(1) : round % 2 == 1 ? contestants : Enumerable.Reverse(contestants))
-                {
-                    interrupted.ThrowIfCancellationRequested();
-                    whole &= TryMeasure(cell, contestant, round, interrupted);
-                }
+            // Who is first takes turns.
+            var order = !cell.IsOfBroker ? contestants.Take(1) : round % 2 == 1 ? contestants : Enumerable.Reverse(contestants);
+            foreach (var contestant in order.Where(c => cell.Includes(c.Kind, round == plan.Rounds)))
+            {
+                interrupted.ThrowIfCancellationRequested();
+                whole &= TryMeasure(cell, contestant, round, interrupted);
             }
         }
 
@@ -93,11 +101,16 @@ internal sealed class Comparison(Plan plan)
             Keep(new Run(DateTimeOffset.UtcNow, cell.Name, contestant.Name, round, plan.Seconds, cell.Measure(contestant)));
             return true;
         }
-        catch (Exception e) when (!interrupted.IsCancellationRequested && e is IOException or SocketException)
+        catch (Exception e) when (!interrupted.IsCancellationRequested && e is not OutOfMemoryException)
         {
             Console.Error.WriteLine($"{cell.Name}, {contestant.Name}, round {round}: {e.Message}");
             _leftOut.Add($"round {round} of \"{cell.Title}\" with {contestant.Name}, which failed");
-            contestant.Dispose();
+            // A new cluster takes a minute to get warm.
+            if (!contestant.Clusters.IsWhole(contestant.Kind))
+            {
+                contestant.Dispose();
+            }
+
             return false;
         }
         finally
@@ -115,7 +128,8 @@ internal sealed class Comparison(Plan plan)
         Console.Error.WriteLine($"{run.Cell}, {run.Broker}, round {run.Round}: {string.Join(", ", figures)}");
     }
 
-    /// <summary>What a cell took before, or the longest one if it is new.</summary>
-    private double ExpectedSeconds(Cell cell) =>
-        plan.Brokers.Count * (_longestSeconds.TryGetValue(cell, out var seconds) ? seconds : _longestSeconds.Values.DefaultIfEmpty().Max());
+    /// <summary>What a cell took before, or the longest one if it is new. With clusters the longest includes their start, and tells nothing.</summary>
+    private double ExpectedSeconds(Cell cell, int round) =>
+        plan.Brokers.Count(broker => cell.Includes(broker, round == plan.Rounds))
+        * (_longestSeconds.TryGetValue(cell, out var seconds) ? seconds : plan.IsCluster ? 0 : _longestSeconds.Values.DefaultIfEmpty().Max());
 }

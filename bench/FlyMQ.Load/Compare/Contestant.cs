@@ -1,9 +1,10 @@
 using System.Globalization;
+using FlyMQ.Load.Cluster;
 
 namespace FlyMQ.Load.Compare;
 
 /// <summary>One of the compared brokers. Its process stays from cell to cell, because a Java broker needs a while until it is compiled.</summary>
-internal sealed class Contestant(BrokerKind kind, Plan plan, string work, CancellationToken interrupted) : IDisposable
+internal sealed class Contestant(BrokerKind kind, Plan plan, string work, WarmClusters clusters, CancellationToken interrupted) : IDisposable
 {
     /// <summary>The processor that a broker has to itself while it is under load. The load has the other one.</summary>
     public const string LoadedCore = "0";
@@ -15,6 +16,10 @@ internal sealed class Contestant(BrokerKind kind, Plan plan, string work, Cancel
     private int _topics;
 
     public string Name => kind.Name;
+
+    public BrokerKind Kind => kind;
+
+    public WarmClusters Clusters => clusters;
 
     public Plan Plan => plan;
 
@@ -38,6 +43,7 @@ internal sealed class Contestant(BrokerKind kind, Plan plan, string work, Cancel
     /// <summary>Ends the process. The next cell begins with a new one.</summary>
     public void Dispose()
     {
+        clusters.End(kind);
         _running?.Dispose();
         _running = null;
     }

@@ -14,6 +14,7 @@ internal sealed record Figures
         new("disk busy %", "F0", f => f.Disk?.BusyPercent, HasRatio: false),
         new("disk written MB/s", "F0", f => f.Disk?.WrittenMegabytesPerSecond, HasRatio: false),
         new("CPU-s/GB", "F2", f => f.CpuSecondsPerGigabyte),
+        new("JIT %", "F0", f => f.CompilerPercent, HasRatio: false),
         new("resident MiB", "F0", f => f.ResidentMiB),
         new("replayed MiB", "F0", f => f.ReplayedMiB, HasRatio: false),
     ];
@@ -31,6 +32,9 @@ internal sealed record Figures
 
     /// <summary>CPU time of the broker's process, what it does after the load included, for each 10⁹ bytes of records.</summary>
     public double? CpuSecondsPerGigabyte { get; init; }
+
+    /// <summary>The share of a cluster's CPU time that Java's compilers took. A large one means that Kafka was not warm.</summary>
+    public double? CompilerPercent { get; init; }
 
     /// <summary>Resident memory after the run.</summary>
     public double? ResidentMiB { get; init; }

@@ -11,4 +11,8 @@ namespace FlyMQ.Load.Compare;
 /// <param name="RetentionBytes">What each topic keeps, so that a long run fits a small disk. Null for everything.</param>
 internal sealed record Plan(
     IReadOnlyList<BrokerKind> Brokers, IReadOnlyList<string> Against, IReadOnlyList<Cell> Cells, int Rounds, double Seconds, TimeSpan? Limit, bool ReadBack, IReadOnlyList<string> LeftOut,
-    string Json, bool IsCold, long? RetentionBytes);
+    string Json, bool IsCold, long? RetentionBytes)
+{
+    /// <summary>True if the cells are those with three nodes of each broker.</summary>
+    public bool IsCluster { get; init; }
+}

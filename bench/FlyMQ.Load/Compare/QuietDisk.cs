@@ -8,18 +8,16 @@ internal static class QuietDisk
     private const string Interrupts = "/proc/interrupts", Zones = "/proc/zoneinfo";
     private const long MaxBytesInCoreLists = 128 << 20;
 
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
-
     /// <summary>Brokers remove deleted files in the background. The interval is more than twice the delay that <see cref="BrokerKind"/> gives Kafka.</summary>
-    public static void AwaitRemovals(string folder, CancellationToken interrupted) =>
-        AwaitRest("removal of files", () => new DriveInfo(folder).TotalFreeSpace, maxGrowth: 4 << 20, TimeSpan.FromSeconds(1.2), interrupted);
+    public static void AwaitRemovals(string folder, TimeSpan limit, CancellationToken interrupted) =>
+        AwaitRest("removal of files", () => new DriveInfo(folder).TotalFreeSpace, maxGrowth: 4 << 20, TimeSpan.FromSeconds(1.2), limit, interrupted);
 
     /// <summary>
     /// A virtual machine reports freed memory to its host every two seconds, and its disk may stand still meanwhile. One report in an interval is allowed, because an idle machine makes as many.
     /// Linux first holds freed pages in a list for each core, and reports them only once it has emptied that list. That may be ten seconds later.
     /// </summary>
-    public static void AwaitFreePageReports(CancellationToken interrupted) =>
-        AwaitRest("reporting of free pages", CountReports, maxGrowth: 1, TimeSpan.FromSeconds(2.5), interrupted, mayEnd: () => !IsReporting() || BytesInCoreLists() <= MaxBytesInCoreLists);
+    public static void AwaitFreePageReports(TimeSpan limit, CancellationToken interrupted) =>
+        AwaitRest("reporting of free pages", CountReports, maxGrowth: 1, TimeSpan.FromSeconds(2.5), limit, interrupted, mayEnd: () => !IsReporting() || BytesInCoreLists() <= MaxBytesInCoreLists);
 
     private static bool IsReporting() => CountReports() > 0;
 
@@ -32,9 +30,9 @@ internal static class QuietDisk
         .SelectMany(line => line.Split(' '))
         .Sum(field => long.TryParse(field, CultureInfo.InvariantCulture, out var ofCore) ? ofCore : 0);
 
-    private static void AwaitRest(string work, Func<long> progress, long maxGrowth, TimeSpan interval, CancellationToken interrupted, Func<bool>? mayEnd = null)
+    private static void AwaitRest(string work, Func<long> progress, long maxGrowth, TimeSpan interval, TimeSpan limit, CancellationToken interrupted, Func<bool>? mayEnd = null)
     {
-        for (var waited = TimeSpan.Zero; waited < Limit; waited += interval)
+        for (var waited = TimeSpan.Zero; waited < limit; waited += interval)
         {
             var (before, mayBeLast) = (progress(), mayEnd?.Invoke() ?? true);
             interrupted.WaitHandle.WaitOne(interval);

@@ -54,7 +54,7 @@ internal static class Table
         where ratios.Count > 0
         select string.Create(CultureInfo.InvariantCulture, $"{figure.Title.Split(' ')[0]} {Median(ratios):0.00}"));
 
-    private static double Median(List<double> values)
+    public static double Median(List<double> values)
     {
         var sorted = values.Order().ToList();
         return (sorted[(sorted.Count - 1) / 2] + sorted[sorted.Count / 2]) / 2;

@@ -23,11 +23,12 @@ internal static partial class WarmMemory
     public static unsafe void Prepare(Contestant contestant, long? knownBytes = null)
     {
         var plan = contestant.Plan;
+        var limit = TimeSpan.FromSeconds(plan is { IsCluster: true, Limit: not null } ? 7 : 120);
         Sync();
-        QuietDisk.AwaitRemovals(contestant.Work, contestant.Interrupted);
+        QuietDisk.AwaitRemovals(contestant.Work, limit, contestant.Interrupted);
         if (plan.IsCold || knownBytes is not null)
         {
-            QuietDisk.AwaitFreePageReports(contestant.Interrupted);
+            QuietDisk.AwaitFreePageReports(limit, contestant.Interrupted);
         }
 
         if (plan.IsCold)
