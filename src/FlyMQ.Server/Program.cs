@@ -20,6 +20,12 @@ var output = new CommandOutput(Console.Out, Console.Error, environment) { Memory
 output = output with { Surroundings = output.Surroundings with { OwnDataDir = DefaultDataFolder.IsMachinesDenied ? DefaultDataFolder.OfUser : null } };
 var code = await CommandLine.RunAsync(args, output, async (options, warnings) =>
 {
+    if (options.Cluster.IsCluster)
+    {
+        // Heartbeats and fetches wake the pool all the time, for moments. Spinning would be a third of an idle node's CPU time.
+        RuntimeThreads.StopSpinning();
+    }
+
     CrashDeadline.Watch();
     HomeFolder.Ensure();
     MemoryLimit.WidenHeap(memoryBytes);

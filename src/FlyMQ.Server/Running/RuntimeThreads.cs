@@ -18,7 +18,7 @@ internal static class RuntimeThreads
         if (work.Cores == 1)
         {
             // An idle worker spins before it sleeps. On the only core, that delays the threads that could give it work.
-            SetUnlessSet("DOTNET_ThreadPool_UnfairSemaphoreSpinLimit", 0);
+            StopSpinning();
         }
 
         if (work.BusyThreads == work.Cores)
@@ -31,6 +31,9 @@ internal static class RuntimeThreads
             && ThreadPool.SetMaxThreads(work.BusyThreads, completionPortThreads: 1)
             && ThreadPool.SetMaxThreads(Math.Max(SmallestPool, 2 * work.BusyThreads), completionPortThreads: 1);
     }
+
+    /// <summary>Has idle workers of the pool sleep at once. Called before the pool has a thread.</summary>
+    public static void StopSpinning() => SetUnlessSet("DOTNET_ThreadPool_UnfairSemaphoreSpinLimit", 0);
 
     private static void SetUnlessSet(string variable, int value) =>
         Environment.SetEnvironmentVariable(variable, Environment.GetEnvironmentVariable(variable) ?? value.ToString(CultureInfo.InvariantCulture));
