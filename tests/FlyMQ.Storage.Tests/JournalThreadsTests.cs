@@ -149,6 +149,34 @@ public sealed class JournalThreadsTests : IDisposable
         Assert.False(store.Journal.WaitForWork(0));
     }
 
+    [Fact]
+    public async Task A_group_of_appends_wakes_the_writer_at_its_end_and_delays_no_other_thread()
+    {
+        await using var store = Open(OsFiles.Instance, SyncMode.None, threads: false);
+        var log = await store.CreateAsync(IdOf(1), "orders", LogConfig.Default);
+        store.Journal.WaitForWork(0);
+        using (AppendGroup.Begin())
+        {
+            log.Append(TestBatches.Batch(1), Epoch);
+            Assert.False(store.Journal.WaitForWork(0));
+
+            var other = new Thread(() => log.Append(TestBatches.Batch(1), Epoch));
+            other.Start();
+            other.Join();
+            Assert.True(store.Journal.WaitForWork(0));
+            Assert.True(store.FlushOnce());
+
+            log.Append(TestBatches.Batch(1), Epoch);
+            Assert.False(store.Journal.WaitForWork(0));
+        }
+
+        Assert.True(store.Journal.WaitForWork(0));
+        Assert.True(store.FlushOnce());
+        Assert.Equal(new Offset(3), log.FlushedOffset);
+        log.Append(TestBatches.Batch(1), Epoch);
+        Assert.True(store.Journal.WaitForWork(0));
+    }
+
     private static TopicIdPartition IdOf(int i) => new(new Guid(i, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), 0);
 
     private LogStore Open(IFiles files, SyncMode sync, bool threads) => LogStore.Open(

@@ -104,6 +104,7 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
     {
         var (hasMoved, isStuck) = (false, false);
         _appended.Clear();
+        using var oneFlush = AppendGroup.Begin();
         while (!answer.IsEmpty)
         {
             var said = ReplicaAnswer.Read(answer.Span);

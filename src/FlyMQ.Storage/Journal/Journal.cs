@@ -204,17 +204,26 @@ internal sealed class Journal : IDisposable
             }
 
             slot = new JournalSlot(chunk, position + JournalRecord.HeaderSize, _sequence);
-            signal = !_signalled;
-            _signalled = true;
+            signal = !_signalled && !AppendGroup.TryDefer(this);
+            _signalled |= signal;
         }
 
-        // While records keep coming the writer never waits, and a signal for each round would fill the semaphore in some weeks. A signal that is left wakes it for this record, too.
-        if (signal && _work.CurrentCount == 0)
+        if (signal)
         {
-            _work.Release();
+            SignalWork();
         }
 
         return slot;
+    }
+
+    /// <summary>Tells the writer of new records.</summary>
+    public void SignalWork()
+    {
+        // While records keep coming the writer never waits, and a signal for each round would fill the semaphore in some weeks. A signal that is left wakes it for this record, too.
+        if (_work.CurrentCount == 0)
+        {
+            _work.Release();
+        }
     }
 
     /// <summary>Completes when a record is flushed. With threads off it flushes.</summary>
