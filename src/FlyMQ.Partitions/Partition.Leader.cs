@@ -27,6 +27,7 @@ public sealed partial class Partition
         Replicas = new ReplicaCounts(assignment.Isr.Length, assignment.ReplicationFactor);
         _assignment = assignment;
         _replicaWatchers ??= new Watchers();
+        RequestUpkeep();
         if (assignment.Leader != assignment.Self)
         {
             Follow(assignment.LeaderEpoch);
@@ -55,7 +56,7 @@ public sealed partial class Partition
         return true;
     }
 
-    /// <summary>The ISR that the controller should be asked for; null if none. Called a few times a second.</summary>
+    /// <summary>The ISR that the controller should be asked for; null if none. Called by the upkeep.</summary>
     /// <param name="maxLagMs">A follower that is behind for longer leaves the ISR.</param>
     public IsrProposal? CheckReplicas(long maxLagMs)
     {
@@ -70,6 +71,10 @@ public sealed partial class Partition
 
             proposal = isr.Check(_view, _rules.MinInSyncReplicas, maxLagMs, MonotonicMs());
             advanced = PublishIfCommitted(isr);
+            if (!isr.IsAtRest(_view))
+            {
+                QueueForUpkeep();
+            }
         }
 
         if (advanced)
@@ -152,6 +157,7 @@ public sealed partial class Partition
                 return default;
             }
 
+            QueueForUpkeep();
             answer = Compare(position, first, hasAllCommitted: isr.MayBeElected(follower));
             if (answer.Kind != ReplicaAnswerKind.Records)
             {

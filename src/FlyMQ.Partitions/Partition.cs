@@ -120,7 +120,11 @@ public sealed partial class Partition : ILogListener
     public PartitionRules Rules
     {
         get => _rules;
-        set => _rules = value;
+        set
+        {
+            _rules = value;
+            RequestUpkeep();
+        }
     }
 
     /// <summary>The number of replicas, and of those in sync, that <c>min.insync.replicas</c> is compared with; from the image.</summary>
@@ -469,6 +473,7 @@ public sealed partial class Partition : ILogListener
                 return;
             }
 
+            QueueForUpkeep();
             waiters = _acks.Count;
             FailWaiters(ErrorCode.KafkaStorageError);
         }
@@ -771,6 +776,7 @@ public sealed partial class Partition : ILogListener
 
         if (isLeader)
         {
+            QueueForUpkeep();
             _acks.CompleteUpTo(highWatermark);
             _deletions?.CompleteUpTo(_isr?.LowWatermark(start) ?? start);
         }

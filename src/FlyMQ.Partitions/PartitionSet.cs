@@ -9,6 +9,7 @@ public sealed class PartitionSet(MeasuringLimits? measuring = null)
 {
     private readonly ConcurrentDictionary<TopicIdPartition, Partition> _byId = new();
     private readonly ConcurrentDictionary<(string Topic, int Partition), Partition> _byName = new();
+    private readonly ConcurrentQueue<Partition> _dueForUpkeep = new();
 
     public IEnumerable<Partition> All => _byId.Values;
 
@@ -30,8 +31,24 @@ public sealed class PartitionSet(MeasuringLimits? measuring = null)
 
     public Partition? Find(string topic, int partition) => _byName.GetValueOrDefault((topic, partition));
 
+    /// <summary>The replicated partitions that have changed since the last call, or whose followers are not at rest.</summary>
+    public List<Partition> TakeDueForUpkeep()
+    {
+        List<Partition> due = [];
+        for (var left = _dueForUpkeep.Count; left > 0 && _dueForUpkeep.TryDequeue(out var partition); left--)
+        {
+            if (partition.LeaveUpkeepQueue())
+            {
+                due.Add(partition);
+            }
+        }
+
+        return due;
+    }
+
     public void Add(Partition partition)
     {
+        partition.UseUpkeepQueue(_dueForUpkeep);
         _byId[partition.Id] = partition;
         _byName[(partition.Topic, partition.Id.Partition)] = partition;
     }

@@ -26,10 +26,24 @@ internal sealed class ReplicaUpkeep(
     {
         List<PartitionChange> changes = [];
         List<(ReplicaTrouble Trouble, TopicIdPartition Id)> troubled = [];
-        foreach (var partition in partitions.Each().Where(partition => partition.IsReplicated))
+        if (logs.IsFullForAny())
         {
-            var id = partition.Id;
-            if (TroubleOf(partition.Log) is { } trouble && WithdrawReplicas.IsNeeded(image, id, nodeId, trouble))
+            // No partition hears of a full disk.
+            foreach (var partition in partitions.Each())
+            {
+                partition.RequestUpkeep();
+            }
+        }
+
+        foreach (var partition in partitions.TakeDueForUpkeep())
+        {
+            var (id, found) = (partition.Id, TroubleOf(partition.Log));
+            if (found is not null)
+            {
+                partition.RequestUpkeep();
+            }
+
+            if (found is { } trouble && WithdrawReplicas.IsNeeded(image, id, nodeId, trouble))
             {
                 troubled.Add((trouble, id));
             }

@@ -156,6 +156,12 @@ internal sealed class InSyncReplicas
     /// <param name="mayJoin">The follower's broker is active under the epoch of its fetch.</param>
     public void Note(Follower follower, in ReplicaPosition position, bool mayJoin, ReadView view, long nowMs)
     {
+        if (follower.Flushed >= follower.Goal.Offset)
+        {
+            // The goal is old after a rest, and a follower that has restarted may come back with less.
+            follower.Goal = (follower.Goal.Offset, nowMs);
+        }
+
         (follower.Flushed, follower.Start) = (Offset.Min(position.Flushed, position.End), position.Start);
         (follower.CleanUpTo, follower.CleanGoal) = (position.CleanUpTo, position.CleanGoal);
         // Under load the high watermark is always a flush ahead of an outside follower, unless it waits for it.
@@ -171,7 +177,7 @@ internal sealed class InSyncReplicas
         }
     }
 
-    /// <summary>Called a few times a second. Repeats a proposal until the metadata shows its outcome.</summary>
+    /// <summary>Called a few times a second, unless at rest. Repeats a proposal until the metadata shows its outcome.</summary>
     /// <param name="maxLagMs"><c>replica.lag.time.max.ms</c>.</param>
     public IsrProposal? Check(ReadView view, int minInSync, long maxLagMs, long nowMs)
     {
@@ -191,13 +197,27 @@ internal sealed class InSyncReplicas
         return _proposed ??= changes ? Propose(view, maxLagMs, nowMs) : null;
     }
 
+    /// <summary>After a <see cref="Check"/>: whether the passing of time alone changes nothing for the next one.</summary>
+    public bool IsAtRest(ReadView view)
+    {
+        foreach (var follower in _followers)
+        {
+            if (follower.JoinsUntilMs is not null || (follower.IsInSync && follower.Flushed < view.EndOffset))
+            {
+                return false;
+            }
+        }
+
+        return _proposed is null;
+    }
+
     public FollowerLag[] Lags(ReadView view, long nowMs) =>
         [
             .. _followers.Select(follower => new FollowerLag(
                 follower.Id,
                 follower.IsInSync,
                 Math.Max(0, view.EndOffset - Offset.Max(follower.Flushed, view.LogStartOffset)),
-                follower.Flushed >= view.EndOffset ? 0 : nowMs - follower.Goal.SetAtMs
+                follower.Flushed >= follower.Goal.Offset ? 0 : nowMs - follower.Goal.SetAtMs
             )
             {
                 IsAdding = _assignment.Adding.Contains(follower.Id),
