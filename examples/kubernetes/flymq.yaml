@@ -28,7 +28,7 @@ metadata:
     app.kubernetes.io/name: flymq
 spec:
   serviceName: flymq
-  # One: there is no replication between brokers yet.
+  # More would be separate brokers. deploy/helm/flymq runs a cluster.
   replicas: 1
   selector:
     matchLabels:

@@ -1,0 +1,58 @@
+{{/* Kubernetes appends 11 characters to a StatefulSet's name for a label of at most 63. */}}
+{{- define "flymq.name" -}}
+{{ ternary .Release.Name (printf "%s-flymq" .Release.Name) (contains "flymq" .Release.Name) | trunc 52 | trimSuffix "-" }}
+{{- end }}
+
+{{- define "flymq.secret" -}}
+{{ .Values.existingSecret | default (include "flymq.name" .) }}
+{{- end }}
+
+{{/* What follows a pod's name in its host name. */}}
+{{- define "flymq.domain" -}}
+{{ include "flymq.name" . }}-nodes.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- end }}
+
+{{- define "flymq.selector" -}}
+app.kubernetes.io/name: flymq
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{/* Ends within the labels, so that more can follow. */}}
+{{- define "flymq.metadata" -}}
+namespace: {{ .Release.Namespace | quote }}
+labels:
+  {{- include "flymq.selector" . | nindent 2 }}
+  app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{- end }}
+
+{{/* Nothing here depends on the number of pods, so a further pod restarts no other. */}}
+{{- define "flymq.defaults" -}}
+data_dir: /var/lib/flymq
+listeners:
+  clients: "*:9092"
+cluster:
+  nodes:
+    {{- range until 3 }}
+    "{{ . }}": {{ include "flymq.name" $ }}-{{ . }}.{{ include "flymq.domain" $ }}:9093
+    {{- end }}
+security:
+  allow_anonymous_monitoring: true
+  protocols:
+    clients: {{ if .Values.tlsSecret }}SASL_SSL{{ else }}SASL_PLAINTEXT{{ end }}
+  {{- if .Values.tlsSecret }}
+  tls:
+    certificate_file: /etc/flymq-tls/tls.crt
+    key_file: /etc/flymq-tls/tls.key
+  {{- end }}
+health:
+  listen: "*:9095"
+observability:
+  metrics:
+    listen: "*:9094"
+logging:
+  format: json
+{{- end }}
+
+{{- define "flymq.config" -}}
+{{ mergeOverwrite (include "flymq.defaults" . | fromYaml) .Values.config | toPrettyJson }}
+{{- end }}

@@ -1,0 +1,150 @@
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ include "flymq.name" . }}
+  {{- include "flymq.metadata" . | nindent 2 }}
+spec:
+  serviceName: {{ include "flymq.name" . }}-nodes
+  replicas: {{ .Values.replicas }}
+  # No node is ready before the cluster has formed. Updates still take one pod at a time.
+  podManagementPolicy: Parallel
+  # A node gets its leaderships back before the next one stops.
+  minReadySeconds: 10
+  selector:
+    matchLabels:
+      {{- include "flymq.selector" . | nindent 6 }}
+  template:
+    metadata:
+      labels:
+        {{- include "flymq.selector" . | nindent 8 }}
+      annotations:
+        checksum/config: {{ include "flymq.config" . | sha256sum | quote }}
+        {{- with .Values.podAnnotations }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+    spec:
+      # Else the service "flymq" would add variables such as FLYMQ_PORT.
+      enableServiceLinks: false
+      automountServiceAccountToken: false
+      # More than shutdown.timeout_ms.
+      terminationGracePeriodSeconds: 45
+      imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
+      nodeSelector: {{ toJson .Values.nodeSelector }}
+      tolerations: {{ toJson .Values.tolerations }}
+      {{- if eq .Values.antiAffinity "required" }}
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels:
+                  {{- include "flymq.selector" . | nindent 18 }}
+      {{- end }}
+      topologySpreadConstraints:
+        {{- range list "topology.kubernetes.io/zone" "kubernetes.io/hostname" }}
+        - topologyKey: {{ . }}
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              {{- include "flymq.selector" $ | nindent 14 }}
+        {{- end }}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10001
+        runAsGroup: 10001
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+        - name: flymq
+          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          args:
+            - --config=/etc/flymq/flymq.json
+            - --cluster.address=$(POD_NAME).{{ include "flymq.domain" . }}:9093
+          env:
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: FLYMQ_NODE_ID
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
+            - name: FLYMQ_CLUSTER_SECRET
+              valueFrom:
+                secretKeyRef:
+                  name: {{ include "flymq.secret" . }}
+                  key: cluster-secret
+            # flymq-cli reads it too.
+            - name: FLYMQ_ADMIN_PASSWORD
+              valueFrom:
+                secretKeyRef:
+                  name: {{ include "flymq.secret" . }}
+                  key: admin-password
+            {{- with .Values.extraEnv }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+          ports:
+            - name: kafka
+              containerPort: 9092
+            - name: cluster
+              containerPort: 9093
+            - name: metrics
+              containerPort: 9094
+            - name: health
+              containerPort: 9095
+          livenessProbe:
+            httpGet:
+              path: /live
+              port: 9095
+            initialDelaySeconds: 10
+            periodSeconds: 10
+          readinessProbe:
+            httpGet:
+              path: /ready
+              port: 9095
+            initialDelaySeconds: 5
+            periodSeconds: 5
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: ["ALL"]
+          resources:
+            {{- toYaml .Values.resources | nindent 12 }}
+          volumeMounts:
+            - name: data
+              mountPath: /var/lib/flymq
+            - name: config
+              mountPath: /etc/flymq
+            - name: tmp
+              mountPath: /tmp
+            {{- if .Values.tlsSecret }}
+            - name: tls
+              mountPath: /etc/flymq-tls
+            {{- end }}
+      volumes:
+        - name: config
+          configMap:
+            name: {{ include "flymq.name" . }}
+        - name: tmp
+          emptyDir: {}
+        {{- with .Values.tlsSecret }}
+        - name: tls
+          secret:
+            secretName: {{ quote . }}
+        {{- end }}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: ["ReadWriteOnce"]
+        {{- with .Values.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests:
+            storage: {{ .Values.storage.size }}

@@ -1,0 +1,93 @@
+using System.Text.Json.Nodes;
+using FlyMQ.Observability.Process;
+using FlyMQ.Server.Tests.Health;
+using YamlDotNet.RepresentationModel;
+
+namespace FlyMQ.Server.Tests.Helm;
+
+public sealed class ChartTests
+{
+    private static readonly string[] Monitoring =
+    [
+        "serviceMonitor.enabled=true",
+        "alerts.enabled=true",
+        "dashboard.enabled=true",
+    ];
+
+    [Fact]
+    public async Task The_chart_passes_lint_and_refuses_wrong_values()
+    {
+        (await RenderedChart.HelmAsync("lint --strict", [.. Monitoring, "tlsSecret=tls"])).Succeeded();
+        var wrong = await RenderedChart.HelmAsync("template flymq", "replicas=2", "storage.sise=1Ti");
+        Assert.Contains("replicas", wrong.Error, StringComparison.Ordinal);
+        Assert.Contains("sise", wrong.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Three_pods_start_together_with_the_guides_probes_and_more_restart_none()
+    {
+        var chart = await RenderedChart.OfAsync();
+        Assert.Equal(("3", "Parallel"), ((string?)chart.Set["replicas"], (string?)chart.Set["podManagementPolicy"]));
+        Assert.Equal($"flymq:{ProductVersion.Text}", (string?)chart.Container["image"]);
+        Assert.All((YamlMappingNode)RenderedChart.Parse(Guide.Probes)[0], probe =>
+            Assert.Equal(probe.Value, chart.Container[probe.Key])
+        );
+
+        var (labels, nodes, budget) = (
+            chart.Set["template"]["metadata"]["labels"],
+            chart["Service", (string?)chart.Set["serviceName"]]["spec"],
+            chart["PodDisruptionBudget"]["spec"]
+        );
+        Assert.Equal(
+            [labels, labels, labels],
+            new[] { nodes["selector"], chart["Service"]["spec"]["selector"], budget["selector"]["matchLabels"] }
+        );
+        Assert.Equal(("true", "1"), ((string?)nodes["publishNotReadyAddresses"], (string?)budget["maxUnavailable"]));
+        Assert.Equal(chart.Set["template"], (await RenderedChart.OfAsync("replicas=5")).Set["template"]);
+    }
+
+    [Fact]
+    public async Task Secrets_and_keys_of_the_operator_reach_the_pods()
+    {
+        var chart = await RenderedChart.OfAsync(
+            "existingSecret=mine",
+            "tlsSecret=tls",
+            "config.security.session_ms=86400000"
+        );
+        Assert.DoesNotContain("Secret", chart.Kinds);
+        Assert.Equal("mine", (string?)chart.Container["env"][2]["valueFrom"]["secretKeyRef"]["name"]);
+        var security = JsonNode.Parse(chart.Config)!["security"]!;
+        Assert.Equal(("86400000", "SASL_SSL"), ($"{security["session_ms"]}", $"{security["protocols"]!["clients"]}"));
+        Assert.Equal($"{chart.Container["volumeMounts"][3]["mountPath"]}/tls.key", $"{security["tls"]!["key_file"]}");
+    }
+
+    [Fact]
+    public async Task Alerts_and_dashboard_are_those_of_the_examples()
+    {
+        static string Example(string path) => File.ReadAllText(Path.Combine(Repository.Root, "examples", path));
+        static YamlSequenceNode Groups(string name) =>
+            (YamlSequenceNode)RenderedChart.Parse(Example($"prometheus/{name}.rules.yml"))[0]["groups"];
+
+        var chart = await RenderedChart.OfAsync(Monitoring);
+        Assert.True(
+            new YamlSequenceNode(Groups("recording").Concat(Groups("alerts"))).Equals(
+                chart["PrometheusRule"]["spec"]["groups"]
+            )
+        );
+        Assert.True(
+            JsonNode.DeepEquals(
+                JsonNode.Parse(Example("grafana/flymq-dashboard.json"))!["panels"],
+                JsonNode.Parse((string)chart["ConfigMap", "flymq-dashboard"]["data"]["flymq.json"]!)!["panels"]
+            )
+        );
+
+        var (monitor, labels) = (
+            chart["ServiceMonitor"]["spec"],
+            chart["Service", "flymq-nodes"]["metadata"]["labels"]
+        );
+        Assert.All((YamlMappingNode)monitor["selector"]["matchLabels"], label =>
+            Assert.Equal(label.Value, labels[label.Key])
+        );
+        Assert.Equal("flymq", (string?)labels[monitor["jobLabel"]]);
+    }
+}
