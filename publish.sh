@@ -1,20 +1,22 @@
 #!/usr/bin/env bash
-# Makes the release binaries dist/flymq and dist/flymq-cli: NativeAOT, files that need no .NET on the machine they run on.
+# Makes the release in dist/: the binaries flymq and flymq-cli, which need no .NET to run, and the packages of docs/install.md.
 #   ./publish.sh               for this machine
 #   ./publish.sh linux-arm64   for another one (needs a linker for it)
 #   ./publish.sh --unordered   compiles the broker once and does not run it; it then has about 10 MiB more resident memory
+#   ./publish.sh --binaries    makes no packages; eng/packages/all.sh makes them later
 # An x64 build on x64 compiles the broker twice, and runs it on loopback in between. Other builds are always unordered.
 set -euo pipefail
 cd "$(dirname "$0")"
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 
 case $(uname -m) in aarch64 | arm64) here=linux-arm64 ;; *) here=linux-x64 ;; esac
-target=$here ordered=true
+target=$here ordered=true packages=true
 for argument; do
   case $argument in
     --unordered) ordered=false ;;
+    --binaries) packages=false ;;
     linux-*) target=$argument ;;
-    *) echo "usage: ./publish.sh [--unordered] [linux-x64|linux-arm64]" >&2; exit 2 ;;
+    *) echo "usage: ./publish.sh [--unordered] [--binaries] [linux-x64|linux-arm64]" >&2; exit 2 ;;
   esac
 done
 if $ordered && [ "$here $target" != "linux-x64 linux-x64" ]; then
@@ -70,4 +72,5 @@ if $ordered; then publish_ordered_broker; else publish FlyMQ.Server; fi
 mkdir -p dist
 # Moved, not copied over: a broker that runs keeps the file it was started from.
 for binary in flymq flymq-cli; do mv "$out/$binary" dist/$binary.new && mv dist/$binary.new dist/$binary; done
-ls -l dist/flymq dist/flymq-cli
+! $packages || eng/packages/all.sh dist
+ls -lh dist

@@ -68,6 +68,9 @@ spec:
               value: "true"
             - name: FLYMQ_SECURITY_ALLOW_ANONYMOUS_MONITORING
               value: 'true'
+            # The image asks for passwords otherwise.
+            - name: FLYMQ_SECURITY_PROTOCOLS
+              value: clients=PLAINTEXT
             # The kubelet asks from outside the pod.
             - name: FLYMQ_HEALTH_LISTEN
               value: "*:9095"

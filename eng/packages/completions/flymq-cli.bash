@@ -1,0 +1,1 @@
+source <(flymq-cli completion bash)

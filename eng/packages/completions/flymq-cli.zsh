@@ -1,0 +1,3 @@
+#compdef flymq-cli
+source <(flymq-cli completion zsh)
+_flymq_cli "$@"
