@@ -73,6 +73,7 @@ esac
 needs=(kcat:kcat openssl:openssl curl:curl jq:jq chromium:chromium rsyslogd:rsyslog ip:iproute2 pgrep:procps strace:strace node:nodejs npm:npm javac:default-jdk-headless /usr/lib/python3/dist-packages/kafka:python3-kafka promtool:prometheus
   /usr/lib/python3/dist-packages/snappy:python3-snappy /usr/lib/python3/dist-packages/lz4:python3-lz4 /usr/lib/python3/dist-packages/zstandard:python3-zstandard
   /usr/lib/python3/dist-packages/prometheus_client:python3-prometheus-client)
+[ "$mode" = default ] || needs+=(umoci:umoci /usr/lib/python3/dist-packages/yaml:python3-yaml gcc:gcc /usr/include/zlib.h:zlib1g-dev)
 install_clients() {
   local missing=()
   for need in "${needs[@]}"; do

@@ -1,0 +1,33 @@
+set -euo pipefail
+source /opt/test/prelude.sh
+
+# Stands in for an engine, in the machine's own network.
+docker() {
+  case $1 in
+    load) [ -f "$3" ] ;;
+    run) create_container flymq "${*: -1}"; in_container flymq > /tmp/container.log 2>&1 & ready ;;
+    logs) cat /tmp/container.log ;;
+    exec) shift; [ "$1" != --interactive ] || shift; in_container "$@" ;;
+    *) return 1 ;;
+  esac
+}
+manual 'docker load' > /tmp/shown
+password=$(grep -oP 'admin +password \K\S+' /tmp/shown)
+volume=/tmp/flymq/rootfs/var/lib/flymq
+prints 10001 stat -c %u "/proc/$(< $volume/.lock)"
+manual 'docker exec' > /tmp/shown
+grep -x hello /tmp/shown
+
+login=(-X security.protocol=SASL_PLAINTEXT -X sasl.mechanism=SCRAM-SHA-512 -X sasl.username=admin -X "sasl.password=$password")
+put again "${login[@]}"
+fails_with 'Failed to acquire metadata' kcat -L -m 1 -b 10.89.0.254:9092
+prints 401 curl --silent --output /dev/null --write-out '%{http_code}' 10.89.0.254:8080/api/v1/topics
+stop $volume
+
+FLYMQ_SECURITY_PROTOCOLS=clients=PLAINTEXT FLYMQ_SECURITY_ALLOW_ANONYMOUS=true in_container flymq > /tmp/container.log 2>&1 &
+ready
+prints 'hello again' get
+
+config=/tmp/oci/$(jq -r '.[0].Config' /tmp/oci/manifest.json)
+prints "$(tail -n 4 Containerfile)" jq -r '.config | "USER \(.User)", "VOLUME \(.Volumes | keys[])",
+  "EXPOSE \(.ExposedPorts | keys | map(rtrimstr("/tcp")) | join(" "))", "ENTRYPOINT \(.Entrypoint)"' "$config"

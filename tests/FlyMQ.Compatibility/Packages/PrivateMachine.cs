@@ -1,0 +1,81 @@
+using FlyMQ.Compatibility.Brokers;
+using FlyMQ.Compatibility.Documentation;
+using FlyMQ.Compatibility.Processes;
+
+namespace FlyMQ.Compatibility.Packages;
+
+/// <summary>Runs a script of <c>Helpers/packages</c> in a root, a network and a process table that end with it.</summary>
+internal static class PrivateMachine
+{
+    private static readonly string[] Pages =
+    [
+        "docs/install.md",
+        "docs/operations.md",
+        "examples/clients/README.md",
+        "README.md",
+    ];
+    private static readonly Lazy<Task<string>> Published = new(PublishAsync);
+
+    /// <summary>The folder that <c>PACKAGES_DIR</c> names. Without that variable the first caller publishes.</summary>
+    public static Task<string> PackagesAsync() => Published.Value;
+
+    public static async Task RunAsync(string script, params string[] programs)
+    {
+        SuiteEnvironment.OnlyFlyMQ();
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "A private root with several users needs root");
+        foreach (var program in (string[])["unshare", "ip", "curl", "jq", "kcat", "dpkg", .. programs])
+        {
+            Assert.SkipWhen(Programs.Find(program) is null, $"{program} is not installed");
+        }
+
+        var folder = Directory.CreateTempSubdirectory("flymq-packages-");
+        try
+        {
+            var blocks = folder.CreateSubdirectory("blocks").FullName;
+            var texts = Pages.Select(page => File.ReadAllText(Path.Combine(SuiteEnvironment.RepositoryRoot, page)));
+            foreach (var (number, block) in texts.SelectMany(ShellBlocks.Of).Index())
+            {
+                await File.WriteAllTextAsync(Path.Combine(blocks, $"{number}"), $"{block}\n");
+            }
+
+            var run = await ProgramRun.OfAsync(
+                "bash",
+                [
+                    Path.Combine(
+                        SuiteEnvironment.RepositoryRoot,
+                        "tests/FlyMQ.Compatibility/Helpers/packages/machine.sh"
+                    ),
+                    script,
+                ],
+                limit: TimeSpan.FromMinutes(20),
+                folder: folder.FullName,
+                environment: new Dictionary<string, string>
+                {
+                    ["CHECKOUT"] = SuiteEnvironment.RepositoryRoot,
+                    ["PACKAGES_DIR"] = await PackagesAsync(),
+                    ["KAFKA_PEER"] = SuiteEnvironment.KafkaPeer ?? "",
+                    ["KAFKAJS"] = SuiteEnvironment.HelperPath("kafkajs/node_modules"),
+                }
+            );
+            run.Succeeded();
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
+
+    private static async Task<string> PublishAsync()
+    {
+        if (Environment.GetEnvironmentVariable("PACKAGES_DIR") is { Length: > 0 } ready)
+        {
+            return Path.GetFullPath(ready, SuiteEnvironment.RepositoryRoot);
+        }
+
+        var root = SuiteEnvironment.RepositoryRoot;
+        (
+            await ProgramRun.OfAsync(Path.Combine(root, "publish.sh"), ["--unordered"], limit: TimeSpan.FromMinutes(40))
+        ).Succeeded();
+        return Path.Combine(root, "dist");
+    }
+}
