@@ -136,7 +136,10 @@ internal sealed class LocalCluster(BrokerKind kind, string work, CancellationTok
             $"--security.tls.key_file={KeyFile}",
         ];
         command[command.IndexOf("--listeners") + 1] += $",tls=127.0.0.1:{port + TlsPortOffset}";
-        return id <= Voters ? command : [.. command, $"--cluster.address=127.0.0.1:{port + 1}"];
+        // A further node keeps its snapshot current, which shows the size of the metadata.
+        return id <= Voters
+            ? command
+            : [.. command, $"--cluster.address=127.0.0.1:{port + 1}", "--metadata.snapshot_every_commands=1"];
     }
 
     private List<string> KafkaCommand(int id, string folder, int port)

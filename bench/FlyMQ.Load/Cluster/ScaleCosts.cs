@@ -37,6 +37,8 @@ internal sealed class ScaleCosts(LocalCluster cluster)
         cluster.GrowTo(LocalCluster.Voters + 1);
         Row($"a fourth node, which gets only the metadata, serves | after {clock.Elapsed.TotalSeconds:F2} s");
         Idle($"{count} partitions");
+        var snapshot = new FileInfo(Path.Combine(cluster.Nodes[^1].Folder, "metadata", "snapshot"));
+        Row($"the snapshot of the metadata | {snapshot.Length} bytes");
     }
 
     private void Failover(ReplicatedTopic topic, int index)
@@ -62,6 +64,7 @@ internal sealed class ScaleCosts(LocalCluster cluster)
 
     private void Idle(string state)
     {
+        cluster.Pause(1);
         cluster.AwaitIdle();
         var clock = Stopwatch.StartNew();
         var before = cluster.Nodes.ToDictionary(node => node, node => CpuClock.SecondsOf(node.ProcessId));
@@ -77,25 +80,14 @@ internal sealed class ScaleCosts(LocalCluster cluster)
         )
         {
             var (mean, most) = (role.Average(node => percent[node]), role.Max(node => percent[node]));
-            var (memory, files, metadata) = (
-                role.Average(node => node.ResidentMiB),
-                role.Average(OpenFiles),
-                role.Average(MetadataBytes)
-            );
+            var (memory, files) = (role.Average(node => node.ResidentMiB), role.Average(OpenFiles));
             var what = $"{cluster.Nodes.Count} nodes, {state}: an idle {role.Key}";
-            Row(
-                $"{what} | {mean:F2} % of a core (at most {most:F2}), {memory:F1} MiB, {files:F0} open files, {metadata:F0} bytes of metadata"
-            );
+            Row($"{what} | {mean:F2} % of a core (at most {most:F2}), {memory:F1} MiB, {files:F0} open files");
         }
     }
 
     private static int OpenFiles(BrokerProcess node) =>
         Directory.GetFileSystemEntries($"/proc/{node.ProcessId}/fd").Length;
-
-    private static long MetadataBytes(BrokerProcess node) =>
-        new DirectoryInfo(Path.Combine(node.Folder, "metadata")) is { Exists: true } folder
-            ? folder.EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Length)
-            : 0;
 
     private static void Row(FormattableString columns) =>
         Console.WriteLine($"| {FormattableString.Invariant(columns)} |");
