@@ -1,9 +1,12 @@
 import { configTable } from '../components/configs.js';
-import { select } from '../components/controls.js';
+import { button, select } from '../components/controls.js';
 import { diskUse, healthBadge, healthNotice, nodeBadge, nodeFacts } from '../components/health.js';
 import { badge, card, empty, muted, pageHead, slot, stat, tabs } from '../components/layout.js';
 import { pagedList } from '../components/list.js';
+import { movesCard } from '../components/moves.js';
+import { nodeActions, upgradeNotice } from '../components/node-actions.js';
 import { table } from '../components/table.js';
+import { openBalance } from '../dialogs/balance.js';
 import { get, path } from '../lib/api.js';
 import { h, update } from '../lib/dom.js';
 import { count, dateTime, NONE, plural, seconds, visible } from '../lib/format.js';
@@ -21,34 +24,48 @@ const TABS = [
 export default async function clusterPage(page) {
   const offered = TABS.filter((tab) => mayOnCluster(tab.needs));
   const tab = offered.find((one) => one.name === page.parts[1]) ?? offered[0];
+  const actions = h('div.row');
   return [
-    pageHead('Cluster'),
+    pageHead('Cluster', { actions }),
     tabs(
       offered.map((one) => [one.label, ['cluster', one.name]]),
       tab.label,
     ),
-    await tab.content(page),
+    await tab.content(page, actions),
   ];
 }
 
-function nodesTab(page) {
+function nodesTab(page, actions) {
   const [news, stats, nodes] = [h('div.problem'), slot('.stats'), h('div.tiles')];
-  const id = h('p.muted');
+  const [id, upgrade, moves] = [h('p.muted'), h('div.problem'), h('div', { hidden: true })];
+  let totalBytes = 0;
   live(
     page,
     async (signal) => {
       const cluster = await get('cluster', null, signal);
       update(news, healthNotice(cluster));
-      update(id, 'Cluster id ', h('code', cluster.cluster_id));
+      update(id, 'Cluster id ', h('code', cluster.cluster_id), ', metadata.version ', cluster.metadata_version);
+      update(upgrade, upgradeNotice(cluster));
+      update(
+        actions,
+        cluster.nodes.length > 1 &&
+          mayOnCluster('Alter') &&
+          button('Balance', () => openBalance(), { symbol: 'scale-balanced' }),
+      );
       update(stats, figures(cluster));
       update(
         nodes,
         cluster.nodes.map((node) => nodeCard(node, cluster)),
       );
+      if (cluster.nodes.length === 1 || cluster.controller === null) return;
+      const progress = await get('cluster/moves', { limit: 5 }, signal);
+      moves.hidden = progress.partitions === 0;
+      totalBytes = moves.hidden ? 0 : Math.max(totalBytes, progress.bytes);
+      update(moves, !moves.hidden && movesCard(progress, totalBytes));
     },
     2000,
   );
-  return [news, card(null, stats), nodes, id];
+  return [news, upgrade, card(null, stats), moves, nodes, id];
 }
 
 function figures(cluster) {
@@ -77,11 +94,13 @@ function nodeCard(node, cluster) {
         nodeFacts(node, [
           ['Address', node.address ?? NONE],
           ['Rack', node.rack],
+          ['Votes', cluster.nodes.length > 1 && (node.quorum_role === 'observer' ? 'No' : 'Yes')],
           ['Version', node.version ?? NONE],
           ['Leads', `${count(node.leaders)} of its ${plural(node.replicas, 'partition')}`],
         ]),
       ),
       h('div.node', diskUse(node.disk)),
+      cluster.nodes.length > 1 && h('div.node', nodeActions(node)),
     ],
     [role, nodeBadge(node)],
   );
