@@ -22,6 +22,9 @@ internal sealed class LocalCluster(BrokerKind kind, string work, CancellationTok
 
     public IReadOnlyList<BrokerProcess> Nodes => _nodes;
 
+    /// <summary>Further flags for the nodes of FlyMQ that start from now on.</summary>
+    public IReadOnlyList<string> FlyMQOptions { get; set; } = [];
+
     public string CertificateFile { get; } = Path.Combine(work, $"{Guid.NewGuid()}.pem");
 
     public string TlsBootstrap => $"127.0.0.1:{_nodes[0].Port + TlsPortOffset}";
@@ -136,10 +139,8 @@ internal sealed class LocalCluster(BrokerKind kind, string work, CancellationTok
             $"--security.tls.key_file={KeyFile}",
         ];
         command[command.IndexOf("--listeners") + 1] += $",tls=127.0.0.1:{port + TlsPortOffset}";
-        // A further node keeps its snapshot current, which shows the size of the metadata.
-        return id <= Voters
-            ? command
-            : [.. command, $"--cluster.address=127.0.0.1:{port + 1}", "--metadata.snapshot_every_commands=1"];
+        command.AddRange(FlyMQOptions);
+        return id <= Voters ? command : [.. command, $"--cluster.address=127.0.0.1:{port + 1}"];
     }
 
     private List<string> KafkaCommand(int id, string folder, int port)

@@ -37,8 +37,18 @@ internal sealed class ScaleCosts(LocalCluster cluster)
         cluster.GrowTo(LocalCluster.Voters + 1);
         Row($"a fourth node, which gets only the metadata, serves | after {clock.Elapsed.TotalSeconds:F2} s");
         Idle($"{count} partitions");
-        var snapshot = new FileInfo(Path.Combine(cluster.Nodes[^1].Folder, "metadata", "snapshot"));
-        Row($"the snapshot of the metadata | {snapshot.Length} bytes");
+        Row($"the snapshot of the metadata | {SnapshotBytes(cluster.Nodes[0])} bytes");
+    }
+
+    private long SnapshotBytes(BrokerProcess voter)
+    {
+        var (file, began) = (Path.Combine(voter.Folder, "metadata", "snapshot"), DateTime.UtcNow);
+        voter.Kill();
+        cluster.FlyMQOptions = ["--metadata.snapshot_every_commands=1"];
+        voter.Start();
+        cluster.Await("the start", cluster.IsWhole);
+        cluster.Await("a snapshot", () => File.GetLastWriteTimeUtc(file) > began);
+        return new FileInfo(file).Length;
     }
 
     private void Failover(ReplicatedTopic topic, int index)
@@ -64,7 +74,7 @@ internal sealed class ScaleCosts(LocalCluster cluster)
 
     private void Idle(string state)
     {
-        cluster.Pause(1);
+        cluster.Pause(2);
         cluster.AwaitIdle();
         var clock = Stopwatch.StartNew();
         var before = cluster.Nodes.ToDictionary(node => node, node => CpuClock.SecondsOf(node.ProcessId));
