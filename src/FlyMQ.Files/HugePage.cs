@@ -1,3 +1,4 @@
+using FlyMQ.Files.Platforms;
 using Microsoft.Win32.SafeHandles;
 
 namespace FlyMQ.Files;
@@ -12,14 +13,14 @@ public sealed class HugePage : SafeHandleZeroOrMinusOneIsInvalid
 
     /// <exception cref="InsufficientMemoryException"/>
     public HugePage()
-        : base(ownsHandle: true) => SetHandle(MappedMemory.AllocateHugePage());
+        : base(ownsHandle: true) => SetHandle(Platform.Pages.AllocateHugePage());
 
     /// <summary>Valid while this object is referenced and not disposed.</summary>
     public unsafe Span<byte> Span => IsClosed ? throw new ObjectDisposedException(nameof(HugePage)) : new((void*)handle, Bytes);
 
     protected override bool ReleaseHandle()
     {
-        MappedMemory.Free(handle, Bytes);
+        Platform.Pages.Free(handle, Bytes);
         return true;
     }
 }

@@ -1,10 +1,8 @@
-#pragma warning disable RS0030 // This is the one place of the storage that touches the file system; everything else goes through IFiles.
-using System.Globalization;
-using Microsoft.Win32.SafeHandles;
+using FlyMQ.Files.Platforms;
 
 namespace FlyMQ.Files;
 
-/// <summary>The operating system's files (Linux).</summary>
+/// <summary>The operating system's files: through Linux's own calls, or elsewhere through plain .NET.</summary>
 public sealed class OsFiles : IFiles
 {
     /// <summary>The rights of new folders (0750). They guard the files, so that a group can be given a folder with all that is ever in it.</summary>
@@ -12,164 +10,38 @@ public sealed class OsFiles : IFiles
 
     public static readonly OsFiles Instance = new();
 
-    private OsFiles()
-    {
-    }
+    private OsFiles() { }
 
-    public IFile Open(string path, FileOpenMode mode, FileAccessHint hint = FileAccessHint.Buffered)
-    {
-        var access = mode == FileOpenMode.Read ? LibC.ReadOnly : LibC.ReadWrite;
-        var create = mode switch
-        {
-            FileOpenMode.CreateNew or FileOpenMode.CreateNewPrivate => LibC.Create | LibC.Exclusive,
-            FileOpenMode.OpenOrCreate => LibC.Create,
-            _ => 0,
-        };
-        var sync = hint switch
-        {
-            FileAccessHint.DataSync => LibC.DataSync,
-            FileAccessHint.DirectDataSync => LibC.DataSync | LibC.Direct,
-            _ => 0,
-        };
-        var rights = mode == FileOpenMode.CreateNewPrivate ? 0b110_000_000 : 0b110_100_100;
-        var descriptor = LibC.Open(path, access | create | sync | LibC.CloseOnExec, rights);
-        if (descriptor < 0 && hint == FileAccessHint.DirectDataSync && LibC.LastError == LibC.InvalidArgument)
-        {
-            // The file system has no O_DIRECT. The failed call may have created the file already.
-            descriptor = LibC.Open(path, access | (create & ~LibC.Exclusive) | LibC.DataSync | LibC.CloseOnExec, rights);
-        }
+    public IFile Open(string path, FileOpenMode mode, FileAccessHint hint = FileAccessHint.Buffered) =>
+        Platform.Files.Open(path, mode, hint);
 
-        return descriptor >= 0 ? new OsFile(path, new SafeFileHandle(descriptor, ownsHandle: true)) : throw LibC.Failure("open", path);
-    }
+    public bool FileExists(string path) => Platform.Files.FileExists(path);
 
-    public bool FileExists(string path) => File.Exists(path);
+    public bool FolderExists(string path) => Platform.Files.FolderExists(path);
 
-    public bool FolderExists(string path) => Directory.Exists(path);
+    public void CreateFolder(string path) => Platform.Files.CreateFolder(path);
 
-    public void CreateFolder(string path)
-    {
-        if (Directory.Exists(path))
-        {
-            return;
-        }
+    public void CreateFolderUnsynced(string path) => Platform.Files.CreateFolderUnsynced(path);
 
-        var parent = Path.GetDirectoryName(Path.GetFullPath(path));
-        if (parent is not null)
-        {
-            CreateFolder(parent);
-        }
+    public void Rename(string from, string to) => Platform.Files.Rename(from, to);
 
-        Guard(() => Directory.CreateDirectory(path, ClosedToOthers), path);
-        if (parent is not null)
-        {
-            SyncFolder(parent);
-        }
-    }
+    public void RenameFolder(string from, string to) => Platform.Files.RenameFolder(from, to);
 
-    public void CreateFolderUnsynced(string path) => Guard(() => Directory.CreateDirectory(path, ClosedToOthers), path);
+    public void Delete(string path) => Platform.Files.Delete(path);
 
-    public void Rename(string from, string to) => Guard(() => File.Move(from, to, overwrite: true), to);
+    public void DeleteFolder(string path) => Platform.Files.DeleteFolder(path);
 
-    public void RenameFolder(string from, string to) => Guard(() => Directory.Move(from, to), to);
+    public IReadOnlyList<FolderEntry> List(string path) => Platform.Files.List(path);
 
-    public void Delete(string path)
-    {
-        try
-        {
-            Guard(() => File.Delete(path), path);
-        }
-        catch (DirectoryNotFoundException)
-        {
-        }
-    }
+    public void SyncFolder(string path) => Platform.Files.SyncFolder(path);
 
-    public void DeleteFolder(string path)
-    {
-        try
-        {
-            Guard(() => Directory.Delete(path, recursive: true), path);
-        }
-        catch (DirectoryNotFoundException)
-        {
-        }
-    }
+    public void SyncAll(string path) => Platform.Files.SyncAll(path);
 
-    public IReadOnlyList<FolderEntry> List(string path)
-    {
-        var entries = new List<FolderEntry>();
-        Guard(() =>
-        {
-            foreach (var entry in new DirectoryInfo(path).EnumerateFileSystemInfos())
-            {
-                entries.Add(entry is FileInfo file ? new FolderEntry(file.Name, IsFolder: false, file.Length) : new FolderEntry(entry.Name, IsFolder: true, 0));
-            }
-        }, path);
-        entries.Sort((a, b) => string.CompareOrdinal(a.Name, b.Name));
-        return entries;
-    }
+    public ulong FileSystemOf(string path) => Platform.Files.FileSystemOf(path);
 
-    public void SyncFolder(string path) => Sync(path, LibC.Fsync, "fsync");
+    public long FreeBytes(string path) => Platform.Files.FreeBytes(path);
 
-    public void SyncAll(string path) => Sync(path, LibC.Syncfs, "syncfs");
+    public long FreeInodes(string path) => Platform.Files.FreeInodes(path);
 
-    // .NET cannot open a folder for flushing.
-    private static void Sync(string path, Func<int, int> call, string name)
-    {
-        var descriptor = LibC.Open(path, LibC.ReadOnly | LibC.Folder | LibC.CloseOnExec, 0);
-        if (descriptor < 0)
-        {
-            throw LibC.Failure("open", path);
-        }
-
-        using var handle = new SafeFileHandle(descriptor, ownsHandle: true);
-        if (call(descriptor) != 0)
-        {
-            throw LibC.Failure(name, path);
-        }
-    }
-
-    public ulong FileSystemOf(string path) => LibC.IdentityOf(path)?.Device ?? throw new DirectoryNotFoundException($"statx {path}: no such file or folder");
-
-    public long FreeBytes(string path) => DiskSpace.Of(path).FreeBytes;
-
-    public long FreeInodes(string path) => LibC.FreeInodes(path);
-
-    public IDisposable? TryLock(string path)
-    {
-        var descriptor = LibC.Open(path, LibC.ReadWrite | LibC.Create | LibC.CloseOnExec, 0b110_100_100);
-        if (descriptor < 0)
-        {
-            throw LibC.Failure("open", path);
-        }
-
-        var handle = new SafeFileHandle(descriptor, ownsHandle: true);
-        if (LibC.Flock(descriptor, LibC.LockExclusive | LibC.LockNonBlocking) == 0)
-        {
-            return handle;
-        }
-
-        handle.Dispose();
-        return null;
-    }
-
-    private static void Guard(Action action, string path)
-    {
-        try
-        {
-            action();
-        }
-        catch (IOException e) when ((e.HResult & 0xFFFF) is LibC.NoSpace or LibC.QuotaExceeded)
-        {
-            throw new StorageFullException(string.Create(CultureInfo.InvariantCulture, $"No room for {path}."), e);
-        }
-        catch (IOException e) when ((e.HResult & 0xFFFF) is LibC.ProcessFileLimit or LibC.SystemFileLimit)
-        {
-            throw LibC.TooManyOpenFiles(e.HResult & 0xFFFF, $"Cannot open {path}", e);
-        }
-        catch (UnauthorizedAccessException e)
-        {
-            // Not an IOException in .NET, but callers handle it like any other error of a file.
-            throw new IOException(e.Message, e);
-        }
-    }
+    public IDisposable? TryLock(string path) => Platform.Files.TryLock(path);
 }

@@ -1,10 +1,10 @@
 using System.Collections;
 using FlyMQ.Broker;
 using FlyMQ.Files;
+using FlyMQ.Files.Platforms;
 using FlyMQ.Hosting.Composition;
 using FlyMQ.Hosting.Options;
 using FlyMQ.Observability.Health;
-using FlyMQ.Observability.Process;
 using FlyMQ.Server.Commands;
 using FlyMQ.Server.Logging;
 using FlyMQ.Server.Running;
@@ -26,14 +26,14 @@ var code = await CommandLine.RunAsync(args, output, async (options, warnings) =>
         RuntimeThreads.StopSpinning();
     }
 
-    CrashDeadline.Watch();
+    Platform.Process.WatchCrashes();
     HomeFolder.Ensure();
     MemoryLimit.WidenHeap(memoryBytes);
-    NativeHeap.Limit(work.NativeArenas);
+    Platform.Process.LimitNativeHeap(work.NativeArenas);
     CryptoLibrary.LoadAhead();
     using var signals = new Signals();
-    using var logs = new BrokerLogs(Console.OpenStandardError(), options.Logging, !Console.IsErrorRedirected, TimeProvider.System) { HeapIsFull = CrashDeadline.OnFullHeap };
-    var process = new BrokerProcess(options, warnings, logs, StandardOutput.Open(), environment.GetValueOrDefault(ServiceNotifier.Variable), TimeProvider.System);
+    using var logs = new BrokerLogs(Console.OpenStandardError(), options.Logging, !Console.IsErrorRedirected, TimeProvider.System) { HeapIsFull = Platform.Process.EndForFullHeap };
+    var process = new BrokerProcess(options, warnings, logs, Platform.Process.OpenOutput(), environment.GetValueOrDefault(ServiceNotifier.Variable), TimeProvider.System);
     return await process.RunAsync(
         (started, loggers, watch, failed, cancellation) => BrokerHost.StartAsync(started, loggers, logs.Levels, watch, failed, cancellation), signals.Asked);
 });

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using FlyMQ.Files;
+using FlyMQ.Files.Linux;
 
 namespace FlyMQ.Storage.Tests;
 
@@ -16,7 +17,7 @@ public sealed class OddFileSystemTests : IDisposable
         var words = new ulong[32];
         (words[1], words[2], words[3], words[4], words[9]) = (1 << 20, 1000, 600, 500, 4096);
         var found = MemoryMarshal.Read<LibC.FileSystem>(MemoryMarshal.AsBytes(words.AsSpan()));
-        Assert.Equal(new DiskSpace(4_096_000, 2_048_000), DiskSpace.Of(found));
+        Assert.Equal(new DiskSpace(4_096_000, 2_048_000), LinuxFiles.SpaceOf(found));
     }
 
     // A write that is not aligned gets the same EINVAL as any direct write on a file system that has none.

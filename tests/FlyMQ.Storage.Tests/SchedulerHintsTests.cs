@@ -1,4 +1,5 @@
 using FlyMQ.Files;
+using FlyMQ.Files.Linux;
 using FlyMQ.Records;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -19,18 +20,18 @@ public sealed class SchedulerHintsTests : IDisposable
     [InlineData(false, SyncMode.Commit, false)]
     public async Task A_writer_that_flushes_runs_first_and_the_settler_last(bool isOn, SyncMode sync, bool writerRunsFirst)
     {
-        Assert.SkipUnless(SchedulerHints.Current is { Policy: SchedulerHints.NormalPolicy, SliceNanoseconds: > SchedulerHints.ShortestSliceNanoseconds }, "This needs Linux 6.12 and the normal policy.");
+        Assert.SkipUnless(TimeSlices.Current is { Policy: TimeSlices.NormalPolicy, SliceNanoseconds: > TimeSlices.ShortestSliceNanoseconds }, "This needs Linux 6.12 and the normal policy.");
         var files = new WatchedFiles();
         await using var store = LogStore.Open(
             files, new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0, SchedulerHints = isOn, Sync = sync }, _ => LogConfig.Default, TimeProvider.System, NullLogger.Instance);
         var log = await store.CreateAsync(new TopicIdPartition(Guid.NewGuid(), 0), "orders", LogConfig.Default);
-        var writer = new TaskCompletionSource<SchedulerHints.Attributes?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        files.Before = (_, _) => _ = Thread.CurrentThread.Name == "flymq-journal" && writer.TrySetResult(SchedulerHints.Current);
+        var writer = new TaskCompletionSource<TimeSlices.Attributes?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        files.Before = (_, _) => _ = Thread.CurrentThread.Name == "flymq-journal" && writer.TrySetResult(TimeSlices.Current);
 
         log.Append(TestBatches.Batch(1), new LeaderEpoch(1));
 
-        Assert.Equal(writerRunsFirst, (await writer.Task.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken))?.SliceNanoseconds == SchedulerHints.ShortestSliceNanoseconds);
-        await store.OnSettlerAsync(() => Assert.Equal(isOn, SchedulerHints.Current?.SliceNanoseconds == SchedulerHints.LongSliceNanoseconds));
+        Assert.Equal(writerRunsFirst, (await writer.Task.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken))?.SliceNanoseconds == TimeSlices.ShortestSliceNanoseconds);
+        await store.OnSettlerAsync(() => Assert.Equal(isOn, TimeSlices.Current?.SliceNanoseconds == TimeSlices.LongSliceNanoseconds));
     }
 
     /// <summary>Any thread may happen to start a worker of the thread pool.</summary>
@@ -39,12 +40,12 @@ public sealed class SchedulerHintsTests : IDisposable
     [InlineData(false)]
     public void New_threads_do_not_inherit_a_hint(bool runsFirst) => OnOwnThread(() =>
     {
-        var before = SchedulerHints.Current;
-        Assert.SkipUnless(before is { Policy: SchedulerHints.NormalPolicy, Nice: >= 0 }, "This needs sched_getattr and the normal policy.");
+        var before = TimeSlices.Current;
+        Assert.SkipUnless(before is { Policy: TimeSlices.NormalPolicy, Nice: >= 0 }, "This needs sched_getattr and the normal policy.");
         (runsFirst ? SchedulerHints.RunFirst : (Action)SchedulerHints.RunLast)();
 
-        SchedulerHints.Attributes? inherited = null;
-        var child = new Thread(() => inherited = SchedulerHints.Current);
+        TimeSlices.Attributes? inherited = null;
+        var child = new Thread(() => inherited = TimeSlices.Current);
         child.Start();
         child.Join();
 
@@ -52,18 +53,18 @@ public sealed class SchedulerHintsTests : IDisposable
     });
 
     [Theory]
-    [InlineData(SchedulerHints.NormalPolicy)]
+    [InlineData(TimeSlices.NormalPolicy)]
     [InlineData(IdlePolicy)]
     public void The_nice_value_and_the_policy_of_the_operator_stay(uint policy) => OnOwnThread(() =>
     {
-        Assert.SkipUnless(SchedulerHints.Current is { Policy: SchedulerHints.NormalPolicy, Nice: <= 1 }, "This needs sched_getattr and the normal policy.");
-        SchedulerHints.Set(SchedulerHints.Current!.Value with { Nice = 1 });
-        SchedulerHints.Set(SchedulerHints.Current!.Value with { Policy = policy });
+        Assert.SkipUnless(TimeSlices.Current is { Policy: TimeSlices.NormalPolicy, Nice: <= 1 }, "This needs sched_getattr and the normal policy.");
+        TimeSlices.Set(TimeSlices.Current!.Value with { Nice = 1 });
+        TimeSlices.Set(TimeSlices.Current!.Value with { Policy = policy });
 
         SchedulerHints.RunFirst();
         SchedulerHints.RunLast();
 
-        Assert.Equal((policy, 1), (SchedulerHints.Current!.Value.Policy, SchedulerHints.Current!.Value.Nice));
+        Assert.Equal((policy, 1), (TimeSlices.Current!.Value.Policy, TimeSlices.Current!.Value.Nice));
     });
 
     // Not awaited, because the next tests could then run on that thread, with its hints.

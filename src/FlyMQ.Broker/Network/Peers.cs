@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using FlyMQ.Files.Platforms;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
 namespace FlyMQ.Broker.Network;
@@ -10,13 +11,6 @@ namespace FlyMQ.Broker.Network;
 /// </summary>
 internal static class Peers
 {
-    private const int Tcp = 6, TcpInfo = 11, UnsentLowWater = 25;
-    private const byte Closed = 7, CloseWait = 8;
-
-    // Places in Linux' struct tcp_info.
-    private const int PacketsOnTheirWay = 24, BytesTaken = 120, BytesReceived = 128, BytesUnsent = 144, BytesSent = 200, BytesSentAgain = 208;
-    private const int TrafficInfoBytes = 136, SendingInfoBytes = 216;
-
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(10);
 
     /// <summary>A listening socket whose connections ask silent clients whether they are still there. A machine that was switched off does not say that its clients have gone.</summary>
@@ -47,35 +41,19 @@ internal static class Peers
     }
 
     /// <summary>Whether the client has closed its side, or the connection is broken.</summary>
-    public static bool HasGone(Socket socket) => HasEnded(socket, halfCounts: true);
+    public static bool HasGone(Socket socket) => Platform.Sockets.HasEnded(socket, halfCounts: true);
 
     /// <summary>The same for a connection, which may know of its end already. It has no socket if its client is in this process.</summary>
     public static bool HasGone(Socket? socket, CancellationToken ending) => ending.IsCancellationRequested || (socket is not null && HasGone(socket));
 
     /// <summary>Whether no byte can reach the client any more.</summary>
-    public static bool IsBroken(Socket socket) => HasEnded(socket, halfCounts: false);
+    public static bool IsBroken(Socket socket) => Platform.Sockets.HasEnded(socket, halfCounts: false);
 
     /// <summary>What the client's system has sent and taken since the connection began. Null when nobody knows.</summary>
-    public static Traffic? TrafficOf(Socket socket)
-    {
-        Span<byte> info = stackalloc byte[TrafficInfoBytes];
-        return TryRead(socket, info) ? new Traffic(BitConverter.ToInt64(info[BytesReceived..]), BitConverter.ToInt64(info[BytesTaken..])) : null;
-    }
+    public static Traffic? TrafficOf(Socket socket) => Platform.Sockets.TrafficOf(socket) is var (received, taken) ? new Traffic(received, taken) : null;
 
     /// <summary>How far the system is with the answers. If the socket is closed or nobody knows, the result says that the system keeps nothing.</summary>
-    public static Sending SendingOf(Socket socket)
-    {
-        Span<byte> info = stackalloc byte[SendingInfoBytes];
-        if (!TryRead(socket, info) || info[0] == Closed)
-        {
-            return default;
-        }
-
-        var (taken, unsent) = (BitConverter.ToInt64(info[BytesTaken..]), BitConverter.ToUInt32(info[BytesUnsent..]));
-        // The counters may run ahead, because they include packets that this machine has dropped.
-        var sent = BitConverter.ToUInt32(info[PacketsOnTheirWay..]) == 0 ? taken : BitConverter.ToInt64(info[BytesSent..]) - BitConverter.ToInt64(info[BytesSentAgain..]);
-        return new Sending(sent + unsent, taken);
-    }
+    public static Sending SendingOf(Socket socket) => Platform.Sockets.SendingOf(socket) is var (written, taken) ? new Sending(written, taken) : default;
 
     /// <summary>Completes when the client's system has acknowledged everything, or the socket is closed. After an orderly close the system would keep the rest for minutes, and nobody would count it.</summary>
     public static async Task WhenTakenAsync(Socket socket)
@@ -95,10 +73,7 @@ internal static class Peers
         {
             // Linux doubles the value.
             socket.ReceiveBufferSize = receiveBytes / 2;
-            if (OperatingSystem.IsLinux())
-            {
-                socket.SetRawSocketOption(Tcp, UnsentLowWater, BitConverter.GetBytes(unsentBytes));
-            }
+            Platform.Sockets.LimitUnsent(socket, unsentBytes);
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
@@ -119,37 +94,6 @@ internal static class Peers
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
             // The connection has ended meanwhile.
-        }
-    }
-
-    private static bool HasEnded(Socket socket, bool halfCounts)
-    {
-        if (!OperatingSystem.IsLinux())
-        {
-            return false;
-        }
-
-        try
-        {
-            // The state is the first byte.
-            Span<byte> info = stackalloc byte[1];
-            return socket.GetRawSocketOption(Tcp, TcpInfo, info) == 1 && (info[0] == Closed || (halfCounts && info[0] == CloseWait));
-        }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException)
-        {
-            return true;
-        }
-    }
-
-    private static bool TryRead(Socket socket, Span<byte> info)
-    {
-        try
-        {
-            return OperatingSystem.IsLinux() && socket.GetRawSocketOption(Tcp, TcpInfo, info) == info.Length;
-        }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException)
-        {
-            return false;
         }
     }
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using FlyMQ.Files.Platforms;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 
@@ -13,9 +14,6 @@ namespace FlyMQ.Broker.Network;
 /// </summary>
 internal sealed class SocketWriter(Socket socket, MemoryPool<byte> blocks) : PipeWriter
 {
-    private const int Tcp = 6, Cork = 3;
-    private static readonly byte[] On = [1, 0, 0, 0], Off = [0, 0, 0, 0];
-
     private readonly List<IMemoryOwner<byte>> _blocks = [];
     // The bytes that are written in each block. The last entry is about the block that is being filled.
     private readonly List<ArraySegment<byte>> _written = [];
@@ -39,7 +37,7 @@ internal sealed class SocketWriter(Socket socket, MemoryPool<byte> blocks) : Pip
         {
             try
             {
-                socket.SetRawSocketOption(Tcp, Cork, value ? On : Off);
+                Platform.Sockets.HoldBackParts(socket, value);
             }
             catch (Exception e) when (e is SocketException or ObjectDisposedException)
             {

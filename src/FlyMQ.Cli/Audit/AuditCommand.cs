@@ -1,4 +1,5 @@
 using System.CommandLine;
+using FlyMQ.Files.Platforms;
 using FlyMQ.Security.Audit.Reading;
 
 namespace FlyMQ.Cli.Audit;
@@ -80,7 +81,7 @@ internal static class AuditCommand
             // An export names users and addresses, so only its owner can read it at first.
             var unfinished = path + ".tmp";
             File.Delete(unfinished);
-            await using (var file = new FileStream(unfinished, new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite }))
+            await using (var file = FileRights.CreatePrivate(unfinished))
             {
                 await source.ExportAsync(filter, form, file, cancellation);
             }

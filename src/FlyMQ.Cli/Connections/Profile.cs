@@ -1,5 +1,6 @@
 using System.Text.Json;
 using FlyMQ.Files;
+using FlyMQ.Files.Platforms;
 
 namespace FlyMQ.Cli.Connections;
 
@@ -45,7 +46,7 @@ internal sealed record Profile(string? Url, string? User, string? Password)
                 Console.Error.WriteLine($"flymq-cli: \"{unknown.Name}\" in {FilePath} is ignored. A profile has url, user and password.");
             }
 
-            return found.Password is null || (File.GetUnixFileMode(FilePath) & Others) == 0
+            return found.Password is null || (FileRights.Of(FilePath) & Others) == 0
                 ? found
                 : throw new IOException($"Others can read the passwords in {FilePath}. Change that first: chmod 600 {FilePath}");
         }

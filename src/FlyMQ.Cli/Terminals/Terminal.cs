@@ -1,5 +1,5 @@
 using System.Text;
-using Microsoft.Win32.SafeHandles;
+using FlyMQ.Files.Platforms;
 using Spectre.Console;
 
 namespace FlyMQ.Cli.Terminals;
@@ -75,12 +75,12 @@ internal sealed class Terminal(Stream input, Stream output, TextWriter error)
     // Files keep the console's stream, because a FileStream does not move the position that it shares with the shell.
     private static Stream OpenOutput()
     {
-        if (!Console.IsOutputRedirected)
+        if (!Console.IsOutputRedirected || Platform.BorrowOutput() is not { } output)
         {
             return Console.OpenStandardOutput();
         }
 
-        var stream = new FileStream(new SafeFileHandle(1, ownsHandle: false), FileAccess.Write, bufferSize: 0);
+        var stream = new FileStream(output, FileAccess.Write, bufferSize: 0);
         return stream.CanSeek ? Console.OpenStandardOutput() : stream;
     }
 

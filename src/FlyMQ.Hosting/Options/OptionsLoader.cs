@@ -1,3 +1,4 @@
+using FlyMQ.Files.Platforms;
 using FlyMQ.Server.Options;
 
 namespace FlyMQ.Hosting.Options;
@@ -8,7 +9,7 @@ internal static class OptionsLoader
     private const string Prefix = "FLYMQ_";
 
     /// <summary>Variables with our prefix that are not keys: where the file is, and what the scripts beside the binary read.</summary>
-    private static readonly string[] OtherVariables = [ConfigLocations.Variable, DefaultDataDir, AdminPassword, "FLYMQ_WRITE_DOCS"];
+    private static readonly string[] OtherVariables = [ConfigLocations.Variable, DefaultDataDir, AdminPassword, Platform.Switch, "FLYMQ_WRITE_DOCS"];
 
     /// <summary>The data folder where no flag, variable or file names one. <c>run.sh</c> sets it to a folder that needs no root.</summary>
     private const string DefaultDataDir = "FLYMQ_DEFAULT_DATA_DIR";

@@ -1,5 +1,6 @@
 using System.Globalization;
 using FlyMQ.Files;
+using FlyMQ.Files.Platforms;
 using FlyMQ.Server.Running;
 
 namespace FlyMQ.Hosting.Running;
@@ -8,9 +9,6 @@ namespace FlyMQ.Hosting.Running;
 internal sealed class DataFolder : IDisposable
 {
     public const string LockName = ".lock";
-
-    /// <summary>The error (EWOULDBLOCK) of a lock that another process holds.</summary>
-    private const int HeldByAnother = 11;
 
     private readonly FileStream _lock;
 
@@ -48,7 +46,7 @@ internal sealed class DataFolder : IDisposable
         {
             throw new StartException($"The data folder {full} cannot be written: {error.Message}", error);
         }
-        catch (IOException error) when (error.HResult == HeldByAnother)
+        catch (IOException error) when (SystemErrors.IsHeldByAnother(error))
         {
             throw new StartException($"The data folder {full} belongs to another broker that runs (it holds {name}). Stop it, or choose another folder with --data_dir.", error);
         }

@@ -1,4 +1,5 @@
 using FlyMQ.Files;
+using FlyMQ.Files.Platforms;
 using FlyMQ.Security.Audit.Reading;
 using FlyMQ.Server.Options;
 using FlyMQ.Server.Running;
@@ -25,9 +26,7 @@ internal static class FolderBackup
             throw new IOException(problem);
         }
 
-        _ = OperatingSystem.IsWindows()
-            ? Directory.CreateDirectory(partial)
-            : Directory.CreateDirectory(partial, OwnerOnly);
+        FileRights.CreateFolder(partial, OwnerOnly);
         try
         {
             var sharesDisk = files.FileSystemOf(source) == files.FileSystemOf(partial);
@@ -63,11 +62,11 @@ internal static class FolderBackup
     // The password and the trail's signing key stay private in a folder that a group may read.
     private static void CopyRights(string source, string target)
     {
-        foreach (var copy in Directory.Exists(target) && !OperatingSystem.IsWindows() ? Directory.GetFiles(target) : [])
+        foreach (var copy in Directory.Exists(target) ? Directory.GetFiles(target) : [])
         {
             if (new FileInfo(Path.Combine(source, Path.GetFileName(copy))) is { Exists: true } original)
             {
-                File.SetUnixFileMode(copy, original.UnixFileMode);
+                FileRights.Set(copy, original.UnixFileMode);
             }
         }
     }

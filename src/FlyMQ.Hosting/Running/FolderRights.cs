@@ -1,4 +1,5 @@
 using FlyMQ.Files;
+using FlyMQ.Files.Platforms;
 using FlyMQ.Hosting.Options;
 using FlyMQ.Server.Running;
 
@@ -15,7 +16,7 @@ internal static class FolderRights
     /// <summary>Creates a data folder that is closed to others, or closes an empty one. One with data stays as it is.</summary>
     public static void Create(string folder)
     {
-        var entries = Directory.CreateDirectory(folder, OsFiles.ClosedToOthers).EnumerateFileSystemInfos();
+        var entries = FileRights.CreateFolder(folder, OsFiles.ClosedToOthers).EnumerateFileSystemInfos();
         if (entries.All(entry => entry.Name == "lost+found"))
         {
             try
@@ -36,14 +37,14 @@ internal static class FolderRights
         try
         {
             OsFiles.Instance.CreateFolder(trail);
-            UserGroups.Give(trail, group);
+            Platform.Files.GiveToGroup(trail, group);
             // New files then belong to the group, too.
-            File.SetUnixFileMode(trail, OsFiles.ClosedToOthers | UnixFileMode.SetGroup);
+            FileRights.Set(trail, OsFiles.ClosedToOthers | UnixFileMode.SetGroup);
             if (!OthersMayEnter(folder))
             {
                 // The group has to pass through. The folder keeps its own group, which systemd would set back.
                 Directory.GetFileSystemEntries(folder).Where(Path.Exists).ToList().ForEach(CloseIfOwn);
-                File.SetUnixFileMode(folder, File.GetUnixFileMode(folder) | UnixFileMode.OtherExecute);
+                FileRights.Set(folder, FileRights.Of(folder) | UnixFileMode.OtherExecute);
             }
         }
         catch (Exception e) when (e is UnauthorizedAccessException or IOException)
@@ -65,7 +66,7 @@ internal static class FolderRights
             : null;
 
     private static bool OthersMayEnter(string folder) =>
-        Directory.Exists(folder) && File.GetUnixFileMode(folder).HasFlag(UnixFileMode.OtherExecute);
+        Directory.Exists(folder) && FileRights.Of(folder).HasFlag(UnixFileMode.OtherExecute);
 
     private static void CloseIfOwn(string path)
     {
@@ -82,9 +83,9 @@ internal static class FolderRights
 
     private static void Close(string path)
     {
-        if (File.GetUnixFileMode(path) is var mode && (mode & Others) != 0)
+        if (FileRights.Of(path) is var mode && (mode & Others) != 0)
         {
-            File.SetUnixFileMode(path, mode & ~Others);
+            FileRights.Set(path, mode & ~Others);
         }
     }
 }

@@ -1,7 +1,7 @@
 using System.Net.Security;
-using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using FlyMQ.Files.Platforms;
 using FlyMQ.Metadata.Raft;
 
 namespace FlyMQ.Metadata.Nodes;
@@ -27,7 +27,7 @@ public static class ClusterSecret
     public static RaftTls ToTls(string secret)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(secret.Length, MinLength, nameof(secret));
-        var certificate = CertificateOf(secret);
+        var certificate = Platform.Tls.ForHandshakes(CertificateOf(secret));
         var publicKey = certificate.GetPublicKey();
         var algorithm = certificate.GetKeyAlgorithm();
         var trust = SslCertificateTrust.CreateForX509Collection([certificate]);
@@ -41,7 +41,7 @@ public static class ClusterSecret
         {
             ServerCertificateContext = context,
             ClientCertificateRequired = true,
-            EnabledSslProtocols = SslProtocols.Tls13,
+            EnabledSslProtocols = Platform.Tls.BetweenNodes,
             AllowTlsResume = false,
             CertificateChainPolicy = NoLookups(),
             RemoteCertificateValidationCallback = HasOwnKey,
@@ -50,7 +50,7 @@ public static class ClusterSecret
         {
             TargetHost = Subject,
             ClientCertificateContext = context,
-            EnabledSslProtocols = SslProtocols.Tls13,
+            EnabledSslProtocols = Platform.Tls.BetweenNodes,
             AllowTlsResume = false,
             CertificateChainPolicy = NoLookups(),
             RemoteCertificateValidationCallback = HasOwnKey,

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using FlyMQ.Files.Platforms;
 
 namespace FlyMQ.Observability.Health;
 
@@ -16,9 +17,6 @@ internal sealed class HealthConnection(Socket socket, HealthSources sources, int
 
     /// <summary>The time without a byte after which a client in the backlog has had its time. The kernel counts it in steps of up to 10 ms.</summary>
     private const int SilentInBacklogMs = 15;
-
-    // Linux's TCP_INFO, and the place of tcpi_last_data_recv in it.
-    private const int TcpInfo = 11, SilentMsAt = 52;
 
     private readonly long _beganAt = Stopwatch.GetTimestamp();
     private volatile bool _isBusy;
@@ -42,8 +40,7 @@ internal sealed class HealthConnection(Socket socket, HealthSources sources, int
         {
             socket.Blocking = false;
             Span<byte> bytes = stackalloc byte[MaxBytes];
-            return OperatingSystem.IsLinux() && socket.GetRawSocketOption((int)SocketOptionLevel.Tcp, TcpInfo, bytes[..(SilentMsAt + sizeof(int))]) > SilentMsAt
-                && BitConverter.ToUInt32(bytes[SilentMsAt..]) >= SilentInBacklogMs && (socket.Available == 0 || HttpHead.EndOf(bytes[..socket.Receive(bytes, SocketFlags.Peek)]) <= 0);
+            return Platform.Sockets.SilentMs(socket) >= SilentInBacklogMs && (socket.Available == 0 || HttpHead.EndOf(bytes[..socket.Receive(bytes, SocketFlags.Peek)]) <= 0);
         }
         catch (SocketException)
         {

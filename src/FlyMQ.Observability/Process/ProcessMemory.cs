@@ -1,6 +1,5 @@
-using System.Globalization;
 using FlyMQ.Broker.Guarding;
-using Microsoft.Win32.SafeHandles;
+using FlyMQ.Files.Platforms;
 
 namespace FlyMQ.Observability.Process;
 
@@ -8,43 +7,16 @@ namespace FlyMQ.Observability.Process;
 /// <param name="emptyPools">Has the broker let go of what it only keeps.</param>
 internal sealed class ProcessMemory(Action emptyPools) : IProcessMemory
 {
-    private const string Path = "/proc/self/statm";
+    /// <summary>False where the system does not tell.</summary>
+    public static bool CanMeasure => Platform.Process.CanMeasureMemory;
 
-    // It stays open, because clients may take all file handles.
-    private static readonly SafeFileHandle? Pages = File.Exists(Path) ? File.OpenHandle(Path) : null;
-
-    /// <summary>False on a system without <c>/proc</c>.</summary>
-    public static bool CanMeasure => Pages is not null;
-
-    public long UsedBytes
-    {
-        get
-        {
-            Span<byte> line = stackalloc byte[256];
-            return OwnPages(line[..RandomAccess.Read(Pages!, line, fileOffset: 0)]) * Environment.SystemPageSize;
-        }
-    }
+    public long UsedBytes => Platform.Process.UsedBytes;
 
     /// <summary>Collects the heap, and gives its free pages and those of the C library back to the system.</summary>
     public static void Collect()
     {
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-        NativeHeap.Trim();
-    }
-
-    /// <summary>The resident pages, less those of files. The system takes the latter back when it needs them.</summary>
-    /// <param name="line">The numbers of all pages, of resident ones, of resident ones of files, and more.</param>
-    internal static long OwnPages(ReadOnlySpan<byte> line)
-    {
-        Span<long> numbers = stackalloc long[3];
-        for (var i = 0; i < numbers.Length; i++)
-        {
-            var end = line.IndexOf((byte)' ');
-            numbers[i] = long.Parse(line[..end], CultureInfo.InvariantCulture);
-            line = line[(end + 1)..];
-        }
-
-        return numbers[1] - numbers[2];
+        Platform.Process.TrimNativeHeap();
     }
 
     public void GiveBack()

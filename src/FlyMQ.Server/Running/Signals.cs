@@ -1,9 +1,10 @@
 using System.Runtime.InteropServices;
+using FlyMQ.Files.Platforms;
 
 namespace FlyMQ.Server.Running;
 
 /// <summary>SIGTERM, SIGINT, SIGQUIT and SIGHUP: the first one asks for an end, the second one is it.</summary>
-internal sealed partial class Signals : IDisposable
+internal sealed class Signals : IDisposable
 {
     private readonly TaskCompletionSource<string> _asked = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly PosixSignalRegistration[] _registrations;
@@ -11,7 +12,7 @@ internal sealed partial class Signals : IDisposable
     private int _count;
 
     public Signals()
-        : this(ExitNow, PosixSignal.SIGTERM, PosixSignal.SIGINT, PosixSignal.SIGQUIT, PosixSignal.SIGHUP)
+        : this(Platform.Process.ExitNow, PosixSignal.SIGTERM, PosixSignal.SIGINT, PosixSignal.SIGQUIT, PosixSignal.SIGHUP)
     {
     }
 
@@ -47,7 +48,4 @@ internal sealed partial class Signals : IDisposable
             _end(128 + context.Signal switch { PosixSignal.SIGINT => 2, PosixSignal.SIGQUIT => 3, _ => 15 });
         }
     }
-
-    [LibraryImport("libc", EntryPoint = "_exit")]
-    private static partial void ExitNow(int code);
 }

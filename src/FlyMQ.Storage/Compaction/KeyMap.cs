@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using FlyMQ.Files;
+using FlyMQ.Files.Platforms;
 using FlyMQ.Records;
 
 namespace FlyMQ.Storage.Compaction;
@@ -26,7 +26,7 @@ internal sealed unsafe class KeyMap : IDisposable
         _hash = hash;
         _slots = (int)Math.Max(2, Math.Min(Math.Min(maxBytes, int.MaxValue) / sizeof(Entry), (records / MaxLoad) + 2));
         _maxKeys = (int)(_slots * MaxLoad);
-        _table = (Entry*)MappedMemory.Allocate(Bytes);
+        _table = (Entry*)Platform.Pages.Allocate(Bytes);
     }
 
     public int Bytes => _slots * sizeof(Entry);
@@ -61,7 +61,7 @@ internal sealed unsafe class KeyMap : IDisposable
     {
         if (_table is not null)
         {
-            MappedMemory.Free((nint)_table, Bytes);
+            Platform.Pages.Free((nint)_table, Bytes);
             _table = null;
         }
     }

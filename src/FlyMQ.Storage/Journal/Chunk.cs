@@ -1,5 +1,5 @@
 using System.Buffers;
-using FlyMQ.Files;
+using FlyMQ.Files.Platforms;
 
 namespace FlyMQ.Storage.Journal;
 
@@ -41,7 +41,7 @@ internal sealed unsafe class Chunk(ChunkPool pool, nint address, int size) : Mem
     }
 
     /// <summary>Called by the pool when it does not keep the chunk.</summary>
-    public void Free() => MappedMemory.Free((nint)_memory, size);
+    public void Free() => Platform.Pages.Free((nint)_memory, size);
 
     protected override void Dispose(bool disposing)
     {

@@ -1,4 +1,5 @@
 using FlyMQ.Files;
+using FlyMQ.Files.Platforms;
 
 namespace FlyMQ.Storage.Journal;
 
@@ -44,10 +45,10 @@ internal sealed class ChunkPool(int chunkBytes, long maxKeptBytes)
         }
         else
         {
-            var isInHugePage = UsesHugePages && 2L * size == HugePage.Bytes && BytesOut >= BusyBytes;
+            var isInHugePage = UsesHugePages && Platform.Pages.HasHugePages && 2L * size == HugePage.Bytes && BytesOut >= BusyBytes;
             // The new memory replaces kept chunks of other sizes. Otherwise those would come on top of the memory that tails may take.
             FreeOldest(isInHugePage ? HugePage.Bytes : size);
-            chunk = isInHugePage ? SplitHugePage() : new Chunk(this, MappedMemory.Allocate(size), size);
+            chunk = isInHugePage ? SplitHugePage() : new Chunk(this, Platform.Pages.Allocate(size), size);
         }
 
         // Count only memory that exists. Nobody returns a failed allocation, so its bytes would fill the tails for ever.
@@ -83,7 +84,7 @@ internal sealed class ChunkPool(int chunkBytes, long maxKeptBytes)
     private Chunk SplitHugePage()
     {
         const int Half = HugePage.Bytes / 2;
-        var page = MappedMemory.AllocateHugePage();
+        var page = Platform.Pages.AllocateHugePage();
         KeepOrFree(new Chunk(this, page + Half, Half));
         return new Chunk(this, page, Half);
     }

@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
 using System.Globalization;
-using FlyMQ.Records;
 using FlyMQ.Files;
+using FlyMQ.Files.Platforms;
+using FlyMQ.Records;
 using FlyMQ.Storage.Journal;
 using FlyMQ.Storage.Logs;
 using FlyMQ.Storage.Segments;
@@ -326,7 +327,7 @@ internal sealed class StoreRecovery
                 _files.SyncFolder(parent);
             }
         }
-        catch (IOException e) when (e.HResult is LibC.AccessDenied or LibC.InvalidArgument)
+        catch (IOException e) when (SystemErrors.IsRefusedSync(e))
         {
             // Somebody else has made the folder: in one that this user may not read, or on a file system that nobody writes to.
         }

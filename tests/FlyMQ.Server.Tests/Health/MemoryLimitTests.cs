@@ -1,4 +1,4 @@
-using FlyMQ.Observability.Health;
+using FlyMQ.Files.Linux;
 
 namespace FlyMQ.Server.Tests.Health;
 
@@ -44,10 +44,10 @@ public sealed class MemoryLimitTests : IDisposable
     public void Memory_limit_without_a_control_group_is_that_of_the_machine(string groups) => Assert.Equal(Machine, Limit(("/proc/self/cgroup", groups)));
 
     [Fact]
-    public void Memory_limit_is_0_when_no_file_has_one() => Assert.Equal(0, MemoryLimit.Bytes(_ => null));
+    public void Memory_limit_is_0_when_no_file_has_one() => Assert.Equal(0, ControlGroups.Bytes(_ => null));
 
     [Fact]
-    public void This_machine_has_a_memory_limit() => Assert.InRange(MemoryLimit.Bytes(MemoryLimit.ReadFile), 1 << 20, 1L << 50);
+    public void This_machine_has_a_memory_limit() => Assert.InRange(ControlGroups.Bytes(ControlGroups.ReadFile), 1 << 20, 1L << 50);
 
     [Theory]
     [InlineData(0)]
@@ -58,7 +58,7 @@ public sealed class MemoryLimitTests : IDisposable
     {
         var text = new string('é', bytes / 2);
         File.WriteAllText(_file, text);
-        Assert.Equal(text, MemoryLimit.ReadFile(_file));
+        Assert.Equal(text, ControlGroups.ReadFile(_file));
     }
 
     // The health monitor reads several such files twice a second. They were most of an idle broker's garbage.
@@ -66,12 +66,12 @@ public sealed class MemoryLimitTests : IDisposable
     public void Reading_a_limit_allocates_no_buffers()
     {
         File.WriteAllText(_file, "max\n");
-        MemoryLimit.ReadFile(_file);
+        ControlGroups.ReadFile(_file);
         var before = GC.GetAllocatedBytesForCurrentThread();
-        MemoryLimit.ReadFile(_file);
+        ControlGroups.ReadFile(_file);
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 1024);
     }
 
     private static long Limit(params (string Path, string Content)[] files) =>
-        MemoryLimit.Bytes(path => path == "/proc/meminfo" ? MemInfo : files.FirstOrDefault(f => f.Path == path).Content);
+        ControlGroups.Bytes(path => path == "/proc/meminfo" ? MemInfo : files.FirstOrDefault(f => f.Path == path).Content);
 }

@@ -1,5 +1,5 @@
 using System.Runtime.ExceptionServices;
-using FlyMQ.Server.Running;
+using FlyMQ.Files.Linux;
 
 namespace FlyMQ.Server.Tests.Running;
 

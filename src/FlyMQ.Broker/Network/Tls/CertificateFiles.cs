@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using FlyMQ.Files.Platforms;
 
 namespace FlyMQ.Broker.Network.Tls;
 
@@ -30,7 +31,7 @@ internal static class CertificateFiles
                 : Unusable(keyFile, CertificateFaults.OfKey(BytesOf(keyFile), key, password, certificateFile), e);
         }
 
-        return Read(certificateFile, () => ContextOf(own, chain));
+        return Read(certificateFile, () => ContextOf(Platform.Tls.ForHandshakes(own), chain));
     }
 
     /// <returns>At least one certificate, in the order of the file.</returns>

@@ -1,7 +1,7 @@
 using System.Runtime.ExceptionServices;
 using System.Runtime.InteropServices;
 
-namespace FlyMQ.Server.Running;
+namespace FlyMQ.Files.Linux;
 
 /// <summary>
 /// Has the system end a process that crashes and does not end. The runtime needs memory to report an unhandled exception. If the heap is full, the report can fail halfway, and every
@@ -18,15 +18,12 @@ internal static partial class CrashDeadline
 
     public static void Watch()
     {
-        if (OperatingSystem.IsLinux())
-        {
-            // The first process of a container gets no signal that has no handler. This handler needs nothing of the runtime, and the signal's number becomes the exit code.
-            _ = Handle(AlarmSignal, NativeLibrary.GetExport(NativeLibrary.GetMainProgramHandle(), "_exit"));
-            // The first call looks a function up, which needs memory.
-            _ = Alarm(0);
-            _ = Write(StandardError, [], 0);
-            ExceptionHandling.SetUnhandledExceptionHandler(OnUnhandled);
-        }
+        // The first process of a container gets no signal that has no handler. This handler needs nothing of the runtime, and the signal's number becomes the exit code.
+        _ = Handle(AlarmSignal, NativeLibrary.GetExport(NativeLibrary.GetMainProgramHandle(), "_exit"));
+        // The first call looks a function up, which needs memory.
+        _ = Alarm(0);
+        _ = Write(StandardError, [], 0);
+        ExceptionHandling.SetUnhandledExceptionHandler(OnUnhandled);
     }
 
     /// <summary>Asks for SIGALRM, which ends the process. Allocates nothing.</summary>
@@ -46,14 +43,13 @@ internal static partial class CrashDeadline
     /// Has the process end in a second. An asynchronous method that finds no memory for a wait skips its <c>finally</c> blocks, and keeps its locks and turns for ever. Nobody can tell which
     /// methods did. Allocates nothing.
     /// </summary>
-    public static void OnFullHeap()
+    public static void OnFullHeap(ReadOnlySpan<byte> words)
     {
-        if (OperatingSystem.IsLinux() && Interlocked.Exchange(ref _heapWasFull, 1) == 0)
+        if (Interlocked.Exchange(ref _heapWasFull, 1) == 0)
         {
             Volatile.Write(ref _isSet, 1);
             // The alarm comes first, because the write may block. The log's thread writes what it has meanwhile.
             _ = Alarm(1);
-            var words = "The heap is full, so the broker ends. If the configuration raises limits on memory, lower them.\n"u8;
             _ = Write(StandardError, words, words.Length);
         }
     }

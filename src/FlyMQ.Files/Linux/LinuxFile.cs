@@ -2,9 +2,9 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace FlyMQ.Files;
+namespace FlyMQ.Files.Linux;
 
-internal sealed class OsFile(string path, SafeFileHandle handle) : IFile
+internal sealed class LinuxFile(string path, SafeFileHandle handle) : IFile
 {
     private bool? _reportsToSync;
 

@@ -1,7 +1,8 @@
+#pragma warning disable RS0030 // The seam is the one place that touches the system.
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace FlyMQ.Server.Running;
+namespace FlyMQ.Files.Linux;
 
 /// <summary>Standard output for the banner. .NET's console has one lock for both standard streams, so a banner that nobody reads would block the log as well.</summary>
 internal static partial class StandardOutput

@@ -1,10 +1,14 @@
-namespace FlyMQ.Files;
+using FlyMQ.Files.Platforms;
+
+namespace FlyMQ.Files.Linux;
 
 /// <summary>Page-aligned memory that comes straight from the operating system, and goes back to it when it is freed.</summary>
-internal static class MappedMemory
+internal sealed class LinuxPages : IPages
 {
+    public bool HasHugePages => true;
+
     /// <exception cref="InsufficientMemoryException"/>
-    public static nint Allocate(int bytes)
+    public nint Allocate(int bytes)
     {
         var address = LibC.Map(0, (nuint)bytes, LibC.ReadAndWritePages, LibC.PrivateMemory, -1, 0);
         return address != -1 ? address : throw new InsufficientMemoryException(LibC.Failure("mmap", $"of {bytes} bytes").Message);
@@ -12,7 +16,7 @@ internal static class MappedMemory
 
     /// <summary>Maps <see cref="HugePage.Bytes"/>. They are ordinary pages if the system gives no huge one. Their parts may be freed one by one.</summary>
     /// <exception cref="InsufficientMemoryException"/>
-    public static nint AllocateHugePage()
+    public nint AllocateHugePage()
     {
         // A huge page begins at a multiple of its size. So map twice as much, and free what lies around it.
         var mapped = Allocate(2 * HugePage.Bytes);
@@ -28,7 +32,7 @@ internal static class MappedMemory
         return page;
     }
 
-    public static void Free(nint address, int bytes)
+    public void Free(nint address, int bytes)
     {
         // Unmapping splits a mapping in two, and fails when the process has vm.max_map_count of them. Then only the pages go back.
         if (LibC.Unmap(address, (nuint)bytes) != 0)

@@ -3,15 +3,15 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace FlyMQ.Files;
+namespace FlyMQ.Files.Linux;
 
 /// <summary>System calls that .NET has no methods for. The constants are Linux's.</summary>
 internal static partial class LibC
 {
     public const int ReadOnly = 0, ReadWrite = 2, Create = 0x40, Exclusive = 0x80, DataSync = 0x1000, CloseOnExec = 0x80000;
-    private const int NumberOfFiles = 7;
     private const int GetFlags = 3, SetFlags = 4, SetSignal = 10, SetLease = 1024, WriteLease = 1, NoLease = 2, UrgentSignal = 23;
-    private const int NotFound = 2, CurrentFolder = -100, DescriptorItself = 0x1000;
+    public const int NotFound = 2;
+    private const int MayWrite = 2, CurrentFolder = -100, DescriptorItself = 0x1000;
 
     // Of ext4 and XFS. Others may keep the pages, and so their errors, elsewhere: the files of overlayfs do.
     private const uint Ext4 = 0xEF53, Xfs = 0x58465342;
@@ -116,6 +116,15 @@ internal static partial class LibC
     [LibraryImport("libc", EntryPoint = "sendfile", SetLastError = true)]
     public static partial nint SendFile(SafeHandle socket, SafeHandle file, ref long offset, nint count);
 
+    /// <summary>Why this user may not write to a path; 0 if it may.</summary>
+    public static int WriteErrorOf(string path) => Access(path, MayWrite) == 0 ? 0 : LastError;
+
+    [LibraryImport("libc", EntryPoint = "access", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Access(string path, int mode);
+
+    [LibraryImport("libc", EntryPoint = "_exit")]
+    public static partial void Exit(int code);
+
     /// <summary>The exception for the call that failed last.</summary>
     public static IOException Failure(string call, string path)
     {
@@ -136,14 +145,8 @@ internal static partial class LibC
             ? $"{message}: all files that the system may open are (fs.file-max)."
             : string.Create(
                 CultureInfo.InvariantCulture,
-                $"{message}: the process may open {(GetLimit(NumberOfFiles, out var limit) == 0 ? limit.Soft : 0)} files and connections, and has. Raise the limit (LimitNOFILE of systemd, ulimit -n)."),
+                $"{message}: the process may open {HandleLimit.Soft ?? 0} files and connections, and has. Raise the limit (LimitNOFILE of systemd, ulimit -n)."),
         inner);
-
-    [LibraryImport("libc", EntryPoint = "getrlimit", SetLastError = true)]
-    private static partial int GetLimit(int resource, out Limits limit);
-
-    [StructLayout(LayoutKind.Sequential)]
-    private readonly record struct Limits(ulong Soft, ulong Hard);
 
     /// <summary>The beginning of Linux's <c>struct statfs</c>, with room for the rest.</summary>
     [StructLayout(LayoutKind.Explicit, Size = 256)]

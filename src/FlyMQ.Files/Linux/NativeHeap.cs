@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace FlyMQ.Observability.Process;
+namespace FlyMQ.Files.Linux;
 
 /// <summary>The heap of the C library. Codecs and the runtime take memory from it. Both methods do nothing with a library other than glibc.</summary>
 internal static partial class NativeHeap

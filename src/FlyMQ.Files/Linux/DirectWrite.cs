@@ -1,7 +1,7 @@
 #pragma warning disable RS0030 // This is the one place of the storage that touches the file system; everything else goes through IFiles.
 using Microsoft.Win32.SafeHandles;
 
-namespace FlyMQ.Files;
+namespace FlyMQ.Files.Linux;
 
 /// <summary>
 /// One gathering write past the page cache. O_DIRECT takes whole pages from aligned memory, so the bytes are copied into one buffer that each writing thread keeps. The parts of a page at both ends go

@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 
-namespace FlyMQ.Files;
+namespace FlyMQ.Files.Linux;
 
 /// <summary>The groups of the machine's users, which .NET has no methods for.</summary>
-public static partial class UserGroups
+internal static partial class UserGroups
 {
     private const uint Unchanged = uint.MaxValue;
 

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace FlyMQ.Files;
+namespace FlyMQ.Files.Linux;
 
 /// <summary>The part of Linux's <c>struct statx</c>, which is the same on all processors, that tells one file from another.</summary>
 [StructLayout(LayoutKind.Explicit, Size = 256)]

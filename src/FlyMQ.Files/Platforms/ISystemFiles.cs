@@ -1,0 +1,15 @@
+namespace FlyMQ.Files.Platforms;
+
+/// <summary>The real files, with what only the start of a broker and its reports ask of them.</summary>
+internal interface ISystemFiles : IFiles
+{
+    /// <exception cref="IOException">The path does not exist, or its file system does not answer.</exception>
+    DiskSpace SpaceOf(string path);
+
+    /// <summary>Makes a group, by name or number, the owning group of a file or folder.</summary>
+    /// <exception cref="IOException">There is no such group, or this process cannot give the file to it.</exception>
+    void GiveToGroup(string path, string group);
+
+    /// <summary>Whether this user lacks the right to use or create one of the machine's own folders.</summary>
+    bool IsDenied(string folder);
+}
