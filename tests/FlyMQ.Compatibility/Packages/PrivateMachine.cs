@@ -9,6 +9,7 @@ internal static class PrivateMachine
 {
     private static readonly string[] Pages =
     [
+        "docs/aspire.md",
         "docs/install.md",
         "docs/operations.md",
         "examples/clients/README.md",
@@ -16,10 +17,20 @@ internal static class PrivateMachine
     ];
     private static readonly Lazy<Task<string>> Published = new(PublishAsync);
 
-    /// <summary>The folder that <c>PACKAGES_DIR</c> names. Without that variable the first caller publishes.</summary>
+    /// <summary>The folder that <c>PACKAGES_DIR</c> names.</summary>
+    public static string? ReadyPackages =>
+        Environment.GetEnvironmentVariable("PACKAGES_DIR") is { Length: > 0 } ready
+            ? Path.GetFullPath(ready, SuiteEnvironment.RepositoryRoot)
+            : null;
+
+    /// <summary>The ready packages. Without them the first caller publishes.</summary>
     public static Task<string> PackagesAsync() => Published.Value;
 
-    public static async Task RunAsync(string script, params string[] programs)
+    public static Task RunAsync(string script, params string[] programs) =>
+        RunAsync(script, _ => PackagesAsync(), programs);
+
+    /// <summary>The same with packages of the caller's, who gets a temporary folder and returns that of the packages.</summary>
+    public static async Task RunAsync(string script, Func<DirectoryInfo, Task<string>> pack, params string[] programs)
     {
         SuiteEnvironment.OnlyFlyMQ();
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "A private root with several users needs root");
@@ -52,7 +63,7 @@ internal static class PrivateMachine
                 environment: new Dictionary<string, string>
                 {
                     ["CHECKOUT"] = SuiteEnvironment.RepositoryRoot,
-                    ["PACKAGES_DIR"] = await PackagesAsync(),
+                    ["PACKAGES_DIR"] = await pack(folder),
                     ["KAFKA_PEER"] = SuiteEnvironment.KafkaPeer ?? "",
                     ["KAFKAJS"] = SuiteEnvironment.HelperPath("kafkajs/node_modules"),
                 }
@@ -67,9 +78,9 @@ internal static class PrivateMachine
 
     private static async Task<string> PublishAsync()
     {
-        if (Environment.GetEnvironmentVariable("PACKAGES_DIR") is { Length: > 0 } ready)
+        if (ReadyPackages is { } ready)
         {
-            return Path.GetFullPath(ready, SuiteEnvironment.RepositoryRoot);
+            return ready;
         }
 
         var root = SuiteEnvironment.RepositoryRoot;
