@@ -5,6 +5,7 @@ using FlyMQ.Broker.Guarding;
 using FlyMQ.Broker.Logging;
 using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Probing;
+using FlyMQ.Broker.Producing;
 using FlyMQ.Broker.Quotas;
 using FlyMQ.Broker.Telemetry;
 using FlyMQ.Broker.Topics;
@@ -101,6 +102,9 @@ public sealed record BrokerParts
 
     /// <summary>The record of who did what.</summary>
     public IAuditTrail Audit { get; init; } = NoAuditTrail.Instance;
+
+    /// <summary>Wraps the handler of clients' produces; null for the handler as it is.</summary>
+    internal ProduceDecorator? AroundProduce { get; init; }
 
     public required TimeProvider Time { get; init; }
 

@@ -85,6 +85,7 @@ public sealed class KafkaBroker : IAsyncDisposable
     private readonly FetchSessions _sessions;
     private readonly Canary? _canary;
     private volatile IReadOnlyList<GroupFigures>? _groupsAtStop;
+    private Replicas? _replicas;
     private bool _stopped;
 
     public KafkaBroker(BrokerParts parts)
@@ -179,6 +180,9 @@ public sealed class KafkaBroker : IAsyncDisposable
 
     /// <summary>Lets go of memory that is only kept for the next request.</summary>
     public void GiveBackMemory() => _listeners.GiveBackMemory();
+
+    /// <inheritdoc cref="ClientListeners.AbortAll"/>
+    internal void AbortConnections() => _listeners.AbortAll();
 
     /// <summary>Connections of clients since the start.</summary>
     public long TotalConnections => _listeners.TotalConnections;
@@ -334,6 +338,9 @@ public sealed class KafkaBroker : IAsyncDisposable
         }
 
         await _listeners.DisposeAsync().ConfigureAwait(false);
+        _producing.Codecs.End();
+        _replicas?.EndThreads();
+        _memory.Threads.End();
     }
 
     private Task EndCanaryAsync() => _canary?.DisposeAsync().AsTask() ?? Task.CompletedTask;
@@ -341,9 +348,9 @@ public sealed class KafkaBroker : IAsyncDisposable
     private BrokerLifecycle NewLifecycle(BrokerParts parts, INodeNetwork nodes)
     {
         var upkeep = new ReplicaUpkeep(parts.NodeId, _partitions, parts.Logs, parts.Replication.MaxLagMs, Guid.NewGuid);
-        var replicas = new Replicas(nodes, parts.Metadata, parts.Logs, _partitions, _local, upkeep, parts.Time, new ReplicationEvents(parts.Loggers.CreateLogger("FlyMQ.Replication")));
+        _replicas = new Replicas(nodes, parts.Metadata, parts.Logs, _partitions, _local, upkeep, parts.Time, new ReplicationEvents(parts.Loggers.CreateLogger("FlyMQ.Replication")));
         return new BrokerLifecycle(
-            nodes, parts.Metadata, parts.Configs, parts.Logs, _local, replicas, parts.Replication, new MembershipAudit(parts.NodeId, nodes, parts.Audit, parts.Time), parts.Time,
+            nodes, parts.Metadata, parts.Configs, parts.Logs, _local, _replicas, parts.Replication, new MembershipAudit(parts.NodeId, nodes, parts.Audit, parts.Time), parts.Time,
             new ClusterEvents(parts.Loggers.CreateLogger("FlyMQ.Cluster")), parts.Failed);
     }
 
@@ -392,8 +399,9 @@ public sealed class KafkaBroker : IAsyncDisposable
         var alteration = new ConfigAlteration(parts.Metadata, changes, _local, parts.Configs, logLevels, parts.Loggers, Guid.NewGuid);
         var aclChanges = new AclChanges(changes);
         IApiHandler<SyncGroupRequest, SyncGroupResponse> sync = new SyncGroupHandler(_groups);
+        var produce = new ProduceHandler(_producing);
         return apis
-            .Add(new ProduceHandler(_producing))
+            .Add(parts.AroundProduce?.Invoke(produce, _producing.Lookup) ?? produce)
             .Add(new FetchHandler(_fetching, _sessions, parts.Tracing))
             .Add(new ListOffsetsHandler(_partitions, _heavy, parts.Metadata))
             .Add(new DeleteRecordsHandler(_partitions, parts.Metadata, parts.Audit))

@@ -114,7 +114,7 @@ public sealed class ClientTelemetry
         {
             // The interval between pushes bounds a client's work, but anybody can make up clients.
             using var place = await _heavy.WaitToReadMetricsAsync(context.Client.Network, context.Aborted).ConfigureAwait(false);
-            await WorkThreads.Heavy.EnterAsync();
+            await context.Client.Threads.Heavy.EnterAsync();
             // The subscriptions may have changed during the wait.
             var asking = AskingOf(request.ClientInstanceId, context, Subscriptions());
             error = Take(request, client!, asking.Subscriptions.WantedOf(asking.Subscription.Matches));
@@ -274,7 +274,7 @@ public sealed class ClientTelemetry
         }
 
         using var place = await _heavy.WaitToReadMetricsAsync(context.Client.Network, context.Aborted).ConfigureAwait(false);
-        await WorkThreads.Heavy.EnterAsync();
+        await context.Client.Threads.Heavy.EnterAsync();
         return AskingOf(id, context, Subscriptions());
     }
 

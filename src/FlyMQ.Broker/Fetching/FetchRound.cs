@@ -63,7 +63,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
     /// <returns>False if nothing was read, because too many partitions are queued for the disk.</returns>
     public async ValueTask<bool> TryReadAsync()
     {
-        if (WorkThreads.FileReaders.IsCurrent || !ReadsFiles())
+        if (context.Client.Threads.FileReaders.IsCurrent || !ReadsFiles())
         {
             ReadAll();
             return true;
@@ -100,7 +100,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
 
     private async ValueTask OnFileReaderAsync(Action<FetchRound> read)
     {
-        await ThreadShares.FileReaders.YieldAsync(context.Client.Network);
+        await context.Client.Threads.ReaderShares.YieldAsync(context.Client.Network);
         // A client may disconnect with thousands of fetches still queued. Once one of them throws here, the connection skips the rest.
         context.Aborted.ThrowIfCancellationRequested();
         read(this);
@@ -161,7 +161,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
         }
 
         // Before anything is read: records of the tail hold memory that producers need.
-        if (!WorkThreads.FileReaders.IsCurrent && ReadsFilesAgain())
+        if (!context.Client.Threads.FileReaders.IsCurrent && ReadsFilesAgain())
         {
             await OnFileReaderAsync(static round => round.ReadAgain()).ConfigureAwait(false);
         }

@@ -30,12 +30,15 @@ internal sealed class ConnectionMemory(long limit, RequestMemory requests, WorkL
     public ConnectionMemory(NetworkLimits limits, WorkLimits? work = null, MemoryGuard? guard = null)
         : this(
             limits.ConnectionMemoryBytes > 0 ? limits.ConnectionMemoryBytes : (work ?? WorkLimits.Plenty).ConnectionBytes,
-            new RequestMemory(limits.RequestMemoryBytes) { MaxResponseBytes = work?.AnswerBytes ?? int.MaxValue, Guard = guard ?? MemoryGuard.None },
+            new RequestMemory(limits.RequestMemoryBytes) { MaxResponseBytes = work?.AnswerBytes ?? int.MaxValue, Guard = guard ?? MemoryGuard.None, Leftovers = work is { SharesProcess: true } ? Leftovers.Uncollected : new() },
             work)
     {
     }
 
     public RequestClaims Claims { get; } = new(requests.Guard, work ?? WorkLimits.Plenty);
+
+    /// <summary>The threads for the long work of these connections.</summary>
+    public BrokerThreads Threads { get; } = work is { SharesProcess: true } ? BrokerThreads.NewOwn() : BrokerThreads.OfProcess;
 
     public RequestBrake Brake { get; } = new(requests.Guard);
 

@@ -27,6 +27,9 @@ internal sealed class Leftovers(Func<long> heapBytes, Func<long> allocatedBytes,
     {
     }
 
+    /// <summary>Never collects. For a heap that is not the broker's.</summary>
+    public static Leftovers Uncollected => new(static () => 0, static () => 0, static () => { });
+
     /// <summary>Called before a large request is decoded, and when it is answered. Collects when as much as a quarter of the heap was allocated since the last time. So the work is worth what it frees, and the heap grows by a third at most.</summary>
     public void Look()
     {

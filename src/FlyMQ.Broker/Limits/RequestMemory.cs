@@ -69,7 +69,7 @@ internal sealed class RequestMemory(long limit)
     public MemoryGuard Guard { get; init; } = MemoryGuard.None;
 
     /// <summary>Has the objects of large requests collected once they are answered.</summary>
-    public Leftovers Leftovers { get; } = new();
+    public Leftovers Leftovers { get; init; } = new();
 
     /// <summary>Lets connections handle costly requests one after the other.</summary>
     public RequestTurns Turns { get; } = new(limit);

@@ -15,7 +15,9 @@ internal sealed class ThreadShares(int places, WorkThreads? threads = null)
     private readonly Dictionary<IPAddress, Line> _lines = [];
 
     /// <summary>The shares of <see cref="WorkThreads.FileReaders"/>. One address leaves a third of them to others.</summary>
-    public static ThreadShares FileReaders { get; } = new(WorkThreads.FileReaders.MaxThreads * 2 / 3, WorkThreads.FileReaders);
+    public static ThreadShares FileReaders { get; } = OfReaders(WorkThreads.FileReaders);
+
+    public static ThreadShares OfReaders(WorkThreads readers) => new(readers.MaxThreads * 2 / 3, readers);
 
     /// <summary>The caller goes on on one of the threads until its next wait, after the connections of its address that were there before it.</summary>
     public Turn YieldAsync(IPAddress network) => new(this, network);

@@ -24,6 +24,9 @@ public sealed record WorkLimits(long MemoryBytes, int Cores)
     /// <summary>The limits on a machine with plenty of memory.</summary>
     public static WorkLimits Plenty { get; } = new(long.MaxValue, Environment.ProcessorCount);
 
+    /// <summary>True in another program's process. The broker then forces no collection, and shares no thread with other brokers.</summary>
+    internal bool SharesProcess { get; init; }
+
     /// <summary>
     /// The threads that poll sockets, and those that the thread pool starts without delay. Each has a stack and small buffers of its own, and a small container may see all cores of a large machine.
     /// </summary>

@@ -20,6 +20,7 @@ internal sealed class WorkThreads(string name, int maxThreads)
     private readonly Queue<Action> _waiting = new();
     private int _threads;
     private int _idle;
+    private bool _hasEnded;
 
     /// <summary>The threads on which fetches read segments. There are enough that a few slow reads do not stop the others. Enter them by <see cref="ThreadShares.FileReaders"/>.</summary>
     public static WorkThreads FileReaders { get; } = new("flymq-reader", Math.Max(16, Environment.ProcessorCount) * 3 / 2);
@@ -34,6 +35,19 @@ internal sealed class WorkThreads(string name, int maxThreads)
 
     /// <summary>The caller goes on on one of these threads, until its next wait.</summary>
     public Entry EnterAsync() => new(this);
+
+    /// <summary>Other threads with the same name and number.</summary>
+    public WorkThreads NewAlike() => new(name, maxThreads);
+
+    /// <summary>From now on a thread ends as soon as it is idle. Work that comes later is still done.</summary>
+    public void End()
+    {
+        lock (_gate)
+        {
+            _hasEnded = true;
+            Monitor.PulseAll(_gate);
+        }
+    }
 
     /// <summary>Runs something on one of these threads.</summary>
     public void Add(Action continuation)
@@ -82,7 +96,7 @@ internal sealed class WorkThreads(string name, int maxThreads)
         {
             for (var isWoken = true; !_waiting.TryDequeue(out next);)
             {
-                if (!isWoken)
+                if (!isWoken || _hasEnded)
                 {
                     _threads--;
                     return false;

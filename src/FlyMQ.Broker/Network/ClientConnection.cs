@@ -54,6 +54,7 @@ internal sealed class ClientConnection
 
     public ClientConnection(ConnectionContext connection, ClientInfo client, NetworkLimits limits, ConnectionServices services)
     {
+        client.Threads = services.ConnectionMemory.Threads;
         _connection = connection;
         _client = client;
         _limits = limits;
@@ -157,6 +158,9 @@ internal sealed class ClientConnection
         _receiving.Cancel();
         _connection.Transport.Input.CancelPendingRead();
     }
+
+    /// <summary>Breaks the connection off, as a failing network would. Requests under way get no answer.</summary>
+    public void Abort() => _connection.Abort(new ConnectionAbortedException("The connection was dropped."));
 
     /// <summary>The client has gone, and the transport does not notice while requests wait to be read. Ends the wait for the answer to the one that is being handled.</summary>
     public void ClientHasGone() => _ = _ending.CancelAsync();

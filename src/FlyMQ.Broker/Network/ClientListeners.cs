@@ -155,6 +155,15 @@ internal sealed class ClientListeners : IAsyncDisposable
     /// <summary>Serves a connection that has no socket, and whose client has logged in elsewhere. Its requests meet all limits of other clients' requests.</summary>
     public Task ServeInProcessAsync(ConnectionContext context, ClientInfo client) => new ClientConnection(context, client, _limits(), _services).RunAsync();
 
+    /// <summary>Breaks off the connections of all clients that have logged in.</summary>
+    public void AbortAll()
+    {
+        foreach (var (connection, _) in _connections.Values)
+        {
+            connection.Abort();
+        }
+    }
+
     /// <summary>From now on requests are served.</summary>
     public void Open() => _open.TrySetResult();
 

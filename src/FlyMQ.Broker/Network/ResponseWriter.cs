@@ -96,7 +96,7 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
         Queue?.GiveBackTaken();
         var size = SizeOf(request, response);
         // A fetch may finish before its connection awaits it. Then this is not a reader's thread, and it must not read files.
-        if (size > UnchargedNow || (!WorkThreads.FileReaders.IsCurrent && response is FetchResponse fetched && HasRecordsInFiles(fetched)))
+        if (size > UnchargedNow || (!client.Threads.FileReaders.IsCurrent && response is FetchResponse fetched && HasRecordsInFiles(fetched)))
         {
             return WriteInPiecesAsync(request, response, size, answeredAt);
         }
@@ -200,11 +200,11 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
                 return false;
             }
 
-            if (parts.MayReadFile && !WorkThreads.FileReaders.IsCurrent)
+            if (parts.MayReadFile && !client.Threads.FileReaders.IsCurrent)
             {
                 // After a wait for the client the writer runs on the thread of the sockets. It releases the tail's memory before it waits for a reader's thread, because producers need it.
                 parts.ReleaseMemory();
-                await ThreadShares.FileReaders.YieldAsync(client.Network);
+                await client.Threads.ReaderShares.YieldAsync(client.Network);
             }
 
             int moved;

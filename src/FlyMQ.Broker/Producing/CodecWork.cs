@@ -28,6 +28,9 @@ internal sealed class CodecWork(TimeProvider time, WorkLimits limits)
     /// <summary>True on one of the threads that do this work.</summary>
     public bool IsOnOwnThread => _threads.IsCurrent;
 
+    /// <inheritdoc cref="WorkThreads.End"/>
+    public void End() => _threads.End();
+
     /// <summary>Appends a batch that needs a codec.</summary>
     /// <param name="batchBytes">The size of the batch as it was sent.</param>
     /// <param name="networkOf">Asked when the batch has to wait in a line. Null from it means that the request must not wait.</param>

@@ -278,7 +278,7 @@ internal sealed partial class ProduceRound(ProduceServices services, ProduceRequ
         }
 
         _place = new KeptPlace(await WaitForPlaceAndRoomAsync(partition, batch.Length).ConfigureAwait(false), services.Time);
-        await WorkThreads.Heavy.EnterAsync();
+        await context.Client.Threads.Heavy.EnterAsync();
         return AppendInPlace(partition, batch);
     }
 

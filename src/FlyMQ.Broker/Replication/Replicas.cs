@@ -68,6 +68,9 @@ internal sealed class Replicas
         loops.Start("The check of logs", ending => ScrubAsync(scrubber, scrubBytesPerSecond, ending));
     }
 
+    /// <inheritdoc cref="WorkThreads.End"/>
+    public void EndThreads() => _threads.End();
+
     private async Task UpkeepAsync(long brokerEpoch, CancellationToken ending)
     {
         while (true)

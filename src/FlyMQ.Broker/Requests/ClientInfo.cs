@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Broker.Requests.Quotas;
@@ -23,6 +24,9 @@ public sealed class ClientInfo(long connectionId, string listener, IPEndPoint re
 
     /// <summary>The listener that the audit trail names, if the client came in by one that is not Kafka's.</summary>
     internal string? AuditedListener { get; init; }
+
+    /// <summary>The threads for this client's long work.</summary>
+    internal BrokerThreads Threads { get; set; } = BrokerThreads.OfProcess;
 
     public IPEndPoint Remote { get; } = remote;
 

@@ -35,7 +35,7 @@ internal sealed class SearchRunner(HeavyWork heavy, RequestContext context) : ID
     {
         for (var bytes = OrdinaryBytes; await TryHoldPlaceAsync(bytes).ConfigureAwait(false);)
         {
-            await WorkThreads.Heavy.EnterAsync();
+            await context.Client.Threads.Heavy.EnterAsync();
             try
             {
                 search(_placeBytes);

@@ -47,6 +47,7 @@ internal sealed class BrokerHost : IRunningBroker
 
     private readonly Action<string> _failed;
     private readonly IFiles _files;
+    private readonly Embedding? _embedding;
     private int _nodeId;
     private Guid _directoryId;
     private readonly AdminCounts _adminCounts = new();
@@ -70,7 +71,9 @@ internal sealed class BrokerHost : IRunningBroker
     private AdminCluster? _adminCluster;
     private AdminRouter? _adminRouter;
 
-    private BrokerHost(Action<string> failed, IFiles files) => (_failed, _files) = (failed, files);
+    private BrokerHost(Action<string> failed, IFiles files, Embedding? embedding) => (_failed, _files, _embedding) = (failed, files, embedding);
+
+    public KafkaBroker Kafka => _broker;
 
     public IReadOnlyList<BoundListener> Listeners { get; private set; } = [];
 
@@ -86,10 +89,12 @@ internal sealed class BrokerHost : IRunningBroker
         => StartAsync(options, loggers, levels, watch, failed, TimeProvider.System, OsFiles.Instance, cancellation);
 
     /// <summary>Starts a broker on the caller's clock and files.</summary>
+    /// <param name="embedding">Null if the process is the broker's own.</param>
     public static async Task<IRunningBroker> StartAsync(
-        BrokerOptions options, ILoggerFactory loggers, LogLevels levels, BrokerWatch watch, Action<string> failed, TimeProvider time, IFiles files, CancellationToken cancellation)
+        BrokerOptions options, ILoggerFactory loggers, LogLevels levels, BrokerWatch watch, Action<string> failed, TimeProvider time, IFiles files, CancellationToken cancellation,
+        Embedding? embedding = null)
     {
-        var host = new BrokerHost(failed, files);
+        var host = new BrokerHost(failed, files, embedding);
         try
         {
             await host.RunAsync(options, loggers, levels, watch, time, cancellation);
@@ -262,8 +267,7 @@ internal sealed class BrokerHost : IRunningBroker
         }
 
         var handles = HandleShares.Of(FileHandles.Limit());
-        _guard = new MemoryGuard(Math.Min(options.MemoryBytes, MemoryLimit.ByHeap()), ProcessMemory.CanMeasure ? new ProcessMemory(GiveBackMemory) : null, time, loggers.CreateLogger("FlyMQ.Memory"));
-        _guard.Start();
+        _guard = _embedding is null ? StartGuard(options, time, loggers) : new MemoryGuard(long.MaxValue, process: null, time, loggers.CreateLogger("FlyMQ.Memory"));
         var storage = options.State.Limit(options.Storage) with { OpenLogFiles = handles.LogFiles, LimitNow = _guard.LimitNow, CleanerNow = new CleanerSettings(configs, _metadata, options.Storage.Cleaner).Now };
         LogStore Open(Func<TopicIdPartition, string?> topicOf) => LogStore.Open(
             _files, storage, id => Broker.Topics.TopicConfigMapping.OfFoundLog(configs, _metadata.Image, id), time,
@@ -280,12 +284,19 @@ internal sealed class BrokerHost : IRunningBroker
         _admin?.Open();
 
         // The meter and the OTLP export show the same page: its sections are written again for each of them.
-        _meter = new BrokerMeter(_page.Families, new MeterReading(_page.WriteAsync, time, new MeterEvents(loggers.CreateLogger("FlyMQ.Metrics"))));
+        _meter = _embedding is not null ? null : new BrokerMeter(_page.Families, new MeterReading(_page.WriteAsync, time, new MeterEvents(loggers.CreateLogger("FlyMQ.Metrics"))));
         _otlpMetrics?.Start(_page.WriteAsync);
         Listeners =
         [
             .. options.Listeners.Select((l, i) => new BoundListener(l.Name, _broker.Bound[i], new DnsEndPoint(_broker.Endpoints[i].Host, _broker.Endpoints[i].Port))),
         ];
+    }
+
+    private MemoryGuard StartGuard(BrokerOptions options, TimeProvider time, ILoggerFactory loggers)
+    {
+        var guard = new MemoryGuard(Math.Min(options.MemoryBytes, MemoryLimit.ByHeap()), ProcessMemory.CanMeasure ? new ProcessMemory(GiveBackMemory) : null, time, loggers.CreateLogger("FlyMQ.Memory"));
+        guard.Start();
+        return guard;
     }
 
     /// <summary>Gives the audit trail to its group, and warns of all that is open.</summary>
@@ -386,7 +397,8 @@ internal sealed class BrokerHost : IRunningBroker
         Configs = configs,
         Authorizer = options.Authorization is { } authorization ? new Authorizer(authorization, () => _metadata.Image) : null,
         Network = options.Network with { HandlesForConnections = handles.Connections },
-        Work = new WorkLimits(options.MemoryBytes, Environment.ProcessorCount),
+        Work = new WorkLimits(options.MemoryBytes, Environment.ProcessorCount) { SharesProcess = _embedding is not null },
+        AroundProduce = _embedding?.AroundProduce,
         Guard = _guard!,
         Quotas = options.Quotas,
         Sasl = options.Sasl,

@@ -51,7 +51,7 @@ internal sealed class ListTransactionsHandler(TransactionCoordinator transaction
     private async ValueTask<ListTransactionsResponse> ListAsync(ListTransactionsRequest request, RequestContext context)
     {
         var (error, all) = await transactions.ListAsync(Asker.Of(context)).ConfigureAwait(false);
-        await WorkThreads.Heavy.EnterAsync();
+        await context.Client.Threads.Heavy.EnterAsync();
         TextPattern? pattern = null;
         if (request.TransactionalIdPattern is { Length: > 0 } text && (pattern = TextPattern.Of(text)) is null)
         {

@@ -22,8 +22,6 @@ internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first
     /// <summary>Room for a hello and a chain of four large certificates.</summary>
     internal const int OrdinaryBytes = 8 << 10;
 
-    private static readonly WorkThreads LargeHandshakes = new("flymq-handshake", maxThreads: 1);
-
     [ThreadStatic]
     private static HandshakeTransport? _inPlace;
 
@@ -37,6 +35,8 @@ internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first
 
     /// <summary>Cancelled when the connection is closed. That ends the wait for the first step only, because a client may send its last step together with its records, and go.</summary>
     public CancellationToken Closed { get; init; }
+
+    public BrokerThreads Threads { get; init; } = BrokerThreads.OfProcess;
 
     public bool IsOver { get; private set; }
 
@@ -142,7 +142,7 @@ internal sealed class HandshakeTransport(IDuplexPipe transport, FairPlaces first
 
         if (places == large)
         {
-            await LargeHandshakes.EnterAsync();
+            await Threads.LargeHandshakes.EnterAsync();
         }
 
         Compute(read, result, places);

@@ -40,6 +40,7 @@ internal sealed class TlsTermination(NetworkEvents events, ConnectionMemory memo
             {
                 Guard = refuse is not null ? memory.Requests.Guard : MemoryGuard.None,
                 Closed = connection.ConnectionClosed,
+                Threads = memory.Threads,
             };
             connection.Transport = handshake;
             connection.Features.Set(records);
