@@ -73,14 +73,19 @@ static async Task ProduceAsync(FlyMQBroker broker)
     var connection = new KafkaConnection(client.GetStream(), "bench", maxAnswerBytes: 1 << 20);
     var metadata = await connection.AskAsync(new MetadataRequest { Topics = [new() { Name = Topic }] }, default);
     using var builder = new RecordBatchBuilder();
-    var batch = builder.Append(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), key: null, new byte[RecordBytes]).Build();
+    var batch = builder
+        .Append(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), key: null, new byte[RecordBytes])
+        .Build();
     for (var i = 0; i < Records; i++)
     {
         var request = new ProduceRequest
         {
             Acks = -1,
             TimeoutMs = 30_000,
-            TopicData = [new() { TopicId = metadata.Topics[0].TopicId, PartitionData = [new() { Records = new(batch) }] }],
+            TopicData =
+            [
+                new() { TopicId = metadata.Topics[0].TopicId, PartitionData = [new() { Records = new(batch) }] },
+            ],
         };
         var error = (await connection.AskAsync(request, default)).Responses[0].PartitionResponses[0].ErrorCode;
         if (error != ErrorCode.None)

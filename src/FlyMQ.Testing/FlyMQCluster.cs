@@ -55,7 +55,8 @@ public sealed class FlyMQCluster : FlyMQInstance
         var leader = 0;
         await Nodes
             .RunAsync(
-                async wait => leader = await wait.RetryAsync(() => Task.FromResult(Nodes.LeaderOf(topic, partition).NodeId)),
+                async wait =>
+                    leader = await wait.RetryAsync(() => Task.FromResult(Nodes.LeaderOf(topic, partition).NodeId)),
                 cancellationToken
             )
             .ConfigureAwait(false);

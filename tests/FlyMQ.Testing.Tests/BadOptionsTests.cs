@@ -14,7 +14,9 @@ public sealed class BadOptionsTests
     [InlineData("health.enabled", "true", "health.enabled cannot be set")]
     public async Task A_wrong_setting_is_named(string key, string? value, string expected)
     {
-        var error = await Assert.ThrowsAsync<ArgumentException>(() => FlyMQBroker.StartAsync(new() { Settings = { [key] = value! } }));
+        var error = await Assert.ThrowsAsync<ArgumentException>(() =>
+            FlyMQBroker.StartAsync(new() { Settings = { [key] = value! } })
+        );
         Assert.Contains(expected, error.Message, StringComparison.Ordinal);
     }
 
@@ -33,18 +35,28 @@ public sealed class BadOptionsTests
         foreach (var (topic, expected) in wrong)
         {
             var error = await Assert.ThrowsAsync<ArgumentException>(() => broker.CreateTopicAsync(topic));
-            Assert.StartsWith($"The topic {topic.Name} is refused with {expected}", error.Message, StringComparison.Ordinal);
+            Assert.StartsWith(
+                $"The topic {topic.Name} is refused with {expected}",
+                error.Message,
+                StringComparison.Ordinal
+            );
         }
 
-        var missing = await Assert.ThrowsAsync<InvalidOperationException>(() => broker.WaitUntilConsumedAsync("g", "odrers"));
+        var missing = await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            broker.WaitUntilConsumedAsync("g", "odrers")
+        );
         Assert.Equal("There is no topic odrers.", missing.Message);
         Assert.Throws<ArgumentOutOfRangeException>("error", () => broker.FailNextProduce(0));
-        Assert.Throws<ArgumentOutOfRangeException>("count", () => broker.FailNextProduce(ProduceError.InvalidRecord, count: 0));
+        Assert.Throws<ArgumentOutOfRangeException>("count", () =>
+            broker.FailNextProduce(ProduceError.InvalidRecord, count: 0)
+        );
         Assert.Throws<ArgumentOutOfRangeException>("delay", () => broker.SlowDisk(TimeSpan.FromSeconds(-1)));
         Assert.Throws<ArgumentException>("listener", () => broker.BootstrapServersOf("other"));
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>("nodes", () => FlyMQCluster.StartAsync(2));
         await Assert.ThrowsAsync<ArgumentException>(() => FlyMQBroker.StartAsync(new() { Timeout = TimeSpan.Zero }));
-        await Assert.ThrowsAsync<OperationCanceledException>(() => FlyMQBroker.StartAsync(null, new CancellationToken(canceled: true)));
+        await Assert.ThrowsAsync<OperationCanceledException>(() =>
+            FlyMQBroker.StartAsync(null, new CancellationToken(canceled: true))
+        );
     }
 
     [Fact]
@@ -54,7 +66,13 @@ public sealed class BadOptionsTests
         taken.Start();
         var options = new FlyMQOptions { Settings = { ["listeners"] = $"clients={taken.LocalEndpoint}" } };
 
-        foreach (var start in new Func<Task>[] { () => FlyMQBroker.StartAsync(options), () => FlyMQCluster.StartAsync(3, options) })
+        foreach (
+            var start in new Func<Task>[]
+            {
+                () => FlyMQBroker.StartAsync(options),
+                () => FlyMQCluster.StartAsync(3, options),
+            }
+        )
         {
             var error = await Assert.ThrowsAsync<InvalidOperationException>(start);
             Assert.Matches($"^Node . cannot start: .*{taken.LocalEndpoint}.*in use", error.Message);
@@ -69,7 +87,9 @@ public sealed class BadOptionsTests
         {
             var error = await Assert.ThrowsAsync<TimeoutException>(async () =>
             {
-                await using var broker = await FlyMQBroker.StartAsync(new() { Topics = { new("orders") }, Timeout = timeout });
+                await using var broker = await FlyMQBroker.StartAsync(
+                    new() { Topics = { new("orders") }, Timeout = timeout }
+                );
                 using var clients = new Clients(broker);
                 await clients.Producer().ProduceAsync("orders", new() { Value = "unread" });
                 await broker.WaitUntilConsumedAsync("idle", "orders");

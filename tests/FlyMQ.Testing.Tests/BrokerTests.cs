@@ -26,7 +26,10 @@ public sealed class BrokerTests
 
         var records = await broker.ReadToEndAsync("orders");
 
-        Assert.Equal([(0, 0L, "", null), (2, 0L, "k", text)], records.Select(r => (r.Partition, r.Offset, r.KeyText, r.ValueText)));
+        Assert.Equal(
+            [(0, 0L, "", null), (2, 0L, "k", text)],
+            records.Select(r => (r.Partition, r.Offset, r.KeyText, r.ValueText))
+        );
         Assert.Equal(1234, records[1].TimestampMs);
         Assert.Equal([new("h", [1, 2]), new("h", null)], records[1].Headers);
     }
@@ -82,7 +85,10 @@ public sealed class BrokerTests
         await producer.ProduceAsync("orders", new() { Value = "open" });
 
         Assert.Equal(["kept"], await Clients.ValuesAsync(broker, "orders"));
-        Assert.Equal(["lost", "kept", "lost too", "open"], await Clients.ValuesAsync(broker, "orders", includeUncommitted: true));
+        Assert.Equal(
+            ["lost", "kept", "lost too", "open"],
+            await Clients.ValuesAsync(broker, "orders", includeUncommitted: true)
+        );
         var consumer = clients.Consumer("billing", "orders");
         var read = consumer.Consume(Clients.Patience);
         Assert.Equal("kept", read.Message.Value);
@@ -103,11 +109,18 @@ public sealed class BrokerTests
 
         var consumer = clients.Consumer("billing", "orders");
         var waiting = broker.WaitUntilConsumedAsync("billing", "orders");
-        var read = Enumerable.Range(0, 3).Select(_ => consumer.Consume(Clients.Patience)).OrderBy(r => r.Partition.Value).ToList();
+        var read = Enumerable
+            .Range(0, 3)
+            .Select(_ => consumer.Consume(Clients.Patience))
+            .OrderBy(r => r.Partition.Value)
+            .ToList();
         foreach (var record in read)
         {
             await Task.Delay(50);
-            Assert.False(waiting.IsCompleted, $"The wait has ended before the commit of {record.TopicPartitionOffset}.");
+            Assert.False(
+                waiting.IsCompleted,
+                $"The wait has ended before the commit of {record.TopicPartitionOffset}."
+            );
             consumer.Commit(record);
         }
 

@@ -13,8 +13,11 @@ internal sealed class Clients(string bootstrapServers) : IDisposable
     public Clients(FlyMQInstance instance)
         : this(instance.BootstrapServers) { }
 
-    public static async Task<List<string?>> ValuesAsync(FlyMQInstance instance, string topic, bool includeUncommitted = false) =>
-        [.. (await instance.ReadToEndAsync(topic, includeUncommitted)).Select(record => record.ValueText)];
+    public static async Task<List<string?>> ValuesAsync(
+        FlyMQInstance instance,
+        string topic,
+        bool includeUncommitted = false
+    ) => [.. (await instance.ReadToEndAsync(topic, includeUncommitted)).Select(record => record.ValueText)];
 
     public IProducer<string?, string?> Producer(ProducerConfig? config = null) =>
         Keep(new ProducerBuilder<string?, string?>(Complete(config ?? new())).SetLogHandler((_, _) => { }).Build());
@@ -28,7 +31,9 @@ internal sealed class Clients(string bootstrapServers) : IDisposable
             EnableAutoCommit = false,
             FetchWaitMaxMs = 20,
         };
-        var consumer = Keep(new ConsumerBuilder<string?, string?>(Complete(config)).SetLogHandler((_, _) => { }).Build());
+        var consumer = Keep(
+            new ConsumerBuilder<string?, string?>(Complete(config)).SetLogHandler((_, _) => { }).Build()
+        );
         consumer.Subscribe(topic);
         return consumer;
     }

@@ -35,7 +35,10 @@ public sealed class ClusterTests
     [Trait("long", "cluster")]
     public async Task A_cluster_of_four_comes_back_with_its_records_after_all_nodes_were_stopped()
     {
-        await using var cluster = await FlyMQCluster.StartAsync(4, new() { Topics = { new("orders") { ReplicationFactor = 4 } } });
+        await using var cluster = await FlyMQCluster.StartAsync(
+            4,
+            new() { Topics = { new("orders") { ReplicationFactor = 4 } } }
+        );
         using var clients = new Clients(cluster);
         var producer = clients.Producer(new() { EnableIdempotence = true });
         cluster.SlowDisk(4, Timeout.InfiniteTimeSpan);

@@ -25,7 +25,9 @@ public sealed class FaultTests
         await producer.ProduceAsync("other", new() { Value = "spared" });
         foreach (var expected in new[] { ErrorCode.InvalidRecord, ErrorCode.InvalidRecord, ErrorCode.PolicyViolation })
         {
-            var error = await Assert.ThrowsAsync<ProduceException<string?, string?>>(() => producer.ProduceAsync("orders", new() { Value = "refused" }));
+            var error = await Assert.ThrowsAsync<ProduceException<string?, string?>>(() =>
+                producer.ProduceAsync("orders", new() { Value = "refused" })
+            );
             Assert.Equal(expected, error.Error.Code);
         }
 
@@ -39,7 +41,14 @@ public sealed class FaultTests
     {
         await using var broker = await FlyMQBroker.StartAsync(Topics);
         using var clients = new Clients(broker);
-        var producer = clients.Producer(new() { EnableIdempotence = true, BatchNumMessages = 1, LingerMs = 0 });
+        var producer = clients.Producer(
+            new()
+            {
+                EnableIdempotence = true,
+                BatchNumMessages = 1,
+                LingerMs = 0,
+            }
+        );
         broker.FailNextProduce(ProduceError.NotEnoughReplicas);
         List<string?> sent = [.. Enumerable.Range(0, 20).Select(i => $"{i}")];
 
@@ -60,7 +69,14 @@ public sealed class FaultTests
         var request = new ProduceRequest
         {
             Acks = -1,
-            TopicData = [.. topics.Select(t => new ProduceRequest.TopicProduceData { TopicId = t.TopicId, PartitionData = [new() { Records = new(batch) }] })],
+            TopicData =
+            [
+                .. topics.Select(t => new ProduceRequest.TopicProduceData
+                {
+                    TopicId = t.TopicId,
+                    PartitionData = [new() { Records = new(batch) }],
+                }),
+            ],
         };
         broker.FailNextProduce(ProduceError.KafkaStorageError, "orders");
 
@@ -68,7 +84,11 @@ public sealed class FaultTests
 
         Assert.Equal(
             [("orders", 56), ("other", 0)],
-            answer.Responses.Select(r => (topics.Single(t => t.TopicId == r.TopicId).Name, (int)r.PartitionResponses[0].ErrorCode)).Order()
+            answer
+                .Responses.Select(r =>
+                    (topics.Single(t => t.TopicId == r.TopicId).Name, (int)r.PartitionResponses[0].ErrorCode)
+                )
+                .Order()
         );
         Assert.Empty(await broker.ReadToEndAsync("orders"));
         Assert.Equal(["both"], await Clients.ValuesAsync(broker, "other"));

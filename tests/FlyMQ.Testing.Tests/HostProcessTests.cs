@@ -22,7 +22,10 @@ public sealed class HostProcessTests
     {
         using var collections = new ForcedCollections();
         ConcurrentBag<string> meters = [];
-        using var listener = new MeterListener { InstrumentPublished = (instrument, _) => meters.Add(instrument.Meter.Name) };
+        using var listener = new MeterListener
+        {
+            InstrumentPublished = (instrument, _) => meters.Add(instrument.Meter.Name),
+        };
         listener.Start();
         using var printed = new StringWriter();
         var (output, error) = (Console.Out, Console.Error);
@@ -31,7 +34,9 @@ public sealed class HostProcessTests
         try
         {
             var before = SettingsOfProcess();
-            await using var broker = await FlyMQBroker.StartAsync(new() { Settings = { ["topics.max_message_bytes"] = "20000000" } });
+            await using var broker = await FlyMQBroker.StartAsync(
+                new() { Settings = { ["topics.max_message_bytes"] = "20000000" } }
+            );
             using var clients = new Clients(broker);
             var producer = clients.Producer(new() { MessageMaxBytes = 20_000_000 });
             // The program flymq collects after large requests, once 32 MiB were allocated.
@@ -98,10 +103,13 @@ public sealed class HostProcessTests
     private static async Task<(WeakReference Log, string Folder)> LiveAsync(int nodes, string usedThread)
     {
         var options = new FlyMQOptions { Topics = { new("orders") }, LoggerFactory = new LogLines() };
-        await using FlyMQInstance instance = nodes == 1 ? await FlyMQBroker.StartAsync(options) : await FlyMQCluster.StartAsync(nodes, options);
+        await using FlyMQInstance instance =
+            nodes == 1 ? await FlyMQBroker.StartAsync(options) : await FlyMQCluster.StartAsync(nodes, options);
         using var clients = new Clients(instance);
         var value = Convert.ToHexString(System.Security.Cryptography.RandomNumberGenerator.GetBytes(100_000));
-        await clients.Producer(new() { CompressionType = CompressionType.Gzip }).ProduceAsync("orders", new() { Value = value });
+        await clients
+            .Producer(new() { CompressionType = CompressionType.Gzip })
+            .ProduceAsync("orders", new() { Value = value });
         // After a restart the record comes from a segment.
         await ((instance as FlyMQBroker)?.RestartAsync() ?? Task.CompletedTask);
         Assert.Equal([value], await Clients.ValuesAsync(instance, "orders"));
@@ -112,7 +120,10 @@ public sealed class HostProcessTests
     }
 
     private static List<string> Threads() =>
-        [.. EachOf("/proc/self/task", task => File.ReadAllText($"{task}/comm").Trim()).Where(name => name.Split('-', ' ')[0] is "flymq" or "Kestrel")];
+        [
+            .. EachOf("/proc/self/task", task => File.ReadAllText($"{task}/comm").Trim())
+                .Where(name => name.Split('-', ' ')[0] is "flymq" or "Kestrel"),
+        ];
 
     private static List<string> OpenFiles() => EachOf("/proc/self/fd", link => new FileInfo(link).LinkTarget ?? "");
 
@@ -144,7 +155,11 @@ public sealed class HostProcessTests
             $"GC {GCSettings.LatencyMode} {AppContext.GetData("GCHeapHardLimit")} {GC.GetGCMemoryInfo().TotalAvailableMemoryBytes}",
             .. File.ReadLines("/proc/self/status").Where(line => line.Split(':')[0] is "SigCgt" or "SigIgn" or "Umask"),
             .. File.ReadLines("/proc/self/limits"),
-            .. Environment.GetEnvironmentVariables().Cast<DictionaryEntry>().Select(e => $"{e.Key} {e.Value?.GetHashCode()}").Order(),
+            .. Environment
+                .GetEnvironmentVariables()
+                .Cast<DictionaryEntry>()
+                .Select(e => $"{e.Key} {e.Value?.GetHashCode()}")
+                .Order(),
         ];
     }
 

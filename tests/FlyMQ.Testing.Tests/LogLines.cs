@@ -24,7 +24,15 @@ internal sealed class LogLines : ILoggerFactory
 
         public bool IsEnabled(LogLevel logLevel) => true;
 
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-            lines.All.Enqueue(lines.Fault is { } fault ? throw fault : (category, logLevel, formatter(state, exception)));
+        public void Log<TState>(
+            LogLevel logLevel,
+            EventId eventId,
+            TState state,
+            Exception? exception,
+            Func<TState, Exception?, string> formatter
+        ) =>
+            lines.All.Enqueue(
+                lines.Fault is { } fault ? throw fault : (category, logLevel, formatter(state, exception))
+            );
     }
 }

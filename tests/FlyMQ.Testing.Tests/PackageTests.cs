@@ -36,10 +36,20 @@ public sealed class PackageTests
             .GetProperty("net10.0")
             .EnumerateObject()
             .Where(entry => entry.Value.GetProperty("type").GetString() == "Project")
-            .SelectMany(project => project.Value.TryGetProperty("dependencies", out var all) ? all.EnumerateObject().Select(d => d.Name) : [])
+            .SelectMany(project =>
+                project.Value.TryGetProperty("dependencies", out var all)
+                    ? all.EnumerateObject().Select(d => d.Name)
+                    : []
+            )
             // ASP.NET Core's framework has Microsoft.Extensions.
-            .Where(name => !name.StartsWith("FlyMQ.", StringComparison.Ordinal) && !name.StartsWith("Microsoft.Extensions.", StringComparison.Ordinal));
-        var declared = XDocument.Load(Path.Combine(folder, "FlyMQ.Testing.csproj")).Descendants("PackageReference").Attributes("Include");
+            .Where(name =>
+                !name.StartsWith("FlyMQ.", StringComparison.Ordinal)
+                && !name.StartsWith("Microsoft.Extensions.", StringComparison.Ordinal)
+            );
+        var declared = XDocument
+            .Load(Path.Combine(folder, "FlyMQ.Testing.csproj"))
+            .Descendants("PackageReference")
+            .Attributes("Include");
 
         Assert.Equal(needed.Distinct().Order(), declared.Select(name => name.Value).Order());
     }
@@ -48,14 +58,21 @@ public sealed class PackageTests
     [Fact]
     public void No_assembly_of_the_package_uses_signals_or_the_console()
     {
-        var assemblies = Directory.GetFiles(AppContext.BaseDirectory, "FlyMQ.*.dll").Where(path => !path.EndsWith(".Tests.dll", StringComparison.Ordinal)).ToList();
+        var assemblies = Directory
+            .GetFiles(AppContext.BaseDirectory, "FlyMQ.*.dll")
+            .Where(path => !path.EndsWith(".Tests.dll", StringComparison.Ordinal))
+            .ToList();
         Assert.Contains(assemblies, path => Path.GetFileName(path) == "FlyMQ.Hosting.dll");
         foreach (var path in assemblies)
         {
             using var file = new PEReader(File.OpenRead(path));
             var metadata = file.GetMetadataReader();
-            var used = metadata.TypeReferences.Select(type => $"{metadata.GetString(metadata.GetTypeReference(type).Name)}");
-            Assert.Empty(used.Intersect(["PosixSignalRegistration", "Console", "AppDomain"]).Select(type => $"{type} in {path}"));
+            var used = metadata.TypeReferences.Select(type =>
+                $"{metadata.GetString(metadata.GetTypeReference(type).Name)}"
+            );
+            Assert.Empty(
+                used.Intersect(["PosixSignalRegistration", "Console", "AppDomain"]).Select(type => $"{type} in {path}")
+            );
         }
     }
 }

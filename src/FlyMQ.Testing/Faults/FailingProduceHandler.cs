@@ -37,7 +37,12 @@ internal sealed class FailingProduceHandler(
         return answer;
     }
 
-    private async ValueTask<StartedRequest> FailAsync(ProduceRequest request, RequestContext context, ErrorCode error, string? topic)
+    private async ValueTask<StartedRequest> FailAsync(
+        ProduceRequest request,
+        RequestContext context,
+        ErrorCode error,
+        string? topic
+    )
     {
         var byFailing = request.TopicData.ToLookup(data => topic is null || NameOf(data) == topic);
         var refused = byFailing[true].Select(data => Refuse(data, context, error)).ToList();
@@ -45,10 +50,17 @@ internal sealed class FailingProduceHandler(
         var started = await handler.StartAsync(request, context).ConfigureAwait(false);
         return request.Acks == 0
             ? throw new CloseConnectionException($"A produce with acks=0 failed with {error.KafkaName()}. {Reason}")
-            : started with { Answer = AddAsync(started.Answer, refused) };
+            : started with
+            {
+                Answer = AddAsync(started.Answer, refused),
+            };
     }
 
-    private ProduceResponse.TopicProduceResponse Refuse(ProduceRequest.TopicProduceData topic, RequestContext context, ErrorCode error)
+    private ProduceResponse.TopicProduceResponse Refuse(
+        ProduceRequest.TopicProduceData topic,
+        RequestContext context,
+        ErrorCode error
+    )
     {
         var answer = new ProduceResponse.TopicProduceResponse { Name = topic.Name, TopicId = topic.TopicId };
         foreach (var data in topic.PartitionData)
@@ -60,7 +72,15 @@ internal sealed class FailingProduceHandler(
                 partition?.PutOff(batch, context.Client.Network, context.Client.ConnectionId);
             }
 
-            answer.PartitionResponses.Add(new() { Index = data.Index, ErrorCode = error, ErrorMessage = Reason, BaseOffset = -1 });
+            answer.PartitionResponses.Add(
+                new()
+                {
+                    Index = data.Index,
+                    ErrorCode = error,
+                    ErrorMessage = Reason,
+                    BaseOffset = -1,
+                }
+            );
         }
 
         return answer;

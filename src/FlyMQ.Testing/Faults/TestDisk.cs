@@ -82,7 +82,9 @@ internal sealed class TestDisk : IFiles
         var began = Stopwatch.GetTimestamp();
         lock (_gate)
         {
-            while (_suspensions == 0 && (_delay - Stopwatch.GetElapsedTime(began)).TotalMilliseconds is > 0 and var leftMs)
+            while (
+                _suspensions == 0 && (_delay - Stopwatch.GetElapsedTime(began)).TotalMilliseconds is > 0 and var leftMs
+            )
             {
                 Monitor.Wait(_gate, (int)Math.Min(Math.Ceiling(leftMs), int.MaxValue));
             }

@@ -36,8 +36,9 @@ internal sealed class Node(EffectiveConfig config, ILoggerFactory loggers, Produ
     /// <param name="listener">Null for the first.</param>
     public string AddressOf(string? listener)
     {
-        var found =
-            _options.Listeners.FirstOrDefault(l => l.Name.Equals(listener ?? l.Name, StringComparison.OrdinalIgnoreCase))
+        var found = _options.Listeners.FirstOrDefault(l =>
+            l.Name.Equals(listener ?? l.Name, StringComparison.OrdinalIgnoreCase)
+        )
             ?? throw new ArgumentException(
                 $"There is no listener {listener}, only {string.Join(", ", _options.Listeners.Select(l => l.Name))}.",
                 nameof(listener)
@@ -53,7 +54,9 @@ internal sealed class Node(EffectiveConfig config, ILoggerFactory loggers, Produ
         try
         {
             wait.Token.ThrowIfCancellationRequested();
-            var user = _options.Authorization is { SuperUsers: [var first, ..] } ? first : Principal.User(AdminUser.Name);
+            var user = _options.Authorization is { SuperUsers: [var first, ..] }
+                ? first
+                : Principal.User(AdminUser.Name);
             _running ??= new RunningNode(await StartHostAsync(wait), user);
         }
         finally
@@ -89,11 +92,8 @@ internal sealed class Node(EffectiveConfig config, ILoggerFactory loggers, Produ
     private async Task<BrokerHost> StartHostAsync(Wait wait)
     {
         var levels = new LogLevels(_options.Logging.Level);
-        var own = new NodeLoggers(
-            loggers,
-            levels,
-            _options.Cluster.IsCluster ? $"Node {Id}: " : "",
-            error => _loggerFailure ??= new($"The logger has thrown: {error.Message}", error)
+        var own = new NodeLoggers(loggers, levels, _options.Cluster.IsCluster ? $"Node {Id}: " : "", error =>
+            _loggerFailure ??= new($"The logger has thrown: {error.Message}", error)
         );
         var events = new ServerEvents(own.CreateLogger("FlyMQ.Server"));
         foreach (var warning in config.Warnings)
@@ -111,7 +111,17 @@ internal sealed class Node(EffectiveConfig config, ILoggerFactory loggers, Produ
             FolderRights.Create(_options.DataDir);
             var embedding = new Embedding((handler, lookup) => new FailingProduceHandler(handler, lookup, faults));
             var host = (BrokerHost)
-                await BrokerHost.StartAsync(_options, own, levels, watch, Fail, TimeProvider.System, Disk, starting.Token, embedding);
+                await BrokerHost.StartAsync(
+                    _options,
+                    own,
+                    levels,
+                    watch,
+                    Fail,
+                    TimeProvider.System,
+                    Disk,
+                    starting.Token,
+                    embedding
+                );
             watch.Serving(host.Look, host.SlowestRequests);
             return host;
         }

@@ -41,7 +41,9 @@ internal sealed class NodeSet : IAsyncDisposable
     {
         if (options.Timeout != Timeout.InfiniteTimeSpan && options.Timeout.TotalMilliseconds is <= 0 or > int.MaxValue)
         {
-            throw new ArgumentException($"The timeout is {options.Timeout}; accepted: above zero and up to 24 days, or infinite.");
+            throw new ArgumentException(
+                $"The timeout is {options.Timeout}; accepted: above zero and up to 24 days, or infinite."
+            );
         }
 
         List<FlyMQTopic> topics = [.. options.Topics.Select(t => t ?? throw new ArgumentException("A topic is null."))];
@@ -110,8 +112,7 @@ internal sealed class NodeSet : IAsyncDisposable
     /// <exception cref="NotYetException">No running node leads the partition.</exception>
     public RunningNode LeaderOf(string topic, int partition)
     {
-        _ =
-            TopicOf(topic).PartitionOrNull(partition)
+        _ = TopicOf(topic).PartitionOrNull(partition)
             ?? throw new InvalidOperationException($"The topic {topic} has no partition {partition}.");
         // Nodes learn of a change at different times.
         var newest = Running
@@ -164,7 +165,8 @@ internal sealed class NodeSet : IAsyncDisposable
     /// <summary>What a node that has started still lacks in the eyes of a running one; null if nothing.</summary>
     private string? LagOf(int id)
     {
-        var own = All[id - 1].Running?.Image.BrokerOrNull(id) ?? throw new InvalidOperationException($"Node {id} was stopped.");
+        var own = All[id - 1].Running?.Image.BrokerOrNull(id)
+            ?? throw new InvalidOperationException($"Node {id} was stopped.");
         foreach (var image in Running.Select(node => node.Image))
         {
             if (image.BrokerOrNull(id) is not { IsActive: true } known || known.Epoch != own.Epoch)

@@ -18,15 +18,25 @@ internal static class TopicSetup
             Name = topic.Name,
             NumPartitions = topic.Partitions,
             ReplicationFactor = topic.ReplicationFactor ?? -1,
-            Configs = [.. topic.Configs.Select(c => new CreateTopicsRequest.CreatableTopicConfig { Name = c.Key, Value = c.Value })],
+            Configs =
+            [
+                .. topic.Configs.Select(c => new CreateTopicsRequest.CreatableTopicConfig
+                {
+                    Name = c.Key,
+                    Value = c.Value,
+                }),
+            ],
         };
         wait.Reason = $"The topic {topic.Name} was not created.";
         var request = new CreateTopicsRequest { Topics = [wanted] };
         var result = (await wait.RetryAsync(() => nodes.Running[0].AskAsync(request, wait))).Topics[0];
         if (result.ErrorCode != ErrorCode.None)
         {
-            var refusal = $"The topic {topic.Name} is refused with {result.ErrorCode.KafkaName()}: {result.ErrorMessage}";
-            throw result.ErrorCode.IsRetriable() ? new InvalidOperationException(refusal) : new ArgumentException(refusal);
+            var refusal =
+                $"The topic {topic.Name} is refused with {result.ErrorCode.KafkaName()}: {result.ErrorMessage}";
+            throw result.ErrorCode.IsRetriable()
+                ? new InvalidOperationException(refusal)
+                : new ArgumentException(refusal);
         }
 
         await wait.UntilAsync(() =>

@@ -15,7 +15,9 @@ internal static class FetchedRecords
     public static (List<FlyMQRecord> Records, long Next) Of(FetchResponse.PartitionData data, long from, long end)
     {
         var bytes = (data.Records as SequenceRecordsSource)?.Records.ToArray() ?? [];
-        var aborted = new Queue<FetchResponse.AbortedTransaction>((data.AbortedTransactions ?? []).OrderBy(t => t.FirstOffset));
+        var aborted = new Queue<FetchResponse.AbortedTransaction>(
+            (data.AbortedTransactions ?? []).OrderBy(t => t.FirstOffset)
+        );
         HashSet<long> aborting = [];
         List<FlyMQRecord> records = [];
         var next = from;

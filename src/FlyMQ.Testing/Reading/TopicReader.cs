@@ -76,7 +76,10 @@ internal sealed class TopicReader(NodeSet nodes, string topic, bool readsCommitt
             ReplicaId = -1,
             IsolationLevel = IsolationLevel,
             TimeoutMs = 30_000,
-            Topics = [new() { Name = topic, Partitions = [new() { PartitionIndex = partition, Timestamp = timestamp }] }],
+            Topics =
+            [
+                new() { Name = topic, Partitions = [new() { PartitionIndex = partition, Timestamp = timestamp }] },
+            ],
         };
         var answer = (await nodes.LeaderOf(topic, partition).AskAsync(request, wait)).Topics[0].Partitions[0];
         NotYetException.ThrowIf(answer.ErrorCode, $"Partition {partition} of {topic}");
@@ -93,20 +96,35 @@ internal sealed class TopicReader(NodeSet nodes, string topic, bool readsCommitt
                 new()
                 {
                     TopicId = nodes.TopicOf(topic).Id,
-                    Partitions = [new() { Partition = partition, FetchOffset = from, PartitionMaxBytes = FetchBytes }],
+                    Partitions =
+                    [
+                        new()
+                        {
+                            Partition = partition,
+                            FetchOffset = from,
+                            PartitionMaxBytes = FetchBytes,
+                        },
+                    ],
                 },
             ],
         };
         var answer = await nodes.LeaderOf(topic, partition).AskAsync(request, wait);
         NotYetException.ThrowIf(answer.ErrorCode, $"A fetch of {topic}");
-        var data = answer.Responses.FirstOrDefault()?.Partitions[0] ?? throw new NotYetException($"A fetch of {topic} is throttled.");
-        if (data.ErrorCode == ErrorCode.OffsetOutOfRange && await OffsetAsync(partition, ListOffsetsTimestamp.Earliest) is var start && start > from)
+        var data = answer.Responses.FirstOrDefault()?.Partitions[0]
+            ?? throw new NotYetException($"A fetch of {topic} is throttled.");
+        if (
+            data.ErrorCode == ErrorCode.OffsetOutOfRange
+            && await OffsetAsync(partition, ListOffsetsTimestamp.Earliest) is var start
+            && start > from
+        )
         {
             return ([], start);
         }
 
         NotYetException.ThrowIf(data.ErrorCode, $"Partition {partition} of {topic}");
         var (records, next) = FetchedRecords.Of(data, from, end);
-        return next > from ? (records, next) : throw new NotYetException($"Partition {partition} of {topic} has no record at offset {from}.");
+        return next > from
+            ? (records, next)
+            : throw new NotYetException($"Partition {partition} of {topic} has no record at offset {from}.");
     }
 }
