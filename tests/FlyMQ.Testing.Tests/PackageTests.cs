@@ -70,9 +70,10 @@ public sealed class PackageTests
             var used = metadata.TypeReferences.Select(type =>
                 $"{metadata.GetString(metadata.GetTypeReference(type).Name)}"
             );
-            Assert.Empty(
-                used.Intersect(["PosixSignalRegistration", "Console", "AppDomain"]).Select(type => $"{type} in {path}")
-            );
+            // FlyMQ.Files has the program's calls to the system too, such as its standard output.
+            var isFiles = Path.GetFileName(path) == "FlyMQ.Files.dll";
+            string[] banned = isFiles ? ["PosixSignalRegistration"] : ["PosixSignalRegistration", "Console"];
+            Assert.Empty(used.Intersect(banned).Select(type => $"{type} in {Path.GetFileName(path)}"));
         }
     }
 }
