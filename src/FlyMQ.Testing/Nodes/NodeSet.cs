@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using FlyMQ.Files;
 using FlyMQ.Metadata;
 using FlyMQ.Testing.Faults;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -196,7 +197,7 @@ internal sealed class NodeSet : IAsyncDisposable
         finally
         {
             _ports.Dispose();
-            _folder.Delete(recursive: true);
+            OsFiles.Instance.DeleteFolder(_folder.FullName);
         }
     }
 }
