@@ -11,15 +11,19 @@ internal sealed class MovePlanner
 {
     private const int UsualReplicas = 3;
 
+    /// <summary>Smaller partitions count as empty. Otherwise a new node would get only those that nobody uses.</summary>
+    private const long LeastWeighedBytes = 1 << 20;
+
     private readonly Dictionary<int, LayoutNode> _nodes;
 
     /// <summary>The nodes that may get replicas.</summary>
     private readonly int[] _takers;
     private readonly Dictionary<int, long> _roomBytes;
 
-    /// <summary>The smallest first. A place here is also one in the next two.</summary>
+    /// <summary>The smallest first. A place here is also one in the next three.</summary>
     private readonly LayoutPartition[] _partitions;
     private readonly long[] _sizes;
+    private readonly long[] _weights;
     private readonly List<int>[] _targets;
     private readonly Leveller _replicas;
 
@@ -33,13 +37,14 @@ internal sealed class MovePlanner
         _partitions =
         [
             .. layout
-                .Partitions.OrderBy(p => p.Bytes)
+                .Partitions.OrderBy(WeightOf)
                 .ThenBy(p => (p.Index + 0.5) / counts[p.Topic])
                 .ThenBy(p => p.Topic, StringComparer.Ordinal),
         ];
         _sizes = Array.ConvertAll(_partitions, p => p.Bytes);
+        _weights = Array.ConvertAll(_partitions, WeightOf);
         _targets = Array.ConvertAll(_partitions, p => p.Replicas.ToList());
-        _replicas = new Leveller(_takers, _sizes, p => _targets[p], p => Math.Max(leastReplicas, _targets[p].Count));
+        _replicas = new Leveller(_takers, _weights, p => _targets[p], p => Math.Max(leastReplicas, _targets[p].Count));
     }
 
     private IEnumerable<int> LargestFirst => Enumerable.Range(0, _partitions.Length).Reverse();
@@ -79,6 +84,9 @@ internal sealed class MovePlanner
         planner.LevelLeaders(planner.IsChanged, cancellation);
         return planner.ToPlan();
     }
+
+    private static long WeightOf(LayoutPartition partition) =>
+        partition.Bytes < LeastWeighedBytes ? 0 : partition.Bytes;
 
     private bool IsSettled(int partition) => _partitions[partition] is { IsMoving: false, IsOffline: false };
 
@@ -167,7 +175,7 @@ internal sealed class MovePlanner
 
     private void LevelLeaders(Func<int, bool> mayChange, CancellationToken cancellation)
     {
-        new Leveller(_takers, _sizes, p => [_targets[p][0]], _ => 1).Level(TryLead, cancellation);
+        new Leveller(_takers, _weights, p => [_targets[p][0]], _ => 1).Level(TryLead, cancellation);
 
         bool TryLead(int partition, int from, int to)
         {

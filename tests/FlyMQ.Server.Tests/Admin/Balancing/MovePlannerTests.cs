@@ -97,6 +97,18 @@ public sealed class MovePlannerTests
     }
 
     [Fact]
+    public void A_new_node_gets_its_share_of_a_small_topic_beside_many_empty_partitions()
+    {
+        static IEnumerable<LayoutPartition> Topic(string name, int partitions, long bytes) =>
+            Enumerable.Range(0, partitions).Select(i => new LayoutPartition(name, i, [1, 2, 3], bytes));
+        var plan = Balance(
+            new ClusterLayout(Nodes(4), [.. Topic("__consumer_offsets", 50, 0), .. Topic("orders", 8, 2000)])
+        );
+
+        Assert.InRange(plan.Moves.Count(m => m.Topic == "orders" && m.To.Contains(4)), 5, 7);
+    }
+
+    [Fact]
     public void The_partitions_of_a_single_node_get_copies_when_asked()
     {
         var layout = new ClusterLayout(
