@@ -10,6 +10,7 @@ public sealed partial class Partition
     private const int ReaderLeaseMs = 60_000;
 
     private long _hasReadersUntilMs;
+    private long _leadersStart;
     private volatile bool _hasLostLeader;
 
     private bool HasReaders => Volatile.Read(ref _hasReadersUntilMs) is > 0 and var untilMs && MonotonicMs() < untilMs;
@@ -24,8 +25,9 @@ public sealed partial class Partition
     }
 
     /// <summary>
-    /// Reads as <see cref="Read"/> does, on an in-sync follower too. Only the leader says that an offset is out of
-    /// range, because the consumer then gives up its position. A follower answers NOT_LEADER_OR_FOLLOWER.
+    /// Reads as <see cref="Read"/> does, on an in-sync follower too. A consumer gives up its position when told
+    /// that it is out of range. So a follower says that only of what the leader has deleted, and else answers
+    /// NOT_LEADER_OR_FOLLOWER.
     /// </summary>
     public PartitionRead ReadAnyReplica(in PartitionReadRequest request)
     {
@@ -41,6 +43,11 @@ public sealed partial class Partition
 
         Volatile.Write(ref _hasReadersUntilMs, MonotonicMs() + ReaderLeaseMs);
         var read = _reader.Read(view, request, mayFollow: true);
+        if (read.Error == ErrorCode.OffsetOutOfRange && request.Offset.Value < Volatile.Read(ref _leadersStart))
+        {
+            return read;
+        }
+
         return read.Error is ErrorCode.OffsetOutOfRange or ErrorCode.KafkaStorageError || read.Diverging is not null
             ? read with
             {
@@ -49,6 +56,8 @@ public sealed partial class Partition
             }
             : read;
     }
+
+    internal void NoteLeadersStart(Offset start) => Volatile.Write(ref _leadersStart, start.Value);
 
     /// <summary>
     /// Sends consumers away until the leader answers again. A node that is cut off does not learn that it has left the

@@ -157,6 +157,7 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
 
         var isApplied = partition.AppendReplicated(entry.Told, records, said.Offset);
         entry.LeadersStart = said.Start;
+        partition.NoteLeadersStart(said.Start);
         partition.NoteCleaning(entry.Epoch, said.CleanOnAll, said.CleanGoal);
         if (!records.IsEmpty)
         {

@@ -37,6 +37,18 @@ public sealed class FollowerReadScenarios : Scenario
     }
 
     [Fact]
+    public void A_follower_says_that_an_offset_is_out_of_range_once_the_leader_has_deleted_it()
+    {
+        var first = Begin();
+        var second = Commit(A);
+        A.Process.Start(Readers.Delete(A.Process, Ledger, EndOf(first), error => Assert.Equal(ErrorCode.None, error)));
+        Until(() => Of(B).View.LogStartOffset == EndOf(first) && Of(B).View.HighWatermark == EndOf(second));
+
+        Assert.Equal(ErrorCode.OffsetOutOfRange, ReadAt(B, Offset.Zero).Error);
+        Assert.Equal(EndOf(second), ReadAt(B, EndOf(first)).NextOffset);
+    }
+
+    [Fact]
     public void A_follower_sends_readers_away_while_it_is_out_of_sync_or_cut_off()
     {
         Begin();
