@@ -30,6 +30,10 @@ public sealed record BrokerImage(
     /// <summary>May be given leadership and new replicas.</summary>
     public bool IsActive => !Fenced && !InControlledShutdown;
 
+    /// <summary>Whether a process has the folder that this registration has replaced, on another machine.</summary>
+    public bool HasReplaced(Guid directoryId, string? address) =>
+        directoryId != Guid.Empty && directoryId == FormerDirectoryId && address != Address;
+
     public BrokerEndpoint? EndpointOf(string listener)
     {
         foreach (var endpoint in Endpoints)

@@ -17,6 +17,9 @@ public sealed record PartitionImage(
     /// <summary>Kafka's "no leader".</summary>
     public const int NoLeader = -1;
 
+    /// <summary>Both epochs rise by this much when a cluster is recovered from one voter.</summary>
+    public const int RecoveryEpochGap = 10_000;
+
     /// <summary>
     /// Replicas that left the ISR while it was smaller than <c>min.insync.replicas</c> (KIP-966). Nothing has been committed since, so each of them may lead.
     /// </summary>

@@ -273,7 +273,8 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
         }
 
         var partition = _partitions.Find(id);
-        if (isAssigned && !MovedLogs.MayHaveMissedCleaning(log, state, _nodeId, partition?.View.LeaderEpoch ?? LeaderEpoch.None))
+        var seen = partition?.View.LeaderEpoch ?? LeaderEpoch.None;
+        if (isAssigned && !MovedLogs.MayHaveMissedCleaning(log, state, _nodeId, seen))
         {
             return true;
         }
@@ -293,7 +294,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
             _events.CopiesAgain(log.Topic, id.Partition, "Its move was interrupted, and compaction may have gone on without it.");
             Discard(log);
         }
-        else if (MovedLogs.HasLeft(log, state, _nodeId))
+        else if (MovedLogs.HasLeft(seen > log.LatestEpoch ? seen : log.LatestEpoch, state, _nodeId))
         {
             _events.MovedAway(log.Topic, id.Partition);
             Discard(log);
@@ -563,7 +564,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
 
     // The first image deletes the logs that have moved away.
     private bool IsKnown(ClusterImage image, IPartitionLog log) =>
-        image.PartitionOrNull(log.Id) is { } state && (state.Replicas.Contains(_nodeId) || MovedLogs.HasLeft(log, state, _nodeId));
+        image.PartitionOrNull(log.Id) is { } state && (state.Replicas.Contains(_nodeId) || MovedLogs.HasLeft(log.LatestEpoch, state, _nodeId));
 
     // Before the image is followed, for a topic of the image may need the name of such a log's folder.
     private async Task LeaveUnknownLogsAsync(ClusterImage image)

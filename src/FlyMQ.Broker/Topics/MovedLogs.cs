@@ -9,10 +9,15 @@ internal static class MovedLogs
 {
     /// <summary>
     /// Whether a move has taken the replica from this node. That begins a leader epoch, so a log with records of the
-    /// current epoch or a later one belongs to newer metadata.
+    /// current epoch or a later one belongs to newer metadata. So may a log from before a recovery, which can forget
+    /// the move that has brought it here.
     /// </summary>
-    public static bool HasLeft(IPartitionLog log, PartitionImage state, int nodeId) =>
-        !state.Replicas.Contains(nodeId) && log.LatestEpoch < state.LeaderEpoch && state.HasOtherCompleteCopy(nodeId);
+    /// <param name="latest">The last epoch in which the log is known to have been a replica. None if it is empty.</param>
+    public static bool HasLeft(LeaderEpoch latest, PartitionImage state, int nodeId) =>
+        !state.Replicas.Contains(nodeId)
+        && latest < state.LeaderEpoch
+        && (latest == LeaderEpoch.None || state.LeaderEpoch.Value - latest.Value < PartitionImage.RecoveryEpochGap / 2)
+        && state.HasOtherCompleteCopy(nodeId);
 
     /// <summary>
     /// Whether a compacted log may have left and come back unseen, which takes two epochs. The other replicas have not

@@ -12,7 +12,7 @@ namespace FlyMQ.Metadata.Commands;
 internal sealed record RecoverCluster(Guid Id, int Survivor, ImmutableArray<int> Lost, bool Alone) : MetadataCommand(Id)
 {
     // The lost voters may have handed out numbers that the survivor never heard of. Clients and logs remember them.
-    private const int EpochGap = 10_000;
+    private const int EpochGap = PartitionImage.RecoveryEpochGap;
     private const long ProducerIdGap = 1_000_000_000;
 
     internal override CommandType Type => CommandType.RecoverCluster;
@@ -44,8 +44,7 @@ internal sealed record RecoverCluster(Guid Id, int Survivor, ImmutableArray<int>
             edit.Put(topic with { Partitions = [.. topic.Partitions.Select(Recover)] });
         }
 
-        // The survivor leaves last, and so stays in each ISR that it is in.
-        foreach (var broker in edit.Image.Brokers.Keys.OrderBy(id => id == Survivor))
+        foreach (var broker in edit.Image.Brokers.Keys)
         {
             Leaderships.Leave(edit, broker);
         }
@@ -69,6 +68,8 @@ internal sealed record RecoverCluster(Guid Id, int Survivor, ImmutableArray<int>
         }
 
         ImmutableArray<int> isr = [.. left.Where(replica => Leaderships.MayLead(partition, replica))];
+        // The survivor's metadata ends where it has fallen behind, and another replica may have gone on from there.
+        isr = isr.Length > 1 ? isr.Remove(Survivor) : isr;
         isr = isr.IsEmpty ? [left.MinBy(replica => partition.Incomplete.Contains(replica))] : isr;
         return partition with
         {

@@ -67,6 +67,11 @@ public sealed record RegisterBroker(
         }
 
         var previous = edit.Image.BrokerOrNull(BrokerId);
+        if (Address is not null && previous?.HasReplaced(DirectoryId, Address) == true)
+        {
+            return new CommandResult(ErrorCode.InvalidRegistration, $"Node {BrokerId} was replaced by the one at {previous.Address}, and its old data folder cannot come back.");
+        }
+
         var sameLife = previous?.IncarnationId == IncarnationId;
         var epoch = sameLife ? previous!.Epoch : edit.Image.Version;
         if (previous is not null && !sameLife)

@@ -77,10 +77,7 @@ internal sealed class NodeDirectory(int nodeId, IReadOnlyDictionary<int, EndPoin
 
     /// <summary>Whether another machine has taken the place of this process. Its votes would count twice.</summary>
     public bool IsReplaced(NodeHello other) =>
-        other.DirectoryId != Guid.Empty
-        && Image().BrokerOrNull(other.NodeId) is { } registered
-        && registered.FormerDirectoryId == other.DirectoryId
-        && registered.Address != other.Address;
+        Image().BrokerOrNull(other.NodeId)?.HasReplaced(other.DirectoryId, other.Address) == true;
 
     /// <summary>Why this node exchanges nothing with a process; null if it does.</summary>
     public string? ObjectionTo(NodeHello other) =>
@@ -109,15 +106,25 @@ internal sealed class NodeDirectory(int nodeId, IReadOnlyDictionary<int, EndPoin
             }
 
             caller.Connections++;
-            return Hear(caller);
+            caller.DirectoryId = hello.DirectoryId;
+            _ = Hear(caller);
+            return true;
         }
     }
 
     /// <summary>Notes a request.</summary>
-    /// <returns>False if the node has called from another address since.</returns>
+    /// <returns>False if the node has called from another address since, or is now known to be replaced.</returns>
     public bool Hear(Caller caller)
     {
-        (caller.HeardAt, caller.BrokerEpoch) = (time.GetTimestamp(), Image().BrokerOrNull(caller.NodeId)?.Epoch ?? -1);
+        var registered = Image().BrokerOrNull(caller.NodeId);
+        if (registered?.HasReplaced(caller.DirectoryId, caller.Address) == true)
+        {
+            // It was let in before this node had caught up. Its address must not beat the registration's.
+            caller.BrokerEpoch = -1;
+            return false;
+        }
+
+        (caller.HeardAt, caller.BrokerEpoch) = (time.GetTimestamp(), registered?.Epoch ?? -1);
         return _callers[caller.NodeId] == caller;
     }
 
@@ -135,6 +142,8 @@ internal sealed class NodeDirectory(int nodeId, IReadOnlyDictionary<int, EndPoin
         public int NodeId => id;
 
         public string? Address => address;
+
+        public Guid DirectoryId { get; set; }
 
         public int Connections { get; set; }
 

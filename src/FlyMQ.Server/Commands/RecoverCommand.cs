@@ -48,6 +48,13 @@ internal static class RecoverCommand
                     ? $"Recovered. Start node {node} without cluster.nodes."
                     : $"Recovered. Start node {node} as before, and the nodes {lost} with empty data folders."
             );
+            if (!alone && recovery.Image.Brokers.Keys.Except(recovery.Lost.Add(node)).ToList() is [_, ..] further)
+            {
+                output.Out.WriteLine(
+                    $"Start node {string.Join(", ", further)} too. Partitions with a replica in sync there wait for it."
+                );
+            }
+
             output.Out.WriteLine($"Never start the old data folders of {lost} again.");
             return CommandLine.Ok;
         }

@@ -112,7 +112,10 @@ internal sealed class HostedPartitions(BrokerProcess process)
             {
                 if (Store.Find(id) is { } left)
                 {
-                    Assert.True(MovedLogs.HasLeft(left, state, process.Machine), "A moved log would stay on the disk.");
+                    Assert.True(
+                        MovedLogs.HasLeft(left.LatestEpoch, state, process.Machine),
+                        "A moved log would stay on the disk."
+                    );
                     _world.Count(Happening.MovedLogDeleted);
                     Discard(index);
                 }

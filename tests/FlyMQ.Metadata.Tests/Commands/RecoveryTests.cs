@@ -10,6 +10,8 @@ public sealed class RecoveryTests
     [InlineData(new[] { 2, 1, 3 }, new[] { 2, 1, 3 }, "1 leads 2,1,3 with 1")]
     [InlineData(new[] { 2, 1, 3 }, new[] { 2, 3 }, "1 leads 2,1,3 with 1")]
     [InlineData(new[] { 1, 2, 4 }, new[] { 2, 4 }, "4 leads 1,2,4 with 4")]
+    [InlineData(new[] { 1, 2, 4 }, new[] { 1, 2, 4 }, "4 leads 1,2,4 with 4")]
+    [InlineData(new[] { 1, 2, 4 }, new[] { 1, 2 }, "1 leads 1,2,4 with 1")]
     [InlineData(new[] { 2, 3 }, new[] { 2, 3 }, "1 leads 1,3 with 1")]
     [InlineData(new[] { 3 }, new[] { 3 }, "1 leads 1 with 1")]
     public void The_best_surviving_replica_leads_in_an_epoch_that_no_client_has_seen(
