@@ -88,6 +88,25 @@ public sealed class DocumentedCommands
         ]);
     }
 
+    [Fact]
+    [Trait("long", "growth")]
+    public async Task The_trial_cluster_gives_a_record_back_while_a_node_is_killed()
+    {
+        Require(["kcat"]);
+        var trial = ShellBlocks.Of(await TextOfAsync("docs/cluster.md"))[0];
+        await RunAsync(
+        [
+            $"{OwnTerminal}\nCLUSTER_DIR=$root/data/cluster {trial}",
+            """
+            until grep -qs 'Ctrl-C ends' "$TMPDIR/1.log"; do kill -0 $! && sleep 0.1; done
+            sed '1,/^Try:/d' "$TMPDIR/1.log" | grep '^  ' > "$TMPDIR/banner"
+            bash -e "$TMPDIR/banner" | grep -x hello
+            eval "$(sed -n 's/^Kill node 2: *//p' "$TMPDIR/1.log")"
+            eval "$(tail -n 1 "$TMPDIR/banner")" | grep -x hello
+            """,
+        ]);
+    }
+
     private static async Task AddKafkaScriptsAsync(string folder)
     {
         var runClass = Path.Combine(SuiteEnvironment.RequireKafkaPeer(), "run-class.sh");

@@ -30,7 +30,16 @@ internal static class PrivateMachine
         RunAsync(script, _ => PackagesAsync(), programs);
 
     /// <summary>The same with packages of the caller's, who gets a temporary folder and returns that of the packages.</summary>
-    public static async Task RunAsync(string script, Func<DirectoryInfo, Task<string>> pack, params string[] programs)
+    public static Task RunAsync(string script, Func<DirectoryInfo, Task<string>> pack, params string[] programs) =>
+        RunAsync(script, Pages, pack, programs);
+
+    /// <summary>The same with the blocks of commands of other pages.</summary>
+    public static async Task RunAsync(
+        string script,
+        string[] pages,
+        Func<DirectoryInfo, Task<string>> pack,
+        params string[] programs
+    )
     {
         SuiteEnvironment.OnlyFlyMQ();
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "A private root with several users needs root");
@@ -43,7 +52,7 @@ internal static class PrivateMachine
         try
         {
             var blocks = folder.CreateSubdirectory("blocks").FullName;
-            var texts = Pages.Select(page => File.ReadAllText(Path.Combine(SuiteEnvironment.RepositoryRoot, page)));
+            var texts = pages.Select(page => File.ReadAllText(Path.Combine(SuiteEnvironment.RepositoryRoot, page)));
             foreach (var (number, block) in texts.SelectMany(ShellBlocks.Of).Index())
             {
                 await File.WriteAllTextAsync(Path.Combine(blocks, $"{number}"), $"{block}\n");

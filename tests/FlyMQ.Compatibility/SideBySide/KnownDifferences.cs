@@ -43,9 +43,9 @@ internal static class KnownDifferences
             "Share groups (KIP-932) and streams groups (KIP-1071) are refused.",
             "Not there yet."),
         new(
-            ["updateFeatures, validated only*", "alterPartitionReassignments*", "alterReplicaLogDirs*", "unregisterController*"], Missing,
-            "Replicas cannot be moved, controllers cannot be unregistered, and feature levels cannot be changed.",
-            "One node with one folder, so far. These calls come with the cluster."),
+            ["alterReplicaLogDirs*", "unregisterController*"], Missing,
+            "Replicas cannot be moved to another folder, and controllers cannot be unregistered.",
+            "A node has one folder, and the voters are fixed."),
         new(
             ["alterClientQuotas of the name of a host*"], "InvalidRequestException",
             "Quotas of addresses name an IP address, not a host.",
