@@ -30,9 +30,11 @@ internal sealed class TopicKeeper(Load load, int number, int keepers, Random ran
             await Task.Delay(random.Next(100, 2000), CancellationToken.None);
             await load.RestAsync(random, times: 100, stop);
             var topic = load.Topics[(random.Next(load.Topics.Count / keepers) * keepers) + number];
-            if (topic is { IsEvidence: false } && !stop.IsCancellationRequested)
+            if (topic is { IsEvidence: false } && !load.IsLasting(topic) && !stop.IsCancellationRequested)
             {
+                await load.TopicChanges.WaitAsync(CancellationToken.None);
                 await CreateAgainAsync(topic);
+                load.TopicChanges.Release();
             }
         }
     }

@@ -8,6 +8,7 @@ namespace FlyMQ.Verification.Clusters;
 /// <summary>
 /// Makes one fault after the other, and holds the cluster to replacing leaders and to healing without help. A fault may
 /// follow before the last one has healed. A wipe stands alone, because the cluster survives one lost folder at a time.
+/// <see cref="LoadOptions.Steps"/> can use the public methods in place of the faults.
 /// </summary>
 internal sealed class ClusterChaos(
     ClusterUnderTest cluster,
@@ -20,7 +21,7 @@ internal sealed class ClusterChaos(
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
 
     private readonly HashSet<int> _running = [];
-    private Task[] _routes = [];
+    private readonly Dictionary<int, Task> _routes = [];
     private Func<Task?> _failedClient = () => null;
     private bool _isHealed;
 
@@ -31,7 +32,6 @@ internal sealed class ClusterChaos(
         {
             await cluster.PrepareAsync();
             StartAll();
-            _routes = [.. ClusterUnderTest.Ids.Select(cluster.Routes.FollowAsync)];
             await HealAsync();
         });
 
@@ -40,6 +40,7 @@ internal sealed class ClusterChaos(
         {
             _failedClient = fault;
             await ProgressAsync();
+            await (options.Steps?.Invoke(load, this) ?? Task.CompletedTask);
             var clock = Stopwatch.StartNew();
             foreach (var next in options.Faults ?? AllKinds().TakeWhile(_ => clock.Elapsed < options.Duration))
             {
@@ -74,10 +75,9 @@ internal sealed class ClusterChaos(
     public async Task StopAndCompareAsync()
     {
         cluster.Note("all stopped for the comparison");
-        _running.Clear();
-        if ((await Task.WhenAll(ClusterUnderTest.Ids.Select(StopAsync))).All(isClean => isClean))
+        if ((await Task.WhenAll(cluster.Members.Select(StopAsync))).All(isClean => isClean))
         {
-            ReplicaComparison.Compare([.. ClusterUnderTest.Ids.Select(cluster.DataOf)], load.Topics, load.Context);
+            ReplicaComparison.Compare(cluster, load.Topics, load.Context);
         }
     }
 
@@ -94,7 +94,7 @@ internal sealed class ClusterChaos(
         }
     }
 
-    private static IEnumerable<int> OthersThan(int node) => ClusterUnderTest.Ids.Where(id => id != node);
+    private IEnumerable<int> OthersThan(int node) => cluster.Members.Where(id => id != node);
 
     private static string? FirstPartition(
         MetadataResponse told,
@@ -160,8 +160,7 @@ internal sealed class ClusterChaos(
 
     private async Task RestartAsync(int node, Fault fault, bool lasts)
     {
-        _running.Remove(node);
-        await (fault == Fault.Stop ? StopAsync(node) : cluster[node].KillAsync());
+        await (fault == Fault.Stop ? StopAsync(node) : KillAsync(node));
         if (fault == Fault.Wipe)
         {
             Directory.Delete(cluster.DataOf(node), recursive: true);
@@ -239,16 +238,27 @@ internal sealed class ClusterChaos(
         StartAll();
     }
 
-    private void StartAll() => ClusterUnderTest.Ids.ToList().ForEach(Start);
+    private void StartAll() => cluster.Members.ToList().ForEach(Start);
 
-    private void Start(int node)
+    public void Start(int node)
     {
         cluster.Start(node, random);
         _running.Add(node);
+        if (!_routes.ContainsKey(node))
+        {
+            _routes[node] = cluster.Routes.FollowAsync(node);
+        }
     }
 
-    private async Task<bool> StopAsync(int node)
+    public Task KillAsync(int node)
     {
+        _running.Remove(node);
+        return cluster[node].KillAsync();
+    }
+
+    public async Task<bool> StopAsync(int node)
+    {
+        _running.Remove(node);
         if (await cluster[node].StopAsync() is not { } wrong)
         {
             return true;
@@ -258,21 +268,24 @@ internal sealed class ClusterChaos(
         return false;
     }
 
-    private async Task HealAsync()
+    public async Task HealAsync()
     {
-        await UntilToldAsync(ClusterUnderTest.Ids, "leaders and full ISRs for all partitions", Flaw);
+        await UntilToldAsync(cluster.Members, "leaders and full ISRs for all partitions", Flaw);
         _isHealed = true;
         cluster.NoteHealed();
 
         string? Flaw(MetadataResponse told) =>
-            told.Brokers.Count < ClusterUnderTest.Size ? $"only {told.Brokers.Count} brokers"
+            told.Brokers.Count < cluster.Members.Count ? $"only {told.Brokers.Count} brokers"
             : load.Topics.Present.FirstOrDefault(t => !t.IsGone && !told.Topics.Exists(o => o.TopicId == t.Id))
                 is { } missing
                 ? $"no topic {missing.Name}"
-            : FirstPartition(told, p => p.LeaderId < 0 || p.IsrNodes.Count < ClusterUnderTest.Size);
+            : FirstPartition(told, p => p.LeaderId < 0 || p.IsrNodes.Count < Copies(p));
+
+        int Copies(MetadataResponse.MetadataResponsePartition partition) =>
+            options.BeginsAlone ? partition.ReplicaNodes.Count : ClusterUnderTest.Size;
     }
 
-    private async Task FailoverAsync(int node)
+    public async Task FailoverAsync(int node)
     {
         await UntilToldAsync([.. OthersThan(node)], $"other leaders than node {node}", told =>
             FirstPartition(told, p => p.LeaderId < 0 || p.LeaderId == node)
@@ -280,7 +293,13 @@ internal sealed class ClusterChaos(
         cluster.Note($"node {node} is replaced");
     }
 
-    private Task ProgressAsync()
+    /// <summary>Waits until a node that was started serves. Its replicas may still be behind.</summary>
+    public Task UntilBackAsync(int node) =>
+        UntilToldAsync(cluster.Members, $"node {node} to be back", told =>
+            told.Brokers.Exists(broker => broker.NodeId == node) ? null : "that it is away"
+        );
+
+    public Task ProgressAsync()
     {
         var before = Interlocked.Read(ref load.Tally.Verified);
         return UntilAsync("new records", () =>
@@ -300,7 +319,7 @@ internal sealed class ClusterChaos(
     }
 
     /// <param name="flaw">Null once all is as wanted.</param>
-    private async Task UntilAsync(string wanted, Func<string?> flaw)
+    public async Task UntilAsync(string wanted, Func<string?> flaw)
     {
         for (var clock = Stopwatch.StartNew(); flaw() is { } found; await WatchAsync())
         {
@@ -309,6 +328,16 @@ internal sealed class ClusterChaos(
                 load.Report(Wrong.Unhealed, wanted, $"{found} after {Patience.TotalSeconds} s");
                 throw new RunIsOverException();
             }
+        }
+    }
+
+    /// <summary>Ends the run with a finding, unless a step has done what it should.</summary>
+    public void Require(bool isMet, string wanted, string found)
+    {
+        if (!isMet)
+        {
+            load.Report(Wrong.Step, wanted, found);
+            throw new RunIsOverException();
         }
     }
 
@@ -325,7 +354,7 @@ internal sealed class ClusterChaos(
     private async Task WatchAsync()
     {
         await Task.Delay(100, interrupt);
-        await (_failedClient() ?? Array.Find(_routes, task => task.IsFaulted) ?? Task.CompletedTask);
+        await (_failedClient() ?? _routes.Values.FirstOrDefault(task => task.IsFaulted) ?? Task.CompletedTask);
         var ended = _running.Where(node => cluster[node].HasEnded).ToList();
         foreach (var node in ended)
         {

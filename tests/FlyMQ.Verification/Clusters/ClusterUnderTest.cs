@@ -1,12 +1,12 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Security.Cryptography;
-using FlyMQ.Verification.Model;
 using FlyMQ.Verification.Running;
 using FlyMQ.Verification.Wire;
 
 namespace FlyMQ.Verification.Clusters;
 
-/// <summary>Three broker processes with their folders, disks and network. One task changes them, and all may connect.</summary>
+/// <summary>Broker processes with their folders, disks and network. One task changes them, and all may connect.</summary>
 internal sealed class ClusterUnderTest
 {
     public const int Size = 3;
@@ -14,9 +14,12 @@ internal sealed class ClusterUnderTest
     private static readonly (int File, int Journal)[] Journals = [(1 << 20, 2 << 20), (4 << 20, 16 << 20)];
 
     private readonly LoadOptions _options;
-    private readonly Dictionary<int, BrokerUnderTest> _nodes;
+    private readonly ConcurrentDictionary<int, BrokerUnderTest> _nodes = [];
+    private readonly List<BrokerUnderTest> _machines = [];
+    private readonly Dictionary<BrokerUnderTest, string> _lists = [];
     private readonly Dictionary<int, SmallDisk> _disks = [];
     private readonly string _secret = RandomNumberGenerator.GetHexString(64);
+    private volatile int[] _members = [];
     private volatile bool _hasEnded;
     private volatile int _life = 1;
     private volatile int _healedLife;
@@ -27,18 +30,21 @@ internal sealed class ClusterUnderTest
         _options = options;
         Folder = Directory.CreateTempSubdirectory("flymq-verify-").FullName;
         Network = options.HasPrivateNetwork ? new PrivateNetwork() : null;
-        _nodes = Ids.ToDictionary(
-            id => id,
-            id => new BrokerUnderTest(
-                options.Binary,
-                Path.Combine(Folder, $"node-{id}"),
-                Network is null ? "127.0.0.1" : PrivateNetwork.HostOf(id)
-            )
-        );
+        foreach (var node in options.BeginsAlone ? [Ids[0]] : Ids)
+        {
+            Add(node, options.Binary);
+        }
+
         Routes = new Routes(this, topics);
     }
 
+    /// <summary>The voters.</summary>
     public static IReadOnlyList<int> Ids { get; } = [.. Enumerable.Range(1, Size)];
+
+    /// <summary>The nodes that belong to the cluster now, running or not.</summary>
+    public IReadOnlyList<int> Members => _members;
+
+    public string AdminPassword { get; } = RandomNumberGenerator.GetHexString(32);
 
     /// <summary>Holds a folder for each node, and <c>faults.log</c>.</summary>
     public string Folder { get; }
@@ -51,7 +57,7 @@ internal sealed class ClusterUnderTest
     /// <summary>How often each <see cref="Fault"/> was made.</summary>
     public long[] Faults { get; } = new long[Enum.GetValues<Fault>().Length];
 
-    /// <summary>A life of the cluster ends when all three nodes are dead. No request outlasts that.</summary>
+    /// <summary>A life of the cluster ends when all nodes are killed. No request outlasts that.</summary>
     public int Life => _life;
 
     /// <summary>The last life in which all replicas were in sync. Earlier lives' records are committed or gone for good.</summary>
@@ -71,9 +77,26 @@ internal sealed class ClusterUnderTest
 
     public int ClusterPortOf(int node) => this[node].Port + 1;
 
+    public int AnyMember(Random random) => random.GetItems(_members, 1)[0];
+
+    /// <summary>Gives an id an empty folder and new ports. A process that had the id must have ended.</summary>
+    public void Add(int node, string binary)
+    {
+        var folder = Path.Combine(Folder, _nodes.ContainsKey(node) ? $"node-{node}-replacement" : $"node-{node}");
+        var host = Network is null ? "127.0.0.1" : PrivateNetwork.HostOf(node);
+        _machines.Add(_nodes[node] = new BrokerUnderTest(binary, folder, host));
+        _members = [.. _nodes.Keys.Order()];
+    }
+
+    public void Remove(int node)
+    {
+        _nodes.TryRemove(node, out _);
+        _members = [.. _nodes.Keys.Order()];
+    }
+
     public async Task PrepareAsync()
     {
-        foreach (var node in Ids)
+        foreach (var node in Members)
         {
             await (Network?.AddAsync(node) ?? Task.CompletedTask);
             if (_options.DiskMegabytes > 0)
@@ -90,33 +113,36 @@ internal sealed class ClusterUnderTest
     public void Start(int node, Random random)
     {
         var (file, journal) = Journals[random.Next(Journals.Length)];
-        this[node]
-            .Start(
-                [.. DiskOf(node)?.Enter ?? [], .. Network?.Enter(node) ?? []],
-                _options.SyncModes[random.Next(_options.SyncModes.Count)],
-                new Dictionary<string, string>
-                {
-                    ["node.id"] = $"{node}",
-                    ["cluster.nodes"] = string.Join(',', Ids.Select(id => $"{id}={this[id].Host}:{ClusterPortOf(id)}")),
-                    ["cluster.secret"] = _secret,
-                    ["security.allow_anonymous"] = Network is null ? "false" : "true",
-                    ["storage.journal_file_bytes"] = $"{file}",
-                    ["storage.journal_bytes"] = $"{journal}",
-                    ["storage.retention_check_interval_ms"] = "2000",
-                    ["storage.min_free_bytes"] = random.Next(2) == 0 ? "0" : "16777216",
-                    // With few commands between snapshots, a node that returns is sent one.
-                    ["metadata.snapshot_every_commands"] = random.Next(2) == 0 ? "20" : "10000",
-                    ["audit.on_failure"] = DiskOf(node) is null ? "block" : "continue",
-                    ["groups.initial_rebalance_delay_ms"] = "0",
-                    ["transactions.topic_num_partitions"] = "6",
-                    ["offsets.topic_num_partitions"] = "5",
-                }
-            );
+        var sync = _options.SyncModes[random.Next(_options.SyncModes.Count)];
+        Dictionary<string, string> settings = new()
+        {
+            ["node.id"] = $"{node}",
+            ["security.allow_anonymous"] = Network is null ? "false" : "true",
+            ["security.admin_password"] = AdminPassword,
+            ["storage.journal_file_bytes"] = $"{file}",
+            ["storage.journal_bytes"] = $"{journal}",
+            ["storage.retention_check_interval_ms"] = "2000",
+            ["storage.min_free_bytes"] = random.Next(2) == 0 ? "0" : "16777216",
+            // With few commands between snapshots, a node that returns is sent one.
+            ["metadata.snapshot_every_commands"] = random.Next(2) == 0 ? "20" : "10000",
+            ["audit.on_failure"] = DiskOf(node) is null ? "block" : "continue",
+            ["groups.initial_rebalance_delay_ms"] = "0",
+            ["transactions.topic_num_partitions"] = "6",
+            ["offsets.topic_num_partitions"] = "5",
+        };
+        if (Members.Count > 1)
+        {
+            // A node keeps its first list, also when a voter has moved since.
+            _lists.TryAdd(this[node], string.Join(',', Ids.Select(id => $"{id}={this[id].Host}:{ClusterPortOf(id)}")));
+            (settings["cluster.nodes"], settings["cluster.secret"]) = (_lists[this[node]], _secret);
+        }
+
+        this[node].Start([.. DiskOf(node)?.Enter ?? [], .. Network?.Enter(node) ?? []], sync, settings);
     }
 
     public async Task KillAllAsync()
     {
-        await Task.WhenAll(Ids.Select(node => this[node].KillAsync()));
+        await Task.WhenAll(Members.Select(node => this[node].KillAsync()));
         Interlocked.Increment(ref _life);
     }
 
@@ -142,12 +168,12 @@ internal sealed class ClusterUnderTest
             throw new OperationCanceledException();
         }
 
-        if (node == Route.NoNode)
+        if (!_nodes.TryGetValue(node, out var broker))
         {
             return null;
         }
 
-        var (life, address) = (Life, new IPEndPoint(IPAddress.Parse(this[node].Host), this[node].Port));
+        var (life, address) = (Life, new IPEndPoint(IPAddress.Parse(broker.Host), broker.Port));
         var connection = await BrokerConnection.TryOpenAsync(address, node, life, clientId);
         if (Life == life)
         {
@@ -163,9 +189,9 @@ internal sealed class ClusterUnderTest
     public async ValueTask EndAsync(bool keep)
     {
         _hasEnded = true;
-        foreach (var node in Ids)
+        foreach (var machine in _machines)
         {
-            await this[node].DisposeAsync();
+            await machine.DisposeAsync();
         }
 
         foreach (var disk in _disks.Values)

@@ -7,24 +7,27 @@ namespace FlyMQ.Verification.Clusters;
 /// <summary>Compares the segments of nodes that have stopped cleanly: with each other, and with what was read.</summary>
 internal static class ReplicaComparison
 {
-    /// <param name="folders">The data folders, in the order of the nodes' ids.</param>
-    public static void Compare(IReadOnlyList<string> folders, Topics topics, LoadContext context)
+    public static void Compare(ClusterUnderTest cluster, Topics topics, LoadContext context)
     {
+        var replicas = cluster.Routes.Replicas();
         foreach (var partition in topics.Present.SelectMany(topic => topic.Partitions).Where(p => !p.IsOver))
         {
-            var name = $"{partition.Topic.Name}-{partition.Index}";
-            Compare(partition, [.. folders.Select(folder => SegmentsOf(folder, name))], context);
+            Compare(partition, [.. LogsOf($"{partition.Topic.Name}-{partition.Index}")], context);
         }
 
         // Coordinators write until they stop, so these logs may end at different offsets.
-        foreach (var path in Directory.GetDirectories(Path.Combine(folders[0], "topics"), $"{Routes.OffsetsTopic}-*"))
+        foreach (
+            var name in replicas.Keys.Where(name => name.StartsWith(Routes.OffsetsTopic, StringComparison.Ordinal))
+        )
         {
-            var name = Path.GetFileName(path);
-            CompareWithEachOther(name, [.. folders.Select(folder => BatchesOf(SegmentsOf(folder, name)))], context);
+            CompareWithEachOther(name, [.. LogsOf(name).Select(BatchesOf)], context);
         }
+
+        IEnumerable<byte[]> LogsOf(string name) =>
+            replicas[name].Select(node => SegmentsOf(cluster.DataOf(node), name));
     }
 
-    /// <param name="logs">The bytes of each replica's segments.</param>
+    /// <param name="logs">The bytes of each replica's segments, in the order of the nodes' ids.</param>
     public static void Compare(PartitionLedger partition, IReadOnlyList<byte[]> logs, LoadContext context)
     {
         var (read, end) = partition.Kept();
@@ -37,11 +40,11 @@ internal static class ReplicaComparison
             var due = read.Where(batch => batch.Base >= first || !MayHaveExpired(batch, profile));
             if (due.Where(batch => !Has(stored, batch)).Take(1).ToList() is [var missing])
             {
-                partition.Report(Wrong.Replica, missing.Base, $"{missing} on node {index + 1}", "none or another");
+                partition.Report(Wrong.Replica, missing.Base, $"{missing} in replica {index + 1}", "none or another");
             }
             else if (stored.Keys.Any(offset => offset >= end))
             {
-                partition.Report(Wrong.Replica, end, $"the end of the log on node {index + 1}", "further batches");
+                partition.Report(Wrong.Replica, end, $"the end of the log in replica {index + 1}", "further batches");
             }
         }
 

@@ -26,6 +26,14 @@ internal sealed class Routes(ClusterUnderTest cluster, Topics topics)
     /// <summary>The leader of the quorum, by the newest answer.</summary>
     public int Controller => _latest.Values.MaxBy(latest => latest.AskedAt).Answer.ControllerId;
 
+    /// <summary>The nodes of each partition, by the newest answer.</summary>
+    public Dictionary<string, int[]> Replicas() =>
+        (
+            from topic in _latest.Values.MaxBy(latest => latest.AskedAt).Answer.Topics
+            from partition in topic.Partitions
+            select ($"{topic.Name}-{partition.PartitionIndex}", partition.ReplicaNodes.Order().ToArray())
+        ).ToDictionary();
+
     /// <summary>A node's answer to a question after a <see cref="Stopwatch"/> timestamp; null while there is none.</summary>
     public MetadataResponse? ToldBy(int node, long since) =>
         _latest.TryGetValue(node, out var latest) && latest.AskedAt > since ? latest.Answer : null;

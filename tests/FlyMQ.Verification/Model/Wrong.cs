@@ -55,4 +55,6 @@ internal enum Wrong
     Unfenced,
     /// <summary>A transaction that blocks readers, though its coordinator has ended it.</summary>
     Hanging,
+    /// <summary>A step of an operator that does not have its effect.</summary>
+    Step,
 }

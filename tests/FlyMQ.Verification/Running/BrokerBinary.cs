@@ -3,15 +3,15 @@ namespace FlyMQ.Verification.Running;
 /// <summary>The broker that is under test: <c>FLYMQ_BINARY</c>, or the one that this repository has built.</summary>
 internal static class BrokerBinary
 {
-    public static string Path { get; } = Environment.GetEnvironmentVariable("FLYMQ_BINARY") is { Length: > 0 } path ? path : Built();
+    public static string Path { get; } = Environment.GetEnvironmentVariable("FLYMQ_BINARY") is { Length: > 0 } path ? path : InRepository("src/FlyMQ.Server/bin/Release/net10.0/flymq");
 
-    private static string Built()
+    public static string InRepository(string path)
     {
         for (var folder = new DirectoryInfo(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
         {
             if (File.Exists(System.IO.Path.Combine(folder.FullName, "FlyMQ.slnx")))
             {
-                return System.IO.Path.Combine(folder.FullName, "src/FlyMQ.Server/bin/Release/net10.0/flymq");
+                return System.IO.Path.Combine(folder.FullName, path);
             }
         }
 

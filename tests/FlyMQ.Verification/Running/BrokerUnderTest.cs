@@ -16,16 +16,15 @@ internal sealed partial class BrokerUnderTest : IAsyncDisposable
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
 
     private readonly Lock _gate = new();
-    private readonly string _binary;
     private TaskCompletionSource<int> _up = NewSignal();
     private Process? _process;
 
     public BrokerUnderTest(string binary, string? folder = null, string host = "127.0.0.1")
     {
-        _binary = binary;
+        Binary = binary;
         Folder = (folder is null ? Directory.CreateTempSubdirectory("flymq-verify-") : Directory.CreateDirectory(folder)).FullName;
         Host = host;
-        Port = FreePorts.Take(4);
+        Port = FreePorts.Take(5);
     }
 
     /// <summary>Holds the data folder and the broker's log.</summary>
@@ -34,6 +33,11 @@ internal sealed partial class BrokerUnderTest : IAsyncDisposable
     public string Host { get; }
     /// <summary>The port for clients. The next one is for other nodes.</summary>
     public int Port { get; }
+    public int HealthPort => Port + 2;
+    public int AdminPort => Port + 4;
+
+    /// <summary>The program of the next start.</summary>
+    public string Binary { get; set; }
 
     /// <summary>The number of the present life, or of the last one.</summary>
     public int Life { get; private set; }
@@ -69,19 +73,19 @@ internal sealed partial class BrokerUnderTest : IAsyncDisposable
             ["data_dir"] = Path.Combine(DataFolder, "data"),
             ["listeners"] = Invariant($"clients={Host}:{Port}"),
             ["metadata.listen"] = Invariant($"{Host}:{Port + 1}"),
-            ["health.listen"] = Invariant($"127.0.0.1:{Port + 2}"),
+            ["health.listen"] = Invariant($"127.0.0.1:{HealthPort}"),
             ["observability.metrics.listen"] = Invariant($"127.0.0.1:{Port + 3}"),
-            ["admin.listen"] = "127.0.0.1:0",
+            ["admin.listen"] = Invariant($"127.0.0.1:{AdminPort}"),
             ["storage.sync"] = sync,
         };
         File.AppendAllText(LogFile, Invariant($"==== life {Life}: {string.Join(' ', flags.Select(f => $"--{f.Key}={f.Value}"))}\n"));
         // The shell opens the log and becomes the broker, so that no reader of a pipe can hold the broker up. In a session of its own it gets no Ctrl-C of the terminal's.
         var start = new ProcessStartInfo("/bin/sh");
-        string[] command = ["-c", "exec setsid \"$@\" >> \"$0\" 2>&1", LogFile, .. wrapper, _binary, .. flags.Select(f => $"--{f.Key}={f.Value}")];
+        string[] command = ["-c", "exec setsid \"$@\" >> \"$0\" 2>&1", LogFile, .. wrapper, Binary, .. flags.Select(f => $"--{f.Key}={f.Value}")];
         command.ToList().ForEach(start.ArgumentList.Add);
         // The runtime keeps sockets for diagnostics there, and a killed process cannot delete them.
         start.Environment["TMPDIR"] = Folder;
-        _process = Process.Start(start) ?? throw new InvalidOperationException($"{_binary} did not start");
+        _process = Process.Start(start) ?? throw new InvalidOperationException($"{Binary} did not start");
     }
 
     /// <summary>Waits until the broker serves, and lets the others know.</summary>

@@ -56,7 +56,26 @@ internal sealed class Load : IAsyncDisposable
         }
     }
 
-    public int AnyNode(Random random) => Cluster is null ? Route.NoNode : random.Next(1, ClusterUnderTest.Size + 1);
+    public int AnyNode(Random random) => Cluster is null ? Route.NoNode : Cluster.AnyMember(random);
+
+    public bool IsLasting(TopicModel topic) => topic.Number < _options.LastingTopics;
+
+    /// <summary>A permit for each keeper, which holds it while it deletes and creates a topic.</summary>
+    public SemaphoreSlim TopicChanges { get; } = new(Keepers);
+
+    /// <summary>No topic is deleted or created during <paramref name="work"/>.</summary>
+    public async Task WithSteadyTopicsAsync(Func<Task> work)
+    {
+        await Task.WhenAll(Enumerable.Range(0, Keepers).Select(_ => TopicChanges.WaitAsync())).WaitAsync(Ending);
+        try
+        {
+            await work();
+        }
+        finally
+        {
+            TopicChanges.Release(Keepers);
+        }
+    }
 
     /// <summary>Keeps the load of a cluster light.</summary>
     /// <param name="times">The mean rest as a multiple of <see cref="LoadOptions.RestMs"/>.</param>

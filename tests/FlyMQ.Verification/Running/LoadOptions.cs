@@ -31,6 +31,12 @@ internal sealed record LoadOptions
     public bool HasPrivateNetwork { get; init; }
     /// <summary>The faults of a cluster in their order, however long they take. Null for all kinds, until the time is over.</summary>
     public IReadOnlyList<Fault>? Faults { get; init; }
+    /// <summary>What is done to a cluster in place of faults.</summary>
+    public Func<Load, ClusterChaos, Task>? Steps { get; init; }
+    /// <summary>The cluster begins as a single node.</summary>
+    public bool BeginsAlone { get; init; }
+    /// <summary>So many of the topics are never deleted.</summary>
+    public int LastingTopics { get; init; }
     /// <summary>The mean time that a cluster's clients rest between their requests.</summary>
     public int RestMs { get; init; }
     /// <summary>The broker's program.</summary>

@@ -1,0 +1,36 @@
+using System.Diagnostics;
+
+namespace FlyMQ.Verification.Growth;
+
+/// <summary>A program that runs. Disposing ends it.</summary>
+internal sealed class Command : IDisposable
+{
+    private readonly Process _process;
+
+    public Command(string program, IEnumerable<string> arguments)
+    {
+        _process = Process.Start(
+            new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true }
+        )!;
+        Ended = EndAsync();
+    }
+
+    public Task<(int Code, string Output, string Error)> Ended { get; }
+
+    public void Dispose()
+    {
+        _process.Kill(entireProcessTree: true);
+        Ended.Wait();
+        _process.Dispose();
+    }
+
+    private async Task<(int, string, string)> EndAsync()
+    {
+        var texts = await Task.WhenAll(
+            _process.StandardOutput.ReadToEndAsync(),
+            _process.StandardError.ReadToEndAsync()
+        );
+        await _process.WaitForExitAsync();
+        return (_process.ExitCode, texts[0], texts[1]);
+    }
+}

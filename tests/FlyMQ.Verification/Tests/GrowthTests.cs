@@ -1,0 +1,214 @@
+using FlyMQ.Verification.Growth;
+using FlyMQ.Verification.Running;
+
+namespace FlyMQ.Verification.Tests;
+
+/// <summary>The life of a cluster, under the verifying load and an application on librdkafka.</summary>
+[Trait("needs", "processes")]
+public sealed class GrowthTests
+{
+    /// <summary>The last commit with metadata.version 33: one node or three, and replicas that stay where they are.</summary>
+    private const string Earlier = "c3efbf23e632c810305fb54f9ca002f09509870e";
+
+    /// <summary>
+    /// It takes two clusters. The earlier commit cannot grow, and a single node's topics get copies only after the
+    /// upgrade is final. So no cluster that began as one node can be upgraded from it without a pause.
+    /// </summary>
+    [Fact]
+    [Trait("long", "growth")]
+    public async Task A_cluster_grows_shrinks_and_is_upgraded_and_its_clients_lose_nothing_and_see_no_error()
+    {
+        var earlier = await EarlierBuild.OfAsync(Earlier);
+        await UnderLoadAsync(earlier, beginsAlone: false, async user =>
+        {
+            await UpgradeAsync(user, earlier);
+            await MoveToNewNodeAsync(user, from: 3, to: 4);
+        });
+        await UnderLoadAsync(earlier, beginsAlone: true, async user =>
+        {
+            await GrowToThreeAsync(user);
+            await GrowToFiveWithKillsDuringTheMovesAsync(user);
+            await ReplaceAsync(user, node: 2);
+            await DrainAndRemoveAsync(user, node: 4);
+        });
+    }
+
+    private static async Task GrowToThreeAsync(Operator user)
+    {
+        user.StartNew(2, 3);
+        await user.RestartAsync(1, BrokerBinary.Path, mayPause: true);
+        await user.SettleAsync();
+        await user.RunAsync(2, "finalize --yes", "raised from 33 to 34");
+        await user.RunAsync(2, "can-stop 1", "last_copy", code: 1);
+        await user.Load.WithSteadyTopicsAsync(() =>
+            user.RunAsync(3, "balance --replicas 3 --yes", "All moves are complete")
+        );
+        await user.UntilReplicasAsync("three copies of everything", nodes => nodes is [1, 2, 3]);
+        await user.SettleAsync();
+    }
+
+    private static async Task GrowToFiveWithKillsDuringTheMovesAsync(Operator user)
+    {
+        user.StartNew(4, 5);
+        await user.SettleAsync();
+        await user.Load.WithSteadyTopicsAsync(async () =>
+        {
+            // Producers write more than this, so the moves last until the throttle is lifted.
+            using var balance = user.Begin(4, "balance --throttle 1KiB --yes");
+            await user.Chaos.UntilAsync("moves to begin", () =>
+                balance.Ended.IsCompleted || user.Cluster.Routes.Replicas().Values.Any(nodes => nodes.Length > 3)
+                    ? null
+                    : "none"
+            );
+            await KillDuringMovesAsync(user, node: 5);
+            await KillDuringMovesAsync(user, user.Cluster.Routes.Controller);
+            await user.RunAsync(4, "moves --throttle none", "lifted");
+            await user.EndAsync(balance, "All moves are complete");
+        });
+        await user.UntilReplicasAsync("three copies of everything", nodes => nodes.Length == 3);
+        await user.SettleAsync();
+        var shares = user
+            .Cluster.Routes.Replicas()
+            .Values.SelectMany(nodes => nodes)
+            .CountBy(node => node)
+            .ToDictionary();
+        user.Chaos.Require(
+            shares.Count == 5 && 2 * shares.Values.Min() >= shares.Values.Max(),
+            "a fair share of the replicas on each node",
+            string.Join(' ', shares)
+        );
+    }
+
+    private static async Task KillDuringMovesAsync(Operator user, int node)
+    {
+        var moves = await user.AskAsync(4, "moves");
+        user.Chaos.Require((long)moves["copied_bytes"]! < (long)moves["bytes"]!, "moves under way", $"{moves}");
+        user.Cluster.Note($"kill of node {node}");
+        await user.Chaos.KillAsync(node);
+        await user.Chaos.FailoverAsync(node);
+        await user.ProgressAsync();
+        user.Chaos.Start(node);
+        await user.Chaos.UntilBackAsync(node);
+    }
+
+    private static async Task ReplaceAsync(Operator user, int node)
+    {
+        user.Cluster.Note($"node {node} is lost");
+        await user.Chaos.KillAsync(node);
+        await user.Chaos.FailoverAsync(node);
+        user.StartNew(node);
+        await user.SettleAsync();
+        var told = (await user.AskAsync(1, "describe"))["nodes"]!.AsArray().Single(n => (int)n!["id"]! == node)!;
+        user.Chaos.Require(
+            (string?)told["address"] == $"127.0.0.1:{user.Cluster[node].Port}",
+            $"node {node} at its new address",
+            $"{told}"
+        );
+    }
+
+    private static async Task DrainAndRemoveAsync(Operator user, int node)
+    {
+        await user.Load.WithSteadyTopicsAsync(async () =>
+        {
+            await DrainAsync(user, node, at: 2);
+            await user.RunAsync(2, $"can-stop {node} --wait", "can be stopped");
+            await user.Chaos.StopAsync(node);
+            await user.RunAsync(5, $"remove {node} --yes", "was removed");
+        });
+        user.Cluster.Remove(node);
+        await user.SettleAsync();
+        var left = (await user.AskAsync(1, "describe"))["nodes"]!.AsArray().Select(n => (int)n!["id"]!).ToList();
+        user.Chaos.Require(
+            left.SequenceEqual(user.Cluster.Members),
+            $"a cluster without node {node}",
+            string.Join(',', left)
+        );
+    }
+
+    private static async Task UpgradeAsync(Operator user, string earlier)
+    {
+        // The earlier commit has no can-stop. Its rule is to wait until all replicas are in sync, as they are now.
+        await user.RestartAsync(1, BrokerBinary.Path);
+        await user.SettleAsync();
+        await RollAsync(user, node: 2, BrokerBinary.Path);
+        await user.RunAsync(1, "finalize --yes", "Node 3 is down, or runs an earlier release", code: 2);
+        await user.RunAsync(1, "balance --yes", "needs metadata.version 34", code: 2);
+
+        // Until the upgrade is final, the earlier commit reads all that this one writes.
+        await RollAsync(user, node: 2, earlier);
+        await RollAsync(user, node: 3, BrokerBinary.Path);
+        await RollAsync(user, node: 2, BrokerBinary.Path);
+        await user.RunAsync(1, "finalize --yes", "raised from 33 to 34");
+    }
+
+    private static async Task RollAsync(Operator user, int node, string binary)
+    {
+        await user.RunAsync(1, $"can-stop {node} --wait", "can be stopped");
+        await user.RestartAsync(node, binary);
+        await user.Chaos.UntilBackAsync(node);
+        await user.ProgressAsync();
+    }
+
+    private static async Task MoveToNewNodeAsync(Operator user, int from, int to)
+    {
+        user.StartNew(to);
+        await user.SettleAsync();
+        await user.Load.WithSteadyTopicsAsync(() => DrainAsync(user, from, at: to));
+        await user.SettleAsync();
+    }
+
+    private static async Task DrainAsync(Operator user, int node, int at)
+    {
+        await user.RunAsync(at, $"drain {node} --yes", $"No replica is left on node {node}");
+        await user.UntilReplicasAsync($"three copies on other nodes than {node}", nodes =>
+            nodes.Length == 3 && !nodes.Contains(node)
+        );
+        var logs = Path.Combine(user.Cluster.DataOf(node), "topics");
+        await user.Chaos.UntilAsync($"node {node} to keep no log but its canary", () =>
+            Directory.GetDirectories(logs).FirstOrDefault(log => Path.GetFileName(log) != "@canary-0")
+        );
+    }
+
+    private static async Task UnderLoadAsync(string binary, bool beginsAlone, Func<Operator, Task> steps)
+    {
+        var output = TestContext.Current.TestOutputHelper!;
+        var options = new LoadOptions
+        {
+            IsCluster = true,
+            BeginsAlone = beginsAlone,
+            Binary = binary,
+            Steps = async (load, chaos) =>
+            {
+                await using var clients = new RealClients(load, $"127.0.0.1:{load.Cluster![1].Port}");
+                await clients.StartAsync();
+                var user = new Operator(load, chaos, clients);
+                await user.SettleAsync();
+                await steps(user);
+                await clients.VerifyAsync(chaos.UntilAsync);
+                output.WriteLine(clients.Summary);
+            },
+            Duration = TimeSpan.Zero,
+            Seed = Random.Shared.Next(1_000_000),
+            SyncModes = ["commit"],
+            Topics = 8,
+            LastingTopics = 4,
+            Producers = 4,
+            Groups = 3,
+            Readers = 2,
+            RestMs = 150,
+        };
+        await using var load = new Load(options, _ => { });
+        await load.RunAsync(TestContext.Current.CancellationToken);
+        output.WriteLine(
+            $"seed {options.Seed}\n{File.ReadAllText(Path.Combine(load.Folder, "faults.log"))}{Soak.Table(load)}"
+        );
+        Assert.True(
+            load.Findings.Count == 0,
+            $"seed {options.Seed}, evidence in {load.Folder}\n{string.Join('\n', load.Findings.Kept)}"
+        );
+        Assert.True(
+            load.Tally is { Verified: > 1000, Compared: > 0, Commits: > 0, TransactionsVerified: > 0 },
+            Soak.Table(load)
+        );
+    }
+}
