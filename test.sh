@@ -48,6 +48,8 @@ keep() {
 }
 is_in_process() { [ "$1" != FlyMQ.Compatibility ]; }
 has_part() { grep -qxF -e "$wanted" <<< "$(parts_of "$1")"; }
+# The part "portable" runs these projects once more, in the mode of Windows and macOS.
+portable_projects=(FlyMQ.Storage.Tests FlyMQ.Security.Tests FlyMQ.Cli.Tests FlyMQ.Compatibility)
 
 filters=(-trait- 'long=*') limit=40m
 case $mode in
@@ -56,9 +58,9 @@ case $mode in
   long)
     filters=(-trait "long=${wanted:-*}" -trait "scaled=${wanted:-*}") limit=90m
     export FLYMQ_LONG=1
-    parts=$(for name in "${projects[@]}"; do parts_of "$name"; done | sort -u | paste -sd ' ')
+    parts=$(for name in "${projects[@]}"; do parts_of "$name"; done | sort -u - <(echo portable) | paste -sd ' ')
     [ "$wanted" != list ] || { echo "$parts"; exit; }
-    [ -z "$wanted" ] || keep has_part
+    if [ "$wanted" = portable ]; then projects=("${portable_projects[@]}"); elif [ -n "$wanted" ]; then keep has_part; fi
     [ ${#projects[@]} -gt 0 ] || { echo "There is no part \"$wanted\". The parts are: $parts" >&2; exit 2; }
     ;;
   only)
@@ -121,7 +123,7 @@ has_tests() {
   methods=$("$(binary_of "$1")" -noColor -list methods "${filters[@]}") || return 0
   [[ $methods == *FlyMQ.* ]]
 }
-if [ "$mode" = long ] || [ "$mode" = only ]; then keep has_tests; fi
+if [[ $mode == only || ($mode == long && $wanted != portable) ]]; then keep has_tests; fi
 [ ${#projects[@]} -gt 0 ] || no_match
 
 results=$(mktemp -d) logs=artifacts/tests/$mode slow=tests/slow-tests.txt
@@ -171,7 +173,29 @@ slow_methods() {
   LC_ALL=C awk -v limit="$1" '$1 >= limit { print $2 }' "$logs/times.txt" | LC_ALL=C sort
 }
 
-for name in "${projects[@]}"; do run "$name"; done
+# Runs the project $1 in the portable mode, without long tests and those of Linux's own features. Further arguments choose tests.
+run_portable() {
+  local filters=(-trait- 'long=*' -trait- needs=linux "${@:2}")
+  FLYMQ_LONG='' FLYMQ_PORTABLE=1 run "$1" "$1-portable"
+}
+
+[ "$mode:$wanted" = long:portable ] || for name in "${projects[@]}"; do run "$name"; done
+case $mode:$wanted in
+  default:)
+    run_portable FlyMQ.Storage.Tests -class '*.SeamTests' -class '*.LogStoreTests'
+    run_portable FlyMQ.Compatibility -class '*.ConfluentRestart'
+    ;;
+  long: | long:portable)
+    run_portable FlyMQ.Storage.Tests
+    run_portable FlyMQ.Security.Tests -namespace '*.Audit'
+    run_portable FlyMQ.Cli.Tests
+    classes=()
+    for name in Confluent Kcat KafkaPython KafkaJs JavaClient Compaction Cluster Security.EncryptedLogins Durability.KilledUnderLoad; do
+      classes+=(-class "FlyMQ.Compatibility.$name*")
+    done
+    run_portable FlyMQ.Compatibility "${classes[@]}"
+    ;;
+esac
 # The release binary is compiled for processors without AVX2, and the codecs' libraries take other paths there.
 if [ "$mode" = long ] && [ -z "$wanted" ]; then
   filters=()

@@ -10,6 +10,7 @@ public sealed class ChunkPoolTests
 
     // The C library would keep such chunks in the arena of the thread that took them. Other threads would take new memory, and a broker under load grew to three times its tails.
     [Fact]
+    [Trait("needs", "linux")]
     public void A_freed_chunk_leaves_the_process_even_between_chunks_that_are_in_use()
     {
         var pool = new ChunkPool(ChunkBytes, maxKeptBytes: 0);
@@ -46,6 +47,7 @@ public sealed class ChunkPoolTests
     [InlineData(1, 4 * ChunkBytes)]
     [InlineData(4 * ChunkBytes, 1)]
     [InlineData(2 * ChunkBytes, 4 * ChunkBytes)]
+    [Trait("needs", "linux")]
     public void New_chunks_replace_kept_ones_of_another_size(int before, int after)
     {
         const int bytes = 16 * ChunkBytes;
@@ -103,6 +105,7 @@ public sealed class ChunkPoolTests
     }
 
     [Fact]
+    [Trait("needs", "linux")]
     public void A_large_chunk_that_the_system_refuses_is_not_counted()
     {
         const int bytes = 37 * ChunkBytes;
@@ -114,6 +117,7 @@ public sealed class ChunkPoolTests
     }
 
     [Theory, InlineData(true), InlineData(false)]
+    [Trait("needs", "linux")]
     public void Only_a_busy_pool_asks_for_huge_pages_and_each_holds_two_chunks(bool usesHugePages)
     {
         var pool = new ChunkPool(new LogStoreOptions { DataDir = "" }.ChunkBytes, maxKeptBytes: 16 * Mebi) { UsesHugePages = usesHugePages };
@@ -131,6 +135,7 @@ public sealed class ChunkPoolTests
     }
 
     [Theory, InlineData(0), InlineData(1)]
+    [Trait("needs", "linux")]
     public void Half_a_huge_page_leaves_the_process_and_the_other_half_keeps_its_bytes(int freed)
     {
         var pool = new ChunkPool(Mebi, maxKeptBytes: 16 * Mebi) { UsesHugePages = true };

@@ -201,6 +201,7 @@ public sealed class DirectWriteTests : IDisposable
     [InlineData(300_000, true, true, true)]
     [InlineData(100_000, true, true, false)]
     [InlineData(300_000, false, false, false)]
+    [Trait("needs", "linux")]
     public async Task The_page_cache_keeps_only_what_it_should(int batchBytes, bool bypassesCache, bool leavesCache, bool isDirect)
     {
         ThreadCounters.SkipUnlessCountedIn(_folder);

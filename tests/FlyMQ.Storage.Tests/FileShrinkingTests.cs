@@ -39,6 +39,7 @@ public sealed class FileShrinkingTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    [Trait("needs", "linux")]
     public void A_file_is_cut_at_whole_steps_and_each_pause_is_as_long_as_its_step_up_to_a_limit()
     {
         _files.Cutting = () => _time.Advance(TimeSpan.FromMilliseconds(_files.Cuts.Count == 1 ? 3 : 500));
@@ -88,6 +89,7 @@ public sealed class FileShrinkingTests : IDisposable
     }
 
     [Fact]
+    [Trait("needs", "linux")]
     public void The_rest_of_a_file_is_freed_at_once_when_that_becomes_urgent()
     {
         WriteLarge();
@@ -100,6 +102,7 @@ public sealed class FileShrinkingTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("needs", "linux")]
     public void A_file_that_cannot_be_opened_or_cut_is_still_deleted(bool opens)
     {
         WriteLarge();
@@ -130,6 +133,7 @@ public sealed class FileShrinkingTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("needs", "linux")]
     public async Task A_deleted_topic_is_freed_in_steps_unless_the_disk_is_nearly_full(bool isNearlyFull)
     {
         _files.Free = isNearlyFull ? 1L << 30 : 1L << 40;
@@ -144,6 +148,7 @@ public sealed class FileShrinkingTests : IDisposable
     }
 
     [Fact]
+    [Trait("needs", "linux")]
     public async Task A_segment_below_the_start_is_freed_in_steps_and_the_next_one_stays()
     {
         await using var store = Open();
@@ -163,6 +168,7 @@ public sealed class FileShrinkingTests : IDisposable
     }
 
     [Fact]
+    [Trait("needs", "linux")]
     public async Task The_last_reader_of_a_deleted_topic_gets_its_records_and_does_not_wait_for_the_removal()
     {
         await using var store = Open();

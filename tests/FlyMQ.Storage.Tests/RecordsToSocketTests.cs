@@ -17,6 +17,7 @@ public sealed class RecordsToSocketTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    [Trait("needs", "linux")]
     public async Task Files_are_sent_as_far_as_the_socket_has_room_and_the_tail_is_copied()
     {
         await using var store = Open();
@@ -77,6 +78,7 @@ public sealed class RecordsToSocketTests : IDisposable
     [InlineData(false, false)]
     [InlineData(true, false)]
     [InlineData(true, true)]
+    [Trait("needs", "linux")]
     public async Task Records_in_a_socket_keep_their_bytes_when_the_next_start_cuts_their_file(bool isCheckpointUnderWay, bool isItOnDisk)
     {
         await using var store = Open();
@@ -118,6 +120,7 @@ public sealed class RecordsToSocketTests : IDisposable
     }
 
     [Fact]
+    [Trait("needs", "linux")]
     public async Task Only_the_group_of_pages_behind_the_checkpoint_has_to_be_copied()
     {
         await using var store = Open();
@@ -144,6 +147,7 @@ public sealed class RecordsToSocketTests : IDisposable
     }
 
     [Fact]
+    [Trait("needs", "linux")]
     public async Task Records_behind_a_truncation_are_copied_until_the_next_checkpoint()
     {
         await using var store = Open();
@@ -170,6 +174,7 @@ public sealed class RecordsToSocketTests : IDisposable
 
     // The transport closes a socket as soon as its client has gone, also in the middle of an answer.
     [Fact]
+    [Trait("needs", "linux")]
     public async Task A_closed_socket_takes_nothing()
     {
         await using var store = Open();

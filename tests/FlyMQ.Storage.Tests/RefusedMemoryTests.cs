@@ -21,6 +21,7 @@ public sealed class RefusedMemoryTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    [Trait("needs", "linux")]
     public async Task Failed_appends_take_no_room_from_the_tails_and_the_log_goes_on()
     {
         await using var store = Open();
@@ -48,6 +49,7 @@ public sealed class RefusedMemoryTests : IDisposable
     }
 
     [Fact]
+    [Trait("needs", "linux")]
     public async Task A_spare_journal_file_is_left_for_later()
     {
         await using var store = Open();

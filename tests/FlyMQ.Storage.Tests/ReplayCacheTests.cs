@@ -16,6 +16,7 @@ public sealed class ReplayCacheTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    [Trait("needs", "linux")]
     public async Task Replayed_records_leave_the_page_cache()
     {
         ThreadCounters.SkipUnlessCountedIn(_folder);

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace FlyMQ.Storage.Tests;
 
 /// <summary>On a busy core the journal's writer waited for its turn a third of the time, and no round began meanwhile.</summary>
+[Trait("needs", "linux")]
 public sealed class SchedulerHintsTests : IDisposable
 {
     private const uint IdlePolicy = 5;

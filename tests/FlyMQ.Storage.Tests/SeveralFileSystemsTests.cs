@@ -36,6 +36,7 @@ public sealed class SeveralFileSystemsTests : IDisposable
     }
 
     [Fact]
+    [Trait("needs", "linux")]
     public void The_system_tells_file_systems_apart()
     {
         Assert.Equal(OsFiles.Instance.FileSystemOf(_folder), OsFiles.Instance.FileSystemOf(Directory.CreateDirectory(Path.Combine(_folder, "topics")).FullName));

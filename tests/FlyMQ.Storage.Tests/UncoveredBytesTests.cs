@@ -26,6 +26,7 @@ public sealed class UncoveredBytesTests : IDisposable
     [Theory]
     [InlineData(1)]
     [InlineData(20)]
+    [Trait("needs", "linux")]
     public async Task A_start_writes_only_the_batches_that_the_segments_lack(int partitions)
     {
         _partitions = partitions;
@@ -38,6 +39,7 @@ public sealed class UncoveredBytesTests : IDisposable
     }
 
     [Fact]
+    [Trait("needs", "linux")]
     public async Task Bytes_that_stay_are_flushed_before_the_checkpoint_covers_them()
     {
         var expected = await CrashAsync(settled: Acknowledged);
@@ -49,6 +51,7 @@ public sealed class UncoveredBytesTests : IDisposable
     }
 
     [Fact]
+    [Trait("needs", "linux")]
     public async Task Bytes_that_stay_in_many_files_are_flushed_together()
     {
         _partitions = 20;
@@ -60,6 +63,7 @@ public sealed class UncoveredBytesTests : IDisposable
     }
 
     [Fact]
+    [Trait("needs", "linux")]
     public async Task A_recovery_that_begins_again_names_the_file_and_counts_the_time_of_both_attempts()
     {
         await CrashAsync(settled: Acknowledged);
@@ -92,6 +96,7 @@ public sealed class UncoveredBytesTests : IDisposable
     }
 
     [Fact]
+    [Trait("needs", "linux")]
     public async Task A_last_page_of_zeros_stays()
     {
         var expected = await CrashAsync(settled: Acknowledged, endsWithZeros: true);
@@ -168,6 +173,7 @@ public sealed class UncoveredBytesTests : IDisposable
     [Theory]
     [InlineData(1)]
     [InlineData(100_000)]
+    [Trait("needs", "linux")]
     public async Task A_batch_that_the_killed_process_wrote_in_part_is_completed(int missingBytes)
     {
         var expected = await CrashAsync();

@@ -136,6 +136,7 @@ public sealed class WriteBackTests : IDisposable
     });
 
     [Fact]
+    [Trait("needs", "linux")]
     public void Pages_that_the_disk_has_no_place_for_are_not_taken_for_written() => RefusedSystemCalls.SyncFileRangeFails(RefusedSystemCalls.NeedsCleaning, flags: 2, () =>
     {
         // ext4 tells only the one who starts the write, and forgets the pages.
