@@ -183,7 +183,7 @@ run_portable() {
 case $mode:$wanted in
   default:)
     run_portable FlyMQ.Storage.Tests -class '*.SeamTests' -class '*.LogStoreTests'
-    run_portable FlyMQ.Compatibility -class '*.ConfluentRestart'
+    run_portable FlyMQ.Compatibility -class '*.ConfluentData' -class '*.ConfluentAdmin'
     ;;
   long: | long:portable)
     run_portable FlyMQ.Storage.Tests
