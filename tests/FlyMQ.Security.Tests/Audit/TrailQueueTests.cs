@@ -186,6 +186,7 @@ public sealed class TrailQueueTests : IAsyncDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("needs", "linux")]
     public async Task The_trail_writes_only_a_few_MiB_more_to_a_disk_that_the_broker_is_short_of(bool isSameDisk)
     {
         _folder.Options = _folder.Options with { SparedDisk = (isSameDisk ? Path.GetTempPath() : "/proc", long.MaxValue) };

@@ -141,6 +141,7 @@ public sealed class TrailWriterTests : IDisposable
     }
 
     [Fact]
+    [Trait("needs", "linux")]
     public void The_trail_goes_on_in_a_new_file_when_logrotate_takes_the_old_one()
     {
         using var writer = _folder.Writer(_time);
