@@ -248,7 +248,7 @@ internal sealed class OpenFiles(Action<string>? changing)
             }
             catch (Exception e) when (attempt < Attempts && SystemErrors.MayBeInUse(e))
             {
-                Thread.Sleep(PauseMs);
+                Thread.Sleep(TimeSpan.FromMilliseconds(PauseMs));
             }
         }
     }
