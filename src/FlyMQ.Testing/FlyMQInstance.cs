@@ -60,7 +60,7 @@ public abstract class FlyMQInstance : IAsyncDisposable
 
     /// <summary>
     /// Waits until a group has committed its offsets past all records that a topic holds now. Markers and records of
-    /// aborted or open transactions do not count.
+    /// aborted or open transactions do not count, nor do records that were deleted before the group read them.
     /// </summary>
     /// <exception cref="TimeoutException">The message names the first record that is not consumed.</exception>
     /// <exception cref="InvalidOperationException">There is no such topic, or no node runs.</exception>
@@ -94,8 +94,8 @@ public abstract class FlyMQInstance : IAsyncDisposable
     }
 
     /// <summary>
-    /// Answers the next produce requests with an error, and does not store their records. Several calls take effect in
-    /// their order. A client's retry is a new request.
+    /// Answers the next produce requests with an error. Their records are not stored, unless the error says so. Several
+    /// calls take effect in their order. A client's retry is a new request.
     /// </summary>
     /// <param name="error">The error in the answer. With <c>acks=0</c> the connection is closed instead.</param>
     /// <param name="topic">Only requests for this topic fail, and only in this topic. Null for any.</param>

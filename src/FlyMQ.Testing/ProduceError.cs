@@ -12,7 +12,7 @@ public enum ProduceError
     /// <summary>NOT_LEADER_OR_FOLLOWER. Clients fetch metadata and try again.</summary>
     NotLeaderOrFollower = 6,
 
-    /// <summary>REQUEST_TIMED_OUT. Clients try again.</summary>
+    /// <summary>REQUEST_TIMED_OUT. The records are stored all the same. Clients try again.</summary>
     RequestTimedOut = 7,
 
     /// <summary>MESSAGE_TOO_LARGE. Clients give up, or split the batch.</summary>
@@ -20,6 +20,9 @@ public enum ProduceError
 
     /// <summary>NOT_ENOUGH_REPLICAS. Clients try again.</summary>
     NotEnoughReplicas = 19,
+
+    /// <summary>NOT_ENOUGH_REPLICAS_AFTER_APPEND. The records are stored all the same. Clients try again.</summary>
+    NotEnoughReplicasAfterAppend = 20,
 
     /// <summary>TOPIC_AUTHORIZATION_FAILED. Clients give up.</summary>
     TopicAuthorizationFailed = 29,

@@ -5,6 +5,7 @@ namespace FlyMQ.Testing.Tests;
 public sealed class ClusterTests
 {
     [Fact]
+    [Trait("long", "cluster")]
     public async Task Transactions_and_groups_go_on_while_the_leader_is_stopped_and_after_it_is_back()
     {
         await using var cluster = await FlyMQCluster.StartAsync(3, new() { Topics = { new("orders") } });

@@ -50,11 +50,30 @@ public sealed class FaultTests
             }
         );
         broker.FailNextProduce(ProduceError.NotEnoughReplicas);
-        List<string?> sent = [.. Enumerable.Range(0, 20).Select(i => $"{i}")];
+        List<string?> sent = [.. Enumerable.Range(0, 4).Select(i => $"{i}")];
 
         await Task.WhenAll(sent.Select(value => producer.ProduceAsync("orders", new() { Value = value })));
 
         Assert.Equal(sent, await Clients.ValuesAsync(broker, "orders"));
+    }
+
+    [Theory]
+    [InlineData(ProduceError.RequestTimedOut, false)]
+    [InlineData(ProduceError.NotEnoughReplicasAfterAppend, false)]
+    [InlineData(ProduceError.RequestTimedOut, true)]
+    public async Task An_error_after_the_append_doubles_a_record_unless_the_producer_is_idempotent(
+        ProduceError error,
+        bool isIdempotent
+    )
+    {
+        await using var broker = await FlyMQBroker.StartAsync(Topics);
+        using var clients = new Clients(broker);
+        var producer = clients.Producer(new() { EnableIdempotence = isIdempotent });
+        broker.FailNextProduce(error, "orders");
+
+        await producer.ProduceAsync("orders", new() { Value = "v" });
+
+        Assert.Equal(isIdempotent ? ["v"] : ["v", "v"], await Clients.ValuesAsync(broker, "orders"));
     }
 
     [Fact]

@@ -5,7 +5,10 @@ using System.Diagnostics.Metrics;
 using System.Diagnostics.Tracing;
 using System.Runtime;
 using System.Runtime.CompilerServices;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Confluent.Kafka;
+using FlyMQ.Tests;
 
 namespace FlyMQ.Testing.Tests;
 
@@ -59,6 +62,39 @@ public sealed class HostProcessTests
     }
 
     [Fact]
+    public async Task A_listener_with_TLS_leaves_the_options_of_OpenSSL_alone()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var now = DateTimeOffset.UtcNow;
+        var request = new CertificateRequest("CN=127.0.0.1", key, HashAlgorithmName.SHA256);
+        using var certificate = request.CreateSelfSigned(now.AddDays(-1), now.AddDays(365));
+        var before = OpenSslContext.OptionsOfNew();
+        var file = Path.GetTempFileName();
+        try
+        {
+            File.WriteAllLines(file, [certificate.ExportCertificatePem(), key.ExportPkcs8PrivateKeyPem()]);
+            var options = new FlyMQOptions { Settings = { ["security.protocols"] = "clients=SSL" } };
+            options.Settings["security.tls.certificate_file"] = options.Settings["security.tls.key_file"] = file;
+            await using var broker = await FlyMQBroker.StartAsync(options);
+            using var clients = new Clients(broker);
+            var config = new ProducerConfig
+            {
+                SecurityProtocol = SecurityProtocol.Ssl,
+                SslCaPem = certificate.ExportCertificatePem(),
+                SslEndpointIdentificationAlgorithm = SslEndpointIdentificationAlgorithm.None,
+            };
+            await clients.Producer(config).ProduceAsync("secret", new() { Value = "encrypted" });
+
+            Assert.Equal(["encrypted"], await Clients.ValuesAsync(broker, "secret"));
+            Assert.Equal(before, OpenSslContext.OptionsOfNew());
+        }
+        finally
+        {
+            File.Delete(file);
+        }
+    }
+
+    [Fact]
     public async Task The_variables_of_the_process_are_not_read()
     {
         Environment.SetEnvironmentVariable("FLYMQ_TOPICS_NUM_PARTITIONS", "not a number");
@@ -106,7 +142,7 @@ public sealed class HostProcessTests
         await using FlyMQInstance instance =
             nodes == 1 ? await FlyMQBroker.StartAsync(options) : await FlyMQCluster.StartAsync(nodes, options);
         using var clients = new Clients(instance);
-        var value = Convert.ToHexString(System.Security.Cryptography.RandomNumberGenerator.GetBytes(100_000));
+        var value = Convert.ToHexString(RandomNumberGenerator.GetBytes(100_000));
         await clients
             .Producer(new() { CompressionType = CompressionType.Gzip })
             .ProduceAsync("orders", new() { Value = value });

@@ -37,6 +37,9 @@ internal sealed class ConnectionMemory(long limit, RequestMemory requests, WorkL
 
     public RequestClaims Claims { get; } = new(requests.Guard, work ?? WorkLimits.Plenty);
 
+    /// <inheritdoc cref="WorkLimits.SharesProcess"/>
+    public bool SharesProcess { get; } = work is { SharesProcess: true };
+
     /// <summary>The threads for the long work of these connections.</summary>
     public BrokerThreads Threads { get; } = work is { SharesProcess: true } ? BrokerThreads.NewOwn() : BrokerThreads.OfProcess;
 

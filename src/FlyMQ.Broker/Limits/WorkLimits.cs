@@ -24,7 +24,7 @@ public sealed record WorkLimits(long MemoryBytes, int Cores)
     /// <summary>The limits on a machine with plenty of memory.</summary>
     public static WorkLimits Plenty { get; } = new(long.MaxValue, Environment.ProcessorCount);
 
-    /// <summary>True in another program's process. The broker then forces no collection, and shares no thread with other brokers.</summary>
+    /// <summary>True in another program's process. The broker then forces no collection, leaves OpenSSL as it is, and shares no thread with other brokers.</summary>
     internal bool SharesProcess { get; init; }
 
     /// <summary>

@@ -133,7 +133,7 @@ internal sealed class ClientListeners : IAsyncDisposable
     /// <exception cref="InvalidDataException">A certificate cannot be used.</exception>
     public async Task<IReadOnlyList<IReadOnlyList<IPEndPoint>>> StartAsync(IReadOnlyList<ListenerBinding> bindings, CancellationToken cancellation)
     {
-        _certificates = _tls.ForAdmin || bindings.Any(b => b.Protocol.IsEncrypted) ? new TlsCertificates(_tls, _events, _services.Time) : null;
+        _certificates = _tls.ForAdmin || bindings.Any(b => b.Protocol.IsEncrypted) ? new TlsCertificates(_tls, _events, _services.Time, _memory.SharesProcess) : null;
         var bound = new List<(int Listener, ListenOptions Options)>();
         _host = new KestrelHost(
             _loggers,

@@ -27,12 +27,20 @@ internal sealed class FailingProduceHandler(
             ? FailAsync(request, context, error, topic)
             : handler.StartAsync(request, context);
 
-    private static async ValueTask<IResponseMessage?> AddAsync(
+    private static async ValueTask<IResponseMessage?> AnswerAsync(
         ValueTask<IResponseMessage?> answering,
-        List<ProduceResponse.TopicProduceResponse> refused
+        List<ProduceResponse.TopicProduceResponse> refused,
+        List<(string Name, Guid TopicId)> stored,
+        ErrorCode error
     )
     {
         var answer = (ProduceResponse)(await answering.ConfigureAwait(false))!;
+        var failing = answer.Responses.Where(topic => stored.Contains((topic.Name, topic.TopicId)));
+        foreach (var partition in failing.SelectMany(topic => topic.PartitionResponses))
+        {
+            (partition.ErrorCode, partition.ErrorMessage, partition.BaseOffset) = (error, Reason, -1);
+        }
+
         answer.Responses.AddRange(refused);
         return answer;
     }
@@ -44,15 +52,18 @@ internal sealed class FailingProduceHandler(
         string? topic
     )
     {
-        var byFailing = request.TopicData.ToLookup(data => topic is null || NameOf(data) == topic);
-        var refused = byFailing[true].Select(data => Refuse(data, context, error)).ToList();
-        request.TopicData = [.. byFailing[false]];
+        var failing = request.TopicData.FindAll(data => topic is null || NameOf(data) == topic);
+        // Kafka sends these two for records that it has appended, so a client's retry may store them twice.
+        var stores = error is ErrorCode.RequestTimedOut or ErrorCode.NotEnoughReplicasAfterAppend;
+        var refused = stores ? [] : failing.ConvertAll(data => Refuse(data, context, error));
+        request.TopicData = stores ? request.TopicData : [.. request.TopicData.Except(failing)];
+        var stored = stores ? failing.ConvertAll(data => (data.Name, data.TopicId)) : [];
         var started = await handler.StartAsync(request, context).ConfigureAwait(false);
         return request.Acks == 0
             ? throw new CloseConnectionException($"A produce with acks=0 failed with {error.KafkaName()}. {Reason}")
             : started with
             {
-                Answer = AddAsync(started.Answer, refused),
+                Answer = AnswerAsync(started.Answer, refused, stored, error),
             };
     }
 

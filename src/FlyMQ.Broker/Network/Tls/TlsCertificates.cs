@@ -25,10 +25,15 @@ internal sealed class TlsCertificates : IDisposable
     private string? _warned;
 
     /// <exception cref="InvalidDataException">A file cannot be read or used; the message names it.</exception>
-    public TlsCertificates(TlsOptions options, NetworkEvents events, TimeProvider time)
+    public TlsCertificates(TlsOptions options, NetworkEvents events, TimeProvider time, bool sharesProcess = false)
     {
         (_options, _events, _time) = (options, events, time);
-        CertificateCompression.TurnOff();
+        if (!sharesProcess)
+        {
+            // It holds for all TLS of the process, and cannot be undone.
+            CertificateCompression.TurnOff();
+        }
+
         _now = Load(Contents());
         WarnOnce();
         _timer = time.CreateTimer(_ => Reload(), null, options.ReloadInterval, options.ReloadInterval);
