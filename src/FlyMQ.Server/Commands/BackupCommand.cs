@@ -1,4 +1,5 @@
 using System.CommandLine;
+using FlyMQ.Files.Platforms;
 using FlyMQ.Hosting.Running;
 using FlyMQ.Server.Options;
 using FlyMQ.Server.Running;
@@ -40,6 +41,8 @@ internal static class BackupCommand
     {
         try
         {
+            // The copy keeps all segments open, and a login's limit is often 1,024 files.
+            _ = Platform.Process.RaiseHandleLimit();
             FolderBackup.Write(options, target);
             output.Out.WriteLine($"Copied {Path.GetFullPath(options.DataDir)} to {Path.GetFullPath(target)}.");
             return CommandLine.Ok;

@@ -28,12 +28,20 @@ fails_with 'is no folder' flymq backup --dry-run
 mkdir /tmp/small && mount -t tmpfs -o size=8k none /tmp/small
 fails_with 'No backup was made' flymq backup /tmp/small/copy
 prints '' ls -A /tmp/small
+flymq-cli topics create wide --partitions 300
+seq 3000 | kcat -P -b localhost:9092 -t wide -X sticky.partitioning.linger.ms=0
+systemctl stop flymq && systemctl start flymq
+(ulimit -Sn 128 && flymq backup /tmp/wide)
 put two
 manual '/backup/tuesday'
 put three
 manual 'flymq.replaced'
 prints one get
 flymq-cli audit verify
+# A second restore or copy stops before it mixes two folders.
+fails_with 'not empty' manual 'flymq.replaced'
+[[ $(manual '/backup/tuesday' 2>&1) == *'File exists'* ]]
+prints one get
 rm -r /backup/monday /var/lib/flymq.replaced && mv /backup/tuesday /backup/monday
 manual 'flymq.replaced'
 prints 'one two' get
