@@ -12,6 +12,7 @@ RUN apt-get update \
 COPY dist/flymq dist/flymq-cli /usr/bin/
 COPY deploy/container/flymq.json /etc/flymq/
 COPY LICENSE /usr/share/doc/flymq/
+ENV FLYMQ_DEFAULT_DATA_DIR=/var/lib/flymq
 USER 10001:10001
 VOLUME /var/lib/flymq
 EXPOSE 8080 9092

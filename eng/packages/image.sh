@@ -54,7 +54,8 @@ cat > "$work/config" << END
 {
   "created": "$(date -u -d "@$SOURCE_DATE_EPOCH" +%FT%TZ)", "architecture": "$architecture", "os": "linux",
   "config": {
-    "User": "$user:$user", "Entrypoint": ["/usr/bin/flymq"], "WorkingDir": "/", "Env": ["PATH=/usr/bin"],
+    "User": "$user:$user", "Entrypoint": ["/usr/bin/flymq"], "WorkingDir": "/",
+    "Env": ["PATH=/usr/bin", "FLYMQ_DEFAULT_DATA_DIR=/var/lib/flymq"],
     "Volumes": { "/var/lib/flymq": {} }, "ExposedPorts": { "8080/tcp": {}, "9092/tcp": {} },
     "Labels": { "org.opencontainers.image.title": "FlyMQ", "org.opencontainers.image.version": "$version" }
   },

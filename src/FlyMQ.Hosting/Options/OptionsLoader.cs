@@ -53,6 +53,11 @@ internal static class OptionsLoader
             Take(setting);
         }
 
+        if (surroundings.OwnDataDir is { } fresh && settings.Count(s => s.Key == BrokerKeys.DataDir) == 1 && !surroundings.Exists(fresh) && surroundings.Exists(BrokerKeys.DataDir.Default))
+        {
+            warnings.Add($"{BrokerKeys.DataDir.Default} exists, but this user may not write there. The broker begins empty in {fresh}. If you want the other folder, give it to this user.");
+        }
+
         foreach (var setting in ClusterKeys.DefaultsOf(values, surroundings))
         {
             Take(setting);

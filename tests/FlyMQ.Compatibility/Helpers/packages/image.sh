@@ -29,5 +29,5 @@ ready
 prints 'hello again' get
 
 config=/tmp/oci/$(jq -r '.[0].Config' /tmp/oci/manifest.json)
-prints "$(tail -n 4 Containerfile)" jq -r '.config | "USER \(.User)", "VOLUME \(.Volumes | keys[])",
+prints "$(tail -n 5 Containerfile)" jq -r '.config | "ENV \(.Env[-1])", "USER \(.User)", "VOLUME \(.Volumes | keys[])",
   "EXPOSE \(.ExposedPorts | keys | map(rtrimstr("/tcp")) | join(" "))", "ENTRYPOINT \(.Entrypoint)"' "$config"

@@ -23,3 +23,5 @@ put service
 prints service get
 prints /var/lib/flymq data_dir sudo -u flymq
 prints /home/developer/.local/share/flymq data_dir sudo -u developer
+sudo -u developer env XDG_DATA_HOME=/tmp/new flymq config check > /tmp/check.log 2>&1
+grep -F 'begins empty in /tmp/new/flymq' /tmp/check.log
