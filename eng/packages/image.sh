@@ -14,6 +14,7 @@ install -d -m 1777 "$root/tmp"
 install -D -t "$root/usr/bin" "$dist/flymq" "$dist/flymq-cli"
 install -D -m 644 -t "$root/etc/flymq" deploy/container/flymq.json
 install -D -m 644 -t "$root/usr/share/doc/flymq" LICENSE
+notices > "$root/usr/share/doc/flymq/THIRD-PARTY-NOTICES"
 printf 'root:x:0:0::/:/sbin/nologin\nflymq:x:%s:%s::/nonexistent:/sbin/nologin\n' $user $user > "$root/etc/passwd"
 printf 'root:x:0:\nflymq:x:%s:\n' $user > "$root/etc/group"
 echo 'hosts: files dns' > "$root/etc/nsswitch.conf"
