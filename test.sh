@@ -179,7 +179,21 @@ run_portable() {
   FLYMQ_LONG='' FLYMQ_PORTABLE=1 run "$1" "$1-portable"
 }
 
-[ "$mode:$wanted" = long:portable ] || for name in "${projects[@]}"; do run "$name"; done
+# Runs the projects that no other caller has taken.
+run_untaken() {
+  local name
+  for name in "${projects[@]}"; do
+    is_in_process "$name" && mkdir "$results/$name.taken" 2> /dev/null || continue
+    run "$name" > "$results/$name.out"
+    cat "$results/$name.out"
+  done
+}
+
+if [ "$mode:$wanted" != long:portable ]; then
+  # Two at a time, because their tests wait for timers and disks half of the time. A pipeline ends whole on Ctrl-C.
+  { run_untaken >&3 | run_untaken; } 3>&1
+  is_in_process "${projects[-1]}" || run "${projects[-1]}"
+fi
 case $mode:$wanted in
   default:)
     run_portable FlyMQ.Storage.Tests -class '*.SeamTests' -class '*.LogStoreTests'
