@@ -67,6 +67,14 @@ internal static class KnownDifferences
             "The lowest `metadata.version` is that of Kafka 4.4.",
             "There is no older FlyMQ that a cluster could go back to."),
         new(
+            ["describeFeatures*: finalizedFeatures[metadata.version].*", "describeFeatures*: supportedFeatures[metadata.version].maxVersion"], "34",
+            "Levels of `metadata.version` above 33 are FlyMQ's own.",
+            "They say what its nodes may send each other ([cluster.md](../../../docs/cluster.md#upgrade-without-a-pause))."),
+        new(
+            ["describeFeatures*: supportedFeatures[transaction.version].minVersion", "updateFeatures, validated only, of transaction.version, deleted*"], "*",
+            "`transaction.version` is 2, and cannot be lowered.",
+            "Clients of the older transaction protocol work at that level too."),
+        new(
             ["describeFeatures*: finalizedFeaturesEpoch", "describeMetadataQuorum: highWatermark", "describeMetadataQuorum: voters*.logEndOffset"], "*",
             "Offsets and epochs of the metadata log are other numbers.",
             "FlyMQ has a metadata log of its own, with fewer and larger records."),
@@ -80,7 +88,8 @@ internal static class KnownDifferences
                 "describeConfigs of BROKER: [inter.broker.listener.name]", "describeConfigs of BROKER: [listener.security.protocol.map]",
                 "describeConfigs of BROKER: [listeners]", "describeConfigs of BROKER: [log.dir]", "describeConfigs of BROKER: [log.flush.interval.ms]",
                 "describeConfigs of BROKER: [node.id]", "describeConfigs of BROKER: [process.roles]", "describeConfigs of BROKER: [queued.max.request.bytes]",
-                "describeConfigs of BROKER: [sasl.enabled.mechanisms]",
+                "describeConfigs of BROKER: [sasl.enabled.mechanisms]", "describeConfigs of BROKER: [log.cleaner.backoff.ms]",
+                "describeConfigs of BROKER: [log.cleaner.io.max.bytes.per.second]", "describeConfigs of BROKER: [metric.reporters]",
             ],
             "'*",
             "`listeners`, `queued.max.request.bytes` and some other broker keys have another value or source.",
@@ -88,7 +97,7 @@ internal static class KnownDifferences
         new(
             ["createTopics*: [config].entries[min.insync.replicas]", "topics: CreateTopics*.configs[min.insync.replicas].configSource", "describeConfigs of *: [min.insync.replicas]", "describeConfigs of BROKER '':"], "*",
             "`min.insync.replicas` is not set for all brokers from the first start.",
-            "Kafka sets it for its eligible leader replicas, which FlyMQ does not have."),
+            "Kafka sets it for its eligible leader replicas. FlyMQ's nodes register their default instead."),
         new(
             [
                 "describeConfigs of TOPIC: [flush.ms]", "describeConfigs of TOPIC: [retention.ms]", "describeConfigs of TOPIC: [segment.jitter.ms]", "describeConfigs of TOPIC: [segment.ms]",
