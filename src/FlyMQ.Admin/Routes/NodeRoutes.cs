@@ -38,16 +38,19 @@ internal static class NodeRoutes
     {
         var (reports, _) = await call.ReportsAsync(new ReportRequest(ReportKind.Status));
         var isCurrent = await call.TryCatchUpAsync();
-        var (image, node) = (call.Image, IdOf(call.Name("node"), call.Cluster.Nodes));
-        if (!isCurrent)
-        {
-            return new StopVerdict(node, CanStop: false, [new("quorum", "The metadata quorum does not answer.")]);
-        }
+        var node = IdOf(call.Name("node"), call.Cluster.Nodes);
+        return isCurrent
+            ? VerdictOn(call, node, answering: reports.Select(r => r.Node))
+            : new StopVerdict(node, CanStop: false, [new("quorum", "The metadata quorum does not answer.")]);
+    }
 
+    private static StopVerdict VerdictOn(AdminCall call, int node, IEnumerable<int> answering)
+    {
+        var image = call.Image;
         var obstacles = StopRules.Obstacles(
             node,
             [.. call.Parts.Metadata.Voters.Select(voter => voter.NodeId)],
-            reports.Select(r => r.Node).Where(id => image.BrokerOrNull(id) is { IsActive: true }).ToHashSet(),
+            answering.Where(id => image.BrokerOrNull(id) is { IsActive: true }).ToHashSet(),
             from topic in image.Topics.Values
             let minInSync = call.Parts.Configs.TopicConfig(image, topic).MinInsyncReplicas
             from partition in topic.Partitions.Index()
