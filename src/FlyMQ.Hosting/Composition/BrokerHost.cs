@@ -353,7 +353,7 @@ internal sealed class BrokerHost : IRunningBroker
     private async Task StartMetadataAsync(BrokerOptions options, FolderIdentity identity, BrokerWatch watch, TimeProvider time, ILoggerFactory loggers, CancellationToken cancellation)
     {
         var cluster = options.Cluster;
-        var quorum = options.Metadata with { Limits = options.State.Image, Files = _files, ClusterId = identity.ClusterId, DirectoryId = identity.DirectoryId };
+        var quorum = options.Metadata with { Limits = options.State.Image, Files = _files, ClusterId = identity.ClusterId, DirectoryId = identity.DirectoryId, ChecksAccess = options.Authorization is not null };
         identity.MarkUpgrade();
         _metadata = await RaftMetadataQuorum.StartAsync(
             cluster.IsCluster ? ClusterStart.QuorumOf(quorum, cluster, _files) : quorum,

@@ -27,6 +27,9 @@ internal sealed class NodeDirectory(int nodeId, IReadOnlyDictionary<int, EndPoin
 
     public Guid DirectoryId { get; init; }
 
+    /// <inheritdoc cref="Raft.RaftOptions.ChecksAccess"/>
+    public bool ChecksAccess { get; init; }
+
     public Func<Guid> ClusterId { get; init; } = static () => Guid.Empty;
 
     /// <summary>Empty until the node has caught up, because an old image may name machines that have left.</summary>
@@ -39,6 +42,7 @@ internal sealed class NodeDirectory(int nodeId, IReadOnlyDictionary<int, EndPoin
             ClusterId = ClusterId(),
             DirectoryId = DirectoryId,
             MetadataVersion = MetadataVersions.Latest,
+            IsOpenToAll = !ChecksAccess,
         };
 
     /// <inheritdoc cref="INodeNetwork.Peers"/>
@@ -85,6 +89,9 @@ internal sealed class NodeDirectory(int nodeId, IReadOnlyDictionary<int, EndPoin
             ? $"node {other.NodeId} was replaced by the one at {AddressOf(other.NodeId)}, and its old data folder cannot come back"
         : MetadataVersions.Of(Image()) is var level && other.MetadataVersion < level
             ? $"the cluster has {MetadataVersions.Feature} {level}, and the release of node {other.NodeId} reads at most {other.MetadataVersion}"
+        // Only a new node is refused, so that access rules can be turned on and off one node at a time.
+        : ChecksAccess && other.IsOpenToAll && other.ClusterId == Guid.Empty
+            ? $"node {other.NodeId} needs authorization.enabled=true as node {nodeId} has it, or any user could do everything there"
         : null;
 
     /// <summary>Counts a connection of a node, until <see cref="Release"/>.</summary>

@@ -28,6 +28,9 @@ internal sealed record NodeHello(int NodeId, Guid Process, string Nodes)
     /// <summary>In an answer: the caller is refused for good.</summary>
     public bool IsCallerReplaced { get; init; }
 
+    /// <summary>The sender lets every user do everything.</summary>
+    public bool IsOpenToAll { get; init; }
+
     private IEnumerable<string> VoterIds => Nodes.Split(',').Select(entry => entry.Split('=')[0]);
 
     public static NodeHello Of(int nodeId, IReadOnlyDictionary<int, EndPoint> nodes)
@@ -68,6 +71,7 @@ internal sealed record NodeHello(int NodeId, Guid Process, string Nodes)
                     MetadataVersion = Math.Max(MetadataVersions.FixedNodes, (short)reader.Int()),
                     Refusal = reader.TextOrNull(),
                     IsCallerReplaced = reader.Bool(),
+                    IsOpenToAll = reader.Bool(),
                 }
                 : throw new MetadataFormatException($"its first frame has API {api}");
         }
@@ -89,6 +93,7 @@ internal sealed record NodeHello(int NodeId, Guid Process, string Nodes)
         writer.Int(MetadataVersion);
         writer.Text(Refusal);
         writer.Bool(IsCallerReplaced);
+        writer.Bool(IsOpenToAll);
         return link.WriteAsync(NodeApi.Hello, writer.Written, cancellation);
     }
 

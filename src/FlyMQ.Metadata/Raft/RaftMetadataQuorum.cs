@@ -218,6 +218,7 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
         {
             Address = NodeHello.TextOf(_options.Address ?? _options.Voters[NodeId]),
             DirectoryId = _options.DirectoryId,
+            ChecksAccess = _options.ChecksAccess,
             ClusterId = () => VoterParts.ClusterIdOf(_options, _log, _applier),
             Image = () => _voter.HasJoined ? Image : ClusterImage.Empty,
         };

@@ -25,6 +25,9 @@ public sealed record RaftOptions
     /// <inheritdoc cref="BrokerImage.DirectoryId"/>
     public Guid DirectoryId { get; init; }
 
+    /// <summary>This node enforces access rules. It then takes in no new node that does not.</summary>
+    public bool ChecksAccess { get; init; }
+
     /// <summary>Mutual TLS between the nodes, such as <see cref="ClusterSecret.ToTls"/> gives; null for none.</summary>
     public RaftTls? Tls { get; init; }
 

@@ -74,6 +74,27 @@ public sealed class SocketClusterTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Nodes_that_enforce_access_rules_refuse_a_new_node_that_does_not_but_no_member()
+    {
+        var checking = (RaftOptions options) => options with { ChecksAccess = true };
+        var (one, _) = (await StartAsync(1, checking), await StartAsync(2, checking));
+        var three = await StartAsync(3);
+        await RefusedAsync(three, "node 3 needs authorization.enabled=true as node 1 has it");
+        await three.DisposeAsync();
+
+        three = await StartAsync(3, checking);
+        await Task.WhenAll(JoinedAsync(one), JoinedAsync(three));
+        var founding = new InitializeCluster(Guid.NewGuid(), Guid.NewGuid(), ClusterFeatures.Levels);
+        Assert.True((await three.ProposeAsync(founding)).IsOk);
+        await three.ReadBarrierAsync();
+        await three.DisposeAsync();
+
+        three = await StartAsync(3);
+        await JoinedAsync(three);
+        Assert.Equal(one.Image.ClusterId, three.Image.ClusterId);
+    }
+
+    [Fact]
     public async Task A_node_with_another_list_is_shown_both()
     {
         _ = (await StartAsync(1), await StartAsync(2));
