@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# All figures of a cluster in 12 minutes at most: what partitions and nodes cost FlyMQ, then three nodes of it beside three
+# All figures of a cluster in about 20 minutes: what partitions and nodes cost FlyMQ, then three nodes of it beside three
 # of Apache Kafka. cluster.sh [FOLDER] prints tables in Markdown, and keeps them, each run and a chart in FOLDER.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
@@ -12,9 +12,7 @@ dotnet build bench/FlyMQ.Load -c Release -v quiet -tl:off -nologo >&2
 load=bench/FlyMQ.Load/bin/Release/net10.0/flymq-load
 status=0
 trap 'exit 130' INT
-"$load" scale --binary "$binary" --limit-seconds 150 | tee -i "$out/scale.md" || status=1
+"$load" scale --binary "$binary" | tee -i "$out/scale.md" || status=1
 echo
-# The last 20 seconds are for cleaning up.
-"$load" compare --cluster --binary "$binary" --json "$out/cluster.jsonl" --limit-seconds $((700 - SECONDS)) |
-  tee -i "$out/cluster.md" || status=1
+"$load" compare --cluster --binary "$binary" --json "$out/cluster.jsonl" | tee -i "$out/cluster.md" || status=1
 exit $status
