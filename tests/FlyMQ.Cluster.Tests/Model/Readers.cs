@@ -97,7 +97,11 @@ internal static class Readers
         var from = Offset.Max(Offset.Zero, ledger.End - 10);
         var request = new PartitionReadRequest(from, 1000, true, false, LeaderEpoch.None, LeaderEpoch.None);
         var read = process.Local.Open[ledger.Partition]?.ReadAnyReplica(request);
-        Assert.True(read?.Error is null or ErrorCode.None or ErrorCode.NotLeaderOrFollower, $"{read?.Error}");
+        var isDeleted = read?.Error == ErrorCode.OffsetOutOfRange && from < ledger.MayStartAt;
+        Assert.True(
+            isDeleted || read?.Error is null or ErrorCode.None or ErrorCode.NotLeaderOrFollower,
+            $"{read?.Error}"
+        );
         if (read?.Records is { } records)
         {
             process.World.Count(Happening.FollowerRead);
