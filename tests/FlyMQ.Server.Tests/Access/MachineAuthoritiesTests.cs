@@ -58,12 +58,7 @@ public sealed partial class MachineAuthoritiesTests : IDisposable
         }
     }
 
-    private static int FreePort()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
-    }
+    private static int FreePort() => Compatibility.Brokers.FreePorts.Take(1);
 
     [GeneratedRegex(@"Ready after .*:(\d+)\n")]
     private static partial Regex Ready();

@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using FlyMQ.Broker.Logging;
 using FlyMQ.Hosting.Composition;
 using FlyMQ.Hosting.Running;
@@ -118,12 +116,7 @@ public sealed class UsersTests : IDisposable
         throw new TimeoutException($"The node has not learned of {user}.");
     }
 
-    private static int FreePort()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
-    }
+    private static int FreePort() => Compatibility.Brokers.FreePorts.Take(1);
 
     private Task<IRunningBroker> StartAsync(int node, params (string, string)[] more) =>
         BrokerHost

@@ -306,12 +306,7 @@ public sealed class BrokerProcessTests : IDisposable
         Assert.Contains($"Port {port} (health.listen) is in use by another process", log, StringComparison.Ordinal);
     }
 
-    private static int FreePort()
-    {
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        return ((IPEndPoint)socket.LocalEndPoint!).Port;
-    }
+    private static int FreePort() => Compatibility.Brokers.FreePorts.Take(1);
 
     private async Task<(int Code, string Log)> Run(BrokerOptions options, StartBroker start, string? notifySocket = null)
     {

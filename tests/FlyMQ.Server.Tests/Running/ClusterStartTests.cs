@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using FlyMQ.Broker.Logging;
 using FlyMQ.Hosting.Composition;
 using FlyMQ.Hosting.Running;
@@ -86,12 +84,7 @@ public sealed class ClusterStartTests : IDisposable
         async Task<string> RefusalAsync() => (await Assert.ThrowsAsync<StartException>(() => StartAsync(4))).Message;
     }
 
-    private static int FreePort()
-    {
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        return ((IPEndPoint)socket.LocalEndPoint!).Port;
-    }
+    private static int FreePort() => Compatibility.Brokers.FreePorts.Take(1);
 
     private string FolderOf(int node) => Path.Combine(_folder.Path, $"{node}");
 

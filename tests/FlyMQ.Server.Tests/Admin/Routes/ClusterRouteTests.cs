@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using FlyMQ.Client.Admin;
@@ -160,10 +158,5 @@ public sealed class ClusterRouteTests(SharedBroker shared)
         }
     }
 
-    private static int FreePort()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
-    }
+    private static int FreePort() => Compatibility.Brokers.FreePorts.Take(1);
 }
