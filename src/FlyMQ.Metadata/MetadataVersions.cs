@@ -14,8 +14,11 @@ public static class MetadataVersions
     /// <summary>Nodes without a vote, addresses that change, and replicas that move.</summary>
     public const short ChangingNodes = 34;
 
+    /// <summary>Elections that compare logs, folders that are recognised as old, and brokers that step aside.</summary>
+    internal const short ComparedLogs = 35;
+
     public const short Oldest = FixedNodes;
-    public const short Latest = ChangingNodes;
+    public const short Latest = ComparedLogs;
 
     /// <summary>The finalised level.</summary>
     public static short Of(ClusterImage image) => image.Features.GetValueOrDefault(Feature, Oldest);
