@@ -57,4 +57,10 @@ public interface IMetadataQuorum
     /// process: its view would no longer be the cluster's.
     /// </summary>
     IDisposable Subscribe(Action<ClusterChange> subscriber);
+
+    /// <summary>
+    /// Another voter would be a better controller. This node resigns if it leads, and leaves the elections of the next
+    /// seconds to the others. Call it again while the reason lasts. It does not wait.
+    /// </summary>
+    internal void StepDown() { }
 }

@@ -28,6 +28,9 @@ internal interface IVoter : IAsyncDisposable
     /// <summary>A proposal has ended without a known outcome.</summary>
     void NoteTimeout();
 
+    /// <inheritdoc cref="IMetadataQuorum.StepDown"/>
+    void StepDown() { }
+
     /// <inheritdoc cref="IMetadataQuorum.DescribeAsync"/>
     Task<QuorumStatus?> DescribeAsync(CancellationToken cancellation) => Task.FromResult<QuorumStatus?>(null);
 

@@ -182,6 +182,8 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
 
     public Task<QuorumStatus?> DescribeAsync(CancellationToken cancellation) => _voter.DescribeAsync(cancellation);
 
+    void IMetadataQuorum.StepDown() => _voter.StepDown();
+
     public IDisposable Subscribe(Action<ClusterChange> subscriber) => _applier.Subscribe(subscriber);
 
     /// <summary>Leaves the quorum and closes the log; what is committed is on disk already.</summary>

@@ -84,6 +84,8 @@ internal sealed class ClusterVoter : IVoter
 
     public void NoteTimeout() => _proposer.NoteTimeout();
 
+    public void StepDown() => Engine.StepDown();
+
     public async Task<QuorumStatus?> DescribeAsync(CancellationToken cancellation) =>
         LeaderId == _parts.Options.NodeId
             ? Engine.Progress.Status()

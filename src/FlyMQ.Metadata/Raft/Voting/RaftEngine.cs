@@ -133,6 +133,13 @@ internal sealed class RaftEngine : RaftCluster<RaftPeer>, ILeadership
         return new ProposeAnswer(index, await applied.WaitAsync(cancellation).ConfigureAwait(false));
     }
 
+    /// <inheritdoc cref="IMetadataQuorum.StepDown"/>
+    public void StepDown()
+    {
+        Volatile.Write(ref _resignedAt, _parts.Time.GetTimestamp());
+        _ = ResignAsync(_parts.Ended).AsTask();
+    }
+
     // If the disks of all nodes are full, one of them has to go on leading: deletions make room.
     private async Task<bool> TryHandOverAsync()
     {
