@@ -15,6 +15,9 @@ namespace FlyMQ.Admin.Nodes;
 /// </summary>
 internal sealed class AdminCluster : IAsyncDisposable
 {
+    /// <summary>More handshakes at once could displace those of the cluster's own connections.</summary>
+    private const int ConnectionsToNode = 8;
+
     /// <summary>How long a list waits for a node. One that is fenced may hang, and leads nothing.</summary>
     private static readonly TimeSpan ActiveWait = TimeSpan.FromSeconds(5),
         FencedWait = TimeSpan.FromSeconds(1);
@@ -24,7 +27,7 @@ internal sealed class AdminCluster : IAsyncDisposable
     private readonly History _history;
     private readonly NodeReporter _reporter;
     private readonly AdminEvents _events;
-    private readonly ConcurrentDictionary<int, NodeConnections> _peers = [];
+    private readonly ConcurrentDictionary<int, NodeConnectionPool> _peers = [];
     private readonly ThrottleSweeper? _sweeper;
 
     /// <param name="trail">Null without an audit trail.</param>
@@ -60,7 +63,7 @@ internal sealed class AdminCluster : IAsyncDisposable
     ) =>
         node == NodeId
             ? Backend.ServeAsync(caller, request, aborted)
-            : PeerOf(node).AskAsync(NodeApi.AdminRequest, ForwardedRequests.Encode(caller, request), aborted);
+            : AskAsync(node, NodeApi.AdminRequest, ForwardedRequests.Encode(caller, request), aborted);
 
     public Task<(List<NodeReport> Answers, List<int> Missing)> ReportsAsync(
         ReportRequest request,
@@ -75,7 +78,7 @@ internal sealed class AdminCluster : IAsyncDisposable
                 }
 
                 var bytes = JsonSerializer.SerializeToUtf8Bytes(request, NodeJson.Default.ReportRequest);
-                var answer = await PeerOf(node).AskAsync(NodeApi.AdminReport, bytes, bound);
+                var answer = await AskAsync(node, NodeApi.AdminReport, bytes, bound);
                 return JsonSerializer.Deserialize(answer, NodeJson.Default.NodeReport)!;
             },
             aborted,
@@ -127,8 +130,17 @@ internal sealed class AdminCluster : IAsyncDisposable
         }
     }
 
-    private NodeConnections PeerOf(int node) =>
-        _peers.GetOrAdd(node, id => new NodeConnections(Backend.Parts.Nodes!, id));
+    private async Task<byte[]> AskAsync(
+        int node,
+        NodeApi api,
+        ReadOnlyMemory<byte> request,
+        CancellationToken cancellation
+    )
+    {
+        var pool = _peers.GetOrAdd(node, id => new NodeConnectionPool(Backend.Parts.Nodes!, id, ConnectionsToNode));
+        // The answer may arrive on a thread that polls sockets.
+        return await pool.AskAsync(api, request, cancellation).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+    }
 
     private bool IsFenced(int node) => Backend.Parts.Metadata.Image.BrokerOrNull(node) is not { Fenced: false };
 

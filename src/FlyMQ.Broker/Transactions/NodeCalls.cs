@@ -17,7 +17,7 @@ internal sealed class NodeCalls(INodeNetwork? nodes, NodeApi api, TimeProvider t
     /// <summary>About the time in which the cluster gives up a node that hangs.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
-    private readonly ConcurrentDictionary<int, Pool> _pools = new();
+    private readonly ConcurrentDictionary<int, NodeConnectionPool> _pools = new();
 
     /// <returns>Null if the node did not answer. It may have acted on the request.</returns>
     public async ValueTask<byte[]?> AskAsync(int node, byte[] request, CancellationToken abandoned)
@@ -27,15 +27,12 @@ internal sealed class NodeCalls(INodeNetwork? nodes, NodeApi api, TimeProvider t
             return null;
         }
 
-        var pool = _pools.GetOrAdd(node, static _ => new Pool());
+        var pool = _pools.GetOrAdd(node, static (id, nodes) => new(nodes, id, ConnectionsToNode), nodes);
         using var late = new CancellationTokenSource(Timeout, time);
         using var wait = CancellationTokenSource.CreateLinkedTokenSource(late.Token, abandoned);
-        INodeConnection? connection = null;
         try
         {
-            await pool.Free.WaitAsync(wait.Token).ConfigureAwait(false);
-            connection = pool.Idle.TryPop(out var idle) ? idle : nodes.Connect(node);
-            return (await connection.AskAsync(api, request, wait.Token).ConfigureAwait(false)).ToArray();
+            return await pool.AskAsync(api, request, wait.Token).ConfigureAwait(false);
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
@@ -43,28 +40,13 @@ internal sealed class NodeCalls(INodeNetwork? nodes, NodeApi api, TimeProvider t
             events.NoAnswer(node, e.Message);
             return null;
         }
-        finally
-        {
-            if (connection is not null)
-            {
-                pool.Idle.Push(connection);
-                pool.Free.Release();
-            }
-        }
     }
 
     public void Dispose()
     {
-        foreach (var connection in _pools.Values.SelectMany(pool => pool.Idle))
+        foreach (var pool in _pools.Values)
         {
-            connection.Dispose();
+            pool.Dispose();
         }
-    }
-
-    private sealed class Pool
-    {
-        public SemaphoreSlim Free { get; } = new(ConnectionsToNode);
-
-        public ConcurrentStack<INodeConnection> Idle { get; } = new();
     }
 }

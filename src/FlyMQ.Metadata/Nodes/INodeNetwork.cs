@@ -49,4 +49,33 @@ public interface INodeConnection : IDisposable
     /// The node was not reached, or did not answer. It may have acted on the request.
     /// </exception>
     ValueTask<ReadOnlyMemory<byte>> AskAsync(NodeApi api, ReadOnlyMemory<byte> request, CancellationToken cancellation);
+
+    /// <summary>
+    /// Asks with a limit on silence, not on the whole call, which therefore succeeds on a link of any speed. A
+    /// connection that cannot see its bytes move takes the whole call for silence.
+    /// </summary>
+    /// <param name="silence">Includes connecting, and the time that the node takes to answer.</param>
+    /// <returns>The answer, valid until the next request.</returns>
+    /// <exception cref="IOException">
+    /// The node was not reached, or no byte has moved for at least that time. It may have acted on the request.
+    /// </exception>
+    internal async ValueTask<ReadOnlyMemory<byte>> AskAsync(
+        NodeApi api,
+        ReadOnlyMemory<byte> request,
+        TimeSpan silence,
+        CancellationToken cancellation
+    )
+    {
+        using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        wait.CancelAfter(silence);
+        try
+        {
+            return await AskAsync(api, request, wait.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            throw new IOException($"no answer within {silence.TotalMilliseconds:0} ms");
+        }
+    }
 }

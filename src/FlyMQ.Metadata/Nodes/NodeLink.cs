@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
+using FlyMQ.Files.Platforms;
 
 namespace FlyMQ.Metadata.Nodes;
 
@@ -23,6 +24,7 @@ internal sealed class NodeLink : IDisposable
     private readonly Socket _socket;
     private readonly byte[] _head = new byte[HeadBytes];
     private Stream _stream;
+    private long _bytesRead;
 
     public NodeLink(Socket socket)
     {
@@ -43,6 +45,13 @@ internal sealed class NodeLink : IDisposable
     /// For a sender between two requests: nothing is due then, so anything readable is the peer's end.
     /// </summary>
     public bool IsClosedByPeer => _socket.Poll(0, SelectMode.SelectRead);
+
+    /// <summary>
+    /// Grows while bytes arrive, or the peer's machine acknowledges some. A write says nothing, because it ends when
+    /// its bytes are in the socket's buffer. Safe to call from any thread.
+    /// </summary>
+    public long BytesMoved =>
+        Platform.Sockets.TrafficOf(_socket) is var (received, taken) ? received + taken : Volatile.Read(ref _bytesRead);
 
     /// <summary>Whether an exception is the failure of a connection.</summary>
     public static bool IsFailure(Exception error) => error is IOException or SocketException or ObjectDisposedException;
@@ -73,6 +82,7 @@ internal sealed class NodeLink : IDisposable
         {
             var read = await _stream.ReadAsync(bytes, cancellation).ConfigureAwait(false);
             bytes = read > 0 ? bytes[read..] : throw new EndOfStreamException("the connection was closed");
+            Volatile.Write(ref _bytesRead, _bytesRead + read);
         }
     }
 

@@ -18,6 +18,8 @@ internal sealed class SocketNodeConnection(SocketNodeNetwork network, int nodeId
 
     // A handshake may take longer than a request is allowed to. It goes on then, and serves the next request.
     private volatile Task<NodeLink>? _connecting;
+    private volatile NodeLink? _greeting;
+    private SilenceTimer? _silence;
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<ReadOnlyMemory<byte>> AskAsync(
@@ -50,6 +52,35 @@ internal sealed class SocketNodeConnection(SocketNodeNetwork network, int nodeId
         return answer.Api == api ? answer.Body : throw new IOException($"{_address} does not serve {api} yet");
     }
 
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<ReadOnlyMemory<byte>> AskAsync(
+        NodeApi api,
+        ReadOnlyMemory<byte> request,
+        TimeSpan silence,
+        CancellationToken cancellation
+    )
+    {
+        var timer = _silence ??= new SilenceTimer(network.Time, Sample);
+        var wait = timer.Start(silence, request.Length);
+        var isAnswered = false;
+        try
+        {
+            using var linked = cancellation.UnsafeRegister(static w => ((CancellationTokenSource)w!).Cancel(), wait);
+            var answer = await AskAsync(api, request, wait.Token).ConfigureAwait(false);
+            isAnswered = true;
+            return answer;
+        }
+        catch (OperationCanceledException)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            throw new IOException($"no answer within {silence.TotalMilliseconds:0} ms");
+        }
+        finally
+        {
+            timer.Stop(isAnswered);
+        }
+    }
+
     public void Dispose()
     {
         _disposed.Cancel();
@@ -59,6 +90,9 @@ internal sealed class SocketNodeConnection(SocketNodeNetwork network, int nodeId
             network.Close(link);
         }
     }
+
+    private (long Bytes, bool IsConnected) Sample() =>
+        _link is { } link ? (link.BytesMoved, true) : (_greeting?.BytesMoved ?? 0, false);
 
     private NodeLink? OpenLink()
     {
@@ -105,7 +139,7 @@ internal sealed class SocketNodeConnection(SocketNodeNetwork network, int nodeId
         NodeLink? link = null;
         try
         {
-            link = new NodeLink(await OpenSocketAsync(wait.Token).ConfigureAwait(false));
+            _greeting = link = new NodeLink(await OpenSocketAsync(wait.Token).ConfigureAwait(false));
             network.Watch(link);
             if (network.Tls is { } tls)
             {
@@ -143,6 +177,10 @@ internal sealed class SocketNodeConnection(SocketNodeNetwork network, int nodeId
                 OperationCanceledException => new IOException($"{_address} does not answer"),
                 _ => Failure(error),
             };
+        }
+        finally
+        {
+            _greeting = null;
         }
     }
 

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using FlyMQ.Metadata.Nodes;
 
 namespace FlyMQ.Metadata.Raft.Voting;
@@ -8,12 +7,13 @@ namespace FlyMQ.Metadata.Raft.Voting;
 /// </summary>
 internal sealed class PeerClient(VoterParts parts, int nodeId, int connections) : IDisposable
 {
-    private readonly SemaphoreSlim _free = new(connections);
-    private readonly ConcurrentStack<INodeConnection> _idle = new();
-    private volatile bool _isDisposed;
+    private readonly NodeConnectionPool _pool = new(parts.Network, nodeId, connections);
 
     public int NodeId => nodeId;
 
+    /// <param name="timeout">
+    /// For a request by which a node catches up, the longest silence. For any other, the time for the whole call.
+    /// </param>
     /// <exception cref="IOException">
     /// The node was not reached, refused the request, or did not answer in time.
     /// </exception>
@@ -27,14 +27,15 @@ internal sealed class PeerClient(VoterParts parts, int nodeId, int connections) 
         where TAnswer : IQuorumMessage<TAnswer>
     {
         using var late = new CancellationTokenSource(timeout, parts.Time);
-        using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellation, late.Token, parts.Ended);
-        INodeConnection? connection = null;
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation, parts.Ended);
+        using var wait = CancellationTokenSource.CreateLinkedTokenSource(ended.Token, late.Token);
         try
         {
-            await _free.WaitAsync(wait.Token).ConfigureAwait(false);
-            connection = _idle.TryPop(out var idle) ? idle : parts.Network.Connect(nodeId);
+            using var lease = await _pool.RentAsync(wait.Token).ConfigureAwait(false);
             var bytes = QuorumWire.Request(parts.ClusterId, request);
-            var answer = await connection.AskAsync(api, bytes, wait.Token).ConfigureAwait(false);
+            var answer = IsCatchUp(api)
+                ? await lease.Connection.AskAsync(api, bytes, silence: timeout, ended.Token).ConfigureAwait(false)
+                : await lease.Connection.AskAsync(api, bytes, wait.Token).ConfigureAwait(false);
             // The answer arrives on a thread that may poll the sockets of clients.
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             return QuorumWire.ReadAnswer<TAnswer>(answer.Span);
@@ -50,27 +51,11 @@ internal sealed class PeerClient(VoterParts parts, int nodeId, int connections) 
             cancellation.ThrowIfCancellationRequested();
             throw new IOException($"no answer within {timeout.TotalMilliseconds:0} ms");
         }
-        finally
-        {
-            if (connection is not null)
-            {
-                _idle.Push(connection);
-                _free.Release();
-            }
-
-            if (_isDisposed)
-            {
-                Dispose();
-            }
-        }
     }
 
-    public void Dispose()
-    {
-        _isDisposed = true;
-        while (_idle.TryPop(out var connection))
-        {
-            connection.Dispose();
-        }
-    }
+    public void Dispose() => _pool.Dispose();
+
+    // These may be large. With a limit on the whole call, a slow link would fail the same request for ever.
+    private static bool IsCatchUp(NodeApi api) =>
+        api is NodeApi.AppendEntries or NodeApi.SnapshotChunk or NodeApi.FollowMetadata or NodeApi.CopyImage;
 }

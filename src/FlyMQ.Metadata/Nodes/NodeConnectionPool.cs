@@ -1,0 +1,60 @@
+using System.Collections.Concurrent;
+
+namespace FlyMQ.Metadata.Nodes;
+
+/// <summary>
+/// At most so many connections to one node, since each carries one request at a time. They open when needed, and are
+/// kept. Safe to call from any thread.
+/// </summary>
+internal sealed class NodeConnectionPool(INodeNetwork nodes, int nodeId, int connections) : IDisposable
+{
+    private readonly SemaphoreSlim _free = new(connections);
+    private readonly ConcurrentStack<INodeConnection> _idle = new();
+    private volatile bool _isDisposed;
+
+    /// <summary>Waits until a connection is free.</summary>
+    public async ValueTask<Lease> RentAsync(CancellationToken cancellation)
+    {
+        await _free.WaitAsync(cancellation).ConfigureAwait(false);
+        return new Lease(this, _idle.TryPop(out var idle) ? idle : nodes.Connect(nodeId));
+    }
+
+    /// <returns>A copy of the answer.</returns>
+    /// <exception cref="IOException">The node was not reached, or did not answer. It may have acted.</exception>
+    public async Task<byte[]> AskAsync(NodeApi api, ReadOnlyMemory<byte> request, CancellationToken cancellation)
+    {
+        using var lease = await RentAsync(cancellation).ConfigureAwait(false);
+        return (await lease.Connection.AskAsync(api, request, cancellation).ConfigureAwait(false)).ToArray();
+    }
+
+    /// <summary>A connection that is in use is closed when it comes back.</summary>
+    public void Dispose()
+    {
+        _isDisposed = true;
+        // A connection that comes back now is either found here, or sees the flag.
+        Interlocked.MemoryBarrier();
+        while (_idle.TryPop(out var connection))
+        {
+            connection.Dispose();
+        }
+    }
+
+    private void Return(INodeConnection connection)
+    {
+        _idle.Push(connection);
+        if (_isDisposed)
+        {
+            Dispose();
+        }
+
+        _free.Release();
+    }
+
+    /// <summary>The connection and its last answer belong to the holder until the lease is disposed.</summary>
+    public readonly struct Lease(NodeConnectionPool pool, INodeConnection connection) : IDisposable
+    {
+        public INodeConnection Connection => connection;
+
+        public void Dispose() => pool.Return(connection);
+    }
+}
