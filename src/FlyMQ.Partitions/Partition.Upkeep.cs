@@ -38,7 +38,7 @@ public sealed partial class Partition
     }
 
     /// <summary>Under the lock.</summary>
-    private void QueueForUpkeep()
+    internal void QueueForUpkeep()
     {
         if (!_awaitsUpkeep && IsReplicated && _upkeepQueue is { } queue)
         {

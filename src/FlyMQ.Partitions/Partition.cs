@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Net;
+using FlyMQ.Partitions.Follower;
 using FlyMQ.Partitions.Leader;
 using FlyMQ.Partitions.Producers;
 using FlyMQ.Partitions.Reading;
@@ -20,7 +21,7 @@ namespace FlyMQ.Partitions;
 /// </summary>
 /// <remarks>
 /// Any thread may call its members, except <see cref="Assign"/>, <see cref="Lead(LeaderEpoch)"/>, <see cref="Resign"/> and <see cref="Close"/>: one subscriber of the image calls these in order.
-/// What only a partition with several replicas needs is in two further files, one for the leader and one for the follower. Transactions have a third.
+/// What belongs to one time as leader or as follower is in a <see cref="LeaderRole"/> or a <see cref="FollowerRole"/>. They share the lock.
 /// </remarks>
 public sealed partial class Partition : ILogListener
 {
@@ -35,7 +36,6 @@ public sealed partial class Partition : ILogListener
     private readonly Lock _gate = new();
     private readonly TimeProvider _time;
     private readonly PartitionEvents _events;
-    private readonly PendingAcks _acks;
     private readonly LogReader _reader;
     private readonly Watchers _watchers = new();
     private volatile ReadView _view;
@@ -48,10 +48,14 @@ public sealed partial class Partition : ILogListener
     private long _lastAppendTimeMs;
     private string? _fenceReason;
     private bool _closed;
+    private bool _readsProducers;
+    private int _cuts;
 
-    // The leader epochs of the last unbroken time as leader. Nothing that was appended in them was cut before it ended.
-    private (LeaderEpoch First, LeaderEpoch Last) _led = (new(int.MaxValue), LeaderEpoch.None);
-    private (Offset Committed, Offset Flushed) _whenLedLast;
+    // Replaced under the lock. At most one of the two is there.
+    private volatile LeaderRole? _leader;
+    private volatile FollowerRole? _follower;
+    private Leadership _lastLeadership;
+    private FollowerRole? _lastFollower;
 
     // Touched by the one thread that calls Lead.
     private bool _saidCannotLead;
@@ -63,13 +67,12 @@ public sealed partial class Partition : ILogListener
         _producers = new ProducerKeeper(log, producers);
         _time = time;
         _events = new PartitionEvents(logger, log.Topic, log.Id.Partition);
-        _acks = new PendingAcks(_gate, time);
         _reader = new LogReader(log);
         _flushed = log.FlushedOffset;
         var highWatermark = Offset.Max(log.StartOffset, Offset.Min(log.HighWatermark, log.EndOffset));
         // After a crash, the log's value may be below its start offset. Retention would stop there until the next append.
         log.HighWatermark = highWatermark;
-        _whenLedLast = (highWatermark, highWatermark);
+        _lastLeadership = Leadership.None(highWatermark);
         _view = new ReadView(IsLeader: false, LeaderEpoch.None, log.StartOffset, highWatermark, log.StartOffset, log.EndOffset, log.BytesBelow(highWatermark));
         log.Listener = this;
         // After the listener is set: an earlier fence is found here, and a later one calls the listener.
@@ -136,6 +139,27 @@ public sealed partial class Partition : ILogListener
 
     public ReadView View => _view;
 
+    /// <summary>Odd while the log is being cut. A reader above the high watermark compares it before and after.</summary>
+    internal int Cuts => Volatile.Read(ref _cuts);
+
+    // The roles use the members from here on. All but the first three need the lock.
+    internal Lock Gate => _gate;
+
+    internal PartitionEvents Events => _events;
+
+    internal LogReader Reader => _reader;
+
+    internal ProducerKeeper ProducerKeeper => _producers;
+
+    internal Offset Flushed => _flushed;
+
+    internal bool IsFenced => _fenceReason is not null;
+
+    /// <summary>Nothing is appended otherwise.</summary>
+    internal bool KnowsProducers => !IsBusy && _producers.States is not null;
+
+    private bool IsBusy => _readsProducers || _cuts % 2 == 1;
+
     /// <summary>
     /// Begins to lead, or goes on under a newer epoch (waiters stay). The first time, what the log knows of producers is read back: may read files.
     /// An older epoch is ignored.
@@ -153,7 +177,7 @@ public sealed partial class Partition : ILogListener
             }
 
             // From here on the former leader's answers change nothing.
-            _following = LeaderEpoch.None;
+            EndFollowing();
         }
 
         if (!TryLoadProducers())
@@ -170,10 +194,9 @@ public sealed partial class Partition : ILogListener
             }
 
             _flushed = Offset.Max(_flushed, Log.FlushedOffset);
-            _led = (_view.IsLeader ? _led.First : epoch, epoch);
-            _isr = assignment is null ? null : new InSyncReplicas(assignment, Log.EndOffset, MonotonicMs());
+            (_leader ??= new LeaderRole(this, epoch)).BeginEpoch(epoch, assignment);
             producers = _producers.States!.Count;
-            Publish(isLeader: true, epoch);
+            Publish(epoch);
         }
 
         _events.Leads(_view, producers);
@@ -285,20 +308,9 @@ public sealed partial class Partition : ILogListener
     {
         lock (_gate)
         {
-            var (committed, flushed) = _view.IsLeader ? (_view.HighWatermark, _flushed) : _whenLedLast;
-            ErrorCode? outcome = appendedIn switch
-            {
-                _ when appendedIn != LeaderEpoch.None && (appendedIn < _led.First || appendedIn > _led.Last) => ErrorCode.NotLeaderOrFollower,
-                _ when (onAllReplicas ? committed : flushed) >= required => ErrorCode.None,
-                _ when !_view.IsLeader => ErrorCode.NotLeaderOrFollower,
-                _ when _fenceReason is not null => ErrorCode.KafkaStorageError,
-                _ when onAllReplicas && _isr?.IsBelow(_rules.MinInSyncReplicas) == true => ErrorCode.NotEnoughReplicasAfterAppend,
-                _ when timeoutMs <= 0 => ErrorCode.RequestTimedOut,
-                _ => null,
-            };
-            return outcome is { } known
+            return (_leader?.Progress ?? _lastLeadership).OutcomeOf(required, appendedIn, onAllReplicas) is { } known
                 ? new ValueTask<ErrorCode>(known)
-                : new ValueTask<ErrorCode>((onAllReplicas ? _acks : _flushes ??= new PendingAcks(_gate, _time)).Add(required, timeoutMs, abandoned).Task);
+                : _leader?.WaitAsync(required, onAllReplicas, timeoutMs, abandoned) ?? new ValueTask<ErrorCode>(ErrorCode.NotLeaderOrFollower);
         }
     }
 
@@ -416,9 +428,6 @@ public sealed partial class Partition : ILogListener
             KeepProducers();
             _producers.End();
             StepDown(_view.LeaderEpoch);
-            _acks.Dispose();
-            _flushes?.Dispose();
-            _deletions?.Dispose();
         }
 
         Notify();
@@ -431,7 +440,8 @@ public sealed partial class Partition : ILogListener
         {
             _flushed = Offset.Max(_flushed, flushed);
             advanced = PublishChange();
-            _flushes?.CompleteUpTo(_flushed);
+            _leader?.OnFlushed(_flushed);
+            _follower?.OnFlushed(_flushed);
         }
 
         if (advanced)
@@ -474,8 +484,9 @@ public sealed partial class Partition : ILogListener
             }
 
             QueueForUpkeep();
-            waiters = _acks.Count;
-            FailWaiters(ErrorCode.KafkaStorageError);
+            waiters = _leader?.Waiters ?? 0;
+            _leader?.FailWaiters(ErrorCode.KafkaStorageError);
+            _follower?.FailWaiters(ErrorCode.KafkaStorageError);
         }
 
         _events.Fenced(reason, waiters);
@@ -485,25 +496,25 @@ public sealed partial class Partition : ILogListener
     /// <summary>Under the lock.</summary>
     private void StepDown(LeaderEpoch epoch)
     {
-        if (_view.IsLeader)
-        {
-            _whenLedLast = (_view.HighWatermark, _flushed);
-        }
-
-        (_isr, _following) = (null, LeaderEpoch.None);
-        Publish(isLeader: false, epoch);
-        FailWaiters(ErrorCode.NotLeaderOrFollower);
+        var leader = _leader;
+        (_lastLeadership, _leader) = (leader?.Progress ?? _lastLeadership, null);
+        EndFollowing();
+        // Before the waiters hear of it, because they look at the view.
+        Publish(epoch);
+        leader?.End();
     }
 
     /// <summary>Under the lock.</summary>
-    private void FailWaiters(ErrorCode error)
+    private void EndFollowing()
     {
-        _acks.FailAll(error);
-        _flushes?.FailAll(error);
-        _deletions?.FailAll(error);
+        _follower?.End();
+        _follower = null;
     }
 
-    private void Notify()
+    /// <summary>For a follower, whose change is nothing to other replicas.</summary>
+    internal void NotifyReaders() => _watchers.Notify(this);
+
+    internal void Notify()
     {
         _watchers.Notify(this);
         _replicaWatchers?.Notify(this);
@@ -511,16 +522,16 @@ public sealed partial class Partition : ILogListener
 
     /// <summary>Reads back what the log knows of producers, unless that is in memory. Nothing is appended without it.</summary>
     /// <returns>False when it has to be tried again.</returns>
-    private bool TryLoadProducers()
+    internal bool TryLoadProducers()
     {
         lock (_gate)
         {
-            if (_isBusy || _producers.States is not null)
+            if (IsBusy || _producers.States is not null)
             {
-                return !_isBusy;
+                return !IsBusy;
             }
 
-            _isBusy = true;
+            _readsProducers = true;
         }
 
         ProducerKeeper.Recovered? recovered = null;
@@ -532,7 +543,7 @@ public sealed partial class Partition : ILogListener
         {
             lock (_gate)
             {
-                _isBusy = false;
+                _readsProducers = false;
                 if (_closed)
                 {
                     recovered?.States.ForgetAll();
@@ -684,7 +695,7 @@ public sealed partial class Partition : ILogListener
     }
 
     /// <summary>Under the lock. Appends a batch to the log, and notes its producer's sequence.</summary>
-    private LogFault Store(in ReadOnlySequence<byte> batch, in RecordBatchHeader header, Offset baseOffset, LeaderEpoch epoch, in AppendOptions options, long nowMs)
+    internal LogFault Store(in ReadOnlySequence<byte> batch, in RecordBatchHeader header, Offset baseOffset, LeaderEpoch epoch, in AppendOptions options, long nowMs)
     {
         var append = Log.Append(batch, header, baseOffset, epoch, options.DiskWasFull);
         if (append.Fault != LogFault.None)
@@ -734,28 +745,28 @@ public sealed partial class Partition : ILogListener
     }
 
     /// <summary>Under the lock. True when watchers want to know.</summary>
-    private bool PublishChange()
+    internal bool PublishChange()
     {
         var before = _view;
-        Publish(before.IsLeader, before.LeaderEpoch);
+        Publish(before.LeaderEpoch);
         return _view.HighWatermark > before.HighWatermark || _view.LogStartOffset > before.LogStartOffset;
     }
 
     /// <summary>Under the lock: a new view of the log as it is, and the waiters it satisfies.</summary>
-    private void Publish(bool isLeader, LeaderEpoch epoch)
+    private void Publish(LeaderEpoch epoch)
     {
+        var leader = _leader;
         var start = Log.StartOffset;
         var end = Log.EndOffset;
         var highWatermark = Offset.Max(_view.HighWatermark, start);
-        if (isLeader && _fenceReason is null)
+        if (leader is not null && _fenceReason is null)
         {
             // Each log decides by its sync mode which records count as flushed. Records that are only in memory never do.
-            var flushed = Offset.Min(_flushed, end);
-            highWatermark = Offset.Max(highWatermark, _isr?.Committed(flushed, _rules.MinInSyncReplicas) ?? flushed);
+            highWatermark = Offset.Max(highWatermark, leader.Committed(Offset.Min(_flushed, end)));
         }
-        else if (!isLeader)
+        else if (_follower is { } follower)
         {
-            highWatermark = Offset.Max(highWatermark, Offset.Min(_leadersWatermark, Offset.Min(_flushed, end)));
+            highWatermark = Offset.Max(highWatermark, Offset.Min(follower.LeadersWatermark, Offset.Min(_flushed, end)));
         }
 
         var readableBytes = _view.ReadableBytes;
@@ -767,22 +778,25 @@ public sealed partial class Partition : ILogListener
 
         var formerStart = _view.LogStartOffset;
         var (lastStable, aborted) = StableBelow(highWatermark, start);
-        _view = new ReadView(isLeader, epoch, start, highWatermark, lastStable, end, readableBytes) { EpochStartOffset = _isr?.EpochStart ?? Offset.Zero, Aborted = aborted };
+        _view = new ReadView(leader is not null, epoch, start, highWatermark, lastStable, end, readableBytes) { EpochStartOffset = leader?.Isr?.EpochStart ?? Offset.Zero, Aborted = aborted };
         if (start > formerStart)
         {
             // After the view is published, because whoever hears of it looks there.
             Deleted.Note(this, formerStart, start);
         }
 
-        if (isLeader)
+        if (leader is not null)
         {
             QueueForUpkeep();
-            _acks.CompleteUpTo(highWatermark);
-            _deletions?.CompleteUpTo(_isr?.LowWatermark(start) ?? start);
+            leader.OnPublished(_view);
         }
     }
 
-    private long NowMs() => _time.GetUtcNow().ToUnixTimeMilliseconds();
+    internal long NowMs() => _time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    internal long MonotonicMs() => (long)_time.GetElapsedTime(0).TotalMilliseconds;
+
+    internal PendingAcks NewPendingAcks() => new(_gate, _time);
 
     private AppendOutcome Duplicate(AppendedBatch original, bool hasAppendTime)
     {

@@ -17,7 +17,7 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
     private readonly Dictionary<TopicIdPartition, Entry> _entries = [];
     private readonly HashSet<TopicIdPartition> _changed = [];
     private readonly List<TopicIdPartition> _told = [];
-    private readonly List<Partition> _appended = [];
+    private readonly List<FollowerRole> _appended = [];
     private long _sequence;
     private bool _hasSession;
     private (bool Clients, bool Internal) _isFull;
@@ -68,7 +68,7 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
         {
             foreach (var entry in _entries.Values)
             {
-                entry.Partition.NoteLeaderLost();
+                entry.Role?.NoteLeaderLost();
             }
         }
     }
@@ -139,14 +139,20 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
 
     private bool Apply(Entry entry, in ReplicaAnswer said, ReadOnlyMemory<byte> records)
     {
+        if (entry.Role is not { } role)
+        {
+            NoteChanged(said.Id);
+            return false;
+        }
+
         var partition = entry.Partition;
         switch (said.Kind)
         {
             case ReplicaAnswerKind.Diverging:
-                entry.Cut = partition.TruncateAsync(entry.Epoch, new EpochEnd(said.Epoch, said.Offset));
+                entry.Cut = role.TruncateAsync(new EpochEnd(said.Epoch, said.Offset));
                 return false;
             case ReplicaAnswerKind.Restart when entry.Told is { State: not FollowerState.Broken, End.Value: 0 }:
-                entry.Cut = partition.SkipToAsync(entry.Epoch, said.Offset);
+                entry.Cut = role.SkipToAsync(said.Offset);
                 return false;
             case ReplicaAnswerKind.Restart:
                 // The log's position must not be told again: the leader could count on it while it is deleted.
@@ -155,13 +161,11 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
                 return true;
         }
 
-        var isApplied = partition.AppendReplicated(entry.Told, records, said.Offset);
+        var isApplied = role.Append(entry.Told.End, said, records);
         entry.LeadersStart = said.Start;
-        partition.NoteLeadersStart(said.Start);
-        partition.NoteCleaning(entry.Epoch, said.CleanOnAll, said.CleanGoal);
         if (!records.IsEmpty)
         {
-            _appended.Add(partition);
+            _appended.Add(role);
             partition.ThrottleOfFetches?.Spend(records.Length);
         }
 
@@ -176,18 +180,16 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
     private ReplicaPosition PositionOf(Entry entry)
     {
         var partition = entry.Partition;
-        var isAway = entry.IsDiscarded || !IsDone(entry.Cut);
-        var position = isAway
-            ? new ReplicaPosition(partition.Id, FollowerState.Absent)
-            : partition.PositionIn(entry.Epoch);
+        var role = entry.IsDiscarded || !IsDone(entry.Cut) ? null : entry.Role;
+        var position = role?.Position() ?? new ReplicaPosition(partition.Id, FollowerState.Absent);
         var throttle = partition.ThrottleOfFetches;
-        if (position.State == FollowerState.Fetching)
+        if (role is not null && position.State == FollowerState.Fetching)
         {
             var isFull = partition.Log.Config.MayUseReserve ? _isFull.Internal : _isFull.Clients;
             position = isFull || throttle?.Available() == 0 ? position with { State = FollowerState.Paused } : position;
             if (position.Start < entry.LeadersStart && IsDone(entry.Deletion))
             {
-                entry.Deletion = partition.AdoptStartAsync(entry.Epoch, entry.LeadersStart);
+                entry.Deletion = role.AdoptStartAsync(entry.LeadersStart);
             }
         }
 
@@ -247,6 +249,9 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
         public Partition Partition => partition;
 
         public LeaderEpoch Epoch => epoch;
+
+        /// <summary>Null once the partition does not follow in this epoch.</summary>
+        public FollowerRole? Role => partition.Follower is { } role && role.Epoch == epoch ? role : null;
 
         /// <summary>The position that the leader has.</summary>
         public ReplicaPosition Told { get; set; }

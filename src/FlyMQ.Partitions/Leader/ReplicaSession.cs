@@ -175,7 +175,7 @@ public sealed class ReplicaSession(int replica, PartitionSet partitions, Action 
         }
 
         var isInSync = false;
-        var said = partition?.OnFetch(replica, _fetch!.Value, position, mayJoin, out isInSync) ?? default;
+        var said = partition?.Leader?.OnFetch(replica, _fetch!.Value, position, mayJoin, out isInSync) ?? default;
         if (!isInSync)
         {
             _unsettled.Add(entry);

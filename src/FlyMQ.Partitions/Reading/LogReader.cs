@@ -115,7 +115,7 @@ internal sealed class LogReader(IPartitionLog log)
     }
 
     /// <summary>The log knows the epochs that have records; the leader's own counts from the moment it leads (KIP-101).</summary>
-    private EpochEnd EndOfEpoch(ReadView view, LeaderEpoch asked) => asked switch
+    public EpochEnd EndOfEpoch(ReadView view, LeaderEpoch asked) => asked switch
     {
         _ when asked.Value < 0 || asked > view.LeaderEpoch => new EpochEnd(LeaderEpoch.None, NoOffset),
         _ when asked == view.LeaderEpoch => new EpochEnd(asked, view.EndOffset),

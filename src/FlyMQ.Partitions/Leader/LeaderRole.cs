@@ -1,0 +1,259 @@
+using FlyMQ.Partitions.Replication;
+using FlyMQ.Protocol;
+using FlyMQ.Records;
+
+namespace FlyMQ.Partitions.Leader;
+
+/// <summary>
+/// One unbroken time as a partition's leader, through one leader epoch or several: the requests that wait, and the
+/// followers. Nothing that was appended in this time is cut before it ends. The partition's lock guards the fields.
+/// </summary>
+internal sealed class LeaderRole(Partition partition, LeaderEpoch firstEpoch)
+{
+    private readonly PendingAcks _acks = partition.NewPendingAcks();
+    private PendingAcks? _flushes;
+    private PendingAcks? _deletions;
+    private LeaderEpoch _epoch;
+
+    /// <summary>Null unless there are other replicas.</summary>
+    public InSyncReplicas? Isr { get; private set; }
+
+    /// <summary>The requests that wait for the high watermark.</summary>
+    public int Waiters => _acks.Count;
+
+    /// <summary>Under the lock.</summary>
+    public Leadership Progress => new(firstEpoch, _epoch, partition.View.HighWatermark, partition.Flushed);
+
+    /// <summary>Under the lock. How far all followers have cleaned, and how far one of them waits for that.</summary>
+    public (Offset CleanOnAll, Offset Goal) Cleaning =>
+        (Isr?.CleanOnFollowers() ?? new Offset(long.MaxValue), Isr?.CleanGoal(Offset.Zero) ?? Offset.Zero);
+
+    private int MinInSync => partition.Rules.MinInSyncReplicas;
+
+    /// <summary>Under the lock. Waiters stay.</summary>
+    /// <param name="assignment">Null for an only replica.</param>
+    public void BeginEpoch(LeaderEpoch epoch, ReplicaAssignment? assignment)
+    {
+        _epoch = epoch;
+        Isr = assignment is null
+            ? null
+            : new InSyncReplicas(assignment, partition.Log.EndOffset, partition.MonotonicMs());
+    }
+
+    /// <summary>Under the lock. The offset that the high watermark may rise to.</summary>
+    public Offset Committed(Offset flushed) => Isr?.Committed(flushed, MinInSync) ?? flushed;
+
+    /// <summary>Under the lock. Completes the waits that a new view satisfies.</summary>
+    public void OnPublished(ReadView view)
+    {
+        _acks.CompleteUpTo(view.HighWatermark);
+        _deletions?.CompleteUpTo(Isr?.LowWatermark(view.LogStartOffset) ?? view.LogStartOffset);
+    }
+
+    /// <summary>Under the lock.</summary>
+    public void OnFlushed(Offset flushed) => _flushes?.CompleteUpTo(flushed);
+
+    /// <summary>Under the lock. Waits for records that are not yet committed, or not yet flushed here.</summary>
+    public ValueTask<ErrorCode> WaitAsync(
+        Offset required,
+        bool onAllReplicas,
+        int timeoutMs,
+        CancellationToken abandoned
+    )
+    {
+        ErrorCode? refusal =
+            partition.IsFenced ? ErrorCode.KafkaStorageError
+            : onAllReplicas && Isr?.IsBelow(MinInSync) == true ? ErrorCode.NotEnoughReplicasAfterAppend
+            : timeoutMs <= 0 ? ErrorCode.RequestTimedOut
+            : null;
+        if (refusal is { } error)
+        {
+            return new ValueTask<ErrorCode>(error);
+        }
+
+        var waiters = onAllReplicas ? _acks : _flushes ??= partition.NewPendingAcks();
+        return new ValueTask<ErrorCode>(waiters.Add(required, timeoutMs, abandoned).Task);
+    }
+
+    /// <summary>Under the lock.</summary>
+    public ValueTask<ErrorCode> WaitForDeletionAsync(Offset start, int timeoutMs, CancellationToken abandoned) =>
+        Isr is null ? new ValueTask<ErrorCode>(ErrorCode.NotLeaderOrFollower)
+        : Isr.LowWatermark(partition.View.LogStartOffset) >= start ? new ValueTask<ErrorCode>(ErrorCode.None)
+        : new ValueTask<ErrorCode>((_deletions ??= partition.NewPendingAcks()).Add(start, timeoutMs, abandoned).Task);
+
+    /// <summary>Under the lock.</summary>
+    public void FailWaiters(ErrorCode error)
+    {
+        _acks.FailAll(error);
+        _flushes?.FailAll(error);
+        _deletions?.FailAll(error);
+    }
+
+    /// <summary>Under the lock. Later calls of the role change nothing.</summary>
+    public void End()
+    {
+        Isr = null;
+        FailWaiters(ErrorCode.NotLeaderOrFollower);
+        _acks.Dispose();
+        _flushes?.Dispose();
+        _deletions?.Dispose();
+    }
+
+    /// <summary>Takes a later state of the current leader epoch.</summary>
+    public void Update(ReplicaAssignment assignment)
+    {
+        lock (partition.Gate)
+        {
+            if (Isr is { } isr && _epoch == assignment.LeaderEpoch)
+            {
+                isr.Update(assignment);
+                partition.PublishChange();
+                if (isr.IsBelow(MinInSync))
+                {
+                    _acks.FailAll(ErrorCode.NotEnoughReplicasAfterAppend);
+                }
+            }
+        }
+    }
+
+    /// <inheritdoc cref="Partition.CheckReplicas"/>
+    public IsrProposal? CheckReplicas(long maxLagMs)
+    {
+        IsrProposal? proposal;
+        bool advanced;
+        lock (partition.Gate)
+        {
+            if (Isr is not { } isr || partition.IsFenced)
+            {
+                return null;
+            }
+
+            proposal = isr.Check(partition.View, MinInSync, maxLagMs, partition.MonotonicMs());
+            advanced = PublishIfCommitted();
+            if (!isr.IsAtRest(partition.View))
+            {
+                partition.QueueForUpkeep();
+            }
+        }
+
+        if (advanced)
+        {
+            partition.Notify();
+        }
+
+        return proposal;
+    }
+
+    /// <summary>Compares a follower's log with this one, and counts it if it is a prefix. May read files.</summary>
+    /// <param name="mayJoin">The follower's broker is active under the epoch of its fetch.</param>
+    /// <param name="isInSync">False if the position has to be told again, even unchanged.</param>
+    public ReplicaAnswer OnFetch(
+        int replica,
+        in ReplicaFetchHead fetch,
+        in ReplicaPosition position,
+        bool mayJoin,
+        out bool isInSync
+    )
+    {
+        // DeleteRecords can leave the start inside a batch, and a follower takes whole batches.
+        var log = partition.Log;
+        var first = log.StartOffset;
+        if (position.End < first || position.State == FollowerState.Broken)
+        {
+            first = Offset.Min(first, log.Locate(first, mayReadFiles: true)?.BaseOffset ?? first);
+        }
+
+        isInSync = false;
+        ReplicaAnswer answer;
+        bool advanced;
+        lock (partition.Gate)
+        {
+            // A damaged log may be shorter than it was, and followers must not cut theirs to it.
+            if (
+                Isr is not { } isr
+                || _epoch != position.LeaderEpoch
+                || partition.IsFenced
+                || isr.Admit(replica, fetch) is not { } follower
+            )
+            {
+                return default;
+            }
+
+            partition.QueueForUpkeep();
+            answer = Compare(position, first, hasAllCommitted: isr.MayBeElected(follower));
+            if (answer.Kind != ReplicaAnswerKind.Records)
+            {
+                follower.JoinsUntilMs = null;
+                return answer.Kind == ReplicaAnswerKind.Restart && !isr.TryRelease(follower) ? default : answer;
+            }
+
+            var hasCleaned = (follower.CleanUpTo, follower.CleanGoal) != (position.CleanUpTo, position.CleanGoal);
+            isr.Note(follower, position, mayJoin, partition.View, partition.MonotonicMs());
+            isInSync = follower.IsInSync;
+            // The other followers have to hear how far all have cleaned.
+            advanced = PublishIfCommitted() || hasCleaned;
+            _deletions?.CompleteUpTo(isr.LowWatermark(partition.View.LogStartOffset));
+            answer = answer with
+            {
+                Offset = partition.View.HighWatermark,
+                CleanOnAll = Offset.Min(log.CleanUpTo, isr.CleanOnFollowers()),
+                CleanGoal = isr.CleanGoal(log.CleanGoal),
+            };
+        }
+
+        if (advanced)
+        {
+            partition.Notify();
+        }
+
+        return answer;
+    }
+
+    /// <summary>Under the lock.</summary>
+    private ReplicaAnswer Compare(in ReplicaPosition position, Offset first, bool hasAllCommitted)
+    {
+        var view = partition.View;
+        var answer = new ReplicaAnswer(partition.Id, ReplicaAnswerKind.Records, _epoch, first, view.LogStartOffset);
+        if (
+            position.State == FollowerState.Broken
+            || position.LastEpoch > _epoch
+            || (!hasAllCommitted && IsDeleted(position.LastEpoch))
+        )
+        {
+            return answer with { Kind = ReplicaAnswerKind.Restart };
+        }
+
+        if (position.LastEpoch != LeaderEpoch.None)
+        {
+            var end = partition.Reader.EndOfEpoch(view, position.LastEpoch);
+            if (end.Epoch < position.LastEpoch || end.EndOffset < position.End)
+            {
+                return answer with { Kind = ReplicaAnswerKind.Diverging, Epoch = end.Epoch, Offset = end.EndOffset };
+            }
+        }
+
+        var isOutside = position.End < first || position.End > view.EndOffset;
+        return isOutside ? answer with { Kind = ReplicaAnswerKind.Restart } : answer;
+    }
+
+    /// <summary>
+    /// Under the lock. Nothing tells where such an epoch has ended. A follower would keep records that were never
+    /// committed, and take their producers' retries for duplicates.
+    /// </summary>
+    private bool IsDeleted(LeaderEpoch epoch)
+    {
+        var start = partition.Log.StartOffset;
+        if (epoch == LeaderEpoch.None || start == Offset.Zero)
+        {
+            return false;
+        }
+
+        var oldest = partition.Log.EpochAt(start);
+        return epoch < (oldest == LeaderEpoch.None ? _epoch : oldest);
+    }
+
+    /// <summary>Under the lock. Waiting fetches read again for each new view, so none is made in vain.</summary>
+    private bool PublishIfCommitted() =>
+        Committed(Offset.Min(partition.Flushed, partition.View.EndOffset)) > partition.View.HighWatermark
+        && partition.PublishChange();
+}
