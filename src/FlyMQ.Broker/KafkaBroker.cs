@@ -22,7 +22,6 @@ using FlyMQ.Broker.Positions;
 using FlyMQ.Broker.Probing;
 using FlyMQ.Broker.Producing;
 using FlyMQ.Broker.Quotas;
-using FlyMQ.Broker.Replication;
 using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Broker.Requests.Quotas;
@@ -34,7 +33,6 @@ using FlyMQ.Coordination.Groups;
 using FlyMQ.Files;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
-using FlyMQ.Metadata.Nodes;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
@@ -63,8 +61,7 @@ public sealed class KafkaBroker : IAsyncDisposable
     private readonly Registration _registration;
 
     // Null on a single node.
-    private readonly BrokerLifecycle? _cluster;
-    private readonly ClusterPositions? _positions;
+    private readonly ClusterServices? _cluster;
 
     // Who reads this node's partitions. On a single node these are the coordinator's own metrics.
     private readonly GroupMetrics _readers;
@@ -85,7 +82,6 @@ public sealed class KafkaBroker : IAsyncDisposable
     private readonly FetchSessions _sessions;
     private readonly Canary? _canary;
     private volatile IReadOnlyList<GroupFigures>? _groupsAtStop;
-    private Replicas? _replicas;
     private bool _stopped;
 
     public KafkaBroker(BrokerParts parts)
@@ -102,13 +98,12 @@ public sealed class KafkaBroker : IAsyncDisposable
         var lagEvents = new LagEvents(parts.Loggers.CreateLogger("FlyMQ.Lag"));
         _registration = new Registration(parts.Metadata, parts.Time, new TopicEvents(parts.Loggers.CreateLogger("FlyMQ.Topics")));
         _arrivals = new Arrivals(_partitions, () => parts.Metadata.Image, OsFiles.Instance, parts.DataDir, parts.Time, lagEvents);
-        _positions = parts.Nodes is null ? null : NewPositions(parts, parts.Nodes);
+        _cluster = parts.Nodes is { } nodes ? new ClusterServices(parts, nodes, _partitions, _local, _groups, _readers, _arrivals) : null;
         _lags = new GroupLags(_partitions, _readers.Owners.Starts, _arrivals, parts.Time, lagEvents, others: OtherKnownGroups, max: parts.Work.LagPositions);
-        _lost = new LostRecords(_partitions, _readers, _positions is null ? _groups.FiguresAsync : _positions.GroupsAsync, () => parts.Metadata.Image, parts.Time, lagEvents);
+        _lost = new LostRecords(_partitions, _readers, _cluster is null ? _groups.FiguresAsync : _cluster.Positions.GroupsAsync, () => parts.Metadata.Image, parts.Time, lagEvents);
         _local.LeadershipChanged += _groups.OnLeadershipChanged;
         _local.LeadershipChanged += _transactions.Coordinator.OnLeadershipChanged;
         _local.TopicDeleted += _groups.OnTopicDeleted;
-        _cluster = parts.Nodes is { } nodes ? NewLifecycle(parts, nodes) : null;
         Telemetry = new ClientTelemetry(parts.Metadata, parts.Telemetry, parts.NodeId, parts.ClientMetrics, _heavy, parts.Time, Guid.NewGuid, parts.Loggers);
         _memory = new ConnectionMemory(parts.Network, parts.Work, parts.Guard);
         var lookup = new PartitionLookup(_partitions, parts.Metadata);
@@ -242,7 +237,7 @@ public sealed class KafkaBroker : IAsyncDisposable
 
     /// <summary>The groups of all nodes by their ids, as far as this node knows them; null on a single node.</summary>
     internal async ValueTask<IReadOnlyList<GroupFigures>?> KnownGroupsAsync(CancellationToken cancellation) =>
-        _positions is null ? null : await _positions.GroupsAsync(cancellation).ConfigureAwait(false);
+        _cluster is null ? null : await _cluster.Positions.GroupsAsync(cancellation).ConfigureAwait(false);
 
     /// <summary>The same as <see cref="OtherGroups"/>, for <see cref="KnownGroupsAsync"/>.</summary>
     internal GroupCounters OtherKnownGroups => _readers.Measured.Other;
@@ -291,7 +286,6 @@ public sealed class KafkaBroker : IAsyncDisposable
         await _local.StartAsync(cancellation).ConfigureAwait(false);
         await rules.WaitAsync(cancellation).ConfigureAwait(false);
         _arrivals.Start();
-        _positions?.Start();
         await (_cluster?.JoinAsync(cancellation) ?? Task.CompletedTask).ConfigureAwait(false);
         _listeners.Open();
         // Where a listener of IPv4 has the same port, the canary's connection arrives there.
@@ -305,7 +299,6 @@ public sealed class KafkaBroker : IAsyncDisposable
         await (_cluster?.LeaveAsync(() => ActiveConnections > 0, cancellation) ?? Task.CompletedTask).ConfigureAwait(false);
         var canaryEnded = EndCanaryAsync();
         var drained = _listeners.DrainAsync(cancellation);
-        await (_positions?.DisposeAsync() ?? ValueTask.CompletedTask).ConfigureAwait(false);
         await KeepGroupsAsync().ConfigureAwait(false);
         await _transactions.DisposeAsync().ConfigureAwait(false);
         // Members that wait for a rebalance could wait for minutes, and fetches as long as they ask to. Both are answered now.
@@ -326,7 +319,6 @@ public sealed class KafkaBroker : IAsyncDisposable
         await EndCanaryAsync().ConfigureAwait(false);
         await (_cluster?.DisposeAsync() ?? ValueTask.CompletedTask).ConfigureAwait(false);
         await _registration.DisposeAsync().ConfigureAwait(false);
-        await (_positions?.DisposeAsync() ?? ValueTask.CompletedTask).ConfigureAwait(false);
         await _lost.DisposeAsync().ConfigureAwait(false);
         await _lags.DisposeAsync().ConfigureAwait(false);
         if (!_stopped)
@@ -339,28 +331,10 @@ public sealed class KafkaBroker : IAsyncDisposable
 
         await _listeners.DisposeAsync().ConfigureAwait(false);
         _producing.Codecs.End();
-        _replicas?.EndThreads();
         _memory.Threads.End();
     }
 
     private Task EndCanaryAsync() => _canary?.DisposeAsync().AsTask() ?? Task.CompletedTask;
-
-    private BrokerLifecycle NewLifecycle(BrokerParts parts, INodeNetwork nodes)
-    {
-        var upkeep = new ReplicaUpkeep(parts.NodeId, _partitions, parts.Logs, parts.Replication.MaxLagMs, Guid.NewGuid);
-        _replicas = new Replicas(nodes, parts.Metadata, parts.Logs, _partitions, _local, upkeep, parts.Time, new ReplicationEvents(parts.Loggers.CreateLogger("FlyMQ.Replication")));
-        return new BrokerLifecycle(
-            nodes, parts.Metadata, parts.Configs, parts.Logs, _local, _replicas, parts.Replication, new MembershipAudit(parts.NodeId, nodes, parts.Audit, parts.Time), parts.Time,
-            new ClusterEvents(parts.Loggers.CreateLogger("FlyMQ.Cluster")), parts.Failed);
-    }
-
-    private ClusterPositions NewPositions(BrokerParts parts, INodeNetwork nodes)
-    {
-        var events = new PositionEvents(parts.Loggers.CreateLogger("FlyMQ.Lag"));
-        var known = new KnownGroups(_partitions, _readers, parts.Groups.OffsetMemoryBytes / 2, events);
-        _local.TopicDeleted += topic => known.ForgetTopic(topic.Id);
-        return new ClusterPositions(parts.NodeId, nodes, parts.Metadata, _groups, known, _arrivals, parts.Time, events, parts.Failed);
-    }
 
     // The canary's handlers share everything with those of clients but partitions, counters, rights, quotas and traces.
     private Canary NewCanary(BrokerParts parts)
@@ -417,7 +391,7 @@ public sealed class KafkaBroker : IAsyncDisposable
             .Add(new MetadataHandler(parts.Metadata, _local.Leaders, creation, () => parts.Topics.AutoCreate))
             .Add(new FindCoordinatorHandler(parts.Metadata, _groups, _transactions.Coordinator, creation, parts.NodeId))
             .Add(new JoinGroupHandler(_groups))
-            .Add(_positions is null ? sync : new AssignmentTellingHandler(sync, _positions))
+            .Add(_cluster is null ? sync : new AssignmentTellingHandler(sync, _cluster.Positions))
             .Add(new HeartbeatHandler(_groups))
             .Add(new ConsumerGroupHeartbeatHandler())
             .Add(new LeaveGroupHandler(_groups))

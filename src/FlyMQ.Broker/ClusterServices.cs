@@ -1,0 +1,90 @@
+using FlyMQ.Broker.Auditing;
+using FlyMQ.Broker.Cluster;
+using FlyMQ.Broker.Consumption;
+using FlyMQ.Broker.Coordinators;
+using FlyMQ.Broker.Lag;
+using FlyMQ.Broker.Positions;
+using FlyMQ.Broker.Replication;
+using FlyMQ.Broker.Topics;
+using FlyMQ.Coordination.Groups;
+using FlyMQ.Metadata.Commands;
+using FlyMQ.Metadata.Nodes;
+using FlyMQ.Partitions;
+
+namespace FlyMQ.Broker;
+
+/// <summary>Builds and connects the parts that only a node of a cluster has, and starts and ends them.</summary>
+internal sealed class ClusterServices : IAsyncDisposable
+{
+    private readonly Replicas _replicas;
+    private readonly BrokerLifecycle _lifecycle;
+
+    /// <param name="readers">Who reads this node's partitions.</param>
+    public ClusterServices(
+        BrokerParts parts,
+        INodeNetwork nodes,
+        PartitionSet partitions,
+        LocalPartitions local,
+        GroupCoordinator groups,
+        GroupMetrics readers,
+        Arrivals arrivals
+    )
+    {
+        var (id, metadata, time) = (parts.NodeId, parts.Metadata, parts.Time);
+        var events = new PositionEvents(parts.Loggers.CreateLogger("FlyMQ.Lag"));
+        var known = new KnownGroups(partitions, readers, parts.Groups.OffsetMemoryBytes / 2, events);
+        local.TopicDeleted += topic => known.ForgetTopic(topic.Id);
+        Positions = new ClusterPositions(id, nodes, metadata, groups, known, arrivals, time, events, parts.Failed);
+        _replicas = new Replicas(
+            nodes,
+            metadata,
+            parts.Logs,
+            partitions,
+            local,
+            new ReplicaUpkeep(id, partitions, parts.Logs, parts.Replication.MaxLagMs, Guid.NewGuid),
+            time,
+            new ReplicationEvents(parts.Loggers.CreateLogger("FlyMQ.Replication"))
+        );
+        _lifecycle = new BrokerLifecycle(
+            nodes,
+            metadata,
+            parts.Configs,
+            parts.Logs,
+            local,
+            _replicas,
+            parts.Replication,
+            new MembershipAudit(id, nodes, parts.Audit, time),
+            time,
+            new ClusterEvents(parts.Loggers.CreateLogger("FlyMQ.Cluster")),
+            parts.Failed
+        );
+    }
+
+    public ClusterPositions Positions { get; }
+
+    /// <inheritdoc cref="BrokerLifecycle.RegisterAsync"/>
+    public Task RegisterAsync(RegisterBroker command, CancellationToken cancellation) =>
+        _lifecycle.RegisterAsync(command, cancellation);
+
+    /// <inheritdoc cref="BrokerLifecycle.JoinAsync"/>
+    public Task JoinAsync(CancellationToken cancellation)
+    {
+        Positions.Start();
+        return _lifecycle.JoinAsync(cancellation);
+    }
+
+    /// <inheritdoc cref="BrokerLifecycle.LeaveAsync"/>
+    public async Task LeaveAsync(Func<bool> hasClients, CancellationToken cancellation)
+    {
+        await _lifecycle.LeaveAsync(hasClients, cancellation).ConfigureAwait(false);
+        await Positions.DisposeAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>May be called again.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _lifecycle.DisposeAsync().ConfigureAwait(false);
+        await Positions.DisposeAsync().ConfigureAwait(false);
+        _replicas.EndThreads();
+    }
+}
