@@ -30,17 +30,22 @@ internal sealed class ForwardedRequests(AdminBackend backend)
         return bytes.GetBuffer().AsMemory(0, (int)bytes.Length);
     }
 
-    public async ValueTask HandleAsync(INodePeer peer, ReadOnlyMemory<byte> request, IBufferWriter<byte> answer)
+    public static (string User, string Remote, string Listener, Memory<byte> Frame) Decode(byte[] bytes)
     {
-        var bytes = request.ToArray();
         using var reader = new BinaryReader(new MemoryStream(bytes));
         var (user, remote, listener) = (reader.ReadString(), reader.ReadString(), reader.ReadString());
+        return (user, remote, listener, bytes.AsMemory((int)reader.BaseStream.Position));
+    }
+
+    public async ValueTask HandleAsync(INodePeer peer, ReadOnlyMemory<byte> request, IBufferWriter<byte> answer)
+    {
+        var (user, remote, listener, frame) = Decode(request.ToArray());
         if (!_callers.TryRemove((user, remote), out var caller))
         {
             caller = new ClientInfo(0, listener, IPEndPoint.Parse(remote)) { Principal = Principal.Parse(user) };
         }
 
-        answer.Write(await backend.ServeAsync(caller, bytes.AsMemory((int)reader.BaseStream.Position), peer.Closed));
+        answer.Write(await backend.ServeAsync(caller, frame, peer.Closed));
         if (_callers.Count >= MaxCallers)
         {
             _callers.Clear();

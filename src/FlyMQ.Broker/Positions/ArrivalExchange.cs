@@ -28,7 +28,19 @@ internal sealed class ArrivalExchange(
     private readonly Dictionary<TopicIdPartition, int> _behind = [];
     private ClusterImage? _seen;
 
-    public ValueTask HandleAsync(INodePeer peer, ReadOnlyMemory<byte> request, IBufferWriter<byte> answer)
+    public static byte[] EncodeRequest(TopicIdPartition[] ids)
+    {
+        var request = new byte[ids.Length * IdBytes];
+        foreach (var (i, id) in ids.Index())
+        {
+            id.TopicId.TryWriteBytes(request.AsSpan(i * IdBytes));
+            BinaryPrimitives.WriteInt32BigEndian(request.AsSpan((i * IdBytes) + TopicIdBytes), id.Partition);
+        }
+
+        return request;
+    }
+
+    public static List<TopicIdPartition> DecodeRequest(ReadOnlyMemory<byte> request)
     {
         List<TopicIdPartition> ids = [];
         for (var rest = request.Span; !rest.IsEmpty; rest = rest[IdBytes..])
@@ -41,7 +53,12 @@ internal sealed class ArrivalExchange(
             );
         }
 
-        answer.Write(arrivals.Share(ids));
+        return ids;
+    }
+
+    public ValueTask HandleAsync(INodePeer peer, ReadOnlyMemory<byte> request, IBufferWriter<byte> answer)
+    {
+        answer.Write(arrivals.Share(DecodeRequest(request)));
         return ValueTask.CompletedTask;
     }
 
@@ -109,15 +126,8 @@ internal sealed class ArrivalExchange(
 
     private async Task<bool> TryAdoptAsync(int node, TopicIdPartition[] ids, CancellationToken ending)
     {
-        var request = new byte[ids.Length * IdBytes];
-        foreach (var (i, id) in ids.Index())
-        {
-            id.TopicId.TryWriteBytes(request.AsSpan(i * IdBytes));
-            BinaryPrimitives.WriteInt32BigEndian(request.AsSpan((i * IdBytes) + TopicIdBytes), id.Partition);
-        }
-
         // A node that has only just started has no answer yet.
-        var shared = await ask(node, request, ending).ConfigureAwait(false);
+        var shared = await ask(node, EncodeRequest(ids), ending).ConfigureAwait(false);
         if (shared.Length > 0)
         {
             arrivals.Adopt(shared);

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 
 namespace FlyMQ.Metadata.Nodes;
@@ -28,7 +29,7 @@ public static class NodeVersions
                 var answer = await connection
                     .AskAsync(NodeApi.MetadataVersion, default, wait.Token)
                     .ConfigureAwait(false);
-                var highest = BinaryPrimitives.ReadInt16LittleEndian(answer.Span);
+                var highest = Read(answer.Span);
                 return highest >= level ? null : $"Node {node} reads at most {highest}.";
             }
             catch (Exception error) when (error is IOException or OperationCanceledException)
@@ -41,8 +42,15 @@ public static class NodeVersions
 
     internal static void Serve(INodeNetwork nodes) => nodes.Serve(NodeApi.MetadataVersion, static (_, _, answer) =>
         {
-            BinaryPrimitives.WriteInt16LittleEndian(answer.GetSpan(sizeof(short)), MetadataVersions.Latest);
-            answer.Advance(sizeof(short));
+            Write(MetadataVersions.Latest, answer);
             return ValueTask.CompletedTask;
         });
+
+    internal static short Read(ReadOnlySpan<byte> answer) => BinaryPrimitives.ReadInt16LittleEndian(answer);
+
+    internal static void Write(short level, IBufferWriter<byte> answer)
+    {
+        BinaryPrimitives.WriteInt16LittleEndian(answer.GetSpan(sizeof(short)), level);
+        answer.Advance(sizeof(short));
+    }
 }

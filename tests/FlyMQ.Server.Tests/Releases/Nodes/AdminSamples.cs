@@ -1,0 +1,151 @@
+using System.Net;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using FlyMQ.Admin.Nodes;
+using FlyMQ.Admin.Trails;
+using FlyMQ.Broker.Dispatch;
+using FlyMQ.Client.Admin;
+using FlyMQ.Metadata.Nodes;
+using FlyMQ.Security;
+using FlyMQ.Security.Audit.Reading;
+using static FlyMQ.Server.Tests.Releases.Nodes.MessageSample;
+
+namespace FlyMQ.Server.Tests.Releases.Nodes;
+
+/// <summary>The messages of the admin API and of the audit trail.</summary>
+internal static class AdminSamples
+{
+    private const string Page = """
+        {"events":[{"id":"1","timestamp":"2027-01-02T03:04:05.000000Z","type":"topic.create","user":"anna","client_ip":"192.0.2.1","resource":"Topic:orders","action":"Create","result":"success","details":{},"node_id":2,"seq":300,"prev":"ab","hash":"cd"}],"next":300}
+        """;
+
+    private static readonly DateTimeOffset Time = new(2027, 1, 2, 3, 4, 5, TimeSpan.Zero);
+
+    // ApiVersions, version 0. Kafka's messages have golden bytes of their own.
+    private static readonly byte[] KafkaRequest = [0, 18, 0, 0, 0, 0, 0, 1, 0xFF, 0xFF],
+        KafkaAnswer = [0, 0, 0, 1, 0, 0, 0, 0, 0, 0];
+
+    private static readonly ReportKind[] Reports =
+    [
+        ReportKind.Status,
+        ReportKind.Traffic,
+        ReportKind.Topics,
+        ReportKind.Groups,
+        ReportKind.LagHistory,
+        ReportKind.Clients,
+        ReportKind.SlowRequests,
+        ReportKind.Trail,
+    ];
+    private static readonly TrailRequestKind[] Queries =
+    [
+        TrailRequestKind.Page,
+        TrailRequestKind.BeginExport,
+        TrailRequestKind.ContinueExport,
+    ];
+
+    private static readonly NodeReport Report = new(
+        2,
+        new NodeStatus(
+            "0.1.0",
+            1.5,
+            300,
+            4000,
+            5,
+            new DiskInfo("/data", 9000, 8000, 700),
+            [new(2, "disk_full", "why", true)],
+            600
+        ),
+        [new TrafficSample(Time, 1.5, 2.5, 3.5, 4.5, [new(0, 1, 2)], [new(3, 4, 5)])],
+        [new TopicReport("orders", 300, [new(1, 10, 30, 4000, 20)])],
+        [new GroupReport("billing", 2, [new LagReport("orders", new LagInfo(300, 1.5, 2.5, 3.5), 1)])],
+        [new LagPoint(Time, 300, 1.5)],
+        [new ClientConnectionInfo(2, 300, "clients", "192.0.2.1:5000", "User:anna", "app", "kcat 1.7")],
+        [
+            new SlowRequestInfo(
+                2,
+                Time,
+                "Produce",
+                9,
+                300,
+                1.5,
+                [new("flush", 0.5)],
+                "app",
+                "192.0.2.1",
+                "kcat 1.7",
+                "orders",
+                "why",
+                "ab"
+            ),
+        ],
+        new TrailCheck(2, 291, 10, 300, "ab", "why")
+    );
+
+    public static IEnumerable<MessageSample> All =>
+        [
+            .. Queries.Select(Query),
+            Of(NodeApi.AuditQuery, Answer, PageIn(System.Text.Encoding.UTF8.GetBytes(Page)), Write, PageIn),
+            Forwarded(),
+            Of(NodeApi.AdminRequest, Answer, KafkaAnswer, frame => frame, bytes => bytes),
+            .. Reports.Select(kind =>
+                Json(
+                    $"{Request}-{kind}",
+                    new ReportRequest(kind, ["orders"], "billing"),
+                    NodeJson.Default.ReportRequest
+                )
+            ),
+            Json(Answer, Report, NodeJson.Default.NodeReport),
+        ];
+
+    private static MessageSample Query(TrailRequestKind kind)
+    {
+        var query = new AuditQuery
+        {
+            Type = "topic",
+            User = "anna",
+            Resource = "orders",
+            Result = "success",
+            ClientIp = "192.0.2.1",
+            Start = Time,
+            End = Time.AddDays(1),
+        };
+        var request =
+            kind == TrailRequestKind.Page
+                ? new TrailRequest(kind, query, 100, 300, OldestFirst: false)
+                : new TrailRequest(kind, new AuditQuery());
+        return Of(NodeApi.AuditQuery, $"{Request}-{kind}", request, sent => sent.Encode(), TrailRequest.Decode);
+    }
+
+    private static AuditPage PageIn(byte[] json) => AuditPage.Read(json);
+
+    private static byte[] Write(AuditPage page)
+    {
+        using var json = new MemoryStream();
+        page.Write(json);
+        return json.ToArray();
+    }
+
+    private static MessageSample Forwarded() =>
+        Of(
+            NodeApi.AdminRequest,
+            Request,
+            (User: "User:anna", Remote: "192.0.2.1:5000", Listener: "admin", Frame: KafkaRequest.AsMemory()),
+            sent =>
+            {
+                var caller = new ClientInfo(0, sent.Listener, IPEndPoint.Parse(sent.Remote))
+                {
+                    Principal = Principal.Parse(sent.User),
+                };
+                return ForwardedRequests.Encode(caller, sent.Frame).ToArray();
+            },
+            ForwardedRequests.Decode
+        );
+
+    private static MessageSample Json<T>(string name, T value, JsonTypeInfo<T> type) =>
+        Of(
+            NodeApi.AdminReport,
+            name,
+            value,
+            sent => JsonSerializer.SerializeToUtf8Bytes(sent, type),
+            bytes => JsonSerializer.Deserialize(bytes, type)!
+        );
+}
