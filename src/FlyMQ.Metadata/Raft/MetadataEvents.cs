@@ -67,6 +67,9 @@ internal sealed partial class MetadataEvents(ILogger logger)
     [LoggerMessage(4021, LogLevel.Warning, "The metadata of node {Node} was not copied yet: {Reason}")]
     public partial void NotCopied(int node, string reason);
 
+    [LoggerMessage(4022, LogLevel.Warning, "This node lets another one lead the quorum, because {Reason}")]
+    public partial void SteppedDown(string reason);
+
     public void Started(int node, string voters, ClusterImage image, long elapsedMs) =>
         Started(logger, node, voters, image.Topics.Count, image.Version, elapsedMs);
 

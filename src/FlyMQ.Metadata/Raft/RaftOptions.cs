@@ -69,6 +69,9 @@ public sealed record RaftOptions
 
     internal TimeSpan CompareImagesEvery { get; init; } = TimeSpan.FromSeconds(5);
 
+    /// <summary>A leader waits this long for a flush, its own or a follower's, where no other disk is faster.</summary>
+    internal TimeSpan LongestFlush => TimeSpan.FromMilliseconds(10L * ElectionTimeoutMaxMs);
+
     internal ImmutableArray<int> VoterIds => Voters.IsEmpty ? [NodeId] : [.. Voters.Keys.Order()];
 
     internal ImmutableArray<int> OtherVoters => VoterIds.Remove(NodeId);

@@ -21,6 +21,9 @@ internal sealed class MemoryNetwork
 
         /// <summary>It waits until the rule changes, and its sender's timeout does not run: the sender hangs.</summary>
         Hold,
+
+        /// <summary>It is lost, and its sender learns that by its timeout, as behind a firewall.</summary>
+        Swallow,
     }
 
     public Func<Message, Fate> Rule { get; set; } = _ => Fate.Deliver;
@@ -49,6 +52,11 @@ internal sealed class MemoryNetwork
         while ((fate = _nodes.GetValueOrDefault(sender.Id) == sender ? Rule(message) : Fate.Drop) == Fate.Hold)
         {
             await Task.Delay(10, CancellationToken.None);
+        }
+
+        if (fate == Fate.Swallow)
+        {
+            await Task.Delay(Timeout.Infinite, cancellation);
         }
 
         if (fate == Fate.Drop)

@@ -10,6 +10,8 @@ internal sealed class SharedDisk(SimulatedDisk disk) : IFiles
     private bool _isOff;
     private bool _isHeld;
 
+    public TimeSpan FlushTime { get; set; }
+
     /// <summary>While it is held, no write reaches the disk.</summary>
     public void Hold(bool isHeld = true)
     {
@@ -114,7 +116,15 @@ internal sealed class SharedDisk(SimulatedDisk disk) : IFiles
             disk.Do(() => file.Write(bytes.ToArray(), position), isWrite: true);
         }
 
-        public void Flush() => disk.Do(file.Flush, isWrite: true);
+        public void Flush()
+        {
+            if (disk.FlushTime > TimeSpan.Zero)
+            {
+                Thread.Sleep(disk.FlushTime);
+            }
+
+            disk.Do(file.Flush, isWrite: true);
+        }
 
         public void DropFromCache(long position, long length) => disk.Do(() => file.DropFromCache(position, length));
 

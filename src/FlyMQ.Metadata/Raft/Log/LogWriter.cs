@@ -17,6 +17,8 @@ internal sealed class LogWriter : IAsyncDisposable
     private Exception? _end;
     private long _fileRoom;
     private long _queuedBytes;
+    private long _writes;
+    private long _presentWrite;
 
     public LogWriter(LogFile file, Action<string, Exception> fatal)
     {
@@ -35,6 +37,9 @@ internal sealed class LogWriter : IAsyncDisposable
             }
         }
     }
+
+    /// <summary>The number of the write that the disk has not finished; 0 if there is none.</summary>
+    public long PresentWrite => Volatile.Read(ref _presentWrite);
 
     public void Add(LogRecord record)
     {
@@ -110,7 +115,9 @@ internal sealed class LogWriter : IAsyncDisposable
         {
             try
             {
+                Volatile.Write(ref _presentWrite, ++_writes);
                 Write(batch);
+                Volatile.Write(ref _presentWrite, 0);
             }
             catch (Exception error)
             {

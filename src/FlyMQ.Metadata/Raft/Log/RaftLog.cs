@@ -59,9 +59,24 @@ internal sealed class RaftLog : IAsyncDisposable
         }
     }
 
+    /// <summary>The term that this process has won; null once a later one has begun.</summary>
+    public long? TermLed
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _won == _content.State.Term || !_options.Has(Guards.Term) ? _won : null;
+            }
+        }
+    }
+
     public long LastIndex => Volatile.Read(ref _lastIndex);
 
     public long CommitIndex => Volatile.Read(ref _commitIndex);
+
+    /// <inheritdoc cref="LogWriter.PresentWrite"/>
+    public long PresentWrite => _writer.PresentWrite;
 
     /// <summary>Changes the state, and completes when the change is on disk.</summary>
     public async Task<VoterState> ChangeStateAsync(Func<VoterState, VoterState> change)
@@ -155,15 +170,15 @@ internal sealed class RaftLog : IAsyncDisposable
     }
 
     /// <returns>The number of entries that were not committed before.</returns>
-    public async ValueTask<long> CommitAsync(long index)
+    public async ValueTask<long> CommitAsync(long index, CancellationToken cancellation = default)
     {
         if (index <= CommitIndex)
         {
             return 0;
         }
 
-        // The engine counts a leader's own copy without asking the disk.
-        await FlushForCountAsync().ConfigureAwait(false);
+        // The engine counts a leader's own copy without asking the disk. A leader that resigns stops waiting.
+        await FlushForCountAsync().WaitAsync(cancellation).ConfigureAwait(false);
         long count;
         lock (_lock)
         {

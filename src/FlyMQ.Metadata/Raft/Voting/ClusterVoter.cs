@@ -73,7 +73,7 @@ internal sealed class ClusterVoter : IVoter
         await Engine.StartAsync(CancellationToken.None).ConfigureAwait(false);
         new MetadataFeed(_parts, Engine).Start();
         _joined = _formation.RunAsync();
-        _running = RunAsync();
+        _running = Task.WhenAll(RunAsync(), WatchAsync());
     }
 
     public long LastIndexOf(int nodeId) =>
@@ -84,7 +84,7 @@ internal sealed class ClusterVoter : IVoter
 
     public void NoteTimeout() => _proposer.NoteTimeout();
 
-    public void StepDown() => Engine.StepDown();
+    public void StepDown() => Engine.Watch.StepDown();
 
     public async Task<QuorumStatus?> DescribeAsync(CancellationToken cancellation) =>
         LeaderId == _parts.Options.NodeId
@@ -119,6 +119,18 @@ internal sealed class ClusterVoter : IVoter
         catch (Exception error)
         {
             _parts.Fatal("this node cannot take part in the quorum", error);
+        }
+    }
+
+    private async Task WatchAsync()
+    {
+        try
+        {
+            await Engine.Watch.RunAsync().ConfigureAwait(false);
+        }
+        catch (Exception error)
+        {
+            _parts.Fatal("this node cannot watch its part in the quorum", error);
         }
     }
 

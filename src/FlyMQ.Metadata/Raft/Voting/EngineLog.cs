@@ -111,7 +111,7 @@ internal sealed class EngineLog : WriteAheadLog, IPersistentState
         }
     }
 
-    ValueTask<long> IAuditTrail.CommitAsync(long endIndex, CancellationToken token) => Log.CommitAsync(endIndex);
+    ValueTask<long> IAuditTrail.CommitAsync(long endIndex, CancellationToken token) => Log.CommitAsync(endIndex, token);
 
     ValueTask IAuditTrail.WaitForApplyAsync(long index, CancellationToken token) =>
         new(_parts.Applier.WaitForAsync(index, token));

@@ -116,13 +116,21 @@ internal sealed record RaftAnswer(long Term, byte Value, long LastIndex = 0) : I
     /// <summary>The value with which a follower asks for the next chunk of a snapshot.</summary>
     public const byte NextChunk = byte.MaxValue;
 
-    public static RaftAnswer Read(ref MetadataReader reader) => new(reader.Int(), reader.Byte(), reader.Int());
+    /// <inheritdoc cref="FollowerPace.CannotCallLeader"/>
+    public bool CannotCallLeader { get; init; }
+
+    public static RaftAnswer Read(ref MetadataReader reader) =>
+        new(reader.Int(), reader.Byte(), reader.Int()) { CannotCallLeader = reader.Bool() };
 
     public void Write(MetadataWriter writer)
     {
         writer.Int(Term);
         writer.Byte(Value);
         writer.Int(LastIndex);
+        if (CannotCallLeader)
+        {
+            writer.Bool(true);
+        }
     }
 }
 

@@ -22,6 +22,7 @@ internal sealed class RaftEngine : RaftCluster<RaftPeer>, ILeadership
     private long _elections;
     private volatile Standing _standing;
     private long _resignedAt;
+    private long _resignedTerm = -1;
 
     [SetsRequiredMembers]
     public RaftEngine(VoterParts parts)
@@ -29,6 +30,7 @@ internal sealed class RaftEngine : RaftCluster<RaftPeer>, ILeadership
     {
         (_parts, _snapshots) = (parts, new SnapshotReceiver(parts));
         Progress = new ReplicaProgress(parts);
+        Watch = new VoterWatch(parts, this);
         AuditTrail = EngineLog.Of(parts);
         Logger = new EngineLogger(parts);
         Peers = parts.Options.VoterIds.ToDictionary(id => id, id => new RaftPeer(parts, this, id));
@@ -37,6 +39,8 @@ internal sealed class RaftEngine : RaftCluster<RaftPeer>, ILeadership
     public IReadOnlyDictionary<int, RaftPeer> Peers { get; }
 
     public ReplicaProgress Progress { get; }
+
+    public VoterWatch Watch { get; }
 
     public int? PresumedLeader => Leader?.NodeId;
 
@@ -49,10 +53,21 @@ internal sealed class RaftEngine : RaftCluster<RaftPeer>, ILeadership
     /// <summary>True once this process has been in step with a leader.</summary>
     public bool HasJoined { get; set; }
 
-    public bool MayStand => Standing == Standing.Voter && !HasResignedWithin(4 * _parts.Options.ElectionTimeoutMaxMs);
+    public bool MayStand =>
+        Standing == Standing.Voter && !Watch.StandsBack && !HasResignedWithin(4 * _parts.Options.ElectionTimeoutMaxMs);
 
-    /// <summary>The engine goes on naming this node for a while after it has stepped down.</summary>
-    public int? LeaderId => Leader is { } leader && (leader.IsRemote || IsLeading) ? leader.NodeId : null;
+    /// <summary>
+    /// The engine goes on naming this node for a while after it has stepped down, and any node while it waits for the
+    /// disk.
+    /// </summary>
+    public int? LeaderId =>
+        Leader is { } leader && (leader.IsRemote ? !Watch.IsStalled || Watch.HearsFrom(leader.NodeId) : IsLeading)
+            ? leader.NodeId
+            : null;
+
+    /// <summary>This node has won its term and not given it up. It may have committed nothing yet.</summary>
+    public bool HoldsLead =>
+        Leader is { IsRemote: false } && _parts.Log.TermLed is { } term && term != Volatile.Read(ref _resignedTerm);
 
     public long Elections => Interlocked.Read(ref _elections);
 
@@ -66,7 +81,7 @@ internal sealed class RaftEngine : RaftCluster<RaftPeer>, ILeadership
         {
             try
             {
-                return !_parts.Ended.IsCancellationRequested && !LeadershipToken.IsCancellationRequested;
+                return !_parts.Ended.IsCancellationRequested && HoldsLead && !LeadershipToken.IsCancellationRequested;
             }
             catch (UnreachableException)
             {
@@ -90,9 +105,15 @@ internal sealed class RaftEngine : RaftCluster<RaftPeer>, ILeadership
         _parts.Log.Committed += ReplicateNow;
         await base.StartAsync(token).ConfigureAwait(false);
         QuorumWire.Serve<VoteRequest, RaftAnswer>(_parts, NodeApi.PreVote, OnPreVoteAsync);
-        QuorumWire.Serve<VoteRequest, RaftAnswer>(_parts, NodeApi.Vote, OnVoteAsync);
-        QuorumWire.Serve<AppendRequest, RaftAnswer>(_parts, NodeApi.AppendEntries, OnAppendAsync);
-        QuorumWire.Serve<SnapshotChunk, RaftAnswer>(_parts, NodeApi.SnapshotChunk, OnSnapshotChunkAsync);
+        QuorumWire.Serve<VoteRequest, RaftAnswer>(_parts, NodeApi.Vote, (peer, request) =>
+            Watch.Gate.PassAsync(() => OnVoteAsync(peer, request))
+        );
+        QuorumWire.Serve<AppendRequest, RaftAnswer>(_parts, NodeApi.AppendEntries, (peer, request) =>
+            FollowAsync(peer, request.Term, () => OnAppendAsync(peer, request))
+        );
+        QuorumWire.Serve<SnapshotChunk, RaftAnswer>(_parts, NodeApi.SnapshotChunk, (peer, chunk) =>
+            FollowAsync(peer, chunk.Term, () => OnSnapshotChunkAsync(peer, chunk))
+        );
         StartFollowing();
     }
 
@@ -133,10 +154,11 @@ internal sealed class RaftEngine : RaftCluster<RaftPeer>, ILeadership
         return new ProposeAnswer(index, await applied.WaitAsync(cancellation).ConfigureAwait(false));
     }
 
-    /// <inheritdoc cref="IMetadataQuorum.StepDown"/>
-    public void StepDown()
+    /// <summary>Takes effect at once, also if the engine's lock is held across a flush that hangs.</summary>
+    public void Resign(string reason)
     {
-        Volatile.Write(ref _resignedAt, _parts.Time.GetTimestamp());
+        Volatile.Write(ref _resignedTerm, _parts.Log.Term);
+        _parts.Events.SteppedDown(reason);
         _ = ResignAsync(_parts.Ended).AsTask();
     }
 
@@ -191,6 +213,24 @@ internal sealed class RaftEngine : RaftCluster<RaftPeer>, ILeadership
         }
     }
 
+    private void RequireDisk()
+    {
+        if (Watch.IsStalled)
+        {
+            throw new QuorumRefusedException(EngineGate.Refusal);
+        }
+    }
+
+    private ValueTask<RaftAnswer> FollowAsync(INodePeer leader, long term, Func<ValueTask<RaftAnswer>> handle)
+    {
+        if (term >= _parts.Log.State.Term)
+        {
+            Watch.NoteLeader(leader.NodeId);
+        }
+
+        return Watch.Gate.PassAsync(handle);
+    }
+
     private async ValueTask<RaftAnswer> OnPreVoteAsync(INodePeer peer, VoteRequest request)
     {
         Require(Standing.Voter);
@@ -199,12 +239,20 @@ internal sealed class RaftEngine : RaftCluster<RaftPeer>, ILeadership
         var (term, last) = (Math.Max(request.Term, _parts.Log.Term), request.Last);
         var result = await PreVoteAsync(Peers[peer.NodeId].Id, term, last.Index, last.Term, 0, default)
             .ConfigureAwait(false);
-        return new RaftAnswer(result.Term, (byte)result.Value);
+        if (result.Value == PreVoteResult.RejectedByLeader && HoldsLead)
+        {
+            return new RaftAnswer(result.Term, (byte)result.Value);
+        }
+
+        RequireDisk();
+        var isAccepted = result.Value == PreVoteResult.Accepted && !Watch.Opposes(peer.NodeId);
+        return new RaftAnswer(result.Term, (byte)(isAccepted ? result.Value : PreVoteResult.RejectedByFollower));
     }
 
     private async ValueTask<RaftAnswer> OnVoteAsync(INodePeer peer, VoteRequest request)
     {
         Require(Standing.Voter);
+        RequireDisk();
         var (term, last) = request;
         var result = await VoteAsync(Peers[peer.NodeId].Id, term, last.Index, last.Term, 0, default)
             .ConfigureAwait(false);
@@ -253,7 +301,10 @@ internal sealed class RaftEngine : RaftCluster<RaftPeer>, ILeadership
             lastIndex = _parts.Log.CommitIndex;
         }
 
-        return new RaftAnswer(result.Term, (byte)verdict, lastIndex);
+        return new RaftAnswer(result.Term, (byte)verdict, lastIndex)
+        {
+            CannotCallLeader = Watch.Reachability.Avoids(peer.NodeId),
+        };
     }
 
     // The engine refuses entries that begin inside this node's snapshot, and the leader sends the same for ever.

@@ -24,6 +24,7 @@ internal sealed class RaftPeer(VoterParts parts, RaftEngine engine, int nodeId) 
     private readonly TimeSpan _timeout = TimeSpan.FromMilliseconds(parts.Options.RequestTimeoutMs);
     private IRaftClusterMember.ReplicationState _replication;
     private bool _isLost;
+    private volatile Appends _appends = new(SentAt: null, default);
 
     event Action<ClusterMemberStatusChangedEventArgs> IClusterMember.MemberStatusChanged
     {
@@ -38,6 +39,20 @@ internal sealed class RaftPeer(VoterParts parts, RaftEngine engine, int nodeId) 
     public EndPoint EndPoint => parts.Options.Voters[nodeId];
 
     public bool IsRemote => nodeId != parts.Options.NodeId;
+
+    public FollowerPace Pace
+    {
+        get
+        {
+            var (sentAt, last) = _appends;
+            var open = sentAt is { } at ? parts.Time.GetElapsedTime(at) : TimeSpan.Zero;
+            return last with
+            {
+                IsAnswering = last.IsAnswering && open < 2 * _timeout,
+                FlushTime = open > last.FlushTime ? open : last.FlushTime,
+            };
+        }
+    }
 
     bool IClusterMember.IsLeader => engine.Leader == this;
 
@@ -85,9 +100,7 @@ internal sealed class RaftPeer(VoterParts parts, RaftEngine engine, int nodeId) 
         var previous = new LogPosition(prevLogIndex, prevLogTerm);
         var request = new AppendRequest(term, previous, commitIndex, [.. entries.Select(LogEntry.Of)]);
         RequireTerm(term);
-        // A follower flushes before it answers. A leader whose followers are both late steps down.
-        var timeout = (2 * _timeout) + TimeOf(request.Bytes);
-        var answer = await AskAsync(NodeApi.AppendEntries, request, timeout, token).ConfigureAwait(false);
+        var answer = await AppendAsync(request, token).ConfigureAwait(false);
         var result = (HeartbeatResult)answer.Value;
         if (result != HeartbeatResult.Rejected)
         {
@@ -150,7 +163,8 @@ internal sealed class RaftPeer(VoterParts parts, RaftEngine engine, int nodeId) 
 
     private void RequireCandidate()
     {
-        if (!engine.MayStand)
+        // The engine waits for all votes, also for one that cannot come.
+        if (!engine.MayStand || (IsRemote && engine.Watch.Reachability.Avoids(nodeId)))
         {
             throw new MemberUnavailableException(this);
         }
@@ -166,19 +180,73 @@ internal sealed class RaftPeer(VoterParts parts, RaftEngine engine, int nodeId) 
         }
     }
 
-    private async Task<RaftAnswer> AskAsync<TRequest>(
+    private async Task<RaftAnswer> AppendAsync(AppendRequest request, CancellationToken token)
+    {
+        var (sentAt, pace) = (parts.Time.GetTimestamp(), _appends.Last);
+        _appends = new(sentAt, pace);
+        pace = pace with { IsAnswering = false };
+        try
+        {
+            var answer = await NoteAsync(AwaitFlushAsync(request, sentAt, token)).ConfigureAwait(false);
+            var flushTime = request.Entries.Count > 0 ? parts.Time.GetElapsedTime(sentAt) : pace.FlushTime;
+            pace = new FollowerPace(IsAnswering: true, flushTime, answer.CannotCallLeader);
+            return answer;
+        }
+        finally
+        {
+            _appends = new(SentAt: null, pace);
+        }
+    }
+
+    // A follower flushes before it answers, and a leader whose followers both fail steps down. Slow disks could not
+    // elect the next. So after a timeout, the leader asks again for as long as the follower waits for its disk.
+    private async Task<RaftAnswer> AwaitFlushAsync(AppendRequest request, long sentAt, CancellationToken token)
+    {
+        try
+        {
+            return await SendAsync(request, (2 * _timeout) + TimeOf(request.Bytes), token).ConfigureAwait(false);
+        }
+        catch (IOException) when (parts.Time.GetElapsedTime(sentAt) >= _timeout)
+        {
+            var last = request.Entries is [.., var entry]
+                ? new LogPosition(request.Previous.Index + request.Entries.Count, entry.Term)
+                : request.Previous;
+            request = request with { Previous = last, Entries = [] };
+        }
+
+        while (true)
+        {
+            try
+            {
+                return await SendAsync(request, 2 * _timeout, token).ConfigureAwait(false);
+            }
+            catch (QuorumRefusedException refusal)
+                when (refusal.Message == EngineGate.Refusal
+                    && parts.Time.GetElapsedTime(sentAt) < parts.Options.LongestFlush
+                )
+            {
+                await Task.Delay(_timeout / 8, parts.Time, token).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private Task<RaftAnswer> SendAsync(AppendRequest request, TimeSpan timeout, CancellationToken token) =>
+        _client.AskAsync<AppendRequest, RaftAnswer>(NodeApi.AppendEntries, request, timeout, token);
+
+    private Task<RaftAnswer> AskAsync<TRequest>(
         NodeApi api,
         TRequest request,
         TimeSpan timeout,
         CancellationToken token
     )
-        where TRequest : IQuorumMessage<TRequest>
+        where TRequest : IQuorumMessage<TRequest> =>
+        NoteAsync(_client.AskAsync<TRequest, RaftAnswer>(api, request, timeout, token));
+
+    private async Task<RaftAnswer> NoteAsync(Task<RaftAnswer> asked)
     {
         try
         {
-            var answer = await _client
-                .AskAsync<TRequest, RaftAnswer>(api, request, timeout, token)
-                .ConfigureAwait(false);
+            var answer = await asked.ConfigureAwait(false);
             if (Interlocked.Exchange(ref _isLost, false))
             {
                 parts.Events.PeerBack(nodeId);
@@ -197,4 +265,7 @@ internal sealed class RaftPeer(VoterParts parts, RaftEngine engine, int nodeId) 
             throw new MemberUnavailableException(this, error.Message, error);
         }
     }
+
+    /// <param name="SentAt">When the append that is not answered yet was sent.</param>
+    private sealed record Appends(long? SentAt, FollowerPace Last);
 }

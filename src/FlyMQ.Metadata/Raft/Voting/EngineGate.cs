@@ -1,0 +1,53 @@
+namespace FlyMQ.Metadata.Raft.Voting;
+
+/// <summary>
+/// The engine holds one lock across its flushes. This refuses requests while an earlier one is stuck there, so that
+/// their senders need not wait, and they do not pile up. Safe to call from any thread.
+/// </summary>
+internal sealed class EngineGate(VoterParts parts)
+{
+    /// <summary>Also tells a leader that its follower lives, and has the earlier request.</summary>
+    public const string Refusal = "it waits for its disk";
+
+    private readonly Lock _lock = new();
+    private int _requests;
+    private long _movedAt;
+
+    public bool IsStuck
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _requests > 0
+                    && parts.Time.GetElapsedTime(_movedAt).TotalMilliseconds >= parts.Options.RequestTimeoutMs;
+            }
+        }
+    }
+
+    /// <exception cref="QuorumRefusedException">An earlier request is stuck.</exception>
+    public async ValueTask<RaftAnswer> PassAsync(Func<ValueTask<RaftAnswer>> handle)
+    {
+        if (IsStuck)
+        {
+            throw new QuorumRefusedException(Refusal);
+        }
+
+        lock (_lock)
+        {
+            _movedAt = _requests++ == 0 ? parts.Time.GetTimestamp() : _movedAt;
+        }
+
+        try
+        {
+            return await handle().ConfigureAwait(false);
+        }
+        finally
+        {
+            lock (_lock)
+            {
+                (_requests, _movedAt) = (_requests - 1, parts.Time.GetTimestamp());
+            }
+        }
+    }
+}
