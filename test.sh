@@ -108,7 +108,11 @@ install_tools() {
   command -v dotnet-counters > /dev/null || dotnet tool install dotnet-counters --version 10.0.750501 --tool-path artifacts/tools > /dev/null \
     || echo "Could not install dotnet-counters. The tests that need it are skipped." >&2
 }
-if [ "${projects[-1]}" = FlyMQ.Compatibility ]; then install_clients; install_tools; fi
+# The faults of a cluster in namespaces.
+fault_needs=(ip:iproute2 /sbin/mkfs.ext4:e2fsprogs "/usr/lib/$(uname -m)-linux-gnu/faketime:libfaketime")
+[ "$mode" = default ] || needs+=("${fault_needs[@]}")
+if [ "${projects[-1]}" = FlyMQ.Compatibility ]; then install_clients; install_tools
+elif [[ $mode != fast && $mode != times && " ${projects[*]} " == *" FlyMQ.Verification "* ]]; then needs=("${fault_needs[@]}"); install_clients; fi
 
 # Not "dotnet build": each call of it leaves two empty folders in /tmp (SDK 10.0.401).
 build() { dotnet msbuild "$1" -restore -p:Configuration=Release -v:quiet -tl:off || { echo "0 passed, 1 failed"; exit 1; }; }

@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using FlyMQ.Protocol.Messages.Cluster;
+using FlyMQ.Verification.Faults;
+using FlyMQ.Verification.Measuring;
 using FlyMQ.Verification.Model;
 using FlyMQ.Verification.Running;
 
@@ -7,7 +9,7 @@ namespace FlyMQ.Verification.Clusters;
 
 /// <summary>
 /// Makes one fault after the other, and holds the cluster to replacing leaders and to healing without help. A fault may
-/// follow before the last one has healed. A wipe stands alone, because the cluster survives one lost folder at a time.
+/// follow before the last one has healed. Damage stands alone, because the cluster survives one damaged node at a time.
 /// <see cref="LoadOptions.Steps"/> can use the public methods in place of the faults.
 /// </summary>
 internal sealed class ClusterChaos(
@@ -25,6 +27,8 @@ internal sealed class ClusterChaos(
     private Func<Task?> _failedClient = () => null;
     private bool _isHealed;
 
+    private PauseWatch? _pauses;
+
     private bool IsScripted => options.Faults is not null;
 
     public Task<bool> StartAsync() =>
@@ -40,27 +44,32 @@ internal sealed class ClusterChaos(
         {
             _failedClient = fault;
             await ProgressAsync();
+            await using var pauses = _pauses = options.MeasuresPauses ? new PauseWatch(cluster, load, this) : null;
+            await (pauses?.StartAsync() ?? Task.CompletedTask);
             await (options.Steps?.Invoke(load, this) ?? Task.CompletedTask);
             var clock = Stopwatch.StartNew();
             foreach (var next in options.Faults ?? AllKinds().TakeWhile(_ => clock.Elapsed < options.Duration))
             {
+                var isDamage = next == Fault.Wipe || DamageFaults.Kinds.Contains(next);
                 // A node that is still starting may end with any code after SIGTERM.
-                if (next is Fault.Wipe or Fault.Stop)
+                if (isDamage || next == Fault.Stop || PartialFaults.Kinds.Contains(next))
                 {
                     await HealAsync();
                 }
 
                 await MakeAsync(next);
-                if (next == Fault.Wipe || IsScripted || random.Next(4) > 0)
+                if (isDamage || IsScripted || random.Next(4) > 0)
                 {
                     await HealAsync();
                     await ProgressAsync();
                 }
 
                 await HoldAsync(0, IsScripted ? 1000 : 3000 + (40 * options.RestMs));
+                await (pauses?.EndFaultAsync() ?? Task.CompletedTask);
             }
 
             await HealAsync();
+            await (pauses?.VerifyAsync() ?? Task.CompletedTask);
         });
 
     public Task<bool> KillAndStartAsync() =>
@@ -94,8 +103,6 @@ internal sealed class ClusterChaos(
         }
     }
 
-    private IEnumerable<int> OthersThan(int node) => cluster.Members.Where(id => id != node);
-
     private static string? FirstPartition(
         MetadataResponse told,
         Func<MetadataResponse.MetadataResponsePartition, bool> isWrong
@@ -111,8 +118,8 @@ internal sealed class ClusterChaos(
     /// <summary>Each kind once in any order, again and again.</summary>
     private IEnumerable<Fault> AllKinds()
     {
-        Fault[] kinds = [.. Enum.GetValues<Fault>().Where(f => f != Fault.FullDisk || options.DiskMegabytes > 0)];
-        while (true)
+        Fault[] kinds = [.. (options.Kinds ?? Enum.GetValues<Fault>()).Where(IsPossible)];
+        while (kinds.Length > 0)
         {
             random.Shuffle(kinds);
             foreach (var kind in kinds)
@@ -122,6 +129,9 @@ internal sealed class ClusterChaos(
         }
     }
 
+    private bool IsPossible(Fault fault) =>
+        fault is not (Fault.FullDisk or Fault.HungDisk or Fault.SlowDisk) || options.DiskMegabytes > 0;
+
     private async Task MakeAsync(Fault fault)
     {
         // Every node leads partitions. One of them also leads the quorum.
@@ -130,6 +140,7 @@ internal sealed class ClusterChaos(
         var node = takesController && ClusterUnderTest.Ids.Contains(controller) ? controller : any;
         // Some faults are over before the others have noticed.
         var lasts = (random.Next(3) > 0 || IsScripted) && _isHealed;
+        _pauses?.BeginFault(_isHealed ? fault : null);
         _isHealed = false;
         cluster.Faults[(int)fault]++;
         cluster.Note(fault == Fault.KillAll ? $"{fault}" : $"{fault} of node {node}, controller {controller}");
@@ -141,6 +152,7 @@ internal sealed class ClusterChaos(
             case Fault.Pause:
                 cluster[node].Pause();
                 await (lasts ? FailoverAsync(node) : Task.CompletedTask);
+                await (lasts ? FlowAsync() : Task.CompletedTask);
                 await HoldAsync(100, 4000);
                 cluster[node].Resume();
                 break;
@@ -150,11 +162,24 @@ internal sealed class ClusterChaos(
             case Fault.KillAll:
                 await KillAllAsync();
                 break;
+            case var _ when PartialFaults.Kinds.Contains(fault):
+                await using (await PartialFaults.BeginAsync(cluster, fault, node, random))
+                {
+                    await HoldAsync(7000, 12_000);
+                    // The load may need more than such links carry.
+                    await (fault == Fault.SlowLinks ? Task.CompletedTask : FlowAsync());
+                }
+
+                break;
+            case var _ when DamageFaults.Kinds.Contains(fault):
+                await new DamageFaults(cluster, load, this, random).MakeAsync(fault, node);
+                break;
             default:
                 await CutAsync(node, fault, lasts);
                 break;
         }
 
+        _pauses?.EndCause();
         cluster.Note($"after {fault}{(fault == Fault.KillAll ? "" : $" of node {node}")}");
     }
 
@@ -185,10 +210,10 @@ internal sealed class ClusterChaos(
 
     private async Task CutAsync(int node, Fault fault, bool lasts)
     {
-        var others = OthersThan(node).ToList();
+        var others = cluster.OthersThan(node).ToList();
         var peers = fault is Fault.CutPair or Fault.CutPairOneWay ? [others[random.Next(others.Count)]] : others;
         var isOneWay = fault is Fault.CutPairOneWay or Fault.CutOffOneWay;
-        var (isOutward, sparesAnswers) = (random.Next(2) == 0, random.Next(2) == 0 && isOneWay);
+        var isOutward = random.Next(2) == 0;
         List<(int From, int To)> ways =
         [
             .. peers.Where(_ => !isOneWay || isOutward).Select(peer => (node, peer)),
@@ -196,12 +221,12 @@ internal sealed class ClusterChaos(
         ];
         foreach (var (from, to) in ways)
         {
-            await cluster.Network!.CutAsync(from, to, sparesAnswers ? cluster.ClusterPortOf(to) : null);
+            await cluster.Network!.CutAsync(from, to, port: null);
         }
 
         var cuts = string.Join(' ', ways.Select(way => $"{way.From}>{way.To}"));
-        cluster.Note($"{fault} {cuts}{(sparesAnswers ? ", only connections of the first" : "")}");
-        if (lasts && peers.Count > 1 && !sparesAnswers)
+        cluster.Note($"{fault} {cuts}");
+        if (lasts && peers.Count > 1)
         {
             await FailoverAsync(node);
             await HoldAsync(100, 4000);
@@ -212,8 +237,11 @@ internal sealed class ClusterChaos(
             await HoldAsync(500, lasts ? 16_000 : 3000);
         }
 
+        await (lasts ? FlowAsync() : Task.CompletedTask);
         await cluster.Network!.MendAsync();
     }
+
+    private Task FlowAsync() => _pauses?.RequireFlowAsync() ?? Task.CompletedTask;
 
     private async Task FillDiskAsync(int node)
     {
@@ -231,10 +259,12 @@ internal sealed class ClusterChaos(
         disk.MakeRoom();
     }
 
-    private async Task KillAllAsync()
+    /// <param name="meanwhile">Is done while all nodes are down.</param>
+    public async Task KillAllAsync(Func<Task>? meanwhile = null)
     {
         _isHealed = false;
         await cluster.KillAllAsync();
+        await (meanwhile?.Invoke() ?? Task.CompletedTask);
         StartAll();
     }
 
@@ -287,7 +317,7 @@ internal sealed class ClusterChaos(
 
     public async Task FailoverAsync(int node)
     {
-        await UntilToldAsync([.. OthersThan(node)], $"other leaders than node {node}", told =>
+        await UntilToldAsync([.. cluster.OthersThan(node)], $"other leaders than node {node}", told =>
             FirstPartition(told, p => p.LeaderId < 0 || p.LeaderId == node)
         );
         cluster.Note($"node {node} is replaced");
@@ -341,7 +371,7 @@ internal sealed class ClusterChaos(
         }
     }
 
-    private async Task HoldAsync(int leastMs, int mostMs)
+    public async Task HoldAsync(int leastMs, int mostMs)
     {
         var (clock, ms) = (Stopwatch.StartNew(), random.Next(leastMs, mostMs));
         while (clock.ElapsedMilliseconds < ms)

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Security.Cryptography;
+using FlyMQ.Verification.Faults;
 using FlyMQ.Verification.Running;
 using FlyMQ.Verification.Wire;
 
@@ -54,6 +55,9 @@ internal sealed class ClusterUnderTest
 
     public Routes Routes { get; }
 
+    /// <summary>Keys that the nodes get at their next starts, in addition to the usual ones or in their place.</summary>
+    public Dictionary<string, string> Settings { get; } = [];
+
     /// <summary>How often each <see cref="Fault"/> was made.</summary>
     public long[] Faults { get; } = new long[Enum.GetValues<Fault>().Length];
 
@@ -74,6 +78,11 @@ internal sealed class ClusterUnderTest
 
     /// <summary>A node's data folder, as this process sees it.</summary>
     public string DataOf(int node) => Path.Combine(DiskOf(node)?.Seen ?? this[node].DataFolder, "data");
+
+    /// <summary>Null if the nodes have the machine's clock.</summary>
+    public FalseClock? ClockOf(int node) => _options.ClocksCanJump ? new FalseClock(this[node].Folder) : null;
+
+    public IEnumerable<int> OthersThan(int node) => Members.Where(id => id != node);
 
     public int ClusterPortOf(int node) => this[node].Port + 1;
 
@@ -101,7 +110,7 @@ internal sealed class ClusterUnderTest
             await (Network?.AddAsync(node) ?? Task.CompletedTask);
             if (_options.DiskMegabytes > 0)
             {
-                _disks[node] = await SmallDisk.MountAsync(this[node].DataFolder, _options.DiskMegabytes)
+                _disks[node] = await SmallDisk.MountAsync(this[node].DataFolder, _options.DiskMegabytes, canHang: true)
                     ?? throw new NotSupportedException(
                         "this user may not mount a file system in a namespace of its own"
                     );
@@ -137,7 +146,17 @@ internal sealed class ClusterUnderTest
             (settings["cluster.nodes"], settings["cluster.secret"]) = (_lists[this[node]], _secret);
         }
 
-        this[node].Start([.. DiskOf(node)?.Enter ?? [], .. Network?.Enter(node) ?? []], sync, settings);
+        foreach (var (key, value) in Settings)
+        {
+            settings[key] = value;
+        }
+
+        this[node]
+            .Start(
+                [.. DiskOf(node)?.Enter ?? [], .. Network?.Enter(node) ?? [], .. ClockOf(node)?.Enter() ?? []],
+                sync,
+                settings
+            );
     }
 
     public async Task KillAllAsync()
@@ -189,6 +208,7 @@ internal sealed class ClusterUnderTest
     public async ValueTask EndAsync(bool keep)
     {
         _hasEnded = true;
+        await Task.WhenAll(_disks.Values.Select(disk => disk.ThawAsync()));
         foreach (var machine in _machines)
         {
             await machine.DisposeAsync();

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using FlyMQ.Verification.Faults;
 
 namespace FlyMQ.Verification.Clusters;
 
@@ -14,28 +15,43 @@ internal sealed class PrivateNetwork : IAsyncDisposable
     /// <summary>The exit code of a run that this user cannot make.</summary>
     public const int Skipped = 77;
 
+    private const string Needs =
+        "unshare --net --mount sh -c 'ip link add name probe type veth peer name peer "
+        + "&& tc qdisc add dev probe root htb && tc qdisc add dev peer root tbf rate 1mbit burst 8k latency 1s' "
+        + $"&& losetup --find > /dev/null && mkfs.ext4 -V 2> /dev/null && ls {FalseClock.Libraries} > /dev/null";
+
     private static bool _hasArrived;
 
     private readonly Dictionary<int, Process> _keepers = [];
     private readonly List<string> _cuts = [];
+    private readonly HashSet<int> _slowed = [];
 
     private static string OwnNamespace => new FileInfo("/proc/self/ns/net").LinkTarget!;
 
     public static string HostOf(int node) => $"10.0.{node}.2";
 
     /// <summary>Runs this program again in a new namespace. That run ends early when its input is closed.</summary>
-    public static async Task<int> RunInsideAsync(string[] arguments, CancellationToken interrupt)
+    public static async Task<int> RunInsideAsync(string[] arguments, TextWriter output, CancellationToken interrupt)
     {
-        if (await TryRunAsync("unshare --net --mount ip link add name probe type veth peer name peer") is { } refusal)
+        if (await TryRunAsync(Needs) is { } refusal)
         {
-            Console.WriteLine($"Skipped: --cluster needs root and iproute2, for network namespaces. {refusal}");
+            await output.WriteLineAsync(
+                $"Skipped: faults of a cluster need root, loop devices, iproute2, e2fsprogs and libfaketime. {refusal}"
+            );
             return Skipped;
         }
 
         // In a session of its own, because a Ctrl-C of the terminal's would also end the commands that it runs.
         string[] command = ["unshare", "--net", Environment.ProcessPath!, .. arguments, OuterOption, OwnNamespace];
-        using var inner = Process.Start(new ProcessStartInfo("setsid", command) { RedirectStandardInput = true })!;
+        using var inner = Process.Start(
+            new ProcessStartInfo("setsid", command) { RedirectStandardInput = true, RedirectStandardOutput = true }
+        )!;
         using var ending = interrupt.Register(inner.StandardInput.Close);
+        while (await inner.StandardOutput.ReadLineAsync(CancellationToken.None) is { } line)
+        {
+            await output.WriteLineAsync(line);
+        }
+
         await inner.WaitForExitAsync(CancellationToken.None);
         return inner.ExitCode;
     }
@@ -100,10 +116,27 @@ internal sealed class PrivateNetwork : IAsyncDisposable
         return RunAsync($"ip rule add {_cuts[^1]}");
     }
 
+    /// <summary>Limits the packets from one node to another. Those that would wait for over 200 ms are dropped.</summary>
+    public async Task SlowAsync(int from, int to, int bytesPerSecond)
+    {
+        // Packets that no filter chooses pass the root unhindered, so clients keep their speed.
+        await (_slowed.Add(to) ? RunAsync($"tc qdisc add dev node{to} root handle 1: htb") : Task.CompletedTask);
+        await RunAsync(
+            $"tc class add dev node{to} parent 1: classid 1:{from} htb rate 10gbit quantum 65536 "
+                + $"&& tc qdisc add dev node{to} parent 1:{from} tbf rate {bytesPerSecond}bps burst 8k latency 200ms "
+                + $"&& tc filter add dev node{to} parent 1: protocol ip u32 match ip src {HostOf(from)} flowid 1:{from}"
+        );
+    }
+
+    /// <summary>Ends all cuts and limits.</summary>
     public async Task MendAsync()
     {
-        await RunAsync(string.Join(" && ", _cuts.Select(cut => $"ip rule delete {cut}")));
+        var steps = _cuts
+            .Select(cut => $"ip rule delete {cut}")
+            .Concat(_slowed.Select(node => $"tc qdisc delete dev node{node} root"));
+        await RunAsync(string.Join(" && ", steps.DefaultIfEmpty("true")));
         _cuts.Clear();
+        _slowed.Clear();
     }
 
     public async ValueTask DisposeAsync()

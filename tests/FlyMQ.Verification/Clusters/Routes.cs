@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net.Sockets;
 using FlyMQ.Protocol.Messages.Cluster;
+using FlyMQ.Verification.Measuring;
 using FlyMQ.Verification.Model;
 using FlyMQ.Verification.Running;
 using FlyMQ.Verification.Wire;
@@ -25,6 +26,17 @@ internal sealed class Routes(ClusterUnderTest cluster, Topics topics)
 
     /// <summary>The leader of the quorum, by the newest answer.</summary>
     public int Controller => _latest.Values.MaxBy(latest => latest.AskedAt).Answer.ControllerId;
+
+    public PartitionChanges Changes { get; } = new();
+
+    /// <summary>The leader of the highest epoch that any node has told, for a topic that has no ledger.</summary>
+    public Route LeaderOf(string topic, int partition) =>
+        _latest
+            .Values.SelectMany(latest => latest.Answer.Topics.Find(told => told.Name == topic)?.Partitions ?? [])
+            .Where(told => told.PartitionIndex == partition)
+            .Select(RouteOf)
+            .Append(Route.None)
+            .MaxBy(route => (route.Epoch, route.Node));
 
     /// <summary>The nodes of each partition, by the newest answer.</summary>
     public Dictionary<string, int[]> Replicas() =>
@@ -58,6 +70,7 @@ internal sealed class Routes(ClusterUnderTest cluster, Topics topics)
                     var askedAt = Stopwatch.GetTimestamp();
                     var answer = await connection.AskAsync(new MetadataRequest { Topics = null }, Version);
                     Take(node, answer);
+                    Changes.See(node, answer);
                     _latest[node] = (askedAt, answer);
                 }
             }

@@ -14,6 +14,7 @@ internal sealed partial class PartitionLedger
     // The start that DeleteRecords has acknowledged. It holds for every later leader.
     private long _startOfAllReplicas;
     private int _settledLife;
+    private long _expiredUntilMs;
 
     public Route Route
     {
@@ -70,6 +71,17 @@ internal sealed partial class PartitionLedger
         lock (_gate)
         {
             return ([.. Enumerable.Range(0, _history.Count).Select(i => _history[i])], _next);
+        }
+    }
+
+    /// <summary>A node's clock is weeks ahead. If it is the leader, all records have expired for it.</summary>
+    public void SeeClockAhead(int node)
+    {
+        lock (_gate)
+        {
+            // Also those of the next second, for this is called only now and then.
+            var untilMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() + 1000;
+            _expiredUntilMs = _route.Node == node ? untilMs : _expiredUntilMs;
         }
     }
 

@@ -357,7 +357,7 @@ internal sealed partial class PartitionLedger(TopicModel topic, int index, LoadC
     private void JudgeRetention(long start)
     {
         var profile = Topic.Profile;
-        var youngestMs = profile.RetentionMs < 0 ? long.MinValue : DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - profile.RetentionMs;
+        var youngestMs = profile.RetentionMs < 0 ? long.MinValue : Math.Max(_expiredUntilMs, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - profile.RetentionMs);
         var last = _history.Count == 0 ? -1 : _history.IndexOf(start - 1);
         var left = _lanes.Values.Sum(l => l.UnreadBytes);
         for (var i = last + 1; i < _history.Count; i++)

@@ -57,4 +57,6 @@ internal enum Wrong
     Hanging,
     /// <summary>A step of an operator that does not have its effect.</summary>
     Step,
+    /// <summary>A fencing, a demotion or an election in a cluster that had no fault.</summary>
+    Unsteady,
 }

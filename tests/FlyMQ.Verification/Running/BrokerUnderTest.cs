@@ -50,6 +50,23 @@ internal sealed partial class BrokerUnderTest : IAsyncDisposable
 
     public bool HasEnded => _process is not { HasExited: false };
 
+    /// <summary>No thread runs. After <see cref="Pause"/> each one first ends the write that it is in.</summary>
+    public bool IsStill
+    {
+        get
+        {
+            try
+            {
+                return HasEnded || Directory.GetDirectories($"/proc/{_process!.Id}/task").All(thread => File.ReadAllText($"{thread}/stat").Contains(") T ", StringComparison.Ordinal));
+            }
+            catch (IOException)
+            {
+                // A thread has just ended.
+                return false;
+            }
+        }
+    }
+
     /// <summary>Waits until the broker serves.</summary>
     /// <returns>Its life.</returns>
     public Task<int> UpAsync(CancellationToken cancel)
@@ -73,7 +90,7 @@ internal sealed partial class BrokerUnderTest : IAsyncDisposable
             ["data_dir"] = Path.Combine(DataFolder, "data"),
             ["listeners"] = Invariant($"clients={Host}:{Port}"),
             ["metadata.listen"] = Invariant($"{Host}:{Port + 1}"),
-            ["health.listen"] = Invariant($"127.0.0.1:{HealthPort}"),
+            ["health.listen"] = Invariant($"{Host}:{HealthPort}"),
             ["observability.metrics.listen"] = Invariant($"127.0.0.1:{Port + 3}"),
             ["admin.listen"] = Invariant($"127.0.0.1:{AdminPort}"),
             ["storage.sync"] = sync,

@@ -1,6 +1,7 @@
 using FlyMQ.Protocol;
 using FlyMQ.Verification.Actors;
 using FlyMQ.Verification.Clusters;
+using FlyMQ.Verification.Measuring;
 using FlyMQ.Verification.Model;
 using FlyMQ.Verification.Transactions;
 using FlyMQ.Verification.Wire;
@@ -36,6 +37,7 @@ internal sealed class Load : IAsyncDisposable
     public Topics Topics { get; }
     public Tally Tally { get; } = new();
     public Findings Findings { get; }
+    public PauseTable Pauses { get; } = new();
     public LoadContext Context { get; }
 
     /// <summary>Data and log of the broker; deleted at the end unless something is wrong in them.</summary>

@@ -31,6 +31,12 @@ internal sealed record LoadOptions
     public bool HasPrivateNetwork { get; init; }
     /// <summary>The faults of a cluster in their order, however long they take. Null for all kinds, until the time is over.</summary>
     public IReadOnlyList<Fault>? Faults { get; init; }
+    /// <summary>The kinds of fault that a cluster gets in any order until the time is over. Null for all.</summary>
+    public IReadOnlyList<Fault>? Kinds { get; init; }
+    /// <summary>The nodes of a cluster run with libfaketime.</summary>
+    public bool ClocksCanJump { get; init; }
+    /// <summary>A producer of its own measures how long each fault stops acks=all.</summary>
+    public bool MeasuresPauses { get; init; }
     /// <summary>What is done to a cluster in place of faults.</summary>
     public Func<Load, ClusterChaos, Task>? Steps { get; init; }
     /// <summary>The cluster begins as a single node.</summary>

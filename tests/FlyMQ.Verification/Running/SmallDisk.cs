@@ -12,8 +12,18 @@ internal sealed class SmallDisk
     // "cat" ends with this process, whose pipe it reads.
     private const string Mount = "mount -t tmpfs -o size=\"$1\" flymq-verify \"$0\" && echo mounted && exec cat";
 
+    // Only a file system on a block device can be frozen. The keeper freezes what it has mounted itself, and thaws it when its input ends.
+    private const string MountImage = """
+        trap '' PIPE
+        mount -t tmpfs flymq-verify "$0" && truncate -s "$1" "$0/image" && mkfs.ext4 -q -b 4096 -i 8192 -m 0 -J size=4 "$0/image" \
+            && mount -o loop "$0/image" "$0" && mount -t tmpfs flymq-verify /dev/shm && echo mounted || exit
+        while read -r order; do fsfreeze "$order" "$0"; echo $?; done
+        fsfreeze --unfreeze "$0" 2> /dev/null
+        """;
+
     private readonly Process _keeper;
     private readonly string _folder;
+    private bool _isFrozen;
 
     private SmallDisk(Process keeper, string folder)
     {
@@ -30,12 +40,13 @@ internal sealed class SmallDisk
     private string Ballast => Path.Combine(Seen, "ballast");
 
     /// <summary>Null where this user may not mount.</summary>
-    public static async Task<SmallDisk?> MountAsync(string folder, int megabytes)
+    /// <param name="canHang">It is ext4 on a loop device. Its namespace has a /dev/shm of its own, where libfaketime leaves files.</param>
+    public static async Task<SmallDisk?> MountAsync(string folder, int megabytes, bool canHang = false)
     {
         Directory.CreateDirectory(folder);
         // In a session of its own, for a Ctrl-C of the terminal's would end it before the broker.
         var start = new ProcessStartInfo("setsid") { RedirectStandardInput = true, RedirectStandardOutput = true };
-        string[] arguments = ["unshare", "-m", "sh", "-c", Mount, folder, $"{megabytes}m"];
+        string[] arguments = ["unshare", "-m", "sh", "-c", canHang ? MountImage : Mount, folder, $"{megabytes}m"];
         arguments.ToList().ForEach(start.ArgumentList.Add);
         var keeper = Process.Start(start)!;
         return await keeper.StandardOutput.ReadLineAsync() == "mounted" ? new SmallDisk(keeper, folder) : null;
@@ -60,6 +71,22 @@ internal sealed class SmallDisk
     }
 
     public void MakeRoom() => File.Delete(Ballast);
+
+    /// <summary>Every write waits until the disk is thawed. A process that waits so cannot be killed.</summary>
+    public Task FreezeAsync() => SetFrozenAsync(true);
+
+    public Task ThawAsync() => SetFrozenAsync(false);
+
+    private async Task SetFrozenAsync(bool isFrozen)
+    {
+        if (_isFrozen == isFrozen)
+        {
+            return;
+        }
+
+        await _keeper.StandardInput.WriteLineAsync(isFrozen ? "--freeze" : "--unfreeze");
+        _isFrozen = await _keeper.StandardOutput.ReadLineAsync() == "0" ? isFrozen : throw new IOException($"fsfreeze failed on {_folder}");
+    }
 
     /// <summary>Unmounts it.</summary>
     /// <param name="keep">Whether its files are copied to the folder that it was mounted on.</param>

@@ -33,6 +33,7 @@ internal static class Soak
 
         await output.WriteLineAsync(Progress(load, clock.Elapsed));
         await output.WriteLineAsync(Table(load));
+        await output.WriteAsync(load.Pauses.ToString());
         if (load.Findings.Count == 0)
         {
             return 0;

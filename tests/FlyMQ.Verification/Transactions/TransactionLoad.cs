@@ -55,7 +55,11 @@ internal sealed class TransactionLoad(Load load, Random random, CancellationToke
                     NumPartitions = TransactionLedger.Partitions,
                     ReplicationFactor = -1,
                     // Some transactions begin in one segment and end in the next.
-                    Configs = [new() { Name = "segment.ms", Value = "5000" }],
+                    Configs =
+                    [
+                        new() { Name = "segment.ms", Value = "5000" },
+                        new() { Name = "retention.ms", Value = "-1" },
+                    ],
                 },
             ],
         };
