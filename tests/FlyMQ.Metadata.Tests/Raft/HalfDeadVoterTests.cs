@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using FlyMQ.Metadata.Nodes;
 using static FlyMQ.Metadata.Tests.Raft.MemoryNetwork;
 using static FlyMQ.Metadata.Tests.Raft.TestCluster;
@@ -40,6 +41,28 @@ public sealed class HalfDeadVoterTests : IAsyncDisposable
         _cluster.FilesOf(leader).Hold(false);
         _cluster.FilesOf(leader).FlushTime = default;
         Assert.Equal(["first", "later"], await _cluster.AgreedKeysAsync());
+    }
+
+    // The first round of a term waits for both followers, because each rejects its request.
+    [Fact]
+    public async Task A_new_leader_does_not_wait_for_the_disk_of_the_old_one()
+    {
+        var (leader, a, _) = await FormAsync();
+        var asked = new ConcurrentQueue<int>();
+        _cluster.Network.Rule = m =>
+        {
+            if (m.Api == NodeApi.AppendEntries && m.From != leader)
+            {
+                asked.Enqueue(m.To);
+            }
+
+            return Fate.Deliver;
+        };
+        _cluster.FilesOf(leader).Hold();
+
+        await _cluster.SetAsync(a, "first");
+
+        Assert.InRange(asked.Count(to => to == leader), 1, 20 + asked.Count(to => to != leader));
     }
 
     [Fact]

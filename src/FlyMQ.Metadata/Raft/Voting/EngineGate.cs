@@ -1,12 +1,12 @@
 namespace FlyMQ.Metadata.Raft.Voting;
 
 /// <summary>
-/// The engine holds one lock across its flushes. This refuses requests while an earlier one is stuck there, so that
-/// their senders need not wait, and they do not pile up. Safe to call from any thread.
+/// The engine holds one lock across its flushes. This tells when a request is stuck there. Later ones are refused
+/// then, so that their senders need not wait, and they do not pile up. Safe to call from any thread.
 /// </summary>
 internal sealed class EngineGate(VoterParts parts)
 {
-    /// <summary>Also tells a leader that its follower lives, and has the earlier request.</summary>
+    /// <summary>Also tells a leader that its follower lives.</summary>
     public const string Refusal = "it waits for its disk";
 
     private readonly Lock _lock = new();
@@ -25,14 +25,8 @@ internal sealed class EngineGate(VoterParts parts)
         }
     }
 
-    /// <exception cref="QuorumRefusedException">An earlier request is stuck.</exception>
     public async ValueTask<RaftAnswer> PassAsync(Func<ValueTask<RaftAnswer>> handle)
     {
-        if (IsStuck)
-        {
-            throw new QuorumRefusedException(Refusal);
-        }
-
         lock (_lock)
         {
             _movedAt = _requests++ == 0 ? parts.Time.GetTimestamp() : _movedAt;

@@ -228,6 +228,7 @@ internal sealed class RaftEngine : RaftCluster<RaftPeer>, ILeadership
             Watch.NoteLeader(leader.NodeId);
         }
 
+        RequireDisk();
         return Watch.Gate.PassAsync(handle);
     }
 

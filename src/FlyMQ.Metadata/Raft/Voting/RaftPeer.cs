@@ -24,7 +24,7 @@ internal sealed class RaftPeer(VoterParts parts, RaftEngine engine, int nodeId) 
     private readonly TimeSpan _timeout = TimeSpan.FromMilliseconds(parts.Options.RequestTimeoutMs);
     private IRaftClusterMember.ReplicationState _replication;
     private bool _isLost;
-    private volatile Appends _appends = new(SentAt: null, default);
+    private volatile Appends _appends = new(Term: 0, SentAt: null, default);
 
     event Action<ClusterMemberStatusChangedEventArgs> IClusterMember.MemberStatusChanged
     {
@@ -44,7 +44,7 @@ internal sealed class RaftPeer(VoterParts parts, RaftEngine engine, int nodeId) 
     {
         get
         {
-            var (sentAt, last) = _appends;
+            var (_, sentAt, last) = _appends;
             var open = sentAt is { } at ? parts.Time.GetElapsedTime(at) : TimeSpan.Zero;
             return last with
             {
@@ -53,6 +53,9 @@ internal sealed class RaftPeer(VoterParts parts, RaftEngine engine, int nodeId) 
             };
         }
     }
+
+    private bool IsQuickAndIdle =>
+        engine.Watch.Reachability.CanCall(nodeId) && _appends is (_, null, var last) && last.FlushTime < _timeout;
 
     bool IClusterMember.IsLeader => engine.Leader == this;
 
@@ -182,8 +185,8 @@ internal sealed class RaftPeer(VoterParts parts, RaftEngine engine, int nodeId) 
 
     private async Task<RaftAnswer> AppendAsync(AppendRequest request, CancellationToken token)
     {
-        var (sentAt, pace) = (parts.Time.GetTimestamp(), _appends.Last);
-        _appends = new(sentAt, pace);
+        var (sentAt, pace) = (parts.Time.GetTimestamp(), _appends.Term == request.Term ? _appends.Last : default);
+        _appends = new(request.Term, sentAt, pace);
         pace = pace with { IsAnswering = false };
         try
         {
@@ -192,43 +195,56 @@ internal sealed class RaftPeer(VoterParts parts, RaftEngine engine, int nodeId) 
             pace = new FollowerPace(IsAnswering: true, flushTime, answer.CannotCallLeader);
             return answer;
         }
+        catch (MemberUnavailableException error) when (IsForDisk(error.InnerException))
+        {
+            pace = pace with { FlushTime = TimeSpan.MaxValue };
+            throw;
+        }
         finally
         {
-            _appends = new(SentAt: null, pace);
+            _appends = new(request.Term, SentAt: null, pace);
         }
     }
 
     // A follower flushes before it answers, and a leader whose followers both fail steps down. Slow disks could not
-    // elect the next. So after a timeout, the leader asks again for as long as the follower waits for its disk.
+    // elect the next. So the leader asks again while the follower waits for its disk, unless the other one is quick:
+    // a round in which that one has rejected entries ends only with this one's answer.
     private async Task<RaftAnswer> AwaitFlushAsync(AppendRequest request, long sentAt, CancellationToken token)
     {
-        try
+        if (engine.Watch.Reachability.Avoids(nodeId))
         {
-            return await SendAsync(request, (2 * _timeout) + TimeOf(request.Bytes), token).ConfigureAwait(false);
-        }
-        catch (IOException) when (parts.Time.GetElapsedTime(sentAt) >= _timeout)
-        {
-            var last = request.Entries is [.., var entry]
-                ? new LogPosition(request.Previous.Index + request.Entries.Count, entry.Term)
-                : request.Previous;
-            request = request with { Previous = last, Entries = [] };
+            throw new IOException("it cannot be called");
         }
 
-        while (true)
+        for (var isFirst = true; ; isFirst = false)
         {
             try
             {
-                return await SendAsync(request, 2 * _timeout, token).ConfigureAwait(false);
+                return await SendAsync(request, (2 * _timeout) + TimeOf(request.Bytes), token).ConfigureAwait(false);
             }
-            catch (QuorumRefusedException refusal)
-                when (refusal.Message == EngineGate.Refusal
-                    && parts.Time.GetElapsedTime(sentAt) < parts.Options.LongestFlush
-                )
+            catch (IOException error) when (IsForDisk(error) && IsNeeded())
             {
                 await Task.Delay(_timeout / 8, parts.Time, token).ConfigureAwait(false);
             }
+            catch (IOException) when (isFirst && parts.Time.GetElapsedTime(sentAt) >= _timeout && IsNeeded())
+            {
+                // The follower may have the entries. A heartbeat behind them finds out.
+                request = request.Entries is [.., var last]
+                    ? request with
+                    {
+                        Previous = new LogPosition(request.Previous.Index + request.Entries.Count, last.Term),
+                        Entries = [],
+                    }
+                    : request;
+            }
         }
+
+        bool IsNeeded() =>
+            parts.Time.GetElapsedTime(sentAt) < parts.Options.LongestFlush
+            && !engine.Peers.Values.Any(other => other != this && other.IsQuickAndIdle);
     }
+
+    private static bool IsForDisk(Exception? error) => error is QuorumRefusedException { Message: EngineGate.Refusal };
 
     private Task<RaftAnswer> SendAsync(AppendRequest request, TimeSpan timeout, CancellationToken token) =>
         _client.AskAsync<AppendRequest, RaftAnswer>(NodeApi.AppendEntries, request, timeout, token);
@@ -267,5 +283,5 @@ internal sealed class RaftPeer(VoterParts parts, RaftEngine engine, int nodeId) 
     }
 
     /// <param name="SentAt">When the append that is not answered yet was sent.</param>
-    private sealed record Appends(long? SentAt, FollowerPace Last);
+    private sealed record Appends(long Term, long? SentAt, FollowerPace Last);
 }

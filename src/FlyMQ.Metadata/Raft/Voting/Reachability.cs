@@ -16,7 +16,10 @@ internal sealed class Reachability(VoterParts parts)
     /// <summary>This node cannot call the one, and can call the third voter. It is better off with that one.</summary>
     public bool Avoids(int node) =>
         _calls.GetValueOrDefault(node).Failures >= FailuresOfLoss
-        && _calls.Any(third => third.Key != node && third.Value is (0, true));
+        && parts.Options.OtherVoters.Any(third => third != node && CanCall(third));
+
+    /// <summary>The node has answered the last call, as a voter.</summary>
+    public bool CanCall(int node) => _calls.GetValueOrDefault(node).IsVoter;
 
     /// <summary>Completes when the node ends.</summary>
     public Task RunAsync() => Task.WhenAll(parts.Options.OtherVoters.Select(CallAsync));

@@ -22,7 +22,7 @@ internal sealed class Resignation(RaftOptions options)
         var canElect = first.IsAnswering && second.IsAnswering;
         var slower = first.FlushTime > second.FlushTime ? first.FlushTime : second.FlushTime;
         _uncalledTicks = canElect && first.CannotCallLeader && second.CannotCallLeader ? _uncalledTicks + 1 : 0;
-        return stall >= options.LongestFlush || (canElect && stall >= _longStall && stall >= SlowerBy * slower)
+        return stall >= options.LongestFlush || (canElect && stall >= _longStall && stall / SlowerBy >= slower)
                 ? $"its disk has not finished a write for {stall.TotalMilliseconds:0} ms"
             : _uncalledTicks >= UncalledTicks ? "neither of the other voters can call it"
             : canElect && isAsked ? "it cannot do a controller's work"
