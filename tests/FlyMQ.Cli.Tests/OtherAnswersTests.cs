@@ -36,6 +36,28 @@ public sealed class OtherAnswersTests
         Assert.Equal(code, run.Code);
     }
 
+    [Theory]
+    [InlineData(1, 0, "Offline 2")]
+    [InlineData(1, 3, "Offline 2, and 3 more with a leader that does not answer")]
+    [InlineData(
+        null,
+        3,
+        "Offline not known without a controller (last 2, and 3 more with a leader that does not answer)"
+    )]
+    [InlineData(null, null, "Offline not known without a controller (last 2)")]
+    public async Task The_status_says_what_is_known_of_offline_partitions(int? controller, int? leaderDown, string row)
+    {
+        var cluster = new ClusterInfo("id", "unhealthy", 1, controller, 1, 10, 0, 2, [], [])
+        {
+            PartitionsWithLeaderDown = leaderDown,
+        };
+        var (run, _) = await PlayAsync(
+            "cluster status",
+            (200, JsonSerializer.Serialize(cluster, AdminJson.Default.ClusterInfo))
+        );
+        Assert.Contains(row, run.Rows);
+    }
+
     [Fact]
     public async Task A_list_has_all_pages_and_names_the_nodes_that_it_lacks()
     {

@@ -102,10 +102,11 @@ internal static class ClusterRoutes
     {
         var (image, metadata) = (call.Image, call.Parts.Metadata);
         var partitions = image.Topics.Values.SelectMany(t => t.Partitions).ToList();
-        var (offline, behind) = (partitions.Count(p => !p.HasLeader), partitions.Count(p => p.IsUnderReplicated));
         var nodes = call
             .Cluster.Nodes.Select(id => Describe(call, id, statuses.GetValueOrDefault(id), partitions))
             .ToList();
+        var faults = PartitionFaults.Of(partitions, [.. nodes.Select(n => n.Id).Except(statuses.Keys)]);
+        var (offline, controller) = (faults.Offline, metadata.LeaderId);
         List<HealthProblem> problems =
         [
             .. nodes
@@ -121,14 +122,24 @@ internal static class ClusterRoutes
             );
         }
 
-        if (metadata.LeaderId is null)
+        // With a controller these partitions get other leaders within seconds, or count as offline.
+        if (controller is null && faults.LeaderDown > 0)
+        {
+            var message =
+                $"{faults.LeaderDown} of {partitions.Count} partitions have a leader that does not answer. "
+                + "This node knows of no other.";
+            problems.Insert(0, new HealthProblem(null, "leaders_down", message, Severe: true));
+        }
+
+        if (controller is null)
         {
             problems.Insert(
                 0,
                 new HealthProblem(
                     null,
                     "no_leader",
-                    "The metadata quorum has no leader, so nothing can be changed.",
+                    "The metadata quorum has no leader, so nothing can be changed. "
+                        + "Leaders and replicas in sync are shown as this node last knew them.",
                     Severe: true
                 )
             );
@@ -146,16 +157,20 @@ internal static class ClusterRoutes
             image.ClusterIdText,
             status,
             call.Cluster.NodeId,
-            metadata.LeaderId,
+            controller,
             image.Topics.Count,
             partitions.Count,
-            behind,
+            faults.UnderReplicated,
             offline,
             nodes,
             problems,
             MetadataVersions.Of(image),
             MetadataVersions.Latest
-        );
+        )
+        {
+            PartitionsWithLeaderDown = faults.LeaderDown,
+            PartitionsWithReplicaDown = faults.ReplicaDown,
+        };
     }
 
     private static NodeInfo Describe(AdminCall call, int id, NodeStatus? status, List<PartitionImage> partitions)

@@ -77,13 +77,14 @@ internal static class TopicRoutes
         );
         var page = call.PageOf(visible, t => t.Name);
         var (reports, missing) = await ReportsAsync(call, page.Items.Select(t => t.Name));
-        return page.Map(t => InfoOf(call, t, reports[t.Name]), missing);
+        return page.Map(t => InfoOf(call, t, reports[t.Name], missing), missing);
     }
 
     internal static async Task<TopicInfo> GetAsync(AdminCall call)
     {
         var topic = await call.TopicAsync();
-        return InfoOf(call, topic, (await ReportsAsync(call, [topic.Name])).Reports[topic.Name]);
+        var (reports, missing) = await ReportsAsync(call, [topic.Name]);
+        return InfoOf(call, topic, reports[topic.Name], missing);
     }
 
     internal static async Task<Page<PartitionInfo>> ListPartitionsAsync(AdminCall call)
@@ -263,8 +264,14 @@ internal static class TopicRoutes
                 .Partitions.Select(p => (p.PartitionIndex, p.ErrorCode, p.LowWatermark));
         });
 
-    private static TopicInfo InfoOf(AdminCall call, TopicImage topic, IEnumerable<TopicReport> reports)
+    private static TopicInfo InfoOf(
+        AdminCall call,
+        TopicImage topic,
+        IEnumerable<TopicReport> reports,
+        List<int> missing
+    )
     {
+        var faults = PartitionFaults.Of(topic.Partitions, missing);
         var led = ByPartition(reports).Values;
         var isWhole = led.Count >= topic.Partitions.Length;
         return new TopicInfo(
@@ -273,12 +280,16 @@ internal static class TopicRoutes
             topic.IsInternal,
             topic.Partitions.Length,
             topic.Partitions[0].ReplicationFactor,
-            topic.Partitions.Count(p => p.IsUnderReplicated),
-            topic.Partitions.Count(p => !p.HasLeader),
+            faults.UnderReplicated,
+            faults.Offline,
             isWhole ? led.Sum(p => p.Records) : null,
             isWhole ? led.Sum(p => p.Bytes) : null,
             reports.Aggregate((long?)0, (sum, r) => sum + r.RecordsIn),
             AdminCall.OperationNames(call.May(AclOperation.Describe, Resource.Topic(topic.Name)))
-        );
+        )
+        {
+            PartitionsWithLeaderDown = faults.LeaderDown,
+            PartitionsWithReplicaDown = faults.ReplicaDown,
+        };
     }
 }

@@ -98,14 +98,35 @@ internal static class ClusterCommands
                             ("metadata.version", VersionOf(cluster)),
                             ("Topics", cluster.Topics),
                             ("Partitions", cluster.Partitions),
-                            ("Under-replicated", Cell.Faults(cluster.UnderReplicatedPartitions, Tone.Warning)),
-                            ("Offline", Cell.Faults(cluster.OfflinePartitions, Tone.Bad))
+                            ("Under-replicated", UnderReplicatedOf(cluster)),
+                            ("Offline", OfflineOf(cluster))
                         )
                         .Table(nodes)
                         .TableIfAny(ProblemGrid(cluster.Problems))
                 )
             );
         });
+
+    private static Cell UnderReplicatedOf(ClusterInfo cluster) =>
+        FaultsOf(
+            cluster,
+            cluster.UnderReplicatedPartitions,
+            cluster.PartitionsWithReplicaDown,
+            "replica",
+            Tone.Warning
+        );
+
+    private static Cell OfflineOf(ClusterInfo cluster) =>
+        FaultsOf(cluster, cluster.OfflinePartitions, cluster.PartitionsWithLeaderDown, "leader", Tone.Bad);
+
+    // Only a controller keeps the counts true.
+    private static Cell FaultsOf(ClusterInfo cluster, int counted, int? down, string role, Tone tone)
+    {
+        var more = down > 0 ? $", and {down} more with a {role} that does not answer" : "";
+        return cluster.Controller is null ? ((Cell)$"not known without a controller (last {counted}{more})").In(tone)
+            : down > 0 ? ((Cell)$"{counted}{more}").In(tone)
+            : Cell.Faults(counted, tone);
+    }
 
     private static Cell VersionOf(ClusterInfo cluster) =>
         cluster.MetadataVersion < cluster.LatestMetadataVersion

@@ -284,8 +284,10 @@ internal static class TopicCommands
             ("replicas", t => t.ReplicationFactor),
             ("records", t => t.Records),
             ("size", t => Cell.Bytes(t.Bytes)),
-            ("under_replicated", t => Cell.Faults(t.UnderReplicatedPartitions, Tone.Warning)),
-            ("offline", t => Cell.Faults(t.OfflinePartitions, Tone.Bad))
+            ("under_replicated", t =>
+                Cell.Faults(t.UnderReplicatedPartitions, t.PartitionsWithReplicaDown, Tone.Warning)
+            ),
+            ("offline", t => Cell.Faults(t.OfflinePartitions, t.PartitionsWithLeaderDown, Tone.Bad))
         );
 
     private static Grid PartitionGrid(IEnumerable<PartitionInfo> partitions) =>

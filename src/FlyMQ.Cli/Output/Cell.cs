@@ -46,6 +46,16 @@ internal readonly record struct Cell(string Text, string Exact, bool IsNumber = 
     /// <summary>A number of things that are wrong.</summary>
     public static Cell Faults(long count, Tone tone) => ((Cell)count).In(count > 0 ? tone : Tone.Plain);
 
+    /// <summary>A number of things that are wrong, and up to <paramref name="perhaps"/> more. CSV has the first.</summary>
+    public static Cell Faults(long count, long? perhaps, Tone tone) =>
+        perhaps > 0
+            ? (Cell)count with
+            {
+                Text = Invariant($"{count} to {count + perhaps}"),
+                Tone = tone,
+            }
+            : Faults(count, tone);
+
     public Cell In(Tone tone) => this with { Tone = tone };
 
     private static Cell Number<T>(T? value, Func<T, string> text)

@@ -19,6 +19,8 @@ public sealed record Me(
 /// <param name="Status"><c>healthy</c>, <c>degraded</c> or <c>unhealthy</c>.</param>
 /// <param name="NodeId">The node that answered.</param>
 /// <param name="Controller">The leader of the metadata quorum; null while there is none.</param>
+/// <param name="UnderReplicatedPartitions">By the metadata, which stands still while there is no controller.</param>
+/// <param name="OfflinePartitions">By the metadata, which stands still while there is no controller.</param>
 /// <param name="Problems">The reasons of the status, of all nodes.</param>
 /// <param name="MetadataVersion">The finalised <c>metadata.version</c>.</param>
 /// <param name="LatestMetadataVersion">The highest that the answering node reads.</param>
@@ -35,7 +37,14 @@ public sealed record ClusterInfo(
     IReadOnlyList<HealthProblem> Problems,
     int? MetadataVersion = null,
     int? LatestMetadataVersion = null
-);
+)
+{
+    /// <summary>Those that do not count as offline, though their leader did not answer.</summary>
+    public int? PartitionsWithLeaderDown { get; init; }
+
+    /// <summary>Those that do not count as under-replicated, though a replica did not answer.</summary>
+    public int? PartitionsWithReplicaDown { get; init; }
+}
 
 /// <summary>One node. The fields from <paramref name="Version"/> on are null if it did not answer.</summary>
 /// <param name="Address">Where Kafka clients reach it; null if it has never registered.</param>

@@ -18,7 +18,14 @@ public sealed record TopicInfo(
     long? Bytes,
     long? RecordsIn,
     IReadOnlyList<string> Operations
-);
+)
+{
+    /// <summary>Those that do not count as offline, though their leader did not answer.</summary>
+    public int? PartitionsWithLeaderDown { get; init; }
+
+    /// <summary>Those that do not count as under-replicated, though a replica did not answer.</summary>
+    public int? PartitionsWithReplicaDown { get; init; }
+}
 
 /// <summary>The offsets and the size are null if the leader did not answer.</summary>
 /// <param name="Leader">Null for an offline partition.</param>

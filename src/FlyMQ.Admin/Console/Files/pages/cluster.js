@@ -69,7 +69,17 @@ function nodesTab(page, actions) {
 }
 
 function figures(cluster) {
-  const trouble = (number, tone) => h('span', { class: number > 0 && `toned ${tone}` }, count(number));
+  // Only a controller keeps the counts true.
+  const trouble = (label, tone, meaning, counted, down, role) => {
+    const isKnown = cluster.controller !== null;
+    const figure = !isKnown ? 'Not known' : down > 0 ? `${count(counted)} to ${count(counted + down)}` : count(counted);
+    const silent = down > 0 && `${count(down)} with a ${role} that does not answer`;
+    return stat(
+      label,
+      h('span', { class: (!isKnown || counted + down > 0) && `toned ${tone}` }, figure),
+      isKnown ? silent || meaning : [`last ${count(counted)}`, silent && `, and ${silent}`],
+    );
+  };
   const up = cluster.nodes.filter((node) => node.state === 'up').length;
   return [
     stat('Nodes up', [up, h('small', `of ${cluster.nodes.length}`)], healthBadge(cluster.status)),
@@ -79,8 +89,22 @@ function figures(cluster) {
       'leads the metadata quorum',
     ),
     stat('Partitions', count(cluster.partitions), 'internal ones included'),
-    stat('Under-replicated', trouble(cluster.under_replicated_partitions, 'warn'), 'partitions that lack a replica'),
-    stat('Offline', trouble(cluster.offline_partitions, 'bad'), 'partitions without a leader'),
+    trouble(
+      'Under-replicated',
+      'warn',
+      'partitions that lack a replica',
+      cluster.under_replicated_partitions,
+      cluster.partitions_with_replica_down,
+      'replica',
+    ),
+    trouble(
+      'Offline',
+      'bad',
+      'partitions without a leader',
+      cluster.offline_partitions,
+      cluster.partitions_with_leader_down,
+      'leader',
+    ),
   ];
 }
 

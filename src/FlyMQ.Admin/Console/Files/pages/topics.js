@@ -38,8 +38,12 @@ export default function topics(page) {
 
 export function topicStatus(topic) {
   if (topic.offline_partitions) return status('bad', `${count(topic.offline_partitions)} offline`);
+  if (topic.partitions_with_leader_down)
+    return status('bad', `${count(topic.partitions_with_leader_down)} with leader down`);
   if (topic.under_replicated_partitions)
     return status('warn', `${count(topic.under_replicated_partitions)} under-replicated`);
+  if (topic.partitions_with_replica_down)
+    return status('warn', `${count(topic.partitions_with_replica_down)} with a replica down`);
   return status('good', topic.replication_factor > 1 ? 'In sync' : 'Online');
 }
 
