@@ -78,8 +78,8 @@ public sealed class ApiVersionsTests(TestBroker broker) : IClassFixture<TestBrok
     {
         await using var client = await broker.ConnectAsync();
         var response = await client.AskAsync(new ApiVersionsRequest { ClientSoftwareName = "a", ClientSoftwareVersion = "1" });
-        Assert.Equal([("metadata.version", 34, 34), ("transaction.version", 2, 2)], response.FinalizedFeatures.Select(f => (f.Name, (int)f.MinVersionLevel, (int)f.MaxVersionLevel)));
-        Assert.Equal([("metadata.version", 33, 34), ("transaction.version", 2, 2)], response.SupportedFeatures.Select(f => (f.Name, (int)f.MinVersion, (int)f.MaxVersion)));
+        Assert.Equal([("metadata.version", 35, 35), ("transaction.version", 2, 2)], response.FinalizedFeatures.Select(f => (f.Name, (int)f.MinVersionLevel, (int)f.MaxVersionLevel)));
+        Assert.Equal([("metadata.version", 33, 35), ("transaction.version", 2, 2)], response.SupportedFeatures.Select(f => (f.Name, (int)f.MinVersion, (int)f.MaxVersion)));
     }
 
     [Theory]

@@ -10,6 +10,34 @@ public sealed class GrowthTests
     /// <summary>The last commit with metadata.version 33: one node or three, and replicas that stay where they are.</summary>
     private const string Earlier = "c3efbf23e632c810305fb54f9ca002f09509870e";
 
+    /// <summary>The last release, which has metadata.version 34.</summary>
+    private const string Release = "6035b765236a8e725b5c1839aed83ebb27e13b5a";
+
+    private const string RaisedFromEarlier = "raised from 33 to 35";
+
+    [Fact]
+    [Trait("long", "growth")]
+    public async Task A_cluster_of_the_last_release_is_upgraded_node_by_node_and_survives_deaths_before_and_after_finalize()
+    {
+        var release = await EarlierBuild.OfAsync(Release);
+        await UnderLoadAsync(release, beginsAlone: false, async user =>
+        {
+            await RollAsync(user, node: 1, BrokerBinary.Path);
+            await user.RunAsync(1, "finalize --yes", "Node 2 reads at most 34", code: 2);
+            await KillEachAsync(user);
+            await RollAsync(user, node: 2, BrokerBinary.Path);
+            await KillEachAsync(user);
+            await RollAsync(user, node: 3, BrokerBinary.Path);
+            await KillEachAsync(user);
+
+            // Until the upgrade is final, the release reads all that this commit has written, also after those deaths.
+            await RollAsync(user, node: 1, release);
+            await RollAsync(user, node: 1, BrokerBinary.Path);
+            await user.RunAsync(1, "finalize --yes", "raised from 34 to 35");
+            await KillEachAsync(user);
+        });
+    }
+
     /// <summary>
     /// It takes two clusters. The earlier commit cannot grow, and a single node's topics get copies only after the
     /// upgrade is final. So no cluster that began as one node can be upgraded from it without a pause.
@@ -38,7 +66,7 @@ public sealed class GrowthTests
         user.StartNew(2, 3);
         await user.RestartAsync(1, BrokerBinary.Path, mayPause: true);
         await user.SettleAsync();
-        await user.RunAsync(2, "finalize --yes", "raised from 33 to 34");
+        await user.RunAsync(2, "finalize --yes", RaisedFromEarlier);
         await user.RunAsync(2, "can-stop 1", "last_copy", code: 1);
         await user.Load.WithSteadyTopicsAsync(() =>
             user.RunAsync(3, "balance --replicas 3 --yes", "All moves are complete")
@@ -83,6 +111,11 @@ public sealed class GrowthTests
     {
         var moves = await user.AskAsync(4, "moves");
         user.Chaos.Require((long)moves["copied_bytes"]! < (long)moves["bytes"]!, "moves under way", $"{moves}");
+        await KillAndStartAsync(user, node);
+    }
+
+    private static async Task KillAndStartAsync(Operator user, int node)
+    {
         user.Cluster.Note($"kill of node {node}");
         await user.Chaos.KillAsync(node);
         await user.Chaos.FailoverAsync(node);
@@ -138,7 +171,17 @@ public sealed class GrowthTests
         await RollAsync(user, node: 2, earlier);
         await RollAsync(user, node: 3, BrokerBinary.Path);
         await RollAsync(user, node: 2, BrokerBinary.Path);
-        await user.RunAsync(1, "finalize --yes", "raised from 33 to 34");
+        await user.RunAsync(1, "finalize --yes", RaisedFromEarlier);
+    }
+
+    // One of them is the controller. So nodes of each build get to lead the quorum and partitions, and to catch up.
+    private static async Task KillEachAsync(Operator user)
+    {
+        foreach (var node in user.Cluster.Members.ToList())
+        {
+            await KillAndStartAsync(user, node);
+            await user.SettleAsync();
+        }
     }
 
     private static async Task RollAsync(Operator user, int node, string binary)

@@ -157,7 +157,7 @@ internal sealed class MetadataFolder(RaftOptions options, MetadataEvents events)
         {
             throw new ClusterFormationException(
                 $"The folder {_folder} holds the metadata of a single node of an earlier release. Start it once without "
-                    + "cluster.nodes, which upgrades it."
+                    + "cluster.nodes, which upgrades it. Stop it when it is ready, and then start it with cluster.nodes."
             );
         }
 
