@@ -261,6 +261,10 @@ public readonly record struct ProducerSnapshotEntry(
 }
 
 /// <param name="Offset">The snapshot covers the batches below this offset; 0 without one.</param>
-/// <param name="Batches">Headers from <paramref name="Offset"/> on, read lazily. They are valid only inside the callback of <see cref="IPartitionLog.RecoverProducers"/>.</param>
+/// <param name="Batches">Headers from <paramref name="Offset"/> on, read lazily. A damaged or missing batch throws an <see cref="IOException"/>. They are valid only inside the callback of <see cref="IPartitionLog.RecoverProducers"/>.</param>
 /// <param name="IsInline">The snapshot is from <see cref="ILogListener.TakeInlineSnapshot"/>, so the log has no file of it.</param>
-public sealed record RecoveredProducers(Offset Offset, IReadOnlyList<ProducerSnapshotEntry> Snapshot, IEnumerable<RecordBatchHeader> Batches, bool IsInline = false);
+public sealed record RecoveredProducers(Offset Offset, IReadOnlyList<ProducerSnapshotEntry> Snapshot, IEnumerable<RecordBatchHeader> Batches, bool IsInline = false)
+{
+    /// <summary>The same headers without the checks that end <see cref="Batches"/> at the first damage. They tell what a fenced log may have beyond it.</summary>
+    internal IEnumerable<RecordBatchHeader> UncheckedBatches { get; init; } = [];
+}

@@ -189,7 +189,10 @@ internal sealed partial class PartitionLog : IPartitionLog
                 (offset, producers, isInline) = (Offset.Max(first, StartOffset), [], false);
             }
 
-            return read(new RecoveredProducers(offset, producers, offset >= EndOffset ? [] : new LogContents(State).HeadersFrom(offset), isInline));
+            return read(new RecoveredProducers(offset, producers, offset >= EndOffset ? [] : CheckedHeaders.From(State, offset), isInline)
+            {
+                UncheckedBatches = new LogContents(State).HeadersFrom(offset),
+            });
         }
         finally
         {

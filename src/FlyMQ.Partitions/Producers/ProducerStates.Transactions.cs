@@ -28,10 +28,20 @@ internal sealed partial class ProducerStates
             {
                 table.RestoreTransactions(recovered.Snapshot, nowMs);
                 known = recovered.Offset;
-                foreach (var batch in recovered.Batches)
+                try
                 {
-                    table.ApplyToTransactions(batch, batch.BaseOffset, nowMs, StoredMarker.Read(log, batch), null);
-                    known = batch.NextOffset;
+                    foreach (var batch in recovered.Batches)
+                    {
+                        table.ApplyToTransactions(batch, batch.BaseOffset, nowMs, StoredMarker.Read(log, batch), null);
+                        known = batch.NextOffset;
+                    }
+                }
+                catch (IOException) when (table.Transactions is null)
+                {
+                    // The log's first transaction may lie beyond the damage.
+                    var hasOne = recovered.UncheckedBatches.Any(batch => batch.IsTransactional);
+                    table.Transactions = hasOne ? new TransactionIndex() : null;
+                    throw;
                 }
 
                 return known;

@@ -27,6 +27,7 @@ public sealed class LogScrubber(IEnumerable<Partition> partitions)
         {
             while (bytes > 0 && _left.TryPeek(out var log))
             {
+                bytes -= _next == Offset.Zero ? ScrubDeleted(log.Partition) : 0;
                 var read = ScrubPiece(log.Partition, log.End);
                 bytes -= read;
                 if (read == 0)
@@ -42,6 +43,32 @@ public sealed class LogScrubber(IEnumerable<Partition> partitions)
         }
 
         return _left.Count > 0;
+    }
+
+    // Producers are read from deleted records until a snapshot covers those.
+    private static long ScrubDeleted(Partition partition)
+    {
+        var (log, cuts, start) = (partition.Log, partition.Cuts, partition.Log.StartOffset);
+        try
+        {
+            return start == Offset.Zero || log.FenceReason is not null
+                ? 0
+                : log.RecoverProducers(known =>
+                    known.Offset >= start
+                        ? 0
+                        : known.Batches.TakeWhile(batch => batch.BaseOffset < start).Sum(b => (long)b.SizeInBytes)
+                );
+        }
+        catch (IOException e) when (e is not StorageShortageException)
+        {
+            // A log that was cut or cleaned meanwhile only looks damaged.
+            if (e is not RecordsGoneException && cuts % 2 == 0 && cuts == partition.Cuts)
+            {
+                log.Fence(e.Message);
+            }
+
+            return 0;
+        }
     }
 
     private int ScrubPiece(Partition partition, Offset end)

@@ -90,6 +90,12 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
         {
             state.ReplaceSegments(state.Segments.Length, 0, Segment.Create(log.Files, state.StartOffset));
             state.EndOffset = state.FlushedOffset = state.TailStartOffset = state.StartOffset;
+            if (state.Segments.Length > 1)
+            {
+                // Producers may be read from the old segments, and their early end is no damage.
+                state.Cleaner.Progress = state.Cleaner.Progress with { GapsBelow = Offset.Max(state.Cleaner.Progress.GapsBelow, state.StartOffset) };
+            }
+
             state.NextSegment.Begin(state.StartOffset);
             state.Records.CountBelowStart();
         }

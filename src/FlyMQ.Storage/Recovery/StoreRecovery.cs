@@ -272,7 +272,7 @@ internal sealed class StoreRecovery
 
     // The partition restores its producers from these, and then finds them in the page cache.
     private static void ReadHeadersForProducers(PartitionLog log) =>
-        _ = new LogContents(log.State).HeadersFrom(Offset.Max(log.StartOffset, log.Snapshots.KnownBelow)).Take(MaxHeadersAhead).Count();
+        _ = CheckedHeaders.From(log.State, Offset.Max(log.StartOffset, log.Snapshots.KnownBelow)).Take(MaxHeadersAhead).Count();
 
     // No checkpoint may cover bytes that were not compared to the end of their file.
     private void RequireConfirmed()
