@@ -72,6 +72,9 @@ public readonly record struct AppendOptions(
 public readonly record struct AppendOutcome(
     ErrorCode Error, string? Message, Offset BaseOffset, Offset Required, long LogAppendTimeMs, Offset LogStartOffset, IReadOnlyList<RecordError>? RecordErrors)
 {
+    /// <summary>The log has the batch. Clients take DUPLICATE_SEQUENCE_NUMBER for a success, so that answer too has to wait for <see cref="Required"/>.</summary>
+    internal bool IsStored => Error is ErrorCode.None or ErrorCode.DuplicateSequenceNumber;
+
     /// <summary>The leader epoch of an append that has succeeded. A wait for <see cref="Required"/> has to name it.</summary>
     public LeaderEpoch LeaderEpoch { get; init; }
 

@@ -272,9 +272,9 @@ public sealed partial class Partition : ILogListener
         {
             lock (_gate)
             {
-                if (_view.IsLeader && _producers.States?.OriginalOf(verdict.Header) is { } original)
+                if (_view.IsLeader && _producers.States?.FindDuplicate(verdict.Header) is { } duplicate)
                 {
-                    return Duplicate(original, hasAppendTime: rules.TimestampType == TimestampType.LogAppendTime);
+                    return Duplicate(duplicate, hasAppendTime: rules.TimestampType == TimestampType.LogAppendTime);
                 }
             }
         }
@@ -653,6 +653,11 @@ public sealed partial class Partition : ILogListener
 
         var (header, origin) = (verdict.Header, options.Origin);
         var judged = producers.Judge(header, origin, options.Connection, nowMs);
+        if (judged.IsDuplicate)
+        {
+            return Duplicate(judged, hasAppendTime: appendTimeMs >= 0);
+        }
+
         if (judged.Error != ErrorCode.None)
         {
             if (origin == AppendOrigin.Client)
@@ -661,11 +666,6 @@ public sealed partial class Partition : ILogListener
             }
 
             return Refused(judged.Error, judged.Message) with { IsOutOfSequence = true };
-        }
-
-        if (judged.Original is { } original)
-        {
-            return Duplicate(original, hasAppendTime: appendTimeMs >= 0);
         }
 
         if (origin != AppendOrigin.Compaction && producers.JudgeTransaction(header, options.Transaction, _view.LeaderEpoch) is { Error: not ErrorCode.None } outside)
@@ -798,9 +798,14 @@ public sealed partial class Partition : ILogListener
 
     internal PendingAcks NewPendingAcks() => new(_gate, _time);
 
-    private AppendOutcome Duplicate(AppendedBatch original, bool hasAppendTime)
+    private AppendOutcome Duplicate(in ProducerVerdict verdict, bool hasAppendTime)
     {
         ProducerFigures.Duplicate();
+        if (verdict.Original is not { } original)
+        {
+            return Refused(verdict.Error, verdict.Message) with { Required = verdict.StoredBelow!.Value, LeaderEpoch = _view.LeaderEpoch };
+        }
+
         return new AppendOutcome(ErrorCode.None, null, original.FirstOffset, original.NextOffset, hasAppendTime ? original.TimestampMs : -1, _view.LogStartOffset, null) { LeaderEpoch = _view.LeaderEpoch };
     }
 

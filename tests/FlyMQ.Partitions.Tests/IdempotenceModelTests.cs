@@ -193,7 +193,24 @@ public class IdempotenceModelTests
             }
 
             var expected = epoch > last.Epoch || last.Last == int.MaxValue ? 0 : last.Last + 1;
-            return (first == expected ? ErrorCode.None : ErrorCode.OutOfOrderSequenceNumber, null);
+            return (first == expected ? ErrorCode.None
+                : epoch == last.Epoch && SequencesBeforeWindow(known).IsSupersetOf(Sequences(first, count)) ? ErrorCode.DuplicateSequenceNumber
+                : ErrorCode.OutOfOrderSequenceNumber, null);
+        }
+
+        private static IEnumerable<int> Sequences(int first, int count) => Enumerable.Range(0, count).Select(i => (int)(((long)first + i) % (1L << 31)));
+
+        // Those of the batches that lead up to the last five without a gap.
+        private static HashSet<int> SequencesBeforeWindow(List<Accepted> known)
+        {
+            var sequences = new HashSet<int>();
+            var isOneEpoch = known.TakeLast(5).All(batch => batch.Epoch == known[^1].Epoch);
+            for (var i = known.Count - 6; isOneEpoch && i >= 0 && known[i].Epoch == known[^1].Epoch && Sequences(known[i].Last, 2).Last() == known[i + 1].First; i--)
+            {
+                sequences.UnionWith(Sequences(known[i].First, known[i].Count));
+            }
+
+            return sequences;
         }
 
         public bool IsBehindRefused(long producer, short epoch, int first)
@@ -232,7 +249,7 @@ public class IdempotenceModelTests
             _lastSeen[batch.Producer] = now;
         }
 
-        public void Snapshot(long offset) => _snapshots.Add((offset, _remembered.ToDictionary(known => known.Key, known => (_lastSeen[known.Key], known.Value.TakeLast(5).ToList()))));
+        public void Snapshot(long offset) => _snapshots.Add((offset, _remembered.ToDictionary(known => known.Key, known => (_lastSeen[known.Key], known.Value.ToList()))));
 
         /// <summary>Without an append since the last snapshot, a stop takes no new one. So it loses the times of refusals.</summary>
         public void SnapshotAtStop(long offset)

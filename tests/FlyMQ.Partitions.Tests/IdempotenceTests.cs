@@ -28,7 +28,7 @@ public class IdempotenceTests
     }
 
     [Fact]
-    public void The_last_five_batches_are_known_again_and_the_sixth_is_out_of_order()
+    public void The_last_five_batches_are_known_again_and_the_sixth_without_its_offset()
     {
         var scene = new Scene();
         for (var i = 0; i < 6; i++)
@@ -42,7 +42,7 @@ public class IdempotenceTests
         }
 
         Assert.Equal(12, scene.Log.EndOffset.Value);
-        scene.Refused(ErrorCode.OutOfOrderSequenceNumber, Batch(0, records: 2));
+        scene.Refused(ErrorCode.DuplicateSequenceNumber, Batch(0, records: 2));
         // Not the same batch: it begins where one began and ends elsewhere.
         scene.Refused(ErrorCode.OutOfOrderSequenceNumber, Batch(10, records: 1));
         Assert.Equal(12, scene.Appended(Batch(12)).Value);

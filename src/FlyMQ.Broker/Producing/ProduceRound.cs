@@ -419,7 +419,7 @@ internal sealed partial class ProduceRound(ProduceServices services, ProduceRequ
                 ? []
                 : [.. outcome.RecordErrors.Select(e => new ProduceResponse.BatchIndexAndErrorMessage { BatchIndex = e.Index, BatchIndexErrorMessage = e.Message })],
         };
-        if (outcome.Error != ErrorCode.None)
+        if (!outcome.IsStored)
         {
             return answer;
         }
@@ -496,7 +496,7 @@ internal sealed partial class ProduceRound(ProduceServices services, ProduceRequ
             if (error != ErrorCode.None)
             {
                 trace?.Error = error;
-                answer.ErrorCode = error;
+                (answer.ErrorCode, answer.ErrorMessage) = (error, null);
                 answer.BaseOffset = -1;
                 answer.LogAppendTimeMs = -1;
             }

@@ -17,6 +17,9 @@ internal struct BatchWindow
 {
     public const int Capacity = 5;
 
+    /// <summary>Sequences wrap, so one that lies further back could also lie ahead.</summary>
+    private const int MaxEarlierSequences = 1 << 30;
+
     private Batches _batches;
     private byte _count;
     private byte _newest;
@@ -28,17 +31,32 @@ internal struct BatchWindow
 
     public readonly int Count => _count;
 
+    /// <summary>So many sequences just before the oldest batch are known to be stored, without a gap. 0 unless the window is full.</summary>
+    public int EarlierSequences { readonly get; set; }
+
     /// <param name="age">0 for the newest, below <see cref="Count"/>.</param>
     public readonly AppendedBatch this[int age] => _batches[(_newest + Capacity - age) % Capacity];
 
     public void Add(in AppendedBatch batch)
     {
+        if (_count == Capacity)
+        {
+            // A cleaned log lacks batches, and a producer that was forgotten may have begun anywhere.
+            var (leaving, next) = (this[Capacity - 1], this[Capacity - 2]);
+            var isUnbroken = RecordBatchHeader.IncrementSequence(leaving.LastSequence, 1) == next.FirstSequence;
+            EarlierSequences = isUnbroken ? (int)Math.Min(MaxEarlierSequences, EarlierSequences + 1L + leaving.OffsetDelta) : 0;
+        }
+
         _newest = (byte)(IsEmpty ? 0 : (_newest + 1) % Capacity);
         _batches[_newest] = batch;
         _count = (byte)Math.Min(_count + 1, Capacity);
     }
 
-    public void Clear() => _count = 0;
+    public void Clear() => (_count, EarlierSequences) = (0, 0);
+
+    /// <summary>True if all sequences of a batch are among the <see cref="EarlierSequences"/>.</summary>
+    public readonly bool HasEarlier(in RecordBatchHeader batch) =>
+        _count == Capacity && (unchecked(this[Capacity - 1].FirstSequence - batch.BaseSequence) & int.MaxValue) is var back && back > batch.LastOffsetDelta && back <= EarlierSequences;
 
     public readonly bool TryFind(int firstSequence, int lastSequence, out AppendedBatch found)
     {

@@ -59,7 +59,12 @@ internal sealed class ProducerState(long producerId)
     public void Restore(in ProducerSnapshotEntry entry)
     {
         LastAppendMs = entry.TimestampMs;
-        CoordinatorEpoch = entry.CoordinatorEpoch;
+        CoordinatorEpoch = Math.Max(-1, entry.CoordinatorEpoch);
+        if (entry.CoordinatorEpoch < -1)
+        {
+            _window.EarlierSequences = -1 - entry.CoordinatorEpoch;
+        }
+
         CurrentTransactionFirstOffset = entry.CurrentTxnFirstOffset;
         if (entry.LastSequence >= 0)
         {
@@ -76,6 +81,7 @@ internal sealed class ProducerState(long producerId)
         // A new epoch begins at 0 (KIP-360).
         _ when batch.ProducerEpoch > Epoch => batch.BaseSequence == 0 ? ProducerVerdict.Accept : OutOfOrder(batch, 0),
         _ when batch.BaseSequence == NextSequence => ProducerVerdict.Accept,
+        _ when _window.HasEarlier(batch) => ProducerVerdict.OldDuplicate(_window[BatchWindow.Capacity - 1].FirstOffset),
         _ when IsAwaited && _awaited!.Follows(batch.BaseSequence) => ProducerVerdict.Accept,
         _ => OutOfOrder(batch, NextSequence),
     };
@@ -136,6 +142,7 @@ internal sealed class ProducerState(long producerId)
     /// Adds an entry for each batch that is remembered, the newest last: a client may send all of them again after a restart. Kafka's snapshots have the newest alone, and whoever reads
     /// this one as Kafka does keeps the last entry of each producer.
     /// </summary>
+    /// <remarks>Only the last entry's coordinator epoch counts. So in the oldest of five, a value below −1 holds <see cref="BatchWindow.EarlierSequences"/>.</remarks>
     public void AddTo(List<ProducerSnapshotEntry> snapshot)
     {
         if (IsAwaited)
@@ -151,7 +158,8 @@ internal sealed class ProducerState(long producerId)
         for (var age = _window.Count - 1; age >= 0; age--)
         {
             var batch = _window[age];
-            snapshot.Add(new ProducerSnapshotEntry(ProducerId, Epoch, batch.LastSequence, batch.LastOffset, batch.OffsetDelta, LastAppendMs, CoordinatorEpoch, CurrentTransactionFirstOffset));
+            var epochField = age == BatchWindow.Capacity - 1 && _window.EarlierSequences > 0 ? -1 - _window.EarlierSequences : CoordinatorEpoch;
+            snapshot.Add(new ProducerSnapshotEntry(ProducerId, Epoch, batch.LastSequence, batch.LastOffset, batch.OffsetDelta, LastAppendMs, epochField, CurrentTransactionFirstOffset));
         }
     }
 

@@ -160,8 +160,9 @@ internal sealed partial class ProducerStates(ProducerOptions options, ProducerRo
         return ProducerVerdict.Accept;
     }
 
-    /// <summary>The stored batch that a client's batch repeats; null if there is none.</summary>
-    public AppendedBatch? OriginalOf(in RecordBatchHeader batch) => batch.HasProducerId ? _states.GetValueOrDefault(batch.ProducerId)?.Judge(batch).Original : null;
+    /// <summary>The verdict on a client's batch that repeats a stored one; null for any other.</summary>
+    public ProducerVerdict? FindDuplicate(in RecordBatchHeader batch) =>
+        batch.HasProducerId && _states.GetValueOrDefault(batch.ProducerId)?.Judge(batch) is { IsDuplicate: true } verdict ? verdict : null;
 
     /// <summary>Whether the batch's producer can be remembered. No other producer is forgotten for it.</summary>
     /// <param name="network">Null for the broker's own batches, which always have room.</param>

@@ -1,4 +1,5 @@
 using FlyMQ.Protocol;
+using FlyMQ.Records;
 
 namespace FlyMQ.Partitions.Producers;
 
@@ -7,7 +8,16 @@ internal readonly record struct ProducerVerdict(ErrorCode Error, string? Message
 {
     public static readonly ProducerVerdict Accept;
 
+    /// <summary>Set with DUPLICATE_SEQUENCE_NUMBER. The batch's first copy lies somewhere below this offset.</summary>
+    public Offset? StoredBelow { get; private init; }
+
+    public bool IsDuplicate => Original is not null || StoredBelow is not null;
+
     public static ProducerVerdict Duplicate(in AppendedBatch original) => new(ErrorCode.None, null, original);
+
+    /// <summary>The batch is stored, and its offsets are forgotten.</summary>
+    public static ProducerVerdict OldDuplicate(Offset storedBelow) =>
+        new(ErrorCode.DuplicateSequenceNumber, "The batch is stored already. Its offsets are no longer known.", null) { StoredBelow = storedBelow };
 
     public static ProducerVerdict Reject(ErrorCode error, string message) => new(error, message, null);
 }

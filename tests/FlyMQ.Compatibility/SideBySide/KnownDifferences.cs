@@ -164,6 +164,10 @@ internal static class KnownDifferences
             "The answer to a batch that was sent twice has no append time.",
             "The topic has none. Kafka tells the batch's create time there."),
         new(
+            ["produces: Produce of a producer, batch 0 again:*errorCode", "produces: Produce of a producer, batch 1 again:*errorCode"], "46",
+            "A retry that is older than its producer's last five batches gets DUPLICATE_SEQUENCE_NUMBER.",
+            "Clients take that for a success without an offset. Kafka answers OUT_OF_ORDER_SEQUENCE_NUMBER, and the Java producer then reports stored records as failed."),
+        new(
             ["*: Produce *.logStartOffset"], "0",
             "The answer to every refused batch says where the log starts.",
             "Kafka says it with some errors."),
