@@ -9,6 +9,12 @@ public readonly record struct ShardContext(long NowMs, long UnixMs, ITopicLookup
 {
     /// <summary>The finest reading of the clock that never jumps. It tells whether a decision was made before or after a request arrived.</summary>
     public long Timestamp { get; init; }
+
+    /// <summary>How far <see cref="UnixMs"/> may be ahead, because the clock has just jumped.</summary>
+    internal long DoubtMs { get; init; }
+
+    /// <summary>The time of day that has come for sure. Stored times expire by it.</summary>
+    internal long EarliestUnixMs => UnixMs - DoubtMs;
 }
 
 /// <summary>Knows which topics there are.</summary>

@@ -39,6 +39,10 @@ public sealed partial class Partition
     /// <summary>Null unless this node follows.</summary>
     internal FollowerRole? Follower => _follower;
 
+    // A follower with a wrong clock would delete its copy, stay in sync, and give its start offset to all when it leads.
+    bool ILogListener.AppliesRetention =>
+        _view is var view && (view.IsLeader || (view.LeaderEpoch != LeaderEpoch.None && !IsReplicated));
+
     /// <summary>Leads, follows or waits, as the metadata says. Older epochs are ignored. May read files.</summary>
     /// <returns>False when this node should lead and cannot yet. The call has to be repeated.</returns>
     public bool Assign(ReplicaAssignment assignment)

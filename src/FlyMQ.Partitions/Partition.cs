@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Net;
+using FlyMQ.Files.Clocks;
 using FlyMQ.Partitions.Follower;
 using FlyMQ.Partitions.Leader;
 using FlyMQ.Partitions.Producers;
@@ -64,7 +65,7 @@ public sealed partial class Partition : ILogListener
     {
         Log = log;
         _rules = rules;
-        _producers = new ProducerKeeper(log, producers);
+        _producers = new ProducerKeeper(log, producers, time as SteadyClock);
         _time = time;
         _events = new PartitionEvents(logger, log.Topic, log.Id.Partition);
         _reader = new LogReader(log);
@@ -792,7 +793,7 @@ public sealed partial class Partition : ILogListener
         }
     }
 
-    internal long NowMs() => _time.GetUtcNow().ToUnixTimeMilliseconds();
+    internal long NowMs() => TimeOfDay.Of(_time).LatestMs;
 
     internal long MonotonicMs() => (long)_time.GetElapsedTime(0).TotalMilliseconds;
 

@@ -178,6 +178,9 @@ public interface IPartitionLog
 /// <summary>Hears of changes to a log that the partition did not make itself.</summary>
 public interface ILogListener
 {
+    /// <summary>False while another replica decides what is deleted. The log then frees only what lies below its start offset.</summary>
+    internal bool AppliesRetention => true;
+
     /// <summary>
     /// All records below an offset are safe (<see cref="IPartitionLog.FlushedOffset"/>) and can be read. Called on the journal's thread, which writes nothing until
     /// it returns; it need not take a lock.

@@ -369,6 +369,9 @@ public sealed class LogStore : ILogStore
         }
     }
 
+    /// <inheritdoc cref="Settler.ExpireFollowersSoon"/>
+    internal void ExpireFollowersSoon() => _settler.ExpireFollowersSoon();
+
     internal int ApplyRetention(IReadOnlyCollection<PartitionLog> logs)
     {
         var expired = _settler.Expire(logs);

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Concurrent;
+using FlyMQ.Files.Clocks;
 using FlyMQ.Records;
 using FlyMQ.Files;
 using FlyMQ.Storage.Compaction;
@@ -123,6 +124,9 @@ internal sealed partial class PartitionLog : IPartitionLog
 
     internal string Folder => Files.Folder;
 
+    /// <inheritdoc cref="ILogListener.AppliesRetention"/>
+    internal bool AppliesRetention => Listener?.AppliesRetention != false;
+
     /// <summary>True after <see cref="Freeze"/>. The log is read as far as it goes.</summary>
     internal bool IsFrozen { get; private set; }
 
@@ -232,6 +236,7 @@ internal sealed partial class PartitionLog : IPartitionLog
         if (await MarkAsync(JournalRecordKind.StartOffset, startOffset, waitsForRoom: Config.MayUseReserve).ConfigureAwait(false))
         {
             RaiseStart(startOffset);
+            FreeBelowLeadersStart();
         }
         else
         {
@@ -501,6 +506,30 @@ internal sealed partial class PartitionLog : IPartitionLog
         }
     }
 
+    // A follower's segments end elsewhere than its leader's. The one that has deleted records takes no further batch, so that a later start offset frees it.
+    private void FreeBelowLeadersStart()
+    {
+        if (AppliesRetention)
+        {
+            return;
+        }
+
+        lock (State.Gate)
+        {
+            if (State.NextSegment.BaseOffset < StartOffset)
+            {
+                State.NextSegment.End();
+            }
+
+            if (State.SegmentsBelow(StartOffset) == 0 && StartOffset < EndOffset)
+            {
+                return;
+            }
+        }
+
+        _store.ExpireFollowersSoon();
+    }
+
     // A client may delete records in order to make room, so this must not need any.
     private async ValueTask AdvanceStartWithoutRoomAsync(Offset startOffset)
     {
@@ -596,5 +625,5 @@ internal sealed partial class PartitionLog : IPartitionLog
         }
     }
 
-    private long NowMs() => _store.Time.GetUtcNow().ToUnixTimeMilliseconds();
+    private long NowMs() => TimeOfDay.Of(_store.Time).LatestMs;
 }

@@ -277,6 +277,21 @@ public class OffsetTests
     }
 
     [Fact]
+    public void Offsets_do_not_expire_by_a_jump_of_the_clock_that_is_still_in_doubt()
+    {
+        var scene = new Scene(KeepsForADay);
+        scene.Commit("g", "orders", 0, 5);
+        scene.Pass(Hour);
+        scene.SetClock(scene.Now + (720L * Hour));
+        scene.DoubtMs = 720L * Hour;
+        scene.Expire();
+        Assert.Equal("orders-0=5", scene.Offsets("g"));
+        scene.DoubtMs = 0;
+        scene.Expire();
+        Assert.Equal("", scene.Offsets("g"));
+    }
+
+    [Fact]
     public void Offsets_expire_some_time_after_their_group_became_empty()
     {
         var scene = new Scene(KeepsForADay);

@@ -61,7 +61,10 @@ internal sealed partial class Scene : ITopicLookup
     /// <inheritdoc cref="ShardContext.Timestamp"/>
     public long Timestamp { get; set; }
 
-    public ShardContext Context => new(Now - Start, Now + _clockIsAheadMs, this, MaxRecordBytes) { Timestamp = Timestamp };
+    public ShardContext Context => new(Now - Start, Now + _clockIsAheadMs, this, MaxRecordBytes) { Timestamp = Timestamp, DoubtMs = DoubtMs };
+
+    /// <inheritdoc cref="ShardContext.DoubtMs"/>
+    public long DoubtMs { get; set; }
 
     /// <summary>The partitions of every topic.</summary>
     public const int Partitions = 100;

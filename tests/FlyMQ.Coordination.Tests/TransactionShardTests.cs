@@ -16,11 +16,31 @@ public sealed class TransactionShardTests : ITransactionListener, ITopicLookup
     private TransactionShard _shard;
     private long _nowMs,
         _unixMs = 1_800_000_000_000,
+        _doubtMs,
         _lastProducerId;
 
     public TransactionShardTests() => _shard = NewShard();
 
-    private ShardContext Now => new(_nowMs, _unixMs, this, 1 << 20);
+    private ShardContext Now => new(_nowMs, _unixMs, this, 1 << 20) { DoubtMs = _doubtMs };
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_move_during_a_jump_of_the_clock_forgets_no_id_and_aborts_nothing(bool isOpen)
+    {
+        var producer = Init().Producer;
+        if (isOpen)
+        {
+            Add(producer);
+        }
+
+        _unixMs += _doubtMs = (long)TimeSpan.FromDays(30).TotalMilliseconds;
+        Move();
+        Pass(1000);
+
+        Assert.Empty(_decided);
+        Assert.Equal(ErrorCode.None, Add(producer, partition: 1).Error);
+    }
 
     [Theory]
     [InlineData(0)]

@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using FlyMQ.Coordination;
+using FlyMQ.Files.Clocks;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
@@ -623,5 +624,9 @@ internal sealed class ShardRunner<TShard> : IAsyncDisposable
 
     private long NowMs => (long)_time.GetElapsedTime(_startedAt).TotalMilliseconds;
 
-    private ShardContext Now() => new(NowMs, _time.GetUtcNow().ToUnixTimeMilliseconds(), _topics, _log.MaxRecordBytes) { Timestamp = _time.GetTimestamp() };
+    private ShardContext Now()
+    {
+        var (earliestMs, latestMs) = TimeOfDay.Of(_time);
+        return new(NowMs, latestMs, _topics, _log.MaxRecordBytes) { Timestamp = _time.GetTimestamp(), DoubtMs = latestMs - earliestMs };
+    }
 }

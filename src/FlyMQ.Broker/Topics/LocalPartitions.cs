@@ -449,7 +449,6 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     private void Open(TopicImage topic, IPartitionLog log)
     {
         var config = _configs.TopicConfig(_image, topic);
-        log.Config = TopicConfigMapping.LogConfigOf(config, topic.IsInternal);
         var partition = new Partition(log, TopicConfigMapping.RulesOf(config, topic.IsInternal), _producers, _time, _loggers.CreateLogger("FlyMQ.Partitions"))
         {
             Traffic = _partitions.Traffic.Of(topic.Id, topic.Partitions.Length),
@@ -457,6 +456,8 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
             ProducerRoom = _partitions.ProducerRoom,
             Deleted = _partitions.Deleted,
         };
+        // Only now, because the partition says whether retention applies.
+        log.Config = TopicConfigMapping.LogConfigOf(config, topic.IsInternal);
         _throttled.Configure(partition, config);
         _partitions.Add(partition);
         FollowLeader(partition, topic.Partitions[log.Id.Partition]);

@@ -13,9 +13,12 @@ public static class TopicConfigMapping
     private const int MinIndexInterval = 4096, MaxIndexInterval = 64 << 10;
 
     /// <summary>The configuration of a log that a start finds. Retention deletes nothing of a log that the metadata does not know, because it may be the only copy of a topic that keeps its records for ever.</summary>
-    public static LogConfig OfFoundLog(ConfigResolver configs, ClusterImage image, TopicIdPartition id) => image.TopicOrNull(id.TopicId) is { } topic
-        ? LogConfigOf(configs.TopicConfig(image, topic), topic.IsInternal)
-        : LogConfig.Default with { Delete = false };
+    /// <remarks>Nor does it delete from a log with other replicas, whose leader decides that.</remarks>
+    public static LogConfig OfFoundLog(ConfigResolver configs, ClusterImage image, TopicIdPartition id)
+    {
+        var config = image.TopicOrNull(id.TopicId) is { } topic ? LogConfigOf(configs.TopicConfig(image, topic), topic.IsInternal) : LogConfig.Default;
+        return image.PartitionOrNull(id) is { Replicas.Length: 1 } ? config : config with { Delete = false };
+    }
 
     public static LogConfig LogConfigOf(TopicConfig config, bool isInternal) => new()
     {

@@ -194,7 +194,7 @@ internal sealed class CommittedOffsets(GroupOptions options, MemoryAccount memor
         var left = committed.Count;
         foreach (var ((topic, partition), value) in committed)
         {
-            var isExpired = context.UnixMs >= ExpiryOf(value, emptySinceMs) && !isRead(topic);
+            var isExpired = context.EarliestUnixMs >= ExpiryOf(value, emptySinceMs) && !isRead(topic);
             if ((isExpired || IsOrphan(topic, value.TopicId, context.Topics)) && !Pending.Has(group, topic, partition))
             {
                 effects.Records.Add(new OffsetRecord(group, topic, partition, null));

@@ -122,7 +122,10 @@ public sealed class TransactionShard(
         // Further partitions do not put off the time-out.
         if (before?.Status != TransactionStatus.Ongoing || state?.Status != TransactionStatus.Ongoing)
         {
-            _deadlines.Set(id, state is null ? long.MaxValue : context.NowMs + TimeLeftMs(state, context.UnixMs));
+            _deadlines.Set(
+                id,
+                state is null ? long.MaxValue : context.NowMs + TimeLeftMs(state, context.EarliestUnixMs)
+            );
         }
 
         if (state is { IsEnding: true })
@@ -139,7 +142,7 @@ public sealed class TransactionShard(
     {
         foreach (var (id, state) in All)
         {
-            _deadlines.Set(id, context.NowMs + (state.IsEnding ? 0 : TimeLeftMs(state, context.UnixMs)));
+            _deadlines.Set(id, context.NowMs + (state.IsEnding ? 0 : TimeLeftMs(state, context.EarliestUnixMs)));
         }
     }
 

@@ -7,6 +7,7 @@ using FlyMQ.Broker;
 using FlyMQ.Broker.Guarding;
 using FlyMQ.Broker.Logging;
 using FlyMQ.Broker.Network;
+using FlyMQ.Files.Clocks;
 using FlyMQ.Hosting.Options;
 using FlyMQ.Hosting.Running;
 using FlyMQ.Metadata;
@@ -97,7 +98,7 @@ internal sealed class BrokerHost : IRunningBroker
         var host = new BrokerHost(failed, files, embedding);
         try
         {
-            await host.RunAsync(options, loggers, levels, watch, time, cancellation);
+            await host.RunAsync(options, loggers, levels, watch, new SteadyClock(time), cancellation);
             return host;
         }
         catch (Exception e) when (e is JournalDamagedException or StorageFullException or InvalidDataException or InvalidOperationException)

@@ -1,3 +1,4 @@
+using FlyMQ.Files.Clocks;
 using FlyMQ.Records;
 using FlyMQ.Storage;
 
@@ -7,7 +8,7 @@ namespace FlyMQ.Partitions.Producers;
 /// Keeps a partition's <see cref="ProducerStates"/> from one leadership to the next: reads them back from the log, and gives the log snapshots. Touched by the partition's writer only, unless a member
 /// says otherwise.
 /// </summary>
-internal sealed class ProducerKeeper(IPartitionLog log, ProducerOptions options)
+internal sealed class ProducerKeeper(IPartitionLog log, ProducerOptions options, SteadyClock? clock)
 {
     private volatile ProducerStates? _states;
 
@@ -23,12 +24,12 @@ internal sealed class ProducerKeeper(IPartitionLog log, ProducerOptions options)
     public ProducerStates? States => _states;
 
     /// <summary>The table that remembers a refused batch, also while nobody leads.</summary>
-    public ProducerStates ForRefusals => _states ?? (_awaited ??= new ProducerStates(options, Room));
+    public ProducerStates ForRefusals => _states ?? (_awaited ??= new ProducerStates(options, Room, clock));
 
     /// <summary>Reads the producers back, from files if need be. Called outside the partition's lock. Nothing is appended meanwhile, because the partition has no leader.</summary>
     /// <exception cref="IOException"/>
     public Recovered Recover(long nowMs) =>
-        log.RecoverProducers(known => new Recovered(ProducerStates.Recover(options, Room, known, nowMs, log), known.IsInline ? Offset.Zero : known.Offset));
+        log.RecoverProducers(known => new Recovered(ProducerStates.Recover(options, Room, known, nowMs, log, clock), known.IsInline ? Offset.Zero : known.Offset));
 
     /// <summary>The producers of a log that takes no records, where nothing can be a duplicate. Called outside the partition's lock.</summary>
     public Recovered None(long nowMs) => new(ProducerStates.OfFencedLog(options, Room, log, nowMs), log.EndOffset);

@@ -1,4 +1,5 @@
 using System.Net;
+using FlyMQ.Files.Clocks;
 using FlyMQ.Partitions.Transactions;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
@@ -10,7 +11,7 @@ namespace FlyMQ.Partitions.Producers;
 /// The idempotent producers of a partition. Touched by the partition's writer only. They also form a list, silent longest first: expiry
 /// looks at its beginning and never at all of them.
 /// </summary>
-internal sealed partial class ProducerStates(ProducerOptions options, ProducerRoom room)
+internal sealed partial class ProducerStates(ProducerOptions options, ProducerRoom room, SteadyClock? clock = null)
 {
     private const int BatchesWithoutProducers = 16, BatchesOfSnapshot = 1024, BytesOfSnapshot = 16 << 20;
 
@@ -65,9 +66,9 @@ internal sealed partial class ProducerStates(ProducerOptions options, ProducerRo
 
     /// <summary>From a snapshot and every batch after it.</summary>
     /// <param name="log">Has the markers among the batches.</param>
-    public static ProducerStates Recover(ProducerOptions options, ProducerRoom room, RecoveredProducers recovered, long nowMs, IPartitionLog? log = null)
+    public static ProducerStates Recover(ProducerOptions options, ProducerRoom room, RecoveredProducers recovered, long nowMs, IPartitionLog? log = null, SteadyClock? clock = null)
     {
-        var table = new ProducerStates(options, room);
+        var table = new ProducerStates(options, room, clock);
         try
         {
             table.Recover(recovered, log, nowMs);
@@ -274,14 +275,34 @@ internal sealed partial class ProducerStates(ProducerOptions options, ProducerRo
     public void Expire(long nowMs)
     {
         var next = _oldest;
-        while (next is { } state && nowMs - state.LastAppendMs is var silentMs && (silentMs >= ExpirationMs || (silentMs >= options.RetryTime.TotalMilliseconds && IsCrowded)))
+        while (next is { } state)
         {
             next = state.Newer;
-            if (!state.IsInTransaction)
+            if (state.LastAppendMs - nowMs > MinExpirationMs)
+            {
+                // The clock was ahead then. This producer would keep all later ones from expiring for as long.
+                state.SilentSince(nowMs);
+                Unlink(state);
+                Link(state);
+            }
+            else if (!HasExpired(state, nowMs))
+            {
+                return;
+            }
+            else if (!state.IsInTransaction)
             {
                 Forget(state);
             }
         }
+    }
+
+    // A clock that has just jumped may be wrong, and so may the one that a node starts with.
+    private bool HasExpired(ProducerState state, long nowMs)
+    {
+        var silentMs = nowMs - state.LastAppendMs;
+        var limitMs = IsCrowded ? Math.Min(ExpirationMs, (long)options.RetryTime.TotalMilliseconds) : ExpirationMs;
+        return silentMs >= limitMs
+            && (clock is null || (clock.Read().EarliestMs - state.LastAppendMs >= limitMs && (IsCrowded || clock.UptimeMs >= Math.Min(limitMs, SteadyClock.ProbationMs))));
     }
 
     /// <summary>Nobody asks for these producers any more.</summary>

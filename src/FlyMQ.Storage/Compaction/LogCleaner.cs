@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using FlyMQ.Files;
+using FlyMQ.Files.Clocks;
 using FlyMQ.Records;
 
 namespace FlyMQ.Storage.Compaction;
@@ -147,7 +148,13 @@ internal sealed class LogCleaner(
             return false;
         }
 
-        var (state, nowMs) = (log.State.Cleaner, NowMs);
+        // A pass both deletes by the time and stores it, so it waits while the clock is in doubt.
+        if (TimeOfDay.Of(store.Time) is not { IsSure: true, LatestMs: var nowMs })
+        {
+            return false;
+        }
+
+        var state = log.State.Cleaner;
         var overdue = OverdueUpTo(log, limits.Goal, config);
         var isOpenOverdue =
             log.State.Segments is [.., var open] && open.BaseOffset < overdue && overdue <= log.EndOffset;
@@ -175,7 +182,7 @@ internal sealed class LogCleaner(
             plan = PlanBelow(state.CheckpointedBelow);
         }
 
-        return IsDue(plan) && RunPass(log, config, plan, limits, truncations, removalsAreDue);
+        return IsDue(plan) && RunPass(log, config, plan, limits, truncations, nowMs, removalsAreDue);
 
         CleaningPlan PlanBelow(Offset end) =>
             CleaningPlan.Of(
@@ -217,6 +224,7 @@ internal sealed class LogCleaner(
         CleaningPlan plan,
         CleaningLimits limits,
         int truncations,
+        long nowMs,
         bool removalsAreDue
     )
     {
@@ -225,7 +233,7 @@ internal sealed class LogCleaner(
         var pass = new CleaningPass(store, log, plan, limits, truncations, throttle, Commit);
         try
         {
-            if (!pass.Run(Options, config, new SipHash(NewSecret(), NewSecret()), NowMs, removalsAreDue))
+            if (!pass.Run(Options, config, new SipHash(NewSecret(), NewSecret()), nowMs, removalsAreDue))
             {
                 return false;
             }

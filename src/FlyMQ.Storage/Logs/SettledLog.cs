@@ -26,6 +26,8 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
     private const int DirectPieceBytes = 8 << 20;
     private const long Never = long.MinValue;
 
+    private static readonly LogConfig OnlyBelowStart = new() { Delete = false };
+
     private int _queued;
     private long _segmentsReadAt = Never;
 
@@ -312,7 +314,8 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
     public int Expire(long nowMs)
     {
         // Outside of the gate: times may have to be read from files. Nobody but the settler changes the list.
-        var doomed = RetentionRules.Expired(state.Segments, log.Config, state.StartOffset, state.HighWatermark, state.EndOffset, state.SizeInBytes, nowMs, tailIsEmpty: state.Tail.Count == 0);
+        var config = log.AppliesRetention ? log.Config : OnlyBelowStart;
+        var doomed = RetentionRules.Expired(state.Segments, config, state.StartOffset, state.HighWatermark, state.EndOffset, state.SizeInBytes, nowMs, tailIsEmpty: state.Tail.Count == 0);
         if (doomed == 0)
         {
             return 0;

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using FlyMQ.Files.Clocks;
 using FlyMQ.Records;
 using FlyMQ.Files;
 using FlyMQ.Storage.Journal;
@@ -41,6 +42,7 @@ internal sealed class Settler : IDisposable
     private Job[] _jobs = [];
     private Task _preparing = Task.CompletedTask;
     private bool _checkpointWanted;
+    private bool _followersAreDue;
     private int _hurries;
     private int _servedHurries;
     private long _turnBegan;
@@ -177,11 +179,14 @@ internal sealed class Settler : IDisposable
         }
     }
 
+    /// <summary>Any thread. The next turn frees what lies below the start offsets of followers, whenever retention is due.</summary>
+    public void ExpireFollowersSoon() => Volatile.Write(ref _followersAreDue, true);
+
     /// <summary>Gives up segments that retention no longer keeps. The next checkpoint deletes them.</summary>
     /// <returns>How many.</returns>
     public int Expire(IReadOnlyCollection<PartitionLog> logs)
     {
-        var nowMs = _store.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        var nowMs = TimeOfDay.Of(_store.Time).EarliestMs;
         var expired = 0;
         foreach (var log in logs)
         {
@@ -326,6 +331,11 @@ internal sealed class Settler : IDisposable
         foreach (var job in _jobs)
         {
             job.RunIfDue();
+        }
+
+        if (Interlocked.Exchange(ref _followersAreDue, false) && _store.Failure is null)
+        {
+            _checkpointWanted |= Expire([.. _logs.Values.Where(log => !log.AppliesRetention)]) > 0;
         }
 
         _checkpointWanted |= _store.Cleaner.TakeTurn(isCheckpointAhead: _checkpointWanted || _checkpoints.IsUnderWay);

@@ -75,6 +75,16 @@ public sealed class UnknownLogsTests : IAsyncLifetime
         Assert.Equal([true, false], new[] { Bills, Orders }.Select(id => TopicConfigMapping.OfFoundLog(configs, image, new TopicIdPartition(id, 0)).Delete));
     }
 
+    [Fact]
+    public async Task Retention_leaves_a_found_log_alone_if_it_has_other_replicas()
+    {
+        var metadata = await MetadataAsync(Topic(Bills, "bills", partitions: 1));
+        await metadata.ProposeAsync(new RegisterBroker(Guid.NewGuid(), 2, Guid.NewGuid(), [], null, StartFenced: false));
+        Assert.True((await metadata.ProposeAsync(new CreateTopics(Guid.NewGuid(), [new NewTopic(Orders, "orders", IsInternal: false, [[1, 2]], NoConfigs)]))).IsOk);
+        var configs = new ConfigResolver(1, new Dictionary<string, string>());
+        Assert.Equal([true, false], new[] { Bills, Orders }.Select(id => TopicConfigMapping.OfFoundLog(configs, metadata.Image, new TopicIdPartition(id, 0)).Delete));
+    }
+
     private static NewTopic Topic(Guid id, string name, int partitions) => new(id, name, IsInternal: false, [.. Enumerable.Repeat(ImmutableArray.Create(1), partitions)], NoConfigs);
 
     private static async Task<InMemoryMetadataQuorum> MetadataAsync(NewTopic topic)

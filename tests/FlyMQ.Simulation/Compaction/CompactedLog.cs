@@ -1,9 +1,11 @@
 using System.Buffers;
+using FlyMQ.Files.Clocks;
 using FlyMQ.Records;
 using FlyMQ.Simulation.Disk;
 using FlyMQ.Simulation.Storage;
 using FlyMQ.Storage;
 using FlyMQ.Storage.Compaction;
+using FlyMQ.Tests;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 
@@ -46,6 +48,9 @@ internal sealed class CompactedLog : ILogListener
 
     public FakeTimeProvider Time { get; } = new(DateTimeOffset.FromUnixTimeMilliseconds(1_800_000_000_000));
 
+    /// <summary>The machine's clock, which follows <see cref="Time"/>.</summary>
+    public JumpingClock Shown => field ??= new JumpingClock(Time);
+
     public LogStore Store { get; private set; } = null!;
 
     public IPartitionLog Log { get; private set; } = null!;
@@ -75,7 +80,7 @@ internal sealed class CompactedLog : ILogListener
 
     public void Open()
     {
-        Store = LogStore.Open(Disk, _options, _ => _config, Time, NullLogger.Instance);
+        Store = LogStore.Open(Disk, _options, _ => _config, new SteadyClock(Shown), NullLogger.Instance);
         Log = Store.CreateAsync(SmallStore.Orders, "orders", _config).AsTask().GetAwaiter().GetResult();
         Log.Listener = this;
     }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.IO.Compression;
 using FlyMQ.Files;
+using FlyMQ.Files.Clocks;
 using FlyMQ.Security.Audit.Reading;
 
 namespace FlyMQ.Security.Audit.Writing;
@@ -98,7 +99,7 @@ internal sealed class TrailArchives(IFiles files, AuditOptions options, TimeProv
     /// <returns>Their names, the oldest first, and the number of their last line.</returns>
     public (IReadOnlyList<string> Names, long LastSeq) Expired()
     {
-        var oldest = time.GetUtcNow().AddDays(-options.RetentionDays);
+        var oldest = OldestKept();
         var entries = Entries();
         var bytes = entries.Where(e => TrailNames.HoldsLines(e.Name)).Sum(e => e.Length);
         var expired = new List<string>();
@@ -136,9 +137,11 @@ internal sealed class TrailArchives(IFiles files, AuditOptions options, TimeProv
     /// <summary>Deletes the bytes of torn writes that are older than the retention.</summary>
     public void DeleteTornBytes()
     {
-        var oldest = time.GetUtcNow().AddDays(-options.RetentionDays);
+        var oldest = OldestKept();
         Delete([.. Entries().Where(e => TrailNames.TryReadTornBytes(e.Name, out var at) && at < oldest).Select(e => e.Name)]);
     }
+
+    private DateTimeOffset OldestKept() => DateTimeOffset.FromUnixTimeMilliseconds(TimeOfDay.Of(time).EarliestMs).AddDays(-options.RetentionDays);
 
     // A release has named archives by the clock alone, which may have been years behind their events.
     private DateTimeOffset LatestEventOf(string name)

@@ -1,0 +1,74 @@
+namespace FlyMQ.Files.Clocks;
+
+/// <summary>
+/// A node's clock, which compares the time of day with the monotonic clock. It believes a jump only once that has
+/// lasted for <see cref="ProbationMs"/>. Only <see cref="TimeOfDay"/> shows the doubt. Any thread may read it.
+/// </summary>
+internal sealed class SteadyClock : TimeProvider
+{
+    public const long ProbationMs = 10 * 60_000;
+
+    /// <summary>Smaller steps are believed at once.</summary>
+    private const long ToleranceMs = 5000;
+
+    private readonly TimeProvider _system;
+    private readonly long _started;
+    private readonly Lock _gate = new();
+
+    // The believed time of day at the start, and the one that a jump implies. Both are written under the lock.
+    private long _originMs;
+    private volatile Jump? _jump;
+
+    public SteadyClock(TimeProvider system)
+    {
+        (_system, _started) = (system, system.GetTimestamp());
+        _originMs = system.GetUtcNow().ToUnixTimeMilliseconds();
+    }
+
+    public long UptimeMs => (long)_system.GetElapsedTime(_started).TotalMilliseconds;
+
+    public override long TimestampFrequency => _system.TimestampFrequency;
+
+    public override TimeZoneInfo LocalTimeZone => _system.LocalTimeZone;
+
+    public override long GetTimestamp() => _system.GetTimestamp();
+
+    public override DateTimeOffset GetUtcNow() => _system.GetUtcNow();
+
+    public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+        _system.CreateTimer(callback, state, dueTime, period);
+
+    public TimeOfDay Read()
+    {
+        var (shownMs, uptimeMs) = (_system.GetUtcNow().ToUnixTimeMilliseconds(), UptimeMs);
+        var stepMs = Math.Abs(shownMs - uptimeMs - Volatile.Read(ref _originMs));
+        return stepMs < ToleranceMs / 10 && _jump is null ? TimeOfDay.Exactly(shownMs) : Judge(shownMs, uptimeMs);
+    }
+
+    private TimeOfDay Judge(long shownMs, long uptimeMs)
+    {
+        var originMs = shownMs - uptimeMs;
+        lock (_gate)
+        {
+            var sinceMs = _jump is { } jump && IsNear(jump.OriginMs) ? jump.SinceMs : uptimeMs;
+            if (IsNear(_originMs) || uptimeMs - sinceMs >= ProbationMs)
+            {
+                Volatile.Write(ref _originMs, originMs);
+                _jump = null;
+                return TimeOfDay.Exactly(shownMs);
+            }
+
+            if (sinceMs == uptimeMs)
+            {
+                _jump = new Jump(originMs, sinceMs);
+            }
+
+            var steadyMs = _originMs + uptimeMs;
+            return new TimeOfDay(Math.Min(shownMs, steadyMs), Math.Max(shownMs, steadyMs));
+        }
+
+        bool IsNear(long otherMs) => Math.Abs(originMs - otherMs) <= ToleranceMs;
+    }
+
+    private sealed record Jump(long OriginMs, long SinceMs);
+}

@@ -1,0 +1,58 @@
+using FlyMQ.Broker.Logging;
+using FlyMQ.Broker.Tests.Running;
+using FlyMQ.Files;
+using FlyMQ.Hosting.Composition;
+using FlyMQ.Observability.Health;
+using FlyMQ.Server.Tests.Options;
+using FlyMQ.Tests;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace FlyMQ.Server.Tests.Running;
+
+public sealed class ClockJumpTests : IDisposable
+{
+    private readonly TempFolder _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task A_broker_whose_clock_jumps_a_month_ahead_deletes_only_what_was_old_before()
+    {
+        var clock = new JumpingClock(TimeProvider.System);
+        var options = Loading.Accepted(
+            null,
+            [
+                ("data_dir", _folder.Path),
+                ("listeners", "clients=127.0.0.1:0"),
+                ("metadata.listen", "127.0.0.1:0"),
+                ("admin.listen", "127.0.0.1:0"),
+                ("observability.metrics.enabled", "false"),
+                ("storage.journal_file_bytes", $"{8 << 20}"),
+                ("storage.retention_check_interval_ms", "50"),
+            ]
+        );
+        await using var broker = await BrokerHost.StartAsync(
+            options,
+            NullLoggerFactory.Instance,
+            new LogLevels(LogLevel.None),
+            new BrokerWatch(TimeProvider.System),
+            Assert.Fail,
+            clock,
+            OsFiles.Instance,
+            CancellationToken.None
+        );
+        await using var client = await FlyMQ.Broker.Tests.Running.Client.ConnectAsync(
+            new(System.Net.IPAddress.Loopback, broker.Listeners[0].Advertised.Port)
+        );
+        await client.CreateAsync("young");
+        await client.CreateAsync("old");
+        await client.AppendAsync("young", Batches.Of("a"));
+
+        clock.SetAhead(TimeSpan.FromDays(30));
+        await client.AppendAsync("old", Batches.At(Batches.NowMs() - (long)TimeSpan.FromDays(8).TotalMilliseconds));
+        await Until.TrueAsync(async () => (await client.ListOffsetAsync("old", -2)).Offset == 1, "retention");
+
+        Assert.Equal(0, (await client.ListOffsetAsync("young", -2)).Offset);
+    }
+}
