@@ -27,6 +27,9 @@ public sealed record BrokerImage(
     /// <summary>The folder that <see cref="DirectoryId"/> has replaced.</summary>
     public Guid FormerDirectoryId { get; init; }
 
+    /// <summary>Its disk is far slower than the others'. It leads, and is in sync, only where it is needed.</summary>
+    internal bool IsDemoted { get; init; }
+
     /// <summary>May be given leadership and new replicas.</summary>
     public bool IsActive => !Fenced && !InControlledShutdown;
 

@@ -6,7 +6,7 @@ namespace FlyMQ.Metadata;
 /// <summary>A partition's replicas and leader. Every change raises <paramref name="PartitionEpoch"/>; a change of leader or of the set of replicas raises both epochs.</summary>
 /// <param name="Leader">A broker id, or <see cref="NoLeader"/>.</param>
 /// <param name="Replicas">The first one is the preferred leader.</param>
-/// <param name="Isr">The last in-sync replica stays in it while it is away. Empty only after that one has lost its records.</param>
+/// <param name="Isr">The last in-sync replica stays in it while it is away. Empty only after that one has lost its records, or has not stopped cleanly.</param>
 public sealed record PartitionImage(
     int Leader,
     LeaderEpoch LeaderEpoch,
@@ -37,6 +37,12 @@ public sealed record PartitionImage(
     /// <summary>The order of the replicas before the move, so that a cancellation brings the preferred leader back.</summary>
     public ImmutableArray<int> FormerOrder { get; init; } = [];
 
+    /// <summary>The members of <see cref="Eligible"/> that lead only after their logs were compared.</summary>
+    internal ImmutableArray<UnverifiedReplica> Unverified { get; init; } = [];
+
+    /// <summary>The last leader epoch that began with an unclean election or a recovery; 0 if none has.</summary>
+    internal LeaderEpoch UncleanEpoch { get; init; }
+
     public bool IsMoving => !Adding.IsEmpty || !Removing.IsEmpty;
 
     /// <summary>The replicas once no move is under way.</summary>
@@ -51,4 +57,9 @@ public sealed record PartitionImage(
 
     /// <summary>Whether a replica on another broker is known to have every committed record.</summary>
     public bool HasOtherCompleteCopy(int broker) => Isr.Concat(Eligible).Any(replica => replica != broker);
+
+    /// <summary>Whether a replica may lead without a comparison of logs.</summary>
+    internal bool IsComplete(int broker) => Isr.Contains(broker) || (Eligible.Contains(broker) && UnverifiedOrNull(broker) is null);
+
+    internal UnverifiedReplica? UnverifiedOrNull(int broker) => Unverified.IsEmpty ? null : Unverified.FirstOrDefault(replica => replica.Id == broker);
 }

@@ -23,9 +23,14 @@ public sealed record AlterPartition(Guid Id, int BrokerId, long BrokerEpoch, Imm
             w.Int(c.LeaderEpoch.Value);
             w.Int(c.PartitionEpoch);
             w.Ints(c.NewIsr.AsSpan());
-            if (!c.BrokerEpochs.IsEmpty)
+            if (!c.BrokerEpochs.IsEmpty || !c.Disqualified.IsEmpty)
             {
                 w.List(c.BrokerEpochs, static (w, epoch) => w.Int(epoch));
+            }
+
+            if (!c.Disqualified.IsEmpty)
+            {
+                w.Ints(c.Disqualified.AsSpan());
             }
         });
     }
@@ -34,6 +39,7 @@ public sealed record AlterPartition(Guid Id, int BrokerId, long BrokerEpoch, Imm
         reader.List(static (ref MetadataReader r) => new PartitionChange(r.Uuid(), r.Int32(), new LeaderEpoch(r.Int32()), r.Int32(), r.Ints())
         {
             BrokerEpochs = r.List(static (ref MetadataReader r) => r.Int()),
+            Disqualified = r.Ints(),
         }));
 
     internal override CommandResult Apply(ImageEdit edit) =>
@@ -42,11 +48,15 @@ public sealed record AlterPartition(Guid Id, int BrokerId, long BrokerEpoch, Imm
 
     private (ErrorCode, PartitionImage) Change(Leaderships leaderships, PartitionImage partition, PartitionChange change) => Judge(leaderships.Image, partition, change) switch
     {
-        ErrorCode.None => (ErrorCode.None, leaderships.WithIsr(partition, change.NewIsr)),
+        ErrorCode.None => (ErrorCode.None, leaderships.WithIsr(Without(partition, change.Disqualified), change.NewIsr, isLeadersWish: true)),
         // An earlier copy of the request may still be on its way. The new epoch tells the leader that none can take effect any more.
         ErrorCode.IneligibleReplica when !change.BrokerEpochs.IsEmpty => (ErrorCode.IneligibleReplica, partition with { PartitionEpoch = partition.PartitionEpoch + 1 }),
         var error => (error, partition),
     };
+
+    private static PartitionImage Without(PartitionImage partition, ImmutableArray<int> disqualified) => disqualified.IsEmpty
+        ? partition
+        : partition with { Eligible = partition.Eligible.RemoveRange(disqualified), Incomplete = [.. partition.Incomplete.Union(partition.Eligible.Intersect(disqualified))] };
 
     private ErrorCode Judge(ClusterImage image, PartitionImage partition, PartitionChange change) => change switch
     {

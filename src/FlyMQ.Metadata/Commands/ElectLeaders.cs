@@ -63,9 +63,15 @@ public sealed record ElectLeaders(Guid Id, bool Unclean, ImmutableArray<TopicIdP
 
         // An emptied replica would have the others cut all their records when they return.
         var whole = partition.Replicas.RemoveRange(partition.Incomplete);
-        var leader = topic.Choose(partition, whole.IsEmpty ? partition.Replicas : whole);
-        return leader == PartitionImage.NoLeader
-            ? (ErrorCode.EligibleLeadersNotAvailable, partition)
-            : (ErrorCode.None, Leaderships.WithLeader(partition with { Isr = [leader], Eligible = [], Incomplete = partition.Incomplete.Remove(leader) }, leader));
+        var longest = LogComparison.Longest(partition, id => topic.Image.BrokerOrNull(id) is { IsActive: true });
+        var leader = topic.Choose(partition, longest.IsEmpty ? partition.Eligible : longest);
+        leader = leader == PartitionImage.NoLeader ? topic.Choose(partition, whole.IsEmpty ? partition.Replicas : whole) : leader;
+        if (leader == PartitionImage.NoLeader)
+        {
+            return (ErrorCode.EligibleLeadersNotAvailable, partition);
+        }
+
+        var elected = Leaderships.WithLeader(partition with { Isr = [leader], Eligible = [], Incomplete = partition.Incomplete.Remove(leader) }, leader);
+        return (ErrorCode.None, Leaderships.MarkUnclean(topic.Image, elected));
     }
 }

@@ -20,7 +20,7 @@ internal readonly record struct Leaderships(ClusterImage Image, TopicImage Topic
     {
         if (edit.Image.BrokerOrNull(broker) is { IsActive: true })
         {
-            PartitionEdits.OfBroker(edit, broker, (topic, partition) => !partition.HasLeader && MayLead(partition, broker) ? topic.Elect(partition) : partition);
+            PartitionEdits.OfBroker(edit, broker, (topic, partition) => !partition.HasLeader && MayLead(partition, broker) ? topic.ElectIfAny(partition) : partition);
         }
     }
 
@@ -31,39 +31,100 @@ internal readonly record struct Leaderships(ClusterImage Image, TopicImage Topic
         Leader = leader,
         LeaderEpoch = new LeaderEpoch(partition.LeaderEpoch.Value + 1),
         PartitionEpoch = partition.PartitionEpoch + 1,
+        // Under a leader the logs change.
+        Unverified = partition.Unverified.IsEmpty ? [] : [.. partition.Unverified.Select(replica => new UnverifiedReplica(replica.Id))],
     };
 
-    /// <summary>The first replica in preference order that is among the candidates and active, or <see cref="PartitionImage.NoLeader"/>.</summary>
+    /// <summary>Lets the replicas cut committed records of earlier epochs.</summary>
+    public static PartitionImage MarkUnclean(ClusterImage image, PartitionImage partition) =>
+        MetadataVersions.Of(image) >= MetadataVersions.ComparedLogs ? partition with { UncleanEpoch = partition.LeaderEpoch, Unverified = [] } : partition;
+
+    /// <summary>The first replica in preference order that is among the candidates and active, or <see cref="PartitionImage.NoLeader"/>. Demoted brokers come last.</summary>
     public int Choose(PartitionImage partition, ImmutableArray<int> candidates)
     {
+        var demoted = PartitionImage.NoLeader;
         foreach (var replica in partition.Replicas)
         {
-            if (candidates.Contains(replica) && Image.BrokerOrNull(replica) is { IsActive: true })
+            if (candidates.Contains(replica) && Image.BrokerOrNull(replica) is { IsActive: true } broker)
             {
-                return replica;
+                if (!broker.IsDemoted)
+                {
+                    return replica;
+                }
+
+                demoted = demoted == PartitionImage.NoLeader ? replica : demoted;
             }
         }
 
-        return PartitionImage.NoLeader;
+        return demoted;
     }
 
     /// <summary>Begins a leader epoch, without a leader if none may lead.</summary>
     public PartitionImage Elect(PartitionImage partition)
     {
         var leader = Choose(partition, partition.Isr);
-        return leader == PartitionImage.NoLeader && Choose(partition, partition.Eligible) is var eligible and not PartitionImage.NoLeader
-            ? WithIsr(WithLeader(partition, eligible), [eligible]) with { PartitionEpoch = partition.PartitionEpoch + 1 }
-            : WithLeader(partition, leader);
+        leader = leader == PartitionImage.NoLeader ? Choose(partition, partition.Eligible.RemoveAll(id => !partition.IsComplete(id))) : leader;
+        leader = leader == PartitionImage.NoLeader && !partition.Unverified.IsEmpty ? Choose(partition, LogComparison.Complete(partition)) : leader;
+        return leader == PartitionImage.NoLeader || partition.Isr.Contains(leader)
+            ? WithLeader(partition, leader)
+            : WithIsr(WithLeader(partition, leader), [leader]) with { PartitionEpoch = partition.PartitionEpoch + 1 };
+    }
+
+    /// <summary>The last step of every change of a partition: any change may complete a comparison of logs, or a move.</summary>
+    public PartitionImage Settle(PartitionImage partition)
+    {
+        if (!partition.Unverified.IsEmpty)
+        {
+            partition = TrimUnverified(partition);
+            partition = partition.HasLeader ? partition : TrimUnverified(ElectIfAny(partition));
+        }
+
+        return TrimUnverified(Moves.CompleteIfDue(this, partition));
     }
 
     /// <summary>Replaces the ISR. Below the minimum its former members stay eligible, and the leader commits nothing without them.</summary>
-    public PartitionImage WithIsr(PartitionImage partition, ImmutableArray<int> isr) => partition with
+    /// <param name="isLeadersWish">
+    /// After unclean stops they stay eligible above the minimum too, until a leader shows that it lives. All replicas may have stopped at once, and their logs are needed for the comparison.
+    /// </param>
+    public PartitionImage WithIsr(PartitionImage partition, ImmutableArray<int> isr, bool isLeadersWish = false) => partition with
     {
         Isr = isr,
-        Eligible = isr.Length >= MinInSync(partition) ? [] : [.. partition.Eligible.Union(partition.Isr).Except(isr)],
+        Eligible = isr.Length >= MinInSync(partition) && (isLeadersWish || partition.Unverified.IsEmpty) ? [] : [.. partition.Eligible.Union(partition.Isr).Except(isr)],
         Incomplete = partition.Incomplete.RemoveRange(isr),
         PartitionEpoch = partition.PartitionEpoch + 1,
     };
+
+    /// <summary>Lets a replica that has not stopped cleanly lead only after a comparison of logs. The last one that may lead needs none, because no other has more.</summary>
+    public PartitionImage Doubt(PartitionImage partition, int broker)
+    {
+        if (!MayLead(partition, broker) || !partition.HasOtherCompleteCopy(broker))
+        {
+            return partition;
+        }
+
+        var next = partition with { Unverified = partition.Unverified.RemoveAll(replica => replica.Id == broker).Add(new UnverifiedReplica(broker)) };
+        return ElectIfLedBy(broker, partition, WithIsr(next, partition.Isr.Remove(broker)));
+    }
+
+    /// <summary>Gives the leadership to a complete replica. The former leader leaves an ISR that can do without it.</summary>
+    public PartitionImage Replace(PartitionImage partition, int successor)
+    {
+        var isr = !partition.Isr.Contains(successor) ? [successor] : partition.Isr.Length > MinInSync(partition) ? partition.Isr.Remove(partition.Leader) : partition.Isr;
+        return WithLeader(WithIsr(partition, isr), successor) with { PartitionEpoch = partition.PartitionEpoch + 1 };
+    }
+
+    /// <summary>Takes a demoted broker out of the leadership and the ISR, as far as the other members can stand in.</summary>
+    public PartitionImage Demote(PartitionImage partition, int broker)
+    {
+        if (!partition.Isr.Contains(broker) || Choose(partition, partition.Isr) is not (var best and >= 0) || Image.Brokers[best].IsDemoted)
+        {
+            return partition;
+        }
+
+        return partition.Leader == broker ? Replace(partition, best)
+            : partition.Isr.Length > MinInSync(partition) ? WithIsr(partition, partition.Isr.Remove(broker))
+            : partition;
+    }
 
     /// <summary>Takes a replica that has all its records out of the leadership and, unless it is the last, out of the ISR.</summary>
     public PartitionImage Leave(PartitionImage partition, int broker) =>
@@ -95,6 +156,13 @@ internal readonly record struct Leaderships(ClusterImage Image, TopicImage Topic
         var wanted = int.TryParse(set, CultureInfo.InvariantCulture, out var value) ? value : Image.BrokerOrNull(broker)?.MinInSyncReplicas ?? 1;
         return Math.Clamp(wanted, 1, partition.ReplicationFactor);
     }
+
+    private static PartitionImage TrimUnverified(PartitionImage partition) => partition.Unverified.IsEmpty
+        ? partition
+        : partition with { Unverified = partition.Unverified.RemoveAll(replica => !partition.Eligible.Contains(replica.Id)) };
+
+    // An epoch without a leader goes on, because the reports of logs belong to it.
+    private PartitionImage ElectIfAny(PartitionImage partition) => Elect(partition) is { HasLeader: true } elected ? elected : partition;
 
     private PartitionImage ElectIfLedBy(int broker, PartitionImage before, PartitionImage next) =>
         before.Leader == broker ? Elect(next) with { PartitionEpoch = before.PartitionEpoch + 1 } : next;

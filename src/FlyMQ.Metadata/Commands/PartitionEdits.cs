@@ -4,7 +4,7 @@ using FlyMQ.Records;
 
 namespace FlyMQ.Metadata.Commands;
 
-/// <summary>Changes many partitions in one command, and copies each topic only once. Any change may complete a move.</summary>
+/// <summary>Changes many partitions in one command, and copies each topic only once.</summary>
 internal static class PartitionEdits
 {
     /// <summary>Changes the partitions that a command names. The result has an item for each, in their order.</summary>
@@ -32,7 +32,7 @@ internal static class PartitionEdits
                     (error, var next) = change(leaderships, before, asked[place]);
                     if (!ReferenceEquals(next, before))
                     {
-                        (changed ??= topic.Partitions.ToBuilder())[index] = Moves.CompleteIfDue(leaderships, next);
+                        (changed ??= topic.Partitions.ToBuilder())[index] = leaderships.Settle(next);
                     }
                 }
 
@@ -65,7 +65,7 @@ internal static class PartitionEdits
                 var next = before.Replicas.Contains(broker) ? change(leaderships, before) : before;
                 if (!ReferenceEquals(next, before))
                 {
-                    (changed ??= topic.Partitions.ToBuilder())[i] = Moves.CompleteIfDue(leaderships, next);
+                    (changed ??= topic.Partitions.ToBuilder())[i] = leaderships.Settle(next);
                 }
             }
 

@@ -41,7 +41,10 @@ internal sealed record RecoverCluster(Guid Id, int Survivor, ImmutableArray<int>
 
         foreach (var topic in edit.Image.TopicsById.Values)
         {
-            edit.Put(topic with { Partitions = [.. topic.Partitions.Select(Recover)] });
+            var recovered = topic.Partitions.Select(partition =>
+                Leaderships.MarkUnclean(edit.Image, Recover(partition))
+            );
+            edit.Put(topic with { Partitions = [.. recovered] });
         }
 
         foreach (var broker in edit.Image.Brokers.Keys)

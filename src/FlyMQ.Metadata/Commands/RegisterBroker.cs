@@ -23,7 +23,9 @@ public sealed record RegisterBroker(
     /// <inheritdoc cref="BrokerImage.MinInSyncReplicas"/>
     public int MinInSyncReplicas { get; init; }
 
-    /// <summary>The last process acknowledged records before it flushed them (<c>storage.sync</c>), and did not stop cleanly.</summary>
+    /// <summary>
+    /// The last process did not stop cleanly. Below <see cref="MetadataVersions.ComparedLogs"/> this is said only if it acknowledged records before it flushed them (<c>storage.sync</c>).
+    /// </summary>
     public bool MayHaveLostRecords { get; init; }
 
     /// <summary>See <see cref="BrokerImage.Address"/>. It needs <see cref="MetadataVersions.ChangingNodes"/>.</summary>
@@ -74,9 +76,15 @@ public sealed record RegisterBroker(
 
         var sameLife = previous?.IncarnationId == IncarnationId;
         var epoch = sameLife ? previous!.Epoch : edit.Image.Version;
+        var comparesLogs = MetadataVersions.Of(edit.Image) >= MetadataVersions.ComparedLogs;
         if (previous is not null && !sameLife)
         {
             edit.Put(previous with { Fenced = true });
+            if (MayHaveLostRecords && comparesLogs)
+            {
+                PartitionEdits.OfBroker(edit, BrokerId, (topic, partition) => topic.Doubt(partition, BrokerId));
+            }
+
             Leaderships.Leave(edit, BrokerId);
         }
 
@@ -85,7 +93,7 @@ public sealed record RegisterBroker(
         {
             PartitionEdits.OfBroker(edit, BrokerId, (topic, partition) => topic.Lose(partition, BrokerId));
         }
-        else if (MayHaveLostRecords && !sameLife)
+        else if (MayHaveLostRecords && !sameLife && !comparesLogs)
         {
             // The last replica that may lead stays, because no other has more.
             PartitionEdits.OfBroker(edit, BrokerId, (topic, partition) =>

@@ -1,5 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Collections.Immutable;
+using FlyMQ.Metadata.Encoding;
 
 namespace FlyMQ.Metadata.Control;
 
@@ -23,12 +25,28 @@ public readonly record struct BrokerHeartbeat(long BrokerEpoch, long ImageVersio
 {
     private const int Size = 17;
 
-    public static BrokerHeartbeat Read(ReadOnlySpan<byte> bytes) =>
-        new(
+    internal DiskDelay Disk { get; init; }
+
+    /// <summary>The nodes that answer none of the broker's fetches.</summary>
+    internal ImmutableArray<int> Unreachable
+    {
+        get => field.IsDefault ? [] : field;
+        init => field = value.IsEmpty ? default : value;
+    }
+
+    public static BrokerHeartbeat Read(ReadOnlySpan<byte> bytes)
+    {
+        var rest = new MetadataReader(bytes[Size..]);
+        return new(
             BinaryPrimitives.ReadInt64LittleEndian(bytes),
             BinaryPrimitives.ReadInt64LittleEndian(bytes[8..]),
             (BrokerCondition)bytes[16]
-        );
+        )
+        {
+            Disk = new DiskDelay(rest.Int(), rest.Int(), rest.Int()),
+            Unreachable = rest.Ints(),
+        };
+    }
 
     public void Write(IBufferWriter<byte> writer)
     {
@@ -37,5 +55,15 @@ public readonly record struct BrokerHeartbeat(long BrokerEpoch, long ImageVersio
         BinaryPrimitives.WriteInt64LittleEndian(bytes[8..], ImageVersion);
         bytes[16] = (byte)Condition;
         writer.Advance(Size);
+        // Earlier releases pass over the rest.
+        if (Disk != default || !Unreachable.IsEmpty)
+        {
+            var rest = new MetadataWriter();
+            rest.Int(Disk.PendingMs);
+            rest.Int(Disk.LastSlowMs);
+            rest.Int(Disk.SlowForMs);
+            rest.Ints(Unreachable.AsSpan());
+            writer.Write(rest.Written.Span);
+        }
     }
 }

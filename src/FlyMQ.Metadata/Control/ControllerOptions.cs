@@ -13,4 +13,13 @@ public sealed record ControllerOptions
 
     /// <summary>How long a broker has to be ready before that, so that one that keeps failing disturbs nobody.</summary>
     public int BalanceDelayMs { get; init; } = 5000;
+
+    /// <summary>
+    /// A disk or a follower that is far slower than its peers for so long is left out, and a leader that is silent for
+    /// so long is replaced.
+    /// </summary>
+    internal int SlowReplicaMs => Math.Max(1000, 2 * SessionTimeoutMs / 3);
+
+    /// <summary>Shorter writes never count as slow.</summary>
+    internal int SlowWriteMs => SlowReplicaMs / 4;
 }

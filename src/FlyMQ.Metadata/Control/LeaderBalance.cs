@@ -9,14 +9,14 @@ namespace FlyMQ.Metadata.Control;
 internal static class LeaderBalance
 {
     /// <summary>Further partitions have their election in a later round.</summary>
-    private const int PartitionsOfCommand = 2000;
+    public const int PartitionsOfCommand = 2000;
 
     /// <summary>Unclean ones where <c>unclean.leader.election.enable</c> allows them, then those of preferred replicas.</summary>
-    /// <param name="takesLeaderships">Whether a broker should get its leaderships back now.</param>
+    /// <param name="takesBack">Whether the preferred replica of a partition should lead it again now.</param>
     public static IEnumerable<ElectLeaders> Elections(
         ClusterImage image,
         ConfigResolver configs,
-        Func<int, bool> takesLeaderships,
+        Func<PartitionImage, bool> takesBack,
         Func<Guid> newId
     )
     {
@@ -28,8 +28,8 @@ internal static class LeaderBalance
             {
                 var partition = topic.Partitions[index];
                 var isWanted = partition.HasLeader
-                    ? partition.Leader != partition.Replicas[0] && takesLeaderships(partition.Replicas[0])
-                    : configs.TopicConfig(image, topic).UncleanLeaderElection;
+                    ? partition.Leader != partition.Replicas[0] && takesBack(partition)
+                    : configs.TopicConfig(image, topic).UncleanLeaderElection && !IsComparing(image, partition);
                 if (isWanted && ElectLeaders.Judge(image, partition, unclean: !partition.HasLeader) == ErrorCode.None)
                 {
                     (partition.HasLeader ? preferred : unclean).Add(new TopicIdPartition(topic.Id, index));
@@ -47,4 +47,9 @@ internal static class LeaderBalance
             yield return new ElectLeaders(newId(), Unclean: false, [.. preferred.Take(PartitionsOfCommand)]);
         }
     }
+
+    // A comparison of logs takes a moment, and may make the unclean election needless.
+    private static bool IsComparing(ClusterImage image, PartitionImage partition) =>
+        partition.Unverified.Any(replica => image.BrokerOrNull(replica.Id) is { IsActive: true })
+        && !partition.Unverified.Any(replica => replica.Log is { IsOverdue: true });
 }

@@ -42,14 +42,19 @@ internal static class Structures
         writer.Text(broker.Rack);
         writer.Bool(broker.Fenced);
         writer.Bool(broker.InControlledShutdown);
-        if (broker.DirectoryId != Guid.Empty || broker.MinInSyncReplicas != 0 || broker.Address is not null)
+        if (broker.DirectoryId != Guid.Empty || broker.MinInSyncReplicas != 0 || broker.Address is not null || broker.IsDemoted)
         {
             writer.Uuid(broker.DirectoryId);
             writer.Int(broker.MinInSyncReplicas);
-            if (broker.Address is not null || broker.FormerDirectoryId != Guid.Empty)
+            if (broker.Address is not null || broker.FormerDirectoryId != Guid.Empty || broker.IsDemoted)
             {
                 writer.Text(broker.Address);
                 writer.Uuid(broker.FormerDirectoryId);
+            }
+
+            if (broker.IsDemoted)
+            {
+                writer.Bool(true);
             }
         }
     }
@@ -58,6 +63,7 @@ internal static class Structures
         reader.Int32(), reader.Int(), reader.Uuid(), reader.List(ReadEndpoint), reader.TextOrNull(), reader.Bool(), reader.Bool())
     {
         DirectoryId = reader.Uuid(), MinInSyncReplicas = reader.Int32(), Address = reader.TextOrNull(), FormerDirectoryId = reader.Uuid(),
+        IsDemoted = reader.Bool(),
     };
 
     public static void Topic(MetadataWriter writer, TopicImage topic)
@@ -79,25 +85,52 @@ internal static class Structures
         writer.Int(partition.PartitionEpoch);
         writer.Ints(partition.Replicas.AsSpan());
         writer.Ints(partition.Isr.AsSpan());
-        if (!partition.Eligible.IsEmpty || !partition.Incomplete.IsEmpty || partition.IsMoving)
+        var hasDoubts = !partition.Unverified.IsEmpty || partition.UncleanEpoch != default;
+        if (!partition.Eligible.IsEmpty || !partition.Incomplete.IsEmpty || partition.IsMoving || hasDoubts)
         {
             writer.Ints(partition.Eligible.AsSpan());
             writer.Ints(partition.Incomplete.AsSpan());
         }
 
-        if (partition.IsMoving)
+        if (partition.IsMoving || hasDoubts)
         {
             writer.Ints(partition.Adding.AsSpan());
             writer.Ints(partition.Removing.AsSpan());
             writer.Ints(partition.FormerOrder.AsSpan());
         }
+
+        if (hasDoubts)
+        {
+            writer.Int(partition.UncleanEpoch.Value);
+            writer.List(partition.Unverified, static (w, replica) =>
+            {
+                w.Int(replica.Id);
+                if (replica.Log is { } log)
+                {
+                    Report(w, log);
+                }
+            });
+        }
     }
+
+    public static void Report(MetadataWriter writer, LogReport log)
+    {
+        writer.Int(log.Start.Value);
+        writer.Int(log.Committed.Value);
+        writer.Int(log.End.Value);
+        writer.Int(log.LastEpoch.Value);
+        writer.Bool(log.IsOverdue);
+    }
+
+    public static LogReport ReadReport(ref MetadataReader reader) => new(new(reader.Int()), new(reader.Int()), new(reader.Int()), new(reader.Int32()), reader.Bool());
 
     private static PartitionImage ReadPartition(ref MetadataReader reader) =>
         new(reader.Int32(), new LeaderEpoch(reader.Int32()), reader.Int32(), reader.Ints(), reader.Ints())
         {
             Eligible = reader.AtEnd ? [] : reader.Ints(), Incomplete = reader.AtEnd ? [] : reader.Ints(),
             Adding = reader.AtEnd ? [] : reader.Ints(), Removing = reader.AtEnd ? [] : reader.Ints(), FormerOrder = reader.AtEnd ? [] : reader.Ints(),
+            UncleanEpoch = new LeaderEpoch(reader.Int32()),
+            Unverified = reader.AtEnd ? [] : reader.List(static (ref MetadataReader r) => new UnverifiedReplica(r.Int32(), r.AtEnd ? null : ReadReport(ref r))),
         };
 
     public static void User(MetadataWriter writer, UserImage user)
