@@ -33,6 +33,12 @@ public sealed partial class Partition
             ? throttle
             : null;
 
+    /// <summary>The node is about to hand over its leaderships.</summary>
+    internal bool IsLeaving { get; private set; }
+
+    /// <summary>Whether a follower may cut records that it knows to be committed.</summary>
+    internal bool MayCutCommitted => _rules.AcceptsLoss || !(Log.LatestEpoch >= _assignment?.UncleanEpoch);
+
     /// <summary>Null unless this node leads.</summary>
     internal LeaderRole? Leader => _leader;
 
@@ -69,7 +75,7 @@ public sealed partial class Partition
 
     /// <summary>The ISR that the controller should be asked for; null if none. Called by the upkeep.</summary>
     /// <param name="maxLagMs">A follower that is behind for longer leaves the ISR.</param>
-    public IsrProposal? CheckReplicas(long maxLagMs) => _leader?.CheckReplicas(maxLagMs);
+    public IsrProposal? CheckReplicas(long maxLagMs) => _leader?.CheckReplicas(maxLagMs, slowMs: 0);
 
     /// <summary>The lag of each follower; none when this node does not lead.</summary>
     public IReadOnlyList<FollowerLag> FollowerLags()
@@ -116,6 +122,19 @@ public sealed partial class Partition
         return isInSync && !view.IsLeader && _follower is { HasLostLeader: false } follower
             ? follower.Read(view, request)
             : _reader.Read(view, request);
+    }
+
+    /// <summary>From now on acks=1 waits for the followers too.</summary>
+    /// <returns>Completes when they have all that was acknowledged before, or cannot get it in that time.</returns>
+    internal Task BeginLeaving(int timeoutMs)
+    {
+        lock (_gate)
+        {
+            IsLeaving = true;
+            return _view.HighWatermark < _view.EndOffset && _leader is { HandsOver: true } leader
+                ? leader.WaitAsync(_view.EndOffset, onAllReplicas: true, timeoutMs, default).AsTask()
+                : Task.CompletedTask;
+        }
     }
 
     /// <summary>The watcher also hears of appends, before they are flushed.</summary>

@@ -143,6 +143,9 @@ public sealed partial class Partition : ILogListener
     /// <summary>Odd while the log is being cut. A reader above the high watermark compares it before and after.</summary>
     internal int Cuts => Volatile.Read(ref _cuts);
 
+    /// <summary>What is known of producers could not be read for want of a file handle.</summary>
+    internal bool CannotLead => _saidCannotLead && !IsBusy && _producers.States is null;
+
     // The roles use the members from here on. All but the first three need the lock.
     internal Lock Gate => _gate;
 
@@ -172,7 +175,7 @@ public sealed partial class Partition : ILogListener
     {
         lock (_gate)
         {
-            if (_closed || (_view.IsLeader ? epoch <= _view.LeaderEpoch : epoch < _view.LeaderEpoch))
+            if (_closed || (_leader is not null ? epoch <= _view.LeaderEpoch : epoch < _view.LeaderEpoch))
             {
                 return true;
             }
@@ -300,7 +303,7 @@ public sealed partial class Partition : ILogListener
             ? new ValueTask<ErrorCode>(ErrorCode.None)
             : WaitAsync(required, appendedIn, onAllReplicas: true, timeoutMs, abandoned);
 
-    /// <summary>Waits only until this node has flushed the records, as acks=1 asks.</summary>
+    /// <summary>Waits only until this node has flushed the records, as acks=1 asks. Before a planned change of leader it waits for the followers too.</summary>
     /// <inheritdoc cref="WaitForAsync(Offset, LeaderEpoch, int, CancellationToken)"/>
     public ValueTask<ErrorCode> WaitForFlushAsync(Offset required, LeaderEpoch appendedIn, int timeoutMs, CancellationToken abandoned) =>
         WaitAsync(required, appendedIn, onAllReplicas: !IsReplicated, timeoutMs, abandoned);
@@ -309,6 +312,7 @@ public sealed partial class Partition : ILogListener
     {
         lock (_gate)
         {
+            onAllReplicas |= _leader?.HandsOver ?? IsLeaving;
             return (_leader?.Progress ?? _lastLeadership).OutcomeOf(required, appendedIn, onAllReplicas) is { } known
                 ? new ValueTask<ErrorCode>(known)
                 : _leader?.WaitAsync(required, onAllReplicas, timeoutMs, abandoned) ?? new ValueTask<ErrorCode>(ErrorCode.NotLeaderOrFollower);
@@ -779,7 +783,7 @@ public sealed partial class Partition : ILogListener
 
         var formerStart = _view.LogStartOffset;
         var (lastStable, aborted) = StableBelow(highWatermark, start);
-        _view = new ReadView(leader is not null, epoch, start, highWatermark, lastStable, end, readableBytes) { EpochStartOffset = leader?.Isr?.EpochStart ?? Offset.Zero, Aborted = aborted };
+        _view = new ReadView(leader is { IsSuspended: false }, epoch, start, highWatermark, lastStable, end, readableBytes) { EpochStartOffset = leader?.Isr?.EpochStart ?? Offset.Zero, Aborted = aborted };
         if (start > formerStart)
         {
             // After the view is published, because whoever hears of it looks there.

@@ -36,6 +36,11 @@ internal sealed partial class PartitionEvents(ILogger logger, string topic, int 
     [LoggerMessage(5009, LogLevel.Warning, "The replica of {Topic}-{Partition} cannot follow its leader for now, and tries again. {Reason}")]
     private static partial void CannotFollow(ILogger logger, string topic, int partition, string reason);
 
+    [LoggerMessage(5020, LogLevel.Error, "The leader of {Topic}-{Partition} lacks committed records from offset {Offset} to {HighWatermark}, without an unclean election. This replica keeps them and does not follow. See the runbook of FlyMQLeaderLacksRecords.")]
+    private static partial void KeepsCommitted(ILogger logger, string topic, int partition, Offset offset, Offset highWatermark);
+
+    public void KeepsCommitted(Offset offset, Offset highWatermark) => KeepsCommitted(logger, topic, partition, offset, highWatermark);
+
     public void Truncates(ReadView view, Offset offset)
     {
         Truncates(logger, topic, partition, view.EndOffset, offset);

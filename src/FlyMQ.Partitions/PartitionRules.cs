@@ -24,6 +24,9 @@ public sealed record PartitionRules
 
     public int MinInSyncReplicas { get; init; } = 1;
 
+    /// <summary><c>unclean.leader.election.enable</c>: a follower cuts whatever its leader lacks.</summary>
+    internal bool AcceptsLoss { get; init; }
+
     /// <summary>Records need keys (<c>cleanup.policy</c> with <c>compact</c>).</summary>
     public bool Compact { get; init; }
 

@@ -47,6 +47,9 @@ public interface ILogStore : ITailMemory, IAsyncDisposable
     /// <summary>Why the store takes no more writes at all until a restart (a failed flush of the journal); null while it does.</summary>
     string? Failure { get; }
 
+    /// <summary>How far the store's threads have come. No lock.</summary>
+    StorageProgress Progress => default;
+
     /// <summary>
     /// Completes at once while the tails have room, else when the settler has made some or has found the disk full. Called before a produce is appended: the bound on
     /// tail memory is the back-pressure.

@@ -23,7 +23,14 @@ internal sealed class FollowerRole(Partition partition, LeaderEpoch epoch, Follo
     private long _leadersStart = former?._leadersStart ?? 0;
     private volatile bool _hasLostLeader = former?._hasLostLeader ?? false;
 
+    private volatile bool _hasRefusedCut;
+
     public LeaderEpoch Epoch => epoch;
+
+    public long BeganAtMs { get; } = partition.MonotonicMs();
+
+    /// <summary>The leader lacks committed records that this replica has. It keeps them, and does not follow.</summary>
+    public bool KeepsLostRecords => _hasRefusedCut && !partition.MayCutCommitted;
 
     /// <summary>Below it this log is known to be the leader's too, and committed.</summary>
     public Offset LeadersWatermark { get; private set; } = former?.LeadersWatermark ?? Offset.Zero;
@@ -51,7 +58,7 @@ internal sealed class FollowerRole(Partition partition, LeaderEpoch epoch, Follo
         partition.TryLoadProducers();
         lock (partition.Gate)
         {
-            if (!CanFollow)
+            if (!CanFollow || KeepsLostRecords)
             {
                 return new ReplicaPosition(partition.Id, FollowerState.Absent);
             }
@@ -132,10 +139,15 @@ internal sealed class FollowerRole(Partition partition, LeaderEpoch epoch, Follo
     }
 
     /// <summary>Cuts the log where it parts from the leader's (KIP-101, KIP-279). May read files.</summary>
-    /// <param name="leaders">The leader's last epoch that is not after this log's last, and where it ends there.</param>
-    public Task TruncateAsync(EpochEnd leaders)
+    /// <param name="said">Has the leader's last epoch that is not after this log's last, and where it ends there.</param>
+    public Task TruncateAsync(in ReplicaAnswer said)
     {
-        var offset = Offset.Min(leaders.EndOffset, Log.EndOfEpoch(leaders.Epoch).EndOffset);
+        var offset = Offset.Min(said.Offset, Log.EndOfEpoch(said.Epoch).EndOffset);
+        if (!TryGiveUpFrom(Offset.Max(offset, said.Start)))
+        {
+            return Task.CompletedTask;
+        }
+
         var start = Log.StartOffset;
         var isOutside =
             offset < start
@@ -156,6 +168,27 @@ internal sealed class FollowerRole(Partition partition, LeaderEpoch epoch, Follo
 
         Log.Fence($"It parts from its leader's log at offset {offset}, where it cannot be cut.");
         return Task.CompletedTask;
+    }
+
+    /// <summary>
+    /// The last defence against a leader that should not have been elected. Only an unclean election gives up
+    /// committed records.
+    /// </summary>
+    /// <returns>False if this log has such records from an offset on, and has to keep them.</returns>
+    public bool TryGiveUpFrom(Offset offset)
+    {
+        var view = partition.View;
+        if (Offset.Max(offset, view.LogStartOffset) >= view.HighWatermark || partition.MayCutCommitted)
+        {
+            return true;
+        }
+
+        if (partition.Follower == this && !Interlocked.Exchange(ref _hasRefusedCut, true))
+        {
+            partition.Events.KeepsCommitted(Offset.Max(offset, view.LogStartOffset), view.HighWatermark);
+        }
+
+        return false;
     }
 
     /// <summary>Has a log that ends at offset 0 begin where the leader's does.</summary>

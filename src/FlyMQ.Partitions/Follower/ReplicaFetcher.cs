@@ -24,6 +24,9 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
 
     public bool HasPartitions => _entries.Count > 0;
 
+    /// <inheritdoc cref="ReplicaFetchHead.Halvings"/>
+    internal int Halvings { get; set; }
+
     /// <summary>Fetches a partition from now on, in a leader epoch.</summary>
     public void Follow(Partition partition, LeaderEpoch epoch)
     {
@@ -89,7 +92,7 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
             _changed.Clear();
         }
 
-        new ReplicaFetchHead(brokerEpoch, ++_sequence, IsFull: !_hasSession).Write(request);
+        new ReplicaFetchHead(brokerEpoch, ++_sequence, IsFull: !_hasSession) { Halvings = Halvings }.Write(request);
         (_hasSession, _isFull) = (true, isFull);
         foreach (var id in _told)
         {
@@ -149,10 +152,13 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
         switch (said.Kind)
         {
             case ReplicaAnswerKind.Diverging:
-                entry.Cut = role.TruncateAsync(new EpochEnd(said.Epoch, said.Offset));
+                entry.Cut = role.TruncateAsync(said);
                 return false;
             case ReplicaAnswerKind.Restart when entry.Told is { State: not FollowerState.Broken, End.Value: 0 }:
                 entry.Cut = role.SkipToAsync(said.Offset);
+                return false;
+            case ReplicaAnswerKind.Restart
+                when entry.Told.State != FollowerState.Broken && !role.TryGiveUpFrom(said.Start):
                 return false;
             case ReplicaAnswerKind.Restart:
                 // The log's position must not be told again: the leader could count on it while it is deleted.

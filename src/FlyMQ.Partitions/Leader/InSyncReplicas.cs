@@ -24,9 +24,14 @@ internal sealed class InSyncReplicas
     // Every outcome of a proposal raises the partition epoch. Until then it may still take effect.
     private IsrProposal? _proposed;
 
+    // The pace of the followers that make a majority, which the others are measured against.
+    private FollowerPace _peers;
+    private long _checkedAtMs;
+    private readonly long _beganAtMs;
+
     public InSyncReplicas(ReplicaAssignment assignment, Offset end, long nowMs)
     {
-        (_assignment, EpochStart) = (assignment, end);
+        (_assignment, EpochStart, _checkedAtMs, _beganAtMs) = (assignment, end, nowMs, nowMs);
         _followers =
         [
             .. assignment
@@ -37,6 +42,15 @@ internal sealed class InSyncReplicas
 
     /// <summary>Where the log ended when the epoch began. Anything below may have been committed.</summary>
     public Offset EpochStart { get; }
+
+    /// <summary>The leadership is about to move by plan, to the preferred replica or with a move.</summary>
+    public bool ExpectsHandover =>
+        _assignment.IsMovingAway
+        || (
+            _assignment.PrefersFirst
+            && Find(_assignment.Replicas[0]) is { Link.IsDemoted: false } first
+            && (first.IsInSync || first.IsProposed || first.JoinsUntilMs is not null)
+        );
 
     /// <summary>Whether too few replicas are in sync. A topic cannot ask for more than it has.</summary>
     public bool IsBelow(int minInSync) => _assignment.Isr.Length < Math.Min(minInSync, _assignment.ReplicationFactor);
@@ -107,9 +121,30 @@ internal sealed class InSyncReplicas
         {
             // Only a new fetch makes a follower join. It may have been removed for what happened after its last one.
             (follower.IsInSync, follower.IsProposed) = (assignment.Isr.Contains(follower.Id), false);
-            follower.JoinsUntilMs = null;
+            (follower.JoinsUntilMs, follower.IsDisqualified) = (null, false);
         }
     }
+
+    /// <summary>
+    /// Whether most replicas that may be elected still fetch from this one. Then none of them is likely to lead.
+    /// </summary>
+    public bool HasMajority(long heardSinceMs)
+    {
+        var balance = 1;
+        foreach (var follower in _followers)
+        {
+            var isHeard = follower.Link?.WasHeardSince(heardSinceMs) ?? _beganAtMs > heardSinceMs;
+            balance +=
+                !MayBeElected(follower) ? 0
+                : isHeard ? 1
+                : -1;
+        }
+
+        return balance > 0;
+    }
+
+    /// <summary>A follower does not fetch in this epoch any more, or not at the moment.</summary>
+    public void NoteAbsent(int replica) => Find(replica)?.Link = FetchLink.Closed;
 
     /// <returns>Null for a node that is no follower, and for a fetch that a later one has overtaken.</returns>
     public Follower? Admit(int replica, in ReplicaFetchHead fetch)
@@ -126,7 +161,9 @@ internal sealed class InSyncReplicas
         return null;
     }
 
-    /// <summary>Such a follower has all committed records.</summary>
+    public bool HasAllCommitted(Follower follower) =>
+        MayBeElected(follower) && !_assignment.Unverified.Contains(follower.Id);
+
     public bool MayBeElected(Follower follower) =>
         follower.IsInSync || follower.IsProposed || _assignment.Eligible.Contains(follower.Id);
 
@@ -144,6 +181,7 @@ internal sealed class InSyncReplicas
         follower.JoinsUntilMs = null;
         if (MayBeElected(follower))
         {
+            follower.IsDisqualified = _assignment.Unverified.Contains(follower.Id);
             return false;
         }
 
@@ -154,8 +192,17 @@ internal sealed class InSyncReplicas
 
     /// <summary>Notes the position of a follower whose log is a prefix of the leader's.</summary>
     /// <param name="mayJoin">The follower's broker is active under the epoch of its fetch.</param>
-    public void Note(Follower follower, in ReplicaPosition position, bool mayJoin, ReadView view, long nowMs)
+    public void Note(
+        Follower follower,
+        in ReplicaPosition position,
+        bool mayJoin,
+        ReadView view,
+        int minInSync,
+        long nowMs
+    )
     {
+        // A slow follower would slow every acknowledgement. That is still better than none.
+        mayJoin &= IsBelow(minInSync) || (follower.Link?.IsDemoted != true && follower.Probation.IsOver(nowMs));
         if (follower.Flushed >= follower.Goal.Offset)
         {
             // The goal is old after a rest, and a follower that has restarted may come back with less.
@@ -179,8 +226,14 @@ internal sealed class InSyncReplicas
 
     /// <summary>Called a few times a second, unless at rest. Repeats a proposal until the metadata shows its outcome.</summary>
     /// <param name="maxLagMs"><c>replica.lag.time.max.ms</c>.</param>
-    public IsrProposal? Check(ReadView view, int minInSync, long maxLagMs, long nowMs)
+    /// <param name="slowMs">A follower that is far slower than its peers for so long leaves; 0 for never.</param>
+    public IsrProposal? Check(ReadView view, int minInSync, long maxLagMs, long slowMs, long nowMs)
     {
+        if (slowMs > 0)
+        {
+            FindSlowFollowers(view, minInSync, slowMs, nowMs);
+        }
+
         // A lowered min.insync.replicas leaves eligible replicas that only a change of the ISR clears.
         var changes = !_assignment.Eligible.IsEmpty && !IsBelow(minInSync);
         foreach (var follower in _followers)
@@ -191,10 +244,10 @@ internal sealed class InSyncReplicas
             }
 
             follower.JoinsUntilMs = follower.JoinsUntilMs < nowMs ? null : follower.JoinsUntilMs;
-            changes |= follower.IsInSync != Belongs(follower, view, maxLagMs, nowMs);
+            changes |= follower.IsDisqualified || follower.IsInSync != Belongs(follower, view, maxLagMs, nowMs);
         }
 
-        return _proposed ??= changes ? Propose(view, maxLagMs, nowMs) : null;
+        return _proposed ??= changes ? Propose(view, maxLagMs, slowMs, nowMs) : null;
     }
 
     /// <summary>After a <see cref="Check"/>: whether the passing of time alone changes nothing for the next one.</summary>
@@ -237,8 +290,60 @@ internal sealed class InSyncReplicas
         return null;
     }
 
-    private IsrProposal Propose(ReadView view, long maxLagMs, long nowMs)
+    // Followers are compared with each other, so that a link or a load that slows them all removes none.
+    private void FindSlowFollowers(ReadView view, int minInSync, long slowMs, long nowMs)
     {
+        // A process that has stood still has not read the fetches that wait for it.
+        var stepMs = Math.Min(nowMs - _checkedAtMs, slowMs / 4);
+        _checkedAtMs = nowMs;
+        var inSync = _assignment.Isr.Length;
+        var peers = Math.Max(Math.Min(minInSync, inSync) - 1, inSync > 2 ? inSync / 2 : 0);
+        var byPeers = peers == 0 ? view.EndOffset : FlushedBy(peers);
+        _peers.Look(byPeers, view.EndOffset, long.MaxValue, stepMs, nowMs);
+        var slowFromMs = Math.Max(slowMs / 4, 2 * Math.Max(_peers.TookMs, _peers.WaitedMs));
+        foreach (var follower in _followers)
+        {
+            // A follower without peers is slow only if it does not move at all.
+            var isAlone = follower.IsInSync && peers == 0;
+            Offset? target =
+                !follower.IsInSync ? view.HighWatermark
+                : byPeers <= view.HighWatermark ? null
+                : isAlone ? Offset.Min(follower.Flushed + 1, byPeers)
+                : byPeers;
+            follower.Pace.Look(follower.Flushed, target, isAlone ? slowMs : slowFromMs, stepMs, nowMs);
+            follower.IsSlow = follower.IsInSync && follower.Pace.SlowForMs >= slowMs && follower.Flushed < byPeers;
+            if (!follower.IsInSync && follower.Pace.SlowForMs > 0 && !follower.Probation.IsOver(nowMs))
+            {
+                follower.Probation.Restart(nowMs);
+            }
+        }
+    }
+
+    /// <summary>The highest offset that so many followers of the ISR have flushed.</summary>
+    private Offset FlushedBy(int count)
+    {
+        var highest = Unknown;
+        foreach (var follower in _followers)
+        {
+            var asFar = 0;
+            foreach (var other in _followers)
+            {
+                asFar += other.IsInSync && other.Flushed >= follower.Flushed ? 1 : 0;
+            }
+
+            highest = asFar >= count ? Offset.Max(highest, follower.Flushed) : highest;
+        }
+
+        return highest;
+    }
+
+    private IsrProposal Propose(ReadView view, long maxLagMs, long slowMs, long nowMs)
+    {
+        foreach (var slow in _followers.Where(follower => follower.IsSlow))
+        {
+            slow.Probation.Begin(slowMs, nowMs);
+        }
+
         var members = Array.FindAll(_followers, follower => Belongs(follower, view, maxLagMs, nowMs));
         foreach (var member in members)
         {
@@ -250,11 +355,14 @@ internal sealed class InSyncReplicas
             _assignment.PartitionEpoch,
             [_assignment.Self, .. members.Select(member => member.Id)],
             [-1, .. members.Select(member => member.IsInSync ? -1 : member.LastFetch.BrokerEpoch)]
-        );
+        )
+        {
+            Disqualified = [.. _followers.Where(follower => follower.IsDisqualified).Select(follower => follower.Id)],
+        };
     }
 
     private bool Belongs(Follower follower, ReadView view, long maxLagMs, long nowMs) =>
-        follower.IsInSync ? nowMs - follower.Goal.SetAtMs <= maxLagMs : Joins(follower, view);
+        follower.IsInSync ? !follower.IsSlow && nowMs - follower.Goal.SetAtMs <= maxLagMs : Joins(follower, view);
 
     // With a lower start offset it would bring deleted records back when it leads.
     private bool Joins(Follower follower, ReadView view) =>
@@ -266,7 +374,20 @@ internal sealed class InSyncReplicas
 
     internal sealed class Follower(int id)
     {
+        // Fields, because they change in place.
+        public FollowerPace Pace;
+        public Probation Probation;
+
         public int Id => id;
+
+        /// <summary>The connection of its last fetch; null before the first.</summary>
+        public FetchLink? Link { get; set; }
+
+        /// <summary>It is in sync, and holds the high watermark back far longer than its peers.</summary>
+        public bool IsSlow { get; set; }
+
+        /// <summary>It is unverified, and its log is of no use.</summary>
+        public bool IsDisqualified { get; set; }
 
         public bool IsInSync { get; set; }
 

@@ -18,6 +18,12 @@ internal sealed class LeaderRole(Partition partition, LeaderEpoch firstEpoch)
     /// <summary>Null unless there are other replicas.</summary>
     public InSyncReplicas? Isr { get; private set; }
 
+    /// <summary>Another node may lead by now. Clients are refused, and followers are still served.</summary>
+    public bool IsSuspended { get; private set; }
+
+    /// <summary>Under the lock. A record that only this replica has would be lost in the coming change of leader.</summary>
+    public bool HandsOver => Isr is { } isr && (partition.IsLeaving || isr.ExpectsHandover) && !isr.IsBelow(MinInSync);
+
     /// <summary>The requests that wait for the high watermark.</summary>
     public int Waiters => _acks.Count;
 
@@ -34,7 +40,7 @@ internal sealed class LeaderRole(Partition partition, LeaderEpoch firstEpoch)
     /// <param name="assignment">Null for an only replica.</param>
     public void BeginEpoch(LeaderEpoch epoch, ReplicaAssignment? assignment)
     {
-        _epoch = epoch;
+        (_epoch, IsSuspended) = (epoch, false);
         Isr = assignment is null
             ? null
             : new InSyncReplicas(assignment, partition.Log.EndOffset, partition.MonotonicMs());
@@ -62,7 +68,8 @@ internal sealed class LeaderRole(Partition partition, LeaderEpoch firstEpoch)
     )
     {
         ErrorCode? refusal =
-            partition.IsFenced ? ErrorCode.KafkaStorageError
+            IsSuspended ? ErrorCode.NotLeaderOrFollower
+            : partition.IsFenced ? ErrorCode.KafkaStorageError
             : onAllReplicas && Isr?.IsBelow(MinInSync) == true ? ErrorCode.NotEnoughReplicasAfterAppend
             : timeoutMs <= 0 ? ErrorCode.RequestTimedOut
             : null;
@@ -116,8 +123,42 @@ internal sealed class LeaderRole(Partition partition, LeaderEpoch firstEpoch)
         }
     }
 
-    /// <inheritdoc cref="Partition.CheckReplicas"/>
-    public IsrProposal? CheckReplicas(long maxLagMs)
+    /// <summary>Suspends the leadership while neither the quorum nor the followers vouch for it, or resumes it.</summary>
+    /// <param name="hasLostContact">The node cannot trust its image.</param>
+    /// <param name="sessionMs">A follower that is silent for so long may follow another node.</param>
+    /// <returns>True if <see cref="IsSuspended"/> has changed.</returns>
+    public bool Review(bool hasLostContact, long sessionMs)
+    {
+        lock (partition.Gate)
+        {
+            if (
+                Isr is not { } isr
+                || IsSuspended == (hasLostContact && !isr.HasMajority(partition.MonotonicMs() - sessionMs))
+            )
+            {
+                return false;
+            }
+
+            IsSuspended = !IsSuspended;
+            partition.PublishChange();
+            FailWaiters(ErrorCode.NotLeaderOrFollower);
+        }
+
+        partition.Notify();
+        return true;
+    }
+
+    /// <inheritdoc cref="InSyncReplicas.NoteAbsent"/>
+    public void NoteAbsent(int replica)
+    {
+        lock (partition.Gate)
+        {
+            Isr?.NoteAbsent(replica);
+        }
+    }
+
+    /// <inheritdoc cref="InSyncReplicas.Check"/>
+    public IsrProposal? CheckReplicas(long maxLagMs, long slowMs)
     {
         IsrProposal? proposal;
         bool advanced;
@@ -128,7 +169,7 @@ internal sealed class LeaderRole(Partition partition, LeaderEpoch firstEpoch)
                 return null;
             }
 
-            proposal = isr.Check(partition.View, MinInSync, maxLagMs, partition.MonotonicMs());
+            proposal = isr.Check(partition.View, MinInSync, maxLagMs, slowMs, partition.MonotonicMs());
             advanced = PublishIfCommitted();
             if (!isr.IsAtRest(partition.View))
             {
@@ -149,6 +190,7 @@ internal sealed class LeaderRole(Partition partition, LeaderEpoch firstEpoch)
     /// <param name="isInSync">False if the position has to be told again, even unchanged.</param>
     public ReplicaAnswer OnFetch(
         int replica,
+        FetchLink link,
         in ReplicaFetchHead fetch,
         in ReplicaPosition position,
         bool mayJoin,
@@ -168,6 +210,11 @@ internal sealed class LeaderRole(Partition partition, LeaderEpoch firstEpoch)
         bool advanced;
         lock (partition.Gate)
         {
+            if (position.LeaderEpoch > _epoch)
+            {
+                Isr?.NoteAbsent(replica);
+            }
+
             // A damaged log may be shorter than it was, and followers must not cut theirs to it.
             if (
                 Isr is not { } isr
@@ -179,8 +226,9 @@ internal sealed class LeaderRole(Partition partition, LeaderEpoch firstEpoch)
                 return default;
             }
 
+            follower.Link = link;
             partition.QueueForUpkeep();
-            answer = Compare(position, first, hasAllCommitted: isr.MayBeElected(follower));
+            answer = Compare(position, first, isr.HasAllCommitted(follower));
             if (answer.Kind != ReplicaAnswerKind.Records)
             {
                 follower.JoinsUntilMs = null;
@@ -188,7 +236,7 @@ internal sealed class LeaderRole(Partition partition, LeaderEpoch firstEpoch)
             }
 
             var hasCleaned = (follower.CleanUpTo, follower.CleanGoal) != (position.CleanUpTo, position.CleanGoal);
-            isr.Note(follower, position, mayJoin, partition.View, partition.MonotonicMs());
+            isr.Note(follower, position, mayJoin, partition.View, MinInSync, partition.MonotonicMs());
             isInSync = follower.IsInSync;
             // The other followers have to hear how far all have cleaned.
             advanced = PublishIfCommitted() || hasCleaned;

@@ -13,8 +13,10 @@ namespace FlyMQ.Partitions.Leader;
 /// <param name="wake">Called when a waiting fetch should <see cref="Collect"/> again. Must not block.</param>
 public sealed class ReplicaSession(int replica, PartitionSet partitions, Action wake) : IPartitionWatcher, IDisposable
 {
-    private const int AnswerBytes = 8 << 20;
     private const int PartitionBytes = 2 << 20;
+
+    /// <summary>A follower takes a long silence for a dead leader, and reading thousands of cold logs would be one.</summary>
+    private const int LongestCollectMs = 250;
 
     // Guards the table and the queue. The fields of an entry belong to the fetch.
     private readonly Lock _gate = new();
@@ -25,10 +27,17 @@ public sealed class ReplicaSession(int replica, PartitionSet partitions, Action 
     private readonly HashSet<Entry> _unsettled = [];
     private readonly RecordsCopier _copier = new();
     private ReplicaFetchHead? _fetch;
+    private FetchLink _link = new();
     private int _bytesLeft;
 
     /// <summary>The follower's broker epoch in the fetch under way.</summary>
     public long BrokerEpoch => _fetch?.BrokerEpoch ?? -1;
+
+    /// <summary>A monotonic clock.</summary>
+    internal Func<long> NowMs { get; init; } = static () => 0;
+
+    /// <inheritdoc cref="FetchLink.IsDemoted"/>
+    internal bool IsDemoted { get; set; }
 
     /// <summary>Takes the positions of a fetch.</summary>
     /// <returns>False when the answer is complete already.</returns>
@@ -45,7 +54,8 @@ public sealed class ReplicaSession(int replica, PartitionSet partitions, Action 
             return false;
         }
 
-        (_fetch, _bytesLeft) = (head, AnswerBytes);
+        (_fetch, _bytesLeft) = (head, ReplicaFetchHead.BytesOf(head.Halvings));
+        _link.Hear(NowMs());
         lock (_gate)
         {
             for (var rest = request[ReplicaFetchHead.Size..]; !rest.IsEmpty; rest = rest[ReplicaPosition.Size..])
@@ -75,7 +85,8 @@ public sealed class ReplicaSession(int replica, PartitionSet partitions, Action 
     /// <returns>True when the answer should be sent now. A new high watermark alone waits, unless the follower has readers.</returns>
     public bool Collect(IBufferWriter<byte> answer, bool mayJoin)
     {
-        var isDue = false;
+        var (isDue, endMs) = (false, NowMs() + LongestCollectMs);
+        _link.IsDemoted = IsDemoted;
         // Partitions that find no room stay at the front, so that each has its turn.
         for (var left = ChangedCount(); left > 0 && _bytesLeft > 0; left--)
         {
@@ -87,6 +98,10 @@ public sealed class ReplicaSession(int replica, PartitionSet partitions, Action 
             }
 
             isDue |= Serve(entry, answer, mayJoin);
+            if (NowMs() > endMs)
+            {
+                return true;
+            }
         }
 
         return isDue;
@@ -134,7 +149,8 @@ public sealed class ReplicaSession(int replica, PartitionSet partitions, Action 
         }
 
         _unsettled.Clear();
-        _fetch = null;
+        _link.Close();
+        (_fetch, _link) = (null, new FetchLink());
     }
 
     private int ChangedCount()
@@ -157,6 +173,11 @@ public sealed class ReplicaSession(int replica, PartitionSet partitions, Action 
     private bool Serve(Entry entry, IBufferWriter<byte> answer, bool mayJoin)
     {
         var position = entry.Position;
+        if (position.State == FollowerState.Absent)
+        {
+            entry.Partition?.Leader?.NoteAbsent(replica);
+        }
+
         var partition = Watch(entry, position.State == FollowerState.Absent ? null : partitions.Find(position.Id));
         if (position.State == FollowerState.Absent)
         {
@@ -175,7 +196,8 @@ public sealed class ReplicaSession(int replica, PartitionSet partitions, Action 
         }
 
         var isInSync = false;
-        var said = partition?.Leader?.OnFetch(replica, _fetch!.Value, position, mayJoin, out isInSync) ?? default;
+        var said = partition?.Leader?.OnFetch(replica, _link, _fetch!.Value, position, mayJoin, out isInSync)
+            ?? default;
         if (!isInSync)
         {
             _unsettled.Add(entry);
@@ -246,7 +268,7 @@ public sealed class ReplicaSession(int replica, PartitionSet partitions, Action 
                 var bytes = answer.GetMemory(size)[..size];
                 var fault = _copier.CopyAndCheck(partition, read, from, bytes[ReplicaAnswer.Size..]);
                 // A node that has stopped leading may have cut its log, and filled it with other records.
-                var stillLeads = partition.View is { IsLeader: true } now && now.LeaderEpoch == said.LeaderEpoch;
+                var stillLeads = partition.Leader is not null && partition.View.LeaderEpoch == said.LeaderEpoch;
                 if (stillLeads && fault is null)
                 {
                     (said with { Length = records.Length }).Write(bytes.Span);

@@ -20,6 +20,18 @@ public sealed record ReplicaAssignment(
     /// <summary>The replicas that a move under way has added.</summary>
     public ImmutableArray<int> Adding { get; init; } = [];
 
+    /// <summary>The eligible replicas that have not stopped cleanly, and so may lack committed records.</summary>
+    internal ImmutableArray<int> Unverified { get; init; } = [];
+
+    /// <summary>A move under way removes this node's replica.</summary>
+    internal bool IsMovingAway { get; init; }
+
+    /// <summary>The first replica gets the leadership once it is in sync.</summary>
+    internal bool PrefersFirst { get; init; }
+
+    /// <summary>A log that ends before this epoch may have committed records that an unclean election has given up.</summary>
+    internal LeaderEpoch UncleanEpoch { get; init; } = new(int.MaxValue);
+
     /// <summary>The most that <c>min.insync.replicas</c> can ask for.</summary>
     public int ReplicationFactor => Replicas.Length - Adding.Length;
 }
@@ -31,7 +43,11 @@ public sealed record IsrProposal(
     int PartitionEpoch,
     ImmutableArray<int> Isr,
     ImmutableArray<long> BrokerEpochs
-);
+)
+{
+    /// <summary>Unverified replicas that have to copy the log anew, and so cannot stay eligible.</summary>
+    internal ImmutableArray<int> Disqualified { get; init; } = [];
+}
 
 /// <summary>How far a follower is behind, as its leader knows it.</summary>
 /// <param name="Records">The offsets that it has not reported as flushed; all of them before its first fetch.</param>

@@ -15,19 +15,31 @@ public readonly record struct ReplicaFetchHead(long BrokerEpoch, long Sequence, 
 {
     public const int Size = 17;
 
+    internal const int MaxHalvings = 6;
+
+    private const int MaxAnswerBytes = 8 << 20;
+
+    /// <summary>How often the leader halves its largest answer, for a slow link. 0 below metadata.version 35.</summary>
+    internal int Halvings { get; init; }
+
+    internal static int BytesOf(int halvings) => MaxAnswerBytes >> Math.Min(halvings, MaxHalvings);
+
     public static ReplicaFetchHead Read(ReadOnlySpan<byte> bytes) =>
         new(
             BinaryPrimitives.ReadInt64LittleEndian(bytes),
             BinaryPrimitives.ReadInt64LittleEndian(bytes[8..]),
-            bytes[16] != 0
-        );
+            (bytes[16] & 1) != 0
+        )
+        {
+            Halvings = bytes[16] >> 1,
+        };
 
     public void Write(IBufferWriter<byte> writer)
     {
         var bytes = writer.GetSpan(Size);
         BinaryPrimitives.WriteInt64LittleEndian(bytes, BrokerEpoch);
         BinaryPrimitives.WriteInt64LittleEndian(bytes[8..], Sequence);
-        bytes[16] = IsFull ? (byte)1 : (byte)0;
+        bytes[16] = (byte)((Halvings << 1) | (IsFull ? 1 : 0));
         writer.Advance(Size);
     }
 }
