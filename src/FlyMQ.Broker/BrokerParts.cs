@@ -75,6 +75,12 @@ public sealed record BrokerParts
     /// <inheritdoc cref="Metadata.Commands.RegisterBroker.MayHaveLostRecords"/>
     public bool MayHaveLostRecords { get; init; }
 
+    /// <summary>The last process has not stopped cleanly.</summary>
+    internal bool HasCrashed { get; init; }
+
+    /// <summary>The age of the health probe's write to the data folder; 0 while there is none.</summary>
+    internal Func<long> ProbeMs { get; init; } = static () => 0;
+
     public required FetchLimits Fetch { get; init; }
 
     public required TopicDefaults Topics { get; init; }

@@ -16,6 +16,8 @@ namespace FlyMQ.Broker;
 /// <summary>Builds and connects the parts that only a node of a cluster has, and starts and ends them.</summary>
 internal sealed class ClusterServices : IAsyncDisposable
 {
+    private readonly LocalPartitions _local;
+    private readonly NodeCondition _condition;
     private readonly Replicas _replicas;
     private readonly BrokerLifecycle _lifecycle;
 
@@ -35,13 +37,23 @@ internal sealed class ClusterServices : IAsyncDisposable
         var known = new KnownGroups(partitions, readers, parts.Groups.OffsetMemoryBytes / 2, events);
         local.TopicDeleted += topic => known.ForgetTopic(topic.Id);
         Positions = new ClusterPositions(id, nodes, metadata, groups, known, arrivals, time, events, parts.Failed);
+        var control = parts.Replication.Controller;
+        (_local, _condition) = (local, new NodeCondition(parts.Logs, control, parts.ProbeMs));
+        local.BalancesLeaders = control.BalancesLeaders;
+        var upkeep = new ReplicaUpkeep(id, partitions, parts.Logs, parts.Replication.MaxLagMs, Guid.NewGuid)
+        {
+            SlowReplicaMs = control.SlowReplicaMs,
+            TakeUnserved = local.TakeUnserved,
+        };
         _replicas = new Replicas(
             nodes,
             metadata,
             parts.Logs,
             partitions,
             local,
-            new ReplicaUpkeep(id, partitions, parts.Logs, parts.Replication.MaxLagMs, Guid.NewGuid),
+            upkeep,
+            control,
+            _condition.OnFetch,
             time,
             new ReplicationEvents(parts.Loggers.CreateLogger("FlyMQ.Replication"))
         );
@@ -49,7 +61,7 @@ internal sealed class ClusterServices : IAsyncDisposable
             nodes,
             metadata,
             parts.Configs,
-            parts.Logs,
+            _condition,
             local,
             _replicas,
             parts.Replication,
@@ -61,6 +73,12 @@ internal sealed class ClusterServices : IAsyncDisposable
     }
 
     public ClusterPositions Positions { get; }
+
+    /// <inheritdoc cref="NodeCondition.HasLostContact"/>
+    public bool HasLostContact => _condition.HasLostContact;
+
+    /// <summary>The other nodes have gone on without this one, or it hears none of them.</summary>
+    public bool IsCutOff => HasLostContact && (_condition.IsFarBehind || _local.ServesAlone);
 
     /// <inheritdoc cref="BrokerLifecycle.RegisterAsync"/>
     public Task RegisterAsync(RegisterBroker command, CancellationToken cancellation) =>

@@ -155,6 +155,9 @@ public sealed class KafkaBroker : IAsyncDisposable
     /// <summary>The state of the broker's writes to itself; null when they are turned off. No lock.</summary>
     public CanaryFacts? Canary => _canary?.Facts;
 
+    /// <inheritdoc cref="ClusterServices.IsCutOff"/>
+    internal bool IsCutOff => _cluster?.IsCutOff == true;
+
     /// <summary>Clients' own metrics.</summary>
     public ClientTelemetry Telemetry { get; }
 
@@ -274,7 +277,8 @@ public sealed class KafkaBroker : IAsyncDisposable
         {
             DirectoryId = _parts.DirectoryId,
             MinInSyncReplicas = _parts.Configs.TopicConfig(ClusterImage.Empty, topic: null).MinInsyncReplicas,
-            MayHaveLostRecords = _parts.MayHaveLostRecords,
+            MayHaveLostRecords = _parts.MayHaveLostRecords
+                || (_parts.HasCrashed && _cluster is not null && MetadataVersions.Of(_parts.Metadata.Image) >= MetadataVersions.ComparedLogs),
         };
         await (_cluster?.RegisterAsync(registration, cancellation) ?? _registration.StartAsync(registration, cancellation)).ConfigureAwait(false);
         if (isNew && _cluster is null)
@@ -388,8 +392,8 @@ public sealed class KafkaBroker : IAsyncDisposable
             .Add(new DescribeTransactionsHandler(_transactions.Coordinator))
             .Add(new ListTransactionsHandler(_transactions.Coordinator, parts.Time))
             .Add(new ApiVersionsHandler(apis, parts.Metadata, parts.NodeId))
-            .Add(new MetadataHandler(parts.Metadata, _local.Leaders, creation, () => parts.Topics.AutoCreate))
-            .Add(new FindCoordinatorHandler(parts.Metadata, _groups, _transactions.Coordinator, creation, parts.NodeId))
+            .Add(NamingLeaders(new MetadataHandler(parts.Metadata, _local.Leaders, creation, () => parts.Topics.AutoCreate)))
+            .Add(NamingLeaders(new FindCoordinatorHandler(parts.Metadata, _groups, _transactions.Coordinator, creation, parts.NodeId)))
             .Add(new JoinGroupHandler(_groups))
             .Add(_cluster is null ? sync : new AssignmentTellingHandler(sync, _cluster.Positions))
             .Add(new HeartbeatHandler(_groups))
@@ -451,6 +455,11 @@ public sealed class KafkaBroker : IAsyncDisposable
         where TRequest : class, IRequestMessage<TRequest, TResponse>
         where TResponse : class, IResponseMessage<TResponse> =>
         _cluster is null ? handler : new CurrentImageHandler<TRequest, TResponse>(handler, _parts.Metadata);
+
+    private IApiHandler<TRequest, TResponse> NamingLeaders<TRequest, TResponse>(IApiHandler<TRequest, TResponse> handler)
+        where TRequest : class, IRequestMessage<TRequest, TResponse>
+        where TResponse : class, IResponseMessage<TResponse> =>
+        _cluster is { } cluster ? new OutdatedImageHandler<TRequest, TResponse>(handler, () => cluster.HasLostContact) : handler;
 
     // Two of the limits can be changed while the broker runs.
     private NetworkLimits Limits()

@@ -6,7 +6,6 @@ using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Control;
 using FlyMQ.Metadata.Nodes;
 using FlyMQ.Protocol;
-using FlyMQ.Storage;
 
 namespace FlyMQ.Broker.Cluster;
 
@@ -16,6 +15,8 @@ namespace FlyMQ.Broker.Cluster;
 /// </summary>
 internal sealed class BrokerLifecycle : IAsyncDisposable
 {
+    private const int LooksPerHeartbeat = 5;
+
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
 
@@ -35,8 +36,8 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
     private readonly bool _isVoter;
     private readonly INodeNetwork _nodes;
     private readonly IMetadataQuorum _metadata;
-    private readonly ILogStore _logs;
-    private readonly ILocalPartitions _local;
+    private readonly NodeCondition _condition;
+    private readonly LocalPartitions _local;
     private readonly Replicas _replicas;
     private readonly ReplicationOptions _options;
     private readonly TimeProvider _time;
@@ -54,8 +55,8 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
         INodeNetwork nodes,
         IMetadataQuorum metadata,
         Metadata.Configs.ConfigResolver configs,
-        ILogStore logs,
-        ILocalPartitions local,
+        NodeCondition condition,
+        LocalPartitions local,
         Replicas replicas,
         ReplicationOptions options,
         MembershipAudit membership,
@@ -64,18 +65,28 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
         Action<string> failed
     )
     {
-        (_nodeId, _nodes, _metadata, _logs, _local) = (configs.NodeId, nodes, metadata, logs, local);
+        (_nodeId, _nodes, _metadata, _condition, _local) = (configs.NodeId, nodes, metadata, condition, local);
         (_replicas, _options, _time, _events, _failed) = (replicas, options, time, events, failed);
         _loops = new BackgroundLoops(failed);
-        var state = new ControllerState(options.Controller, configs, Guid.NewGuid);
+        int[] voters = [.. metadata.Voters.Select(voter => voter.NodeId)];
+        var state = new ControllerState(options.Controller, configs, Guid.NewGuid) { Voters = [.. voters] };
         _membership = membership;
         _controller = new Controller(_nodeId, metadata, state, options.Controller, time, events)
         {
             Proposing = membership.Expect,
         };
-        int[] voters = [.. metadata.Voters.Select(voter => voter.NodeId)];
         _isVoter = voters.Contains(_nodeId);
-        _heartbeats = new Heartbeats(_nodeId, voters, nodes, _controller, Heartbeat, options.Controller, time, events);
+        _heartbeats = new Heartbeats(
+            _nodeId,
+            voters,
+            nodes,
+            _controller,
+            Heartbeat,
+            condition.OnAnswer,
+            options.Controller,
+            time,
+            events
+        );
         nodes.Serve(NodeApi.BrokerHeartbeat, _controller.HandleAsync);
     }
 
@@ -115,6 +126,7 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
 
         _subscription = _metadata.Subscribe(OnChange);
         _heartbeats.Start(_loops);
+        _loops.Start("The watch over this node", WatchAsync);
     }
 
     /// <summary>Called once the partitions are open. Returns when the controller has unfenced this broker.</summary>
@@ -139,6 +151,10 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
     /// <param name="hasClients">Whether clients are connected.</param>
     public async Task LeaveAsync(Func<bool> hasClients, CancellationToken cancellation)
     {
+        await _replicas
+            .BeginLeavingAsync(_options.Controller.SessionTimeoutMs)
+            .WaitAsync(cancellation)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         using var timeout = new CancellationTokenSource(HandoverWait, _time);
         using var givenUp = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
         var hasLeft = false;
@@ -195,15 +211,34 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
         }
     }
 
-    private BrokerHeartbeat Heartbeat() =>
-        new(
-            _epoch,
-            _metadata.Image.Version,
-            _logs.Failure is not null ? BrokerCondition.Failed
-                : !_isReady ? BrokerCondition.Starting
-                : _logs.IsFull ? BrokerCondition.DiskFull
-                : BrokerCondition.Ready
+    private BrokerHeartbeat Heartbeat() => _condition.Heartbeat(_epoch, _metadata.Image.Version, _isReady);
+
+    private async Task WatchAsync(CancellationToken ending)
+    {
+        var options = _options.Controller;
+        using var timer = new PeriodicTimer(
+            TimeSpan.FromMilliseconds(options.HeartbeatIntervalMs / LooksPerHeartbeat),
+            _time
         );
+        while (await timer.WaitForNextTickAsync(ending).ConfigureAwait(false))
+        {
+            var hadLostContact = _condition.HasLostContact;
+            if (_condition.Look(_metadata.Image.Version, (long)_time.GetElapsedTime(0).TotalMilliseconds))
+            {
+                _heartbeats.SendNow();
+            }
+
+            if (_condition.HasLostContact != hadLostContact)
+            {
+                (hadLostContact ? (Action)_events.RegainedContact : _events.LostContact)();
+            }
+
+            if (_condition.HasLostContact || hadLostContact)
+            {
+                _local.ReviewLeaderships(_condition.HasLostContact, options.SessionTimeoutMs);
+            }
+        }
+    }
 
     private void OnChange(ClusterChange change)
     {
@@ -229,6 +264,9 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
                 ({ Fenced: true }, { Fenced: false }) => _events.Unfenced,
                 ({ Fenced: false }, { InControlledShutdown: true }) => _events.Left,
                 ({ Fenced: false } before, { Fenced: true }) when before.Epoch == broker.Epoch => _events.Fenced,
+                ({ IsDemoted: false }, { IsDemoted: true }) => _events.Demoted,
+                ({ IsDemoted: true } before, { IsDemoted: false }) when before.Epoch == broker.Epoch =>
+                    _events.Promoted,
                 _ => null,
             };
             log?.Invoke(broker.Id);

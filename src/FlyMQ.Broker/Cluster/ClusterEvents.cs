@@ -8,7 +8,7 @@ internal sealed partial class ClusterEvents(ILogger logger)
     [LoggerMessage(4600, LogLevel.Warning, "The node cannot register yet, and tries again. {Reason}")]
     public partial void RegistersAgain(string? reason);
 
-    [LoggerMessage(4601, LogLevel.Warning, "Node {Node} is fenced: it is silent, or its storage has failed.")]
+    [LoggerMessage(4601, LogLevel.Warning, "Node {Node} is fenced: it is silent, or its storage hangs or has failed.")]
     public partial void Fenced(int node);
 
     [LoggerMessage(4602, LogLevel.Information, "Node {Node} serves.")]
@@ -40,4 +40,27 @@ internal sealed partial class ClusterEvents(ILogger logger)
 
     [LoggerMessage(4608, LogLevel.Debug, "A heartbeat did not reach node {Node}: {Reason}")]
     public partial void NoHeartbeat(int node, string reason);
+
+    [LoggerMessage(
+        4609,
+        LogLevel.Warning,
+        "Node {Node} is demoted: its disk is far slower than the others'. It leads and is in sync only where it is needed."
+    )]
+    public partial void Demoted(int node);
+
+    [LoggerMessage(4610, LogLevel.Information, "Node {Node} is no longer demoted.")]
+    public partial void Promoted(int node);
+
+    [LoggerMessage(4611, LogLevel.Warning, "Moving {Partitions} leaderships that their followers cannot reach.")]
+    public partial void ReplacesLeaders(int partitions);
+
+    [LoggerMessage(
+        4612,
+        LogLevel.Warning,
+        "The node's metadata may be out of date. It refuses clients of the partitions whose followers it does not hear."
+    )]
+    public partial void LostContact();
+
+    [LoggerMessage(4613, LogLevel.Information, "The node's metadata is up to date again.")]
+    public partial void RegainedContact();
 }

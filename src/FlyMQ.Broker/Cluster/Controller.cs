@@ -29,7 +29,7 @@ internal sealed class Controller(
 
     public ValueTask HandleAsync(INodePeer peer, ReadOnlyMemory<byte> request, IBufferWriter<byte> answer)
     {
-        OnHeartbeat(peer.NodeId, BrokerHeartbeat.Read(request.Span), peer);
+        OnHeartbeat(peer.NodeId, BrokerHeartbeat.Read(request.Span), peer).Write(answer);
         if (_watched.TryAdd(peer, this))
         {
             peer.Closed.Register(() =>
@@ -44,12 +44,14 @@ internal sealed class Controller(
         return ValueTask.CompletedTask;
     }
 
-    public void OnHeartbeat(int broker, in BrokerHeartbeat heartbeat, INodePeer? connection)
+    public HeartbeatAnswer OnHeartbeat(int broker, in BrokerHeartbeat heartbeat, INodePeer? connection)
     {
         lock (_gate)
         {
             state.OnHeartbeat(broker, heartbeat, connection, NowMs);
         }
+
+        return new HeartbeatAnswer(LacksQuorum: metadata.LeaderId is null, metadata.Image.Version);
     }
 
     /// <inheritdoc cref="ControllerState.HaveAllApplied"/>
@@ -75,6 +77,11 @@ internal sealed class Controller(
                 commands = state.Tick(metadata.Image, metadata.LeaderId == nodeId, mayPropose, NowMs);
             }
 
+            if (state.IsUnfit)
+            {
+                metadata.StepDown();
+            }
+
             if (mayPropose)
             {
                 await proposing.ConfigureAwait(false);
@@ -94,6 +101,10 @@ internal sealed class Controller(
             else if (command is ElectLeaders preferred)
             {
                 events.PreferredElection(preferred.Partitions.Length);
+            }
+            else if (command is ReplaceLeaders replaced)
+            {
+                events.ReplacesLeaders(replaced.Partitions.Length);
             }
 
             Proposing?.Invoke(command);

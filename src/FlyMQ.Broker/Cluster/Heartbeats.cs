@@ -13,6 +13,7 @@ internal sealed class Heartbeats(
     INodeNetwork nodes,
     Controller own,
     Func<BrokerHeartbeat> current,
+    Action<HeartbeatAnswer> answered,
     ControllerOptions options,
     TimeProvider time,
     ClusterEvents events
@@ -48,7 +49,7 @@ internal sealed class Heartbeats(
     {
         while (true)
         {
-            own.OnHeartbeat(nodeId, current(), connection: null);
+            answered(own.OnHeartbeat(nodeId, current(), connection: null));
             await _due[nodeId].WaitAsync(Interval, ending).ConfigureAwait(false);
         }
     }
@@ -70,9 +71,10 @@ internal sealed class Heartbeats(
                     time
                 );
                 using var givenUp = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, ending);
-                await connection
+                var answer = await connection
                     .AskAsync(NodeApi.BrokerHeartbeat, request.WrittenMemory, givenUp.Token)
                     .ConfigureAwait(false);
+                answered(HeartbeatAnswer.Read(answer.Span));
             }
             catch (Exception e) when (e is IOException or OperationCanceledException)
             {

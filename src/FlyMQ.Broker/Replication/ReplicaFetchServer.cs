@@ -37,6 +37,7 @@ internal sealed class ReplicaFetchServer(
         try
         {
             var session = connection.Session;
+            session.IsDemoted = metadata.Image.BrokerOrNull(peer.NodeId) is { IsDemoted: true };
             if (!session.Begin(request.Span, answer))
             {
                 return;
@@ -63,7 +64,11 @@ internal sealed class ReplicaFetchServer(
     private Connection Open(INodePeer peer)
     {
         var changed = new Signal(time);
-        var connection = new Connection(new ReplicaSession(peer.NodeId, partitions, changed.Set), changed);
+        var session = new ReplicaSession(peer.NodeId, partitions, changed.Set)
+        {
+            NowMs = () => (long)time.GetElapsedTime(0).TotalMilliseconds,
+        };
+        var connection = new Connection(session, changed);
         peer.Closed.Register(connection.Exit);
         return connection;
     }

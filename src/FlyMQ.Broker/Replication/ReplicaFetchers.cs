@@ -1,5 +1,7 @@
 using System.Buffers;
 using FlyMQ.Broker.Limits;
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Control;
 using FlyMQ.Metadata.Nodes;
 using FlyMQ.Partitions;
 using FlyMQ.Partitions.Follower;
@@ -9,8 +11,12 @@ using FlyMQ.Storage;
 namespace FlyMQ.Broker.Replication;
 
 /// <summary>Runs a <see cref="ReplicaFetcher"/> for each node that leads partitions of this one, on a connection of its own.</summary>
+/// <param name="fetched">Told whether a node answers.</param>
 internal sealed class ReplicaFetchers(
     INodeNetwork nodes,
+    IMetadataQuorum metadata,
+    ControllerOptions options,
+    Action<int, bool> fetched,
     ILogStore logs,
     Action<Partition, LeaderEpoch> discard,
     WorkThreads threads,
@@ -24,13 +30,12 @@ internal sealed class ReplicaFetchers(
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan ConnectPause = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>A cut network closes no connection. An answer of some MiB has to arrive within this time.</summary>
-    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(8);
-
     // Guards the table and the start.
     private readonly Lock _gate = new();
     private readonly Dictionary<int, Source> _sources = [];
     private (BackgroundLoops Loops, long BrokerEpoch)? _started;
+
+    private long NowMs => (long)time.GetElapsedTime(0).TotalMilliseconds;
 
     /// <summary>Fetches a partition from its leader, and from no other node.</summary>
     /// <param name="leader">Negative if there is none to follow.</param>
@@ -86,6 +91,7 @@ internal sealed class ReplicaFetchers(
             await source.Followed.WaitAsync(Timeout.InfiniteTimeSpan, ending).ConfigureAwait(false);
             await FetchAsync(node, source.Fetcher, brokerEpoch, ending).ConfigureAwait(false);
             source.Fetcher.ResetSession();
+            fetched(node, true);
         }
     }
 
@@ -94,43 +100,45 @@ internal sealed class ReplicaFetchers(
     {
         using var connection = nodes.Connect(node);
         var request = new ArrayBufferWriter<byte>();
-        var hasFailed = false;
-        while (fetcher.HasPartitions)
+        var attempts = new FetchAttempts(options);
+        while (fetcher.HasPartitions || (attempts.IsUnreachable && metadata.Image.BrokerOrNull(node) is not null))
         {
             // Followers are not paced as producers are, so they get the memory that the settler frees first.
             await logs.WaitForRoomAsync(ending).ConfigureAwait(false);
             await threads.EnterAsync();
             request.ResetWrittenCount();
+            fetcher.Halvings = attempts.Halvings(metadata.Image);
             fetcher.WriteFetch(request, brokerEpoch);
+            var (askedAtMs, silence) = (NowMs, TimeSpan.FromMilliseconds(attempts.SilenceMs));
             ReadOnlyMemory<byte> answer;
             try
             {
-                using var timeout = new CancellationTokenSource(AnswerTimeout, time);
-                using var given = ending.UnsafeRegister(static t => ((CancellationTokenSource)t!).Cancel(), timeout);
                 answer = await connection
-                    .AskAsync(NodeApi.ReplicaFetch, request.WrittenMemory, timeout.Token)
+                    .AskAsync(NodeApi.ReplicaFetch, request.WrittenMemory, silence, ending)
                     .ConfigureAwait(false);
             }
             catch (Exception e) when (e is IOException or OperationCanceledException)
             {
                 ending.ThrowIfCancellationRequested();
-                if (!hasFailed && fetcher.HasPartitions)
+                if (!attempts.HasFailed && fetcher.HasPartitions)
                 {
-                    hasFailed = true;
                     events.CannotFetch(node, e.Message);
                 }
 
+                attempts.OnFailure(askedAtMs, NowMs);
+                fetched(node, !attempts.IsUnreachable);
                 fetcher.ResetSession();
                 await Task.Delay(ConnectPause, time, ending).ConfigureAwait(false);
                 continue;
             }
 
-            if (hasFailed)
+            if (attempts.HasFailed)
             {
-                hasFailed = false;
                 events.FetchesAgain(node);
+                fetched(node, true);
             }
 
+            attempts.OnAnswer(answer.Length, askedAtMs, NowMs);
             await threads.EnterAsync();
             var mayGoOn = fetcher.Apply(answer);
             await fetcher.WhenFlushedAsync(FlushWaitMs).ConfigureAwait(false);

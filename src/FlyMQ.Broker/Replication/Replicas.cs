@@ -2,6 +2,7 @@ using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
+using FlyMQ.Metadata.Control;
 using FlyMQ.Metadata.Nodes;
 using FlyMQ.Partitions;
 using FlyMQ.Partitions.Replication;
@@ -35,13 +36,15 @@ internal sealed class Replicas
         PartitionSet partitions,
         LocalPartitions local,
         ReplicaUpkeep upkeep,
+        ControllerOptions options,
+        Action<int, bool> fetched,
         TimeProvider time,
         ReplicationEvents events
     )
     {
         (_metadata, _partitions, _upkeep, _time, _events) = (metadata, partitions, upkeep, time, events);
         _threads = new WorkThreads("flymq-replica", (2 * nodes.Peers.Length) + 1);
-        _fetchers = new ReplicaFetchers(nodes, logs, local.Discard, _threads, time, events);
+        _fetchers = new ReplicaFetchers(nodes, metadata, options, fetched, logs, local.Discard, _threads, time, events);
         local.Assigned += _fetchers.OnAssigned;
         nodes.Serve(NodeApi.ReplicaFetch, new ReplicaFetchServer(partitions, metadata, _threads, time).HandleAsync);
     }
@@ -67,6 +70,10 @@ internal sealed class Replicas
         loops.Start("The upkeep of in-sync replicas", ending => UpkeepAsync(brokerEpoch, ending));
         loops.Start("The check of logs", ending => ScrubAsync(scrubber, scrubBytesPerSecond, ending));
     }
+
+    /// <summary>Lets the followers catch up before this node hands over, so that no record of acks=1 is lost.</summary>
+    public Task BeginLeavingAsync(int timeoutMs) =>
+        Task.WhenAll(_partitions.All.Select(partition => partition.BeginLeaving(timeoutMs)));
 
     /// <inheritdoc cref="WorkThreads.End"/>
     public void EndThreads() => _threads.End();
@@ -102,6 +109,14 @@ internal sealed class Replicas
         if (command is WithdrawReplicas withdrawn)
         {
             _events.Withdrawn(withdrawn.Partitions.Length, withdrawn.Trouble);
+        }
+        else if (command is ReportLogs reported)
+        {
+            _events.ReportedLogs(reported.Logs.Length);
+        }
+        else if (command is ReplaceLeaders replaced)
+        {
+            _events.HandedOverUnserved(replaced.Partitions.Length);
         }
         else if (command is AlterPartition altered)
         {

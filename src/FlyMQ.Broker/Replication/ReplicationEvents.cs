@@ -27,4 +27,15 @@ internal sealed partial class ReplicationEvents(ILogger logger)
 
     [LoggerMessage(4655, LogLevel.Debug, "The check of the replicated logs is done.")]
     public partial void Scrubbed();
+
+    [LoggerMessage(
+        4656,
+        LogLevel.Information,
+        "The node has reported the ends of {Partitions} logs. After an unclean stop, a partition gets a leader once two "
+            + "of its in-sync replicas have compared theirs."
+    )]
+    public partial void ReportedLogs(int partitions);
+
+    [LoggerMessage(4657, LogLevel.Warning, "The node cannot open {Partitions} partitions, and lets others lead them.")]
+    public partial void HandedOverUnserved(int partitions);
 }

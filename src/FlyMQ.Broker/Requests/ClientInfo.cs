@@ -51,6 +51,9 @@ public sealed class ClientInfo(long connectionId, string listener, IPEndPoint re
     /// <summary>The timestamp at which bytes last arrived on the connection while none were waiting. The client may have sent any waiting request as early as that.</summary>
     internal long BusySince { get; set; }
 
+    /// <summary>The timestamp at which the client was told of leaders by an image that may have been out of date.</summary>
+    internal long? GotOutdatedImageAt { get; set; }
+
     /// <summary>The client's socket, which knows of a close before the connection does. Null for a client without one.</summary>
     internal Socket? Socket { get; set; }
 

@@ -1,9 +1,9 @@
+using System.Collections.Concurrent;
 using System.Runtime.ExceptionServices;
 using System.Threading.Channels;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Partitions;
-using FlyMQ.Partitions.Replication;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Storage;
@@ -43,11 +43,14 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     private readonly HashSet<TopicIdPartition> _underWay = [];
     private readonly HashSet<Guid> _toRetry = [];
     private readonly List<(string Topic, TopicIdPartition Id)> _toDiscard = [];
+    private readonly ConcurrentDictionary<TopicIdPartition, bool> _unserved = new();
     private readonly ITimer _retry;
     private readonly ITimer _expiry;
     private readonly int _nodeId;
     private ClusterImage _image = ClusterImage.Empty;
     private volatile int _producerExpirationMs;
+    private volatile bool _hasLostContact;
+    private bool _isReviewDue;
 
     // Requests read these two: the partitions of the image that the loop has applied, and those of deleted topics whose logs are still there.
     private long _followedPartitions;
@@ -91,6 +94,12 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     /// <summary>The leaders that clients are told.</summary>
     public NamedLeaders Leaders { get; }
 
+    /// <summary>The controller gives preferred replicas their leaderships back.</summary>
+    public bool BalancesLeaders { get; set; }
+
+    /// <summary>After the last <see cref="ReviewLeaderships"/>, no partition here is served together with other replicas.</summary>
+    public bool ServesAlone { get; private set; }
+
     /// <summary>Follows from now on; returns when what the image says now is there.</summary>
     public async Task StartAsync(CancellationToken cancellation)
     {
@@ -129,6 +138,21 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
         Discard(partition.Log);
     });
 
+    /// <summary>Suspends the leaderships that may have passed to other nodes, and resumes the others. Any thread.</summary>
+    /// <param name="hasLostContact">The node cannot trust its image.</param>
+    /// <param name="sessionMs">A follower that is silent for so long may follow another node.</param>
+    public void ReviewLeaderships(bool hasLostContact, long sessionMs)
+    {
+        _hasLostContact = hasLostContact;
+        if (!Interlocked.Exchange(ref _isReviewDue, true))
+        {
+            Post(() => Review(sessionMs));
+        }
+    }
+
+    /// <summary>The partitions that could not be created or led since the last call. Any thread.</summary>
+    public IEnumerable<TopicIdPartition> TakeUnserved() => _unserved.IsEmpty ? [] : [.. _unserved.Keys.Where(id => _unserved.TryRemove(id, out _))];
+
     /// <summary>Stops following and closes all partitions.</summary>
     public async ValueTask DisposeAsync()
     {
@@ -157,6 +181,31 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     }
 
     private void Post(Action step) => _steps.Writer.TryWrite(step);
+
+    private void Review(long sessionMs)
+    {
+        Interlocked.Exchange(ref _isReviewDue, false);
+        var (hasLostContact, servesAlone) = (_hasLostContact, true);
+        HashSet<Guid> changed = [];
+        foreach (var partition in _partitions.Each())
+        {
+            if (partition.Leader?.Review(hasLostContact, sessionMs) == true)
+            {
+                changed.Add(partition.Id.TopicId);
+                LeadershipChanged?.Invoke(partition, partition.View.IsLeader);
+            }
+
+            servesAlone &= partition.Replicas.InSync == 1 || !(partition.View.IsLeader || partition.Follower is { HasLostLeader: false });
+        }
+
+        foreach (var topic in changed.Select(_image.TopicOrNull).OfType<TopicImage>())
+        {
+            Leaders.Forget(topic.Id);
+            Leaders.Follow(topic);
+        }
+
+        ServesAlone = hasLostContact && servesAlone;
+    }
 
     private void OnChange(ClusterChange change)
     {
@@ -356,6 +405,10 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
             if (failure is not null)
             {
                 RetryLater(topicId);
+                foreach (var id in ids.Where(id => _logs.Find(id) is null && topic.Partitions[id.Partition].Replicas.Length > 1))
+                {
+                    _unserved[id] = true;
+                }
             }
         }
 
@@ -495,8 +548,13 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     private void Assign(Partition partition, PartitionImage state)
     {
         var before = partition.View;
-        if (!partition.Assign(new ReplicaAssignment(_nodeId, state.Leader, state.LeaderEpoch, state.PartitionEpoch, state.Replicas, state.Isr, state.Eligible) { Adding = state.Adding }))
+        if (!partition.Assign(ReplicaAssignments.Of(_nodeId, _image, state, BalancesLeaders)))
         {
+            if (partition.CannotLead)
+            {
+                _unserved[partition.Id] = true;
+            }
+
             RetryLater(partition.Id.TopicId);
         }
 

@@ -43,7 +43,7 @@ internal sealed class NamedLeaders(int nodeId, PartitionSet partitions)
         _complete[topic.Id] = topic;
     }
 
-    /// <summary>The topic was deleted. Called by the same loop.</summary>
+    /// <summary>The topic was deleted, or one of its leaderships was suspended. Called by the same loop.</summary>
     public void Forget(Guid topicId) => _complete.TryRemove(topicId, out _);
 
     private bool IsReady(TopicImage topic, int index)

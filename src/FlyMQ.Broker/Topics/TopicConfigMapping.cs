@@ -75,6 +75,7 @@ public static class TopicConfigMapping
         TimestampBeforeMaxMs = config.TimestampBeforeMaxMs,
         TimestampAfterMaxMs = config.TimestampAfterMaxMs,
         MinInSyncReplicas = config.MinInsyncReplicas,
+        AcceptsLoss = config.UncleanLeaderElection,
         Compact = config.Compact,
         Delete = config.Delete,
     };

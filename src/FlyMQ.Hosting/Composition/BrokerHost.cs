@@ -132,6 +132,7 @@ internal sealed class BrokerHost : IRunningBroker
             Metadata = _metadata.Progress,
             LeaderId = _metadata.LeaderId,
             Fenced = _metadata.Image.BrokerOrNull(_nodeId)?.Fenced ?? true,
+            IsCutOff = _broker.IsCutOff,
             Cluster = _clusterWatch?.Look(_metadata.Image, _logs.IsFull || _logs.LacksRoom),
             Connections = _broker.ActiveConnections,
             ConnectionLimit = limits.EffectiveMaxConnections,
@@ -273,11 +274,14 @@ internal sealed class BrokerHost : IRunningBroker
         LogStore Open(Func<TopicIdPartition, string?> topicOf) => LogStore.Open(
             _files, storage, id => Broker.Topics.TopicConfigMapping.OfFoundLog(configs, _metadata.Image, id), time,
             loggers.CreateLogger("FlyMQ.Storage"), watch.Recovery, topicOf, cancellation);
-        var mayHaveLostRecords = storage.Sync != SyncMode.Commit && !_files.FileExists(LogStore.FilesIn(options.DataDir).CleanShutdown);
+        var hasCrashed = !_files.FileExists(LogStore.FilesIn(options.DataDir).CleanShutdown);
         _logs = options.Cluster.IsCluster
             ? await new ReplicaStore(_nodeId, _metadata, _files, options.DataDir, time, loggers.CreateLogger("FlyMQ.Replication")).OpenAsync(Open, cancellation)
             : Open(TopicOf);
-        _broker = new KafkaBroker(PartsOf(options, configs, handles, time, loggers, levels) with { MayHaveLostRecords = mayHaveLostRecords });
+        _broker = new KafkaBroker(PartsOf(options, configs, handles, time, loggers, levels) with
+        {
+            HasCrashed = hasCrashed, MayHaveLostRecords = hasCrashed && storage.Sync != SyncMode.Commit, ProbeMs = () => watch.Probe?.Facts.PendingMs ?? 0,
+        });
         _page = new MetricsPage(_broker, _metadata, Sections(options, ofStart, time, exports), options.Metrics.MaxSeries, options.Metrics.MaxBytes);
         // It listens before clients of Kafka's protocol are served, so that whoever waits for the broker finds the API, too.
         _admin = AdminOf(options, watch, time, loggers);

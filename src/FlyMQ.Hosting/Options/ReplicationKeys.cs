@@ -24,7 +24,9 @@ internal static class ReplicationKeys
         "session_timeout_ms",
         Whole(100, 600_000),
         Defaults.Controller.SessionTimeoutMs,
-        "A node that is silent for so long is fenced, and others lead its partitions. At least two heartbeat intervals."
+        "A node that is silent for so long is fenced, and others lead its partitions. One that is far slower than its "
+            + "peers, or that its followers cannot reach, steps aside after two thirds of this time. At least two "
+            + "heartbeat intervals."
     );
 
     public static readonly OptionKey<long> LagTimeMaxMs = Section.Key(

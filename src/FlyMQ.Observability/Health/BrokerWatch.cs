@@ -15,6 +15,9 @@ internal sealed class BrokerWatch(TimeProvider time)
     /// <summary>Judges the broker, as the health endpoint does; null when there is none. Does not wait.</summary>
     public Func<HealthVerdict>? Judge { get; set; }
 
+    /// <summary>Null without a health endpoint.</summary>
+    public StorageProbe? Probe { get; set; }
+
     /// <summary>Tells whom a starting node waits for, if for anybody. Does not wait.</summary>
     public Func<string?>? WaitsFor { get; set; }
 

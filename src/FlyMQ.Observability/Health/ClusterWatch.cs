@@ -54,6 +54,7 @@ internal sealed class ClusterWatch(int nodeId)
         return _facts with
         {
             Behind = behind,
+            IsDemoted = image.BrokerOrNull(nodeId) is { IsDemoted: true },
             Example = example,
             NodesAway =
             [

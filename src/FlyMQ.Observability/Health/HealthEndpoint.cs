@@ -28,6 +28,7 @@ internal sealed class HealthEndpoint : IDisposable
             throw;
         }
 
+        watch.Probe = _probe;
         watch.Judge = () => _monitor.Verdict;
     }
 

@@ -99,6 +99,7 @@ internal static class HealthRules
         null => facts.Phase is HealthPhase.Starting or HealthPhase.Serving ? new Problem("starting", OneLine(facts.WaitsFor ?? "The metadata is not loaded yet.")) : null,
         { LeaderId: null } => new Problem("no_leader", "The metadata quorum has no leader."),
         { } serving when NodeProblem(serving) is { } problem => problem,
+        { Cluster.IsDemoted: true } => new Problem("demoted", "This node's disk is far slower than the others'. It leads and is in sync only where it is needed.", Severe: false),
         { Cluster: { Behind: > 0 } cluster } serving => new Problem("replicas_behind", BehindText(cluster) + (serving.StorageFull ? " Its disk is full." : ""), Severe: false),
         { Cluster.NodesAway: [_, ..] away } => new Problem("nodes_away", $"These nodes are fenced or shut down: {string.Join(", ", away)}.", Severe: false),
         _ => null,
@@ -107,6 +108,7 @@ internal static class HealthRules
     private static Problem? NodeProblem(ServingFacts serving) => serving switch
     {
         { Fenced: true } => new Problem("fenced", "The cluster has fenced this broker."),
+        { IsCutOff: true } => new Problem("cut_off", "This node gets no metadata, and hears too few replicas to serve its partitions."),
         { Cluster: { IsCatchingUp: true } cluster } => new Problem("catching_up", $"{BehindText(cluster)} It has not caught up since its start."),
         _ => null,
     };

@@ -51,6 +51,9 @@ public sealed record ServingFacts
     /// <summary>Null on a single node.</summary>
     internal ClusterFacts? Cluster { get; init; }
 
+    /// <summary>The other nodes have gone on without this one, or it hears none of them.</summary>
+    internal bool IsCutOff { get; init; }
+
     public int Connections { get; init; }
 
     public int ConnectionLimit { get; init; }

@@ -1,0 +1,24 @@
+using FlyMQ.Metadata;
+using FlyMQ.Partitions.Replication;
+using FlyMQ.Records;
+
+namespace FlyMQ.Broker.Topics;
+
+/// <summary>Tells a replica what the image says of its partition.</summary>
+internal static class ReplicaAssignments
+{
+    /// <param name="balancesLeaders">The controller gives preferred replicas their leaderships back.</param>
+    public static ReplicaAssignment Of(int nodeId, ClusterImage image, PartitionImage state, bool balancesLeaders) =>
+        new(nodeId, state.Leader, state.LeaderEpoch, state.PartitionEpoch, state.Replicas, state.Isr, state.Eligible)
+        {
+            Adding = state.Adding,
+            Unverified = state.Unverified.IsEmpty ? [] : [.. state.Unverified.Select(replica => replica.Id)],
+            IsMovingAway = state.Removing.Contains(nodeId),
+            PrefersFirst = balancesLeaders,
+            // Below that level no election is marked as unclean.
+            UncleanEpoch =
+                MetadataVersions.Of(image) >= MetadataVersions.ComparedLogs
+                    ? state.UncleanEpoch
+                    : new LeaderEpoch(int.MaxValue),
+        };
+}
