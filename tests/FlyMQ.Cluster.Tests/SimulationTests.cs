@@ -63,6 +63,7 @@ public class SimulationTests(ITestOutputHelper output)
     [InlineData(PlantedFault.ReportsBeforeFlush)]
     [InlineData(PlantedFault.TruncatesToWatermark)]
     [InlineData(PlantedFault.EmptyReplicaStaysInSync)]
+    [InlineData(PlantedFault.UncleanStopUntold)]
     public void A_planted_fault_is_found_as_soon_as_it_could_lose_a_record(PlantedFault fault) =>
         AssertFound(fault, checksElectable: true, "Electable: ", seeds: 100);
 
@@ -70,6 +71,7 @@ public class SimulationTests(ITestOutputHelper output)
     [InlineData(PlantedFault.ReportsBeforeFlush)]
     [InlineData(PlantedFault.TruncatesToWatermark)]
     [InlineData(PlantedFault.EmptyReplicaStaysInSync)]
+    [InlineData(PlantedFault.UncleanStopUntold)]
     public void A_planted_fault_loses_a_record_that_clients_miss(PlantedFault fault) =>
         AssertFound(fault, checksElectable: false, "Lost: ", seeds: 5000);
 

@@ -1,14 +1,14 @@
 namespace FlyMQ.Cluster.Tests.Model;
 
 /// <summary>The world's time, with timers that fire once, as steps of an actor.</summary>
-internal sealed class ActorClock(Actor actor) : TimeProvider
+internal sealed class ActorClock(Actor actor, Node node) : TimeProvider
 {
     public override long TimestampFrequency => 1000;
 
     public override long GetTimestamp() => actor.World.NowMs;
 
     public override DateTimeOffset GetUtcNow() =>
-        DateTimeOffset.FromUnixTimeMilliseconds(World.StartUnixMs + actor.World.NowMs);
+        DateTimeOffset.FromUnixTimeMilliseconds(World.StartUnixMs + actor.World.NowMs + node.ClockOffsetMs);
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {

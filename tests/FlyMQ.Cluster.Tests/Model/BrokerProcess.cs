@@ -22,7 +22,7 @@ internal sealed class BrokerProcess : Actor
         : base(cluster.World, node.Id)
     {
         (Cluster, Node, Disk, DirectoryId) = (cluster, node, node.Disk, node.DirectoryId);
-        (Clock, Log) = (new ActorClock(this), new StoryLog(World, node.Id));
+        (Clock, Log) = (new ActorClock(this, node), new StoryLog(World, node.Id));
         Configs = new ConfigResolver(
             node.Id,
             new Dictionary<string, string> { ["min.insync.replicas"] = $"{MinInSyncReplicas}" }
@@ -195,6 +195,10 @@ internal sealed class BrokerProcess : Actor
         {
             DirectoryId = Cluster.Settings.Fault == PlantedFault.EmptyReplicaStaysInSync ? Guid.Empty : DirectoryId,
             MinInSyncReplicas = MinInSyncReplicas,
+            MayHaveLostRecords =
+                Logs.HasCrashed
+                && Cluster.Settings.Fault
+                    is not (PlantedFault.UncleanStopUntold or PlantedFault.EmptyReplicaStaysInSync),
         };
         Start(Insist(registration, result => BrokerEpoch = result.Value));
         yield return Wait.Until(() => BrokerEpoch >= 0);
@@ -203,7 +207,10 @@ internal sealed class BrokerProcess : Actor
         Local.Start();
         yield return Wait.Until(() => Local.IsIdle);
         Assert.False(new LogScrubber(Local.Partitions.All).Scrub(long.MaxValue));
-        var upkeep = new ReplicaUpkeep(Machine, Local.Partitions, Logs.Store, Cluster.Settings.MaxLagMs, World.NewId);
+        var upkeep = new ReplicaUpkeep(Machine, Local.Partitions, Logs.Store, Cluster.Settings.MaxLagMs, World.NewId)
+        {
+            SlowReplicaMs = Cluster.Settings.StepsAside ? Cluster.Settings.Controller.SlowReplicaMs : 0,
+        };
         while (true)
         {
             var hasFailed = false;
@@ -239,6 +246,9 @@ internal sealed class BrokerProcess : Actor
 
     private IEnumerable<Wait> Leave()
     {
+        var sessionMs = Cluster.Settings.Controller.SessionTimeoutMs;
+        var catchingUp = Local.Partitions.All.Select(partition => partition.BeginLeaving(sessionMs)).ToList();
+        yield return Wait.Until(() => catchingUp.TrueForAll(wait => wait.IsCompleted));
         var endMs = World.NowMs + HandoverMs;
         var command = new ChangeBrokerState(
             World.NewId(),

@@ -34,6 +34,12 @@ internal sealed record ClusterSettings
             BalancesLeaders = false,
         };
 
+    /// <summary>
+    /// Leaders drop slow followers, and nodes watch their disks and their contact. Without it a script can hold messages
+    /// for as long as it likes.
+    /// </summary>
+    public bool StepsAside { get; init; }
+
     public PlantedFault Fault { get; init; }
 
     /// <summary>False leaves a loss to be found when it happens, and not as soon as it is possible.</summary>

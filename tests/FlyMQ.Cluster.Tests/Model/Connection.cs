@@ -15,7 +15,7 @@ internal sealed class Connection
     {
         (Client, _node, Server, Number) = (client, node, node.Process, ++network.Connections);
         _out = network.Pipe(client.Machine, node.Id, asks);
-        _back = network.Pipe(node.Id, client.Machine, answers);
+        _back = network.Pipe(node.Id, client.Machine, answers, isAnswer: true);
         client.Killed += Close;
         Server.Killed += Shut;
     }

@@ -1,10 +1,12 @@
+using System.Buffers;
+using FlyMQ.Broker.Cluster;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Control;
 
 namespace FlyMQ.Cluster.Tests.Model;
 
-/// <summary>Stands for <c>Controller</c> and <c>Heartbeats</c>.</summary>
+/// <summary>Stands for <c>Controller</c>, <c>Heartbeats</c> and the watch of <c>BrokerLifecycle</c>.</summary>
 internal sealed class ControlLoops(BrokerProcess process)
 {
     private const int TickMs = 100;
@@ -20,6 +22,8 @@ internal sealed class ControlLoops(BrokerProcess process)
     private int _urges;
     private bool _isProposing;
 
+    public NodeCondition Condition => field ??= new(process.Logs.Store, _options, () => process.Logs.ProbeMs);
+
     public bool HaveAllApplied(ClusterImage image) => _state.HaveAllApplied(image);
 
     public void BeatNow() => _urges++;
@@ -30,6 +34,11 @@ internal sealed class ControlLoops(BrokerProcess process)
         {
             process.Start(voter == process.Node ? BeatHere() : Beat(voter));
         }
+
+        if (_cluster.Settings.StepsAside)
+        {
+            process.Start(Watch());
+        }
     }
 
     public IEnumerable<Wait> Decide()
@@ -39,15 +48,22 @@ internal sealed class ControlLoops(BrokerProcess process)
         {
             yield return Wait.For(TickMs);
             // A node that is cut off goes on believing what it knew.
-            isController = _cluster.Quorum.Feeds(process.Machine)
-                ? _cluster.Quorum.Leader == process.Node
-                : isController;
+            isController =
+                _cluster.Quorum.Feeds(process.Machine) || process.Node.DiskHangs
+                    ? _cluster.Quorum.Leader == process.Node
+                    : isController;
+            _state.Voters = _cluster.Quorum.NeedsMajority ? [.. _cluster.Nodes.Select(node => node.Id)] : [];
             var commands = _state.Tick(
                 process.Image,
                 isController && _cluster.RunsController,
                 !_isProposing,
                 _world.NowMs
             );
+            if (_state.IsUnfit && _cluster.RunsController)
+            {
+                _cluster.Quorum.StepDown(process.Node);
+            }
+
             if (commands.Count > 0)
             {
                 _isProposing = true;
@@ -68,15 +84,39 @@ internal sealed class ControlLoops(BrokerProcess process)
         _isProposing = false;
     }
 
-    private BrokerHeartbeat Current() =>
-        new(
-            process.BrokerEpoch,
-            process.Image.Version,
-            process.Logs.Store.Failure is not null ? BrokerCondition.Failed
-                : !process.IsReady ? BrokerCondition.Starting
-                : process.Logs.Store.IsFull ? BrokerCondition.DiskFull
-                : BrokerCondition.Ready
-        );
+    private BrokerHeartbeat Current()
+    {
+        var bytes = new ArrayBufferWriter<byte>(64);
+        Condition.Heartbeat(process.BrokerEpoch, process.Image.Version, process.IsReady).Write(bytes);
+        return BrokerHeartbeat.Read(bytes.WrittenSpan);
+    }
+
+    private HeartbeatAnswer Answer() => new(!_cluster.Quorum.KnowsLeader(process.Machine), process.Image.Version);
+
+    private IEnumerable<Wait> Watch()
+    {
+        while (true)
+        {
+            yield return Wait.For(TickMs);
+            if (Condition.Look(process.Image.Version, _world.NowMs))
+            {
+                BeatNow();
+            }
+
+            foreach (var partition in process.Local.Open)
+            {
+                if (
+                    partition?.Leader is { } leader
+                    && leader.Review(Condition.HasLostContact, _options.SessionTimeoutMs)
+                )
+                {
+                    _world.Count(Happening.Suspension);
+                    var what = leader.IsSuspended ? "suspends" : "resumes";
+                    _world.Tell($"Node {process.Machine} {what} partition {partition.Id.Partition}.");
+                }
+            }
+        }
+    }
 
     private IEnumerable<Wait> BeatHere()
     {
@@ -84,6 +124,7 @@ internal sealed class ControlLoops(BrokerProcess process)
         {
             var urges = _urges;
             _state.OnHeartbeat(process.Machine, Current(), connection: null, _world.NowMs);
+            Condition.OnAnswer(Answer());
             yield return Wait.Until(() => _urges > urges, _options.HeartbeatIntervalMs);
         }
     }
@@ -104,7 +145,12 @@ internal sealed class ControlLoops(BrokerProcess process)
             connection.Ask(() =>
             {
                 connection.Server.Control.Hear(connection, heartbeat);
-                connection.Answer(() => isAnswered = true);
+                var answer = connection.Server.Control.Answer();
+                connection.Answer(() =>
+                {
+                    isAnswered = true;
+                    Condition.OnAnswer(answer);
+                });
             });
             yield return Wait.Until(() => isAnswered || connection.IsReset, _options.SessionTimeoutMs);
             if (!isAnswered)

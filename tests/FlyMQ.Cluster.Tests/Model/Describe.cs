@@ -15,6 +15,7 @@ internal static class Describe
     public static string Partition(PartitionImage partition) =>
         $"leader {(partition.HasLeader ? partition.Leader : "none")}, isr {Ids(partition.Isr)}"
         + (partition.Eligible.IsEmpty ? "" : $", eligible {Ids(partition.Eligible)}")
+        + (partition.Unverified.IsEmpty ? "" : $", unverified {Ids(partition.Unverified.Select(r => r.Id))}")
         + (partition.Incomplete.IsEmpty ? "" : $", incomplete {Ids(partition.Incomplete)}")
         + (partition.Adding.IsEmpty ? "" : $", adding {Ids(partition.Adding)}")
         + (partition.Removing.IsEmpty ? "" : $", removing {Ids(partition.Removing)}");
@@ -31,6 +32,9 @@ internal static class Describe
                 $"{c.BrokerId} withdraws from {Ids(c.Partitions.Select(p => p.Partition))}: {c.Trouble}.",
             ElectLeaders c =>
                 $"Elect {(c.Unclean ? "any" : "preferred")} in {Ids(c.Partitions.Select(p => p.Partition))}.",
+            ReportLogs c =>
+                $"{c.BrokerId} reports {string.Join(", ", c.Logs.Select(l => $"end {l.Log.End} of epoch {l.Log.LastEpoch} in {l.Id.Partition}"))}.",
+            DemoteBroker c => $"{(c.IsDemoted ? "Demote" : "Promote")} {c.BrokerId}.",
             AlterConfigs { Changes: [{ Entries: [var entry] }] } => $"Set {entry.Key}={entry.Value}.",
             _ => $"{command.GetType().Name}.",
         };

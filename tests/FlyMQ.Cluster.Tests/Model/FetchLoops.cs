@@ -1,4 +1,5 @@
 using System.Buffers;
+using FlyMQ.Broker.Replication;
 using FlyMQ.Partitions;
 using FlyMQ.Partitions.Follower;
 using FlyMQ.Partitions.Leader;
@@ -68,9 +69,19 @@ internal sealed class FetchLoops(BrokerProcess process)
     private IEnumerable<Wait> Fetch(Node leader, ReplicaFetcher fetcher)
     {
         var writer = new ArrayBufferWriter<byte>();
+        var attempts = new FetchAttempts(_cluster.Settings.Controller);
         Connection? open = null;
         while (true)
         {
+            if (_cluster.Settings.StepsAside && !fetcher.HasPartitions && !attempts.IsUnreachable)
+            {
+                open?.Close();
+                open = null;
+                fetcher.ResetSession();
+                yield return Wait.Until(() => fetcher.HasPartitions);
+                attempts = new FetchAttempts(_cluster.Settings.Controller);
+            }
+
             var connection = open ??= new Connection(
                 _cluster.Network,
                 process,
@@ -79,13 +90,20 @@ internal sealed class FetchLoops(BrokerProcess process)
                 Traffic.FetchAnswer
             );
             writer.ResetWrittenCount();
+            fetcher.Halvings = attempts.Halvings(process.Image);
             fetcher.WriteFetch(writer, process.BrokerEpoch);
+            var (askedAtMs, silenceMs) = (
+                _world.NowMs,
+                _cluster.Settings.StepsAside ? attempts.SilenceMs : AnswerTimeoutMs
+            );
             var request = ReportsBeforeFlush ? AsIfFlushed(writer.WrittenSpan) : writer.WrittenSpan.ToArray();
             byte[]? answer = null;
             connection.Ask(() => connection.Server.Fetches.Serve(connection, request, bytes => answer = bytes));
-            yield return Wait.Until(() => answer is not null || connection.IsReset, AnswerTimeoutMs);
+            yield return Wait.Until(() => answer is not null || connection.IsReset, silenceMs);
             if (answer is null)
             {
+                attempts.OnFailure(askedAtMs, _world.NowMs);
+                process.Control.Condition.OnFetch(leader.Id, !(attempts.IsUnreachable && _cluster.Settings.StepsAside));
                 connection.Close();
                 open = null;
                 fetcher.ResetSession();
@@ -93,6 +111,8 @@ internal sealed class FetchLoops(BrokerProcess process)
                 continue;
             }
 
+            attempts.OnAnswer(answer.Length, askedAtMs, _world.NowMs);
+            process.Control.Condition.OnFetch(leader.Id, isAnswered: true);
             while (answer.Length > 0 && _cluster.HoldsAnswer?.Invoke(process.Node, ReplicaAnswer.Read(answer)) == true)
             {
                 yield return Wait.For(RetryMs);
@@ -123,7 +143,7 @@ internal sealed class FetchLoops(BrokerProcess process)
 
         if (!_served.TryGetValue(connection, out var served))
         {
-            _served[connection] = served = new Served(connection.Client.Machine, process.Local.Partitions);
+            _served[connection] = served = new Served(connection.Client.Machine, process);
             connection.Closed = served.Exit;
         }
 
@@ -135,6 +155,7 @@ internal sealed class FetchLoops(BrokerProcess process)
     {
         var (session, answer, endMs) = (served.Session, served.Answer, _world.NowMs + LongestWaitMs);
         answer.ResetWrittenCount();
+        session.IsDemoted = process.Image.BrokerOrNull(connection.Client.Machine) is { IsDemoted: true };
         if (session.Begin(request, answer))
         {
             while (
@@ -158,8 +179,11 @@ internal sealed class FetchLoops(BrokerProcess process)
     /// <summary>The open connection and a running fetch each hold the session. The last to end disposes it.</summary>
     private sealed class Served
     {
-        public Served(int replica, PartitionSet partitions) =>
-            Session = new ReplicaSession(replica, partitions, () => IsWoken = true);
+        public Served(int replica, BrokerProcess process) =>
+            Session = new ReplicaSession(replica, process.Local.Partitions, () => IsWoken = true)
+            {
+                NowMs = () => process.World.NowMs,
+            };
 
         public ReplicaSession Session { get; }
 

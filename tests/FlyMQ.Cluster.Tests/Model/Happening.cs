@@ -32,4 +32,12 @@ internal enum Happening
     MoveCancelled,
     LeaderMovedAway,
     MovedLogDeleted,
+    ElectionByComparison,
+    Disqualification,
+    Demotion,
+    UnreachableLeaderReplaced,
+    Suspension,
+    ControllerStepsDown,
+    OldFolder,
+    DamagedJournal,
 }

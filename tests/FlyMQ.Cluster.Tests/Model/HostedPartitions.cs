@@ -2,7 +2,6 @@ using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Partitions;
-using FlyMQ.Partitions.Replication;
 using FlyMQ.Records;
 using FlyMQ.Storage;
 
@@ -90,7 +89,11 @@ internal sealed class HostedPartitions(BrokerProcess process)
 
         _throttled.SetRates(image);
         _config = process.Configs.TopicConfig(image, _topic);
-        _rules = _rules with { MinInSyncReplicas = _config.MinInsyncReplicas };
+        _rules = _rules with
+        {
+            MinInSyncReplicas = _config.MinInsyncReplicas,
+            AcceptsLoss = _config.UncleanLeaderElection,
+        };
         foreach (var partition in Open)
         {
             partition?.Rules = _rules;
@@ -145,6 +148,12 @@ internal sealed class HostedPartitions(BrokerProcess process)
 
         void Try()
         {
+            if (process.Node.DiskHangs)
+            {
+                process.After(100, Try);
+                return;
+            }
+
             try
             {
                 change();
@@ -184,18 +193,8 @@ internal sealed class HostedPartitions(BrokerProcess process)
 
     private void Assign(Partition partition, PartitionImage state)
     {
-        var assignment = new ReplicaAssignment(
-            process.Machine,
-            state.Leader,
-            state.LeaderEpoch,
-            state.PartitionEpoch,
-            state.Replicas,
-            state.Isr,
-            state.Eligible
-        )
-        {
-            Adding = state.Adding,
-        };
+        var balancesLeaders = process.Cluster.Settings.Controller.BalancesLeaders;
+        var assignment = ReplicaAssignments.Of(process.Machine, process.Image, state, balancesLeaders);
         _throttled.Configure(partition, _config!);
         if (state.Replicas.Length == 1 && !partition.IsReplicated)
         {

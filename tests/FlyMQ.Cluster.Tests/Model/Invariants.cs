@@ -93,6 +93,7 @@ internal sealed class Invariants(SimulatedCluster cluster)
             );
             Assert.Empty(state.Isr.Union(state.Eligible).Union(state.Incomplete).Except(state.Replicas));
             Assert.Empty(state.Isr.Intersect(state.Eligible));
+            Assert.Empty(state.Unverified.Select(replica => replica.Id).Except(state.Eligible));
             Assert.Empty(state.Isr.Union(state.Eligible).Intersect(state.Incomplete));
             if (was?.Partitions[index] is { } former && !ReferenceEquals(former, state))
             {
@@ -131,6 +132,10 @@ internal sealed class Invariants(SimulatedCluster cluster)
             _ when former.HasLeader && !state.Replicas.Contains(former.Leader) => Happening.LeaderMovedAway,
             ReassignPartitions { Partitions: [{ Target: null }] } => Happening.MoveCancelled,
             _ when former.IsMoving && !state.IsMoving => Happening.MoveCompleted,
+            ReportLogs when state.HasLeader => Happening.ElectionByComparison,
+            AlterPartition when state.Incomplete.Length > former.Incomplete.Length => Happening.Disqualification,
+            DemoteBroker => Happening.Demotion,
+            ReplaceLeaders => Happening.UnreachableLeaderReplaced,
             _ when former.Eligible.Contains(state.Leader) => Happening.ElectionFromEligible,
             ElectLeaders { Unclean: false } => Happening.PreferredElection,
             AlterPartition when state.Isr.Length < former.Isr.Length => Happening.IsrShrink,
@@ -152,6 +157,11 @@ internal sealed class Invariants(SimulatedCluster cluster)
         if (view.IsLeader && _leaders[(ledger.Partition, view.LeaderEpoch.Value)] != node)
         {
             ledger.Fail($"Node {node} leads in epoch {view.LeaderEpoch}, which is another node's.");
+        }
+
+        if (partition.Follower is { KeepsLostRecords: true } && cluster.Settings.Fault == PlantedFault.None)
+        {
+            ledger.Fail($"Node {node} refuses to follow a leader that is complete.");
         }
 
         if (log.IsDamaged ??= log.FenceReason is not null)
@@ -210,7 +220,7 @@ internal sealed class Invariants(SimulatedCluster cluster)
         }
 
         var state = cluster.Quorum.Topic!.Partitions[ledger.Partition];
-        if (!state.Isr.Contains(node) && !state.Eligible.Contains(node))
+        if (!state.IsComplete(node))
         {
             return;
         }

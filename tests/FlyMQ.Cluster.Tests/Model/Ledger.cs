@@ -32,6 +32,9 @@ internal sealed class Ledger(World world, int partition)
     /// <summary>No later leader may start below it: DeleteRecords has been answered.</summary>
     public Offset DeletedBelow { get; set; }
 
+    /// <summary>The time of the last answer to acks=all.</summary>
+    public long AcknowledgedAtMs { get; private set; }
+
     public Batch Make(long producerId, short epoch, int sequence, int number, int records, short acks)
     {
         using var builder = new RecordBatchBuilder
@@ -100,6 +103,7 @@ internal sealed class Ledger(World world, int partition)
     public void Acknowledge(Batch batch, Offset offset)
     {
         world.Count(Happening.Acknowledgement);
+        AcknowledgedAtMs = batch.Acks == -1 ? world.NowMs : AcknowledgedAtMs;
         if (batch.Acks == -1 && batch.CommittedAt != offset)
         {
             Fail($"Lost: {batch} is acknowledged at offset {offset}, and committed at [{batch.CommittedAt}].");

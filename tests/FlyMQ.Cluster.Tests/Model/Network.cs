@@ -11,6 +11,7 @@ internal sealed class Network(World world)
     private const int Machines = 5;
 
     private readonly Traffic[] _cut = new Traffic[Machines * Machines];
+    private readonly HashSet<(int Caller, int Called)> _blocked = [];
     private readonly List<Action> _held = [];
 
     public long Connections { get; set; }
@@ -25,8 +26,22 @@ internal sealed class Network(World world)
         Retransmit();
     }
 
+    /// <summary>A firewall drops the connections that one machine makes to another. Those the other way round work.</summary>
+    public void Block(int caller, int called) => _blocked.Add((caller, called));
+
+    public void Unblock(int caller, int called)
+    {
+        _blocked.Remove((caller, called));
+        Retransmit();
+    }
+
+    /// <summary>Whether a request and its answer get through.</summary>
+    public bool CanCall(int caller, int called, Traffic traffic) =>
+        !_blocked.Contains((caller, called)) && !IsCut(caller, called, traffic) && !IsCut(called, caller, traffic);
+
     public void MendAll()
     {
+        _blocked.Clear();
         Array.Clear(_cut);
         Retransmit();
     }
@@ -34,7 +49,7 @@ internal sealed class Network(World world)
     /// <summary>
     /// One direction of a connection: messages arrive in their order, or not at all from some point on.
     /// </summary>
-    public Action<Action> Pipe(int from, int to, Traffic traffic)
+    public Action<Action> Pipe(int from, int to, Traffic traffic, bool isAnswer = false)
     {
         var (queue, isBroken) = (new Queue<(long DueMs, Action Deliver)>(), false);
         return deliver =>
@@ -54,7 +69,7 @@ internal sealed class Network(World world)
 
         void DeliverFirst()
         {
-            if (IsCut(from, to, traffic))
+            if (IsCut(from, to, traffic) || _blocked.Contains(isAnswer ? (to, from) : (from, to)))
             {
                 _held.Add(DeliverFirst);
                 return;

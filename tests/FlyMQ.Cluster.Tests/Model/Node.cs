@@ -8,8 +8,10 @@ internal sealed class Node(SimulatedCluster cluster, int id)
 {
     public const string DataDir = "/data";
     public const long ReserveBytes = 64 << 20;
+    public const long ClockJumpMs = 0L * 24 * 3600 * 1000;
 
     private readonly World _world = cluster.World;
+    private (SimulatedDisk Disk, Guid DirectoryId)? _snapshot;
 
     public int Id => id;
 
@@ -28,6 +30,17 @@ internal sealed class Node(SimulatedCluster cluster, int id)
 
     /// <summary>The journal's writer stands still.</summary>
     public bool HoldsFlushes { get; set; }
+
+    /// <summary>No write ends: neither the journal's, nor the settler's, nor those of the metadata log.</summary>
+    public bool DiskHangs { get; set; }
+
+    /// <summary>Each flush of the journal takes so much longer.</summary>
+    public int ExtraFlushMs { get; set; }
+
+    /// <summary>The error of the time of day. The monotonic clock stays right.</summary>
+    public long ClockOffsetMs { get; set; }
+
+    public bool HasSnapshot => _snapshot is not null;
 
     /// <summary>What <see cref="CrashAfter"/> has asked for.</summary>
     public bool CrashLosesPower { get; private set; }
@@ -68,6 +81,31 @@ internal sealed class Node(SimulatedCluster cluster, int id)
     {
         _world.Tell($"Node {id} gets an empty folder.");
         (Disk, DirectoryId, IsHarmed) = (new SimulatedDisk(_world.Random), _world.NewId(), true);
+    }
+
+    public void TakeSnapshot()
+    {
+        _world.Tell($"Node {id}'s folder is copied.");
+        _snapshot = (Disk.Copy(), DirectoryId);
+    }
+
+    public void RestoreSnapshot()
+    {
+        _world.Tell($"Node {id} gets the copy of its folder.");
+        _world.Count(Happening.OldFolder);
+        ((Disk, DirectoryId), _snapshot, IsHarmed) = (_snapshot!.Value, null, true);
+    }
+
+    /// <summary>A recovery cannot tell that from a write that was torn, and drops it.</summary>
+    public void FlipBitInLastJournalWrite()
+    {
+        if (Disk.LastDirectWrite is var (path, position) && Disk.FileExists(path))
+        {
+            _world.Tell($"Node {id}: a bit flips in the last write, at {position} of {path}.");
+            _world.Count(Happening.DamagedJournal);
+            IsHarmed = true;
+            Disk.Damage(path, position + _world.Random.Next(100));
+        }
     }
 
     public void RemoveLog(int partition)

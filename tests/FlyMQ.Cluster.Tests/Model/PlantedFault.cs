@@ -13,4 +13,7 @@ public enum PlantedFault
 
     /// <summary>A node says nothing of its lost logs or its new folder.</summary>
     EmptyReplicaStaysInSync,
+
+    /// <summary>A node says nothing of its unclean stop, so no logs are compared.</summary>
+    UncleanStopUntold,
 }

@@ -13,7 +13,10 @@ internal sealed class Quorum(SimulatedCluster cluster)
 
     private const int TickMs = 100;
 
+    private const int AbstainsMs = 2000;
+
     private readonly World _world = cluster.World;
+    private readonly Dictionary<Node, long> _abstainsUntilMs = [];
 
     public ClusterImage Image { get; private set; } = ClusterImage.Empty;
 
@@ -34,8 +37,25 @@ internal sealed class Quorum(SimulatedCluster cluster)
     /// <summary>Every proposal of a node, in the order of their sending.</summary>
     public List<Proposal> Proposals { get; } = [];
 
+    private bool Commits => Leader is { DiskHangs: false };
+
     /// <summary>Whether a node gets what is committed now.</summary>
-    public bool Feeds(int node) => Reaches(node) && !HoldsImagesOf.Contains(node);
+    public bool Feeds(int node) =>
+        Commits && KnowsLeader(node) && !cluster.Nodes[node - 1].DiskHangs && !HoldsImagesOf.Contains(node);
+
+    public bool KnowsLeader(int node) => Leader is { } leader && CanLead(leader) && CanCall(leader.Id, node);
+
+    /// <summary>Stands for <c>IMetadataQuorum.StepDown</c>.</summary>
+    public void StepDown(Node node)
+    {
+        _abstainsUntilMs[node] = _world.NowMs + AbstainsMs;
+        if (Leader == node)
+        {
+            _world.Count(Happening.ControllerStepsDown);
+            _world.Tell($"Node {node.Id} steps down.");
+            Depose();
+        }
+    }
 
     public void Tick()
     {
@@ -43,7 +63,7 @@ internal sealed class Quorum(SimulatedCluster cluster)
         {
             Depose();
         }
-        else if (Leader is null && _world.Any(cluster.Nodes) is var candidate && CanLead(candidate))
+        else if (Leader is null && _world.Any(cluster.Nodes) is var candidate && CanWin(candidate))
         {
             Leader = candidate;
             _world.Count(Happening.NewController);
@@ -111,16 +131,21 @@ internal sealed class Quorum(SimulatedCluster cluster)
         }
     }
 
-    private bool Reaches(int node) =>
-        Leader is { } leader && CanLead(leader) && (!NeedsMajority || AreLinked(leader.Id, node));
+    // A node proposes only to a leader that it has heard of.
+    private bool Reaches(int node) => Commits && KnowsLeader(node) && CanCall(node, Leader!.Id);
+
+    private bool CanWin(Node node) =>
+        CanLead(node) && !node.DiskHangs && _world.NowMs >= _abstainsUntilMs.GetValueOrDefault(node);
 
     private bool CanLead(Node node) =>
         node.IsRunning
         && (
             !NeedsMajority
-            || cluster.Nodes.Any(other => other != node && other.IsRunning && AreLinked(node.Id, other.Id))
+            || cluster.Nodes.Any(other =>
+                other != node && other.IsRunning && !other.DiskHangs && CanCall(node.Id, other.Id)
+            )
         );
 
-    private bool AreLinked(int one, int other) =>
-        !cluster.Network.IsCut(one, other, Traffic.Raft) && !cluster.Network.IsCut(other, one, Traffic.Raft);
+    private bool CanCall(int caller, int called) =>
+        !NeedsMajority || cluster.Network.CanCall(caller, called, Traffic.Raft);
 }

@@ -3,7 +3,8 @@ using FlyMQ.Records;
 
 namespace FlyMQ.Cluster.Tests.Model;
 
-/// <summary>One seed: clients and faults at random for a while, then the cluster has to recover.</summary>
+/// <summary>One seed: clients and faults at random for a while, then the cluster has to recover.
+/// After that one node fails alone, and the others have to go on.</summary>
 internal sealed class RandomRun
 {
     private const int FaultyMs = 12_000;
@@ -31,6 +32,7 @@ internal sealed class RandomRun
             CheckpointShare = World.Any(0.03, 0.1, 0.4),
             RetentionShare = World.Any(0, 0, 0.2),
             Controller = usual.Controller with { BalancesLeaders = World.Chance(0.7) },
+            StepsAside = World.Chance(0.8),
             Fault = fault,
             ChecksElectable = checksElectable,
         };
@@ -39,6 +41,10 @@ internal sealed class RandomRun
     }
 
     public World World { get; }
+
+    // An unverified replica may be the harmed one.
+    private bool IsHarmed =>
+        _cluster.Nodes.Any(node => node.IsHarmed) || _cluster.Quorum.Topic!.Partitions.Any(p => !p.Unverified.IsEmpty);
 
     public void Go()
     {
@@ -53,6 +59,7 @@ internal sealed class RandomRun
         _cluster.Producers.Add(new Producer(_cluster, _cluster.Ledgers[0], id: 20, acks: 1));
         var longestCalmMs = World.Any(600, 1200, 2500);
         Repeat(longestCalmMs, Strike);
+        Repeat(3000, TakeSnapshot);
         Repeat(200, () => AtAnyNode((process, ledger) => process.After(0, () => Readers.Read(process, ledger))));
         Repeat(World.Any(500, 1500, 100_000), () => AtAnyNode(Delete));
         if (_leastReplicas is { } least)
@@ -67,6 +74,36 @@ internal sealed class RandomRun
         );
         World.Run(FaultyMs);
         _hasEnded = true;
+        _cluster.Recover();
+        if (_cluster.Settings is { StepsAside: true, Fault: PlantedFault.None })
+        {
+            FailAlone();
+        }
+    }
+
+    private void FailAlone()
+    {
+        _cluster.SetMinInSync(ConfigResource.Topic(SimulatedCluster.TopicName), 2);
+        _cluster.Throttle("leader", 1_000_000);
+        _cluster.Throttle("follower", 1_000_000);
+        foreach (var ledger in _cluster.Ledgers)
+        {
+            if (_cluster.Quorum.Topic!.Partitions[ledger.Partition].Replicas.Length < 3)
+            {
+                _cluster.Move(ledger.Partition, 1, 2, 3);
+            }
+        }
+
+        // The last of the earlier faults end by themselves.
+        World.Run(2500);
+        _cluster.Recover();
+        var node = World.Any(
+            _cluster.Quorum.Leader ?? _cluster.Nodes[0],
+            _cluster.LeaderOf(_cluster.Ledgers[0]),
+            World.Any(_cluster.Nodes)
+        );
+        var other = World.Any(Array.FindAll(_cluster.Nodes, each => each != node));
+        new ProgressCheck(_cluster).Run(World.Any(Enum.GetValues<SingleFault>()), node, other);
         _cluster.Recover();
     }
 
@@ -96,7 +133,7 @@ internal sealed class RandomRun
     // A cancellation may leave one replica in sync, and the cluster may not know yet that it has lost records.
     private void Move(int leastReplicas)
     {
-        if (!_cluster.Nodes.Any(node => node.IsHarmed))
+        if (!IsHarmed)
         {
             int[] ids = [.. _cluster.Nodes.Select(node => node.Id)];
             World.Random.Shuffle(ids);
@@ -110,7 +147,7 @@ internal sealed class RandomRun
         var leader = World.Any(_cluster.Quorum.Topic!.Partitions).Leader;
         var node = leader > 0 && World.Chance(0.4) ? _cluster.Nodes[leader - 1] : World.Any(_cluster.Nodes);
         var (process, lastsMs) = (node.Process, World.Random.Next(100, 4000));
-        switch (World.Random.Next(100))
+        switch (World.Random.Next(130))
         {
             case < 10:
                 node.Kill();
@@ -144,8 +181,29 @@ internal sealed class RandomRun
             case < 94:
                 _cluster.Quorum.Depose();
                 break;
-            default:
+            case < 100:
                 ChangeMinInSync();
+                break;
+            case < 106:
+                World.Tell($"The disk of node {node.Id} hangs for {lastsMs} ms.");
+                node.DiskHangs = true;
+                World.After(lastsMs, () => node.DiskHangs = false);
+                break;
+            case < 110:
+                World.Tell($"The disk of node {node.Id} is slow for {lastsMs} ms.");
+                node.ExtraFlushMs = World.Any(300, 800, 3000);
+                World.After(lastsMs, () => node.ExtraFlushMs = 0);
+                break;
+            case < 117:
+                Block(node, lastsMs);
+                break;
+            case < 120:
+                World.Tell($"The clock of node {node.Id} jumps for {lastsMs} ms.");
+                node.ClockOffsetMs = Node.ClockJumpMs;
+                World.After(lastsMs, () => node.ClockOffsetMs = 0);
+                break;
+            default:
+                Harm(node, lastsMs);
                 break;
         }
     }
@@ -163,6 +221,27 @@ internal sealed class RandomRun
         World.After(lastsMs, () => links.ForEach(link => _cluster.Network.Mend(link.From, link.To, traffic)));
     }
 
+    private void Block(Node node, int lastsMs)
+    {
+        var others = _cluster.Nodes.Where(other => other != node).Select(other => other.Id).ToArray();
+        var isInbound = World.Chance(0.5);
+        var links = World
+            .Any<int[]>(others, [World.Any(others)])
+            .Select(peer => isInbound ? (Caller: peer, Called: node.Id) : (Caller: node.Id, Called: peer))
+            .ToList();
+        World.Tell($"Calls are blocked for {lastsMs} ms: {string.Join(' ', links)}.");
+        links.ForEach(link => _cluster.Network.Block(link.Caller, link.Called));
+        World.After(lastsMs, () => links.ForEach(link => _cluster.Network.Unblock(link.Caller, link.Called)));
+    }
+
+    private void TakeSnapshot()
+    {
+        if (World.Any(_cluster.Nodes) is { Process: { IsAlive: true, IsReady: true }, HasSnapshot: false } node)
+        {
+            node.TakeSnapshot();
+        }
+    }
+
     // The disk is down to its reserve, or another program takes that too.
     private void Fill(Node node, int lastsMs)
     {
@@ -178,7 +257,7 @@ internal sealed class RandomRun
     private void Harm(Node node, int lastsMs)
     {
         var hasOthers = _cluster.Quorum.Topic!.Partitions.All(p => p.Isr.Union(p.Eligible).Any(id => id != node.Id));
-        if (!hasOthers || _minInSync < 2 || _leastReplicas == 1 || _cluster.Nodes.Any(each => each.IsHarmed))
+        if (!hasOthers || _minInSync < 2 || _leastReplicas == 1 || IsHarmed)
         {
             return;
         }
@@ -195,8 +274,21 @@ internal sealed class RandomRun
 
         process.Exit("goes down", losesPower: World.Chance(0.5));
         node.Disk.LosePowerAfter(-1);
+        if (World.Chance(0.4))
+        {
+            Array.ForEach(_cluster.Nodes, each => each.LosePower());
+        }
+
         var segments = node.FilesOf(partition, ".log");
-        if (kind < 35 || segments.Length == 0)
+        if (node.HasSnapshot && World.Chance(0.4))
+        {
+            node.RestoreSnapshot();
+        }
+        else if (World.Chance(0.3))
+        {
+            node.FlipBitInLastJournalWrite();
+        }
+        else if (kind < 35 || segments.Length == 0)
         {
             node.Wipe();
         }
@@ -217,7 +309,7 @@ internal sealed class RandomRun
     private void ChangeMinInSync()
     {
         var replicas = _minInSync == 2 ? World.Any(1, 3) : World.Any(1, 2, 2, 3);
-        if (replicas > 1 || !_cluster.Nodes.Any(node => node.IsHarmed))
+        if (replicas > 1 || !IsHarmed)
         {
             _cluster.SetMinInSync(_configured, _minInSync = replicas);
         }

@@ -16,7 +16,7 @@ internal sealed class SimulatedCluster
 
     public static readonly Guid TopicId = new(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1);
 
-    private const int RecoveryMs = 40_000;
+    private const int RecoveryMs = 90_000;
 
     public SimulatedCluster(World world, ClusterSettings settings)
     {
@@ -24,6 +24,7 @@ internal sealed class SimulatedCluster
         (Quorum, Invariants) = (new Quorum(this), new Invariants(this));
         Ledgers = [.. Enumerable.Range(0, settings.Partitions).Select(index => new Ledger(world, index))];
         Nodes = [.. Enumerable.Range(1, settings.Nodes).Select(id => new Node(this, id))];
+        Quorum.Commit(new FinalizeMetadataVersion(world.NewId(), MetadataVersions.Latest));
         Array.ForEach(Nodes, node => node.Start());
         Quorum.Tick();
         Assert.True(
@@ -76,6 +77,7 @@ internal sealed class SimulatedCluster
 
     private bool IsWhole =>
         Processes.Count == Nodes.Length
+        && Quorum.Image.Brokers.Values.All(broker => broker is { IsActive: true, IsDemoted: false })
         && Producers.TrueForAll(producer => producer.IsIdle)
         && Quorum.Topic!.Partitions.All(p =>
             p is { HasLeader: true, IsMoving: false, IsUnderReplicated: false, Eligible: [], Incomplete: [] }
@@ -142,6 +144,7 @@ internal sealed class SimulatedCluster
         foreach (var node in Nodes)
         {
             (node.Disk.Capacity, node.HoldsFlushes) = (long.MaxValue, false);
+            (node.DiskHangs, node.ExtraFlushMs, node.ClockOffsetMs) = (false, 0, 0);
             node.Disk.LosePowerAfter(-1);
             node.Start();
         }

@@ -10,6 +10,8 @@ internal sealed class StoreLoops(BrokerProcess process)
     private readonly World _world = process.World;
     private readonly ClusterSettings _settings = process.Cluster.Settings;
 
+    private long? _probeBeganMs;
+
     public LogStore Store { get; private set; } = null!;
 
     public bool IsOpen => Store is not null;
@@ -21,6 +23,12 @@ internal sealed class StoreLoops(BrokerProcess process)
             IndexIntervalBytes = 400,
             RetentionMs = -1,
         };
+
+    /// <summary>The last process has not stopped cleanly.</summary>
+    public bool HasCrashed { get; private set; }
+
+    /// <summary>The age of the health probe's write.</summary>
+    public long ProbeMs => _world.NowMs - (_probeBeganMs ?? _world.NowMs);
 
     private bool HasUnflushed => Store.Progress is var (appended, flushed, _) && appended > flushed;
 
@@ -42,6 +50,12 @@ internal sealed class StoreLoops(BrokerProcess process)
     private IEnumerable<Wait> OpenAndSettle()
     {
         var (disk, clock, log) = (process.Disk, process.Clock, process.Log);
+        while (process.Node.DiskHangs)
+        {
+            yield return Wait.For(100);
+        }
+
+        HasCrashed = !disk.FileExists(LogStore.FilesIn(Node.DataDir).CleanShutdown);
         var options = new LogStoreOptions
         {
             DataDir = Node.DataDir,
@@ -70,6 +84,7 @@ internal sealed class StoreLoops(BrokerProcess process)
 
         Store = opening.Done();
         process.Start(Flush());
+        process.Start(Probe());
         while (Store.Failure is null)
         {
             yield return Wait.For(_world.Random.Next(100, 700));
@@ -91,17 +106,34 @@ internal sealed class StoreLoops(BrokerProcess process)
         while (Store.Failure is null)
         {
             yield return Wait.Until(() => HasUnflushed);
-            yield return Wait.For(Store.LacksRoom ? 100 : 1 + _world.Delay(_settings.FlushMs));
-            if (!process.Node.HoldsFlushes)
+            yield return Wait.For(
+                Store.LacksRoom ? 100 : 1 + _world.Delay(_settings.FlushMs) + process.Node.ExtraFlushMs
+            );
+            if (process.Node is { HoldsFlushes: false, DiskHangs: false })
             {
                 Store.FlushOnce();
             }
         }
     }
 
+    private IEnumerable<Wait> Probe()
+    {
+        while (_settings.StepsAside)
+        {
+            _probeBeganMs = _world.NowMs;
+            do
+            {
+                yield return Wait.For(process.Node.DiskHangs ? 100 : process.Node.ExtraFlushMs);
+            } while (process.Node.DiskHangs);
+            _probeBeganMs = null;
+            yield return Wait.For(1000);
+        }
+    }
+
     private void Settle()
     {
-        if (Store.Failure is not null)
+        // The settler's steps may flush the journal too.
+        if (Store.Failure is not null || process.Node.DiskHangs || process.Node.ExtraFlushMs > 0)
         {
             return;
         }

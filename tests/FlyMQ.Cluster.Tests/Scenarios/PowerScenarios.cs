@@ -1,4 +1,5 @@
 using FlyMQ.Cluster.Tests.Model;
+using FlyMQ.Metadata;
 
 namespace FlyMQ.Cluster.Tests.Scenarios;
 
@@ -9,6 +10,7 @@ public sealed class PowerScenarios : Scenario
     public void A_follower_drops_the_tail_that_its_leader_has_lost_with_its_power()
     {
         var first = Begin();
+        Cluster.SetMinInSync(ConfigResource.AllBrokers, 1);
         Fence(C);
         Fence(B);
         A.HoldsFlushes = true;
@@ -72,7 +74,7 @@ public sealed class PowerScenarios : Scenario
         Unfence(B);
         Fence(A);
 
-        Assert.Equal("leader 2, isr [2], eligible [1]", Roles);
+        Assert.Equal("leader none, isr [1], eligible [2], unverified [2]", Roles);
         Assert.Equal(EndOf(second), Of(B).View.EndOffset);
         Finish(first, second);
     }

@@ -227,10 +227,11 @@ internal sealed class FileInode : Inode
         Flush();
     }
 
-    public void Damage(Random random)
+    public void Damage(Random random) => Damage(random.Next(Length), random.Next(8));
+
+    public void Damage(int position, int bit)
     {
-        var position = random.Next(Length);
-        _cache[position] ^= (byte)(1 << random.Next(8));
+        _cache[position] ^= (byte)(1 << bit);
         Persist(position / Page, Page);
     }
 

@@ -71,6 +71,44 @@ internal sealed class SimulatedDisk(Random random) : IFiles
         ((FileInode)folder.Entries[name]).Damage(random);
     }
 
+    /// <summary>The file and position of the last write that was flushed at once, as the journal's are. Writes of zeros do not count.</summary>
+    public (string Path, int Position)? LastDirectWrite { get; private set; }
+
+    /// <summary>Changes one bit at a position of a file, on disk and in the page cache.</summary>
+    public void Damage(string path, int position)
+    {
+        var (folder, name) = Resolve(path);
+        ((FileInode)folder.Entries[name]).Damage(position, random.Next(8));
+    }
+
+    /// <summary>Another disk with all that this one has now, as a snapshot of a running machine.</summary>
+    public SimulatedDisk Copy()
+    {
+        var copy = new SimulatedDisk(random);
+        CopyFolder(_root, copy._root);
+        return copy;
+
+        static void CopyFolder(FolderInode from, FolderInode to)
+        {
+            foreach (var (name, inode) in from.Entries)
+            {
+                if (inode is FileInode original)
+                {
+                    var file = new FileInode();
+                    file.Write(original.Content, 0);
+                    file.Flush();
+                    to.Entries[name] = file;
+                }
+                else
+                {
+                    CopyFolder((FolderInode)inode, (FolderInode)(to.Entries[name] = new FolderInode()));
+                }
+            }
+
+            to.Sync();
+        }
+    }
+
     /// <summary>After that many more changes the power goes, in the middle of one.</summary>
     public void LosePowerAfter(int changes) => _opsToPowerLoss = changes;
 
@@ -539,6 +577,7 @@ internal sealed class SimulatedDisk(Random random) : IFiles
             }
 
             _inode.Write(source, (int)position);
+            _disk.LastDirectWrite = direct && source.ContainsAnyExcept((byte)0) ? (_path, (int)position) : _disk.LastDirectWrite;
             if (direct && _disk.FlushesReachTheDisk)
             {
                 _inode.Flush();
