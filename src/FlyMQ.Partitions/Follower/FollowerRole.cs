@@ -22,15 +22,14 @@ internal sealed class FollowerRole(Partition partition, LeaderEpoch epoch, Follo
     private long _hasReadersUntilMs = former?._hasReadersUntilMs ?? 0;
     private long _leadersStart = former?._leadersStart ?? 0;
     private volatile bool _hasLostLeader = former?._hasLostLeader ?? false;
-
-    private volatile bool _hasRefusedCut;
+    private bool _hasRefusedCut;
 
     public LeaderEpoch Epoch => epoch;
 
     public long BeganAtMs { get; } = partition.MonotonicMs();
 
     /// <summary>The leader lacks committed records that this replica has. It keeps them, and does not follow.</summary>
-    public bool KeepsLostRecords => _hasRefusedCut && !partition.MayCutCommitted;
+    public bool KeepsLostRecords => Volatile.Read(ref _hasRefusedCut) && !partition.MayCutCommitted;
 
     /// <summary>Below it this log is known to be the leader's too, and committed.</summary>
     public Offset LeadersWatermark { get; private set; } = former?.LeadersWatermark ?? Offset.Zero;

@@ -4,6 +4,7 @@ using FlyMQ.Compatibility.Audit;
 using FlyMQ.Compatibility.Browser;
 using FlyMQ.Compatibility.Processes;
 using FlyMQ.Compatibility.Scenarios;
+using FlyMQ.Compatibility.Brokers;
 using static Microsoft.Playwright.Assertions;
 
 namespace FlyMQ.Compatibility.Cluster;
