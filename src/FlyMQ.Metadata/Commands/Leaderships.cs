@@ -65,6 +65,8 @@ internal readonly record struct Leaderships(ClusterImage Image, TopicImage Topic
         var leader = Choose(partition, partition.Isr);
         leader = leader == PartitionImage.NoLeader ? Choose(partition, partition.Eligible.RemoveAll(id => !partition.IsComplete(id))) : leader;
         leader = leader == PartitionImage.NoLeader && !partition.Unverified.IsEmpty ? Choose(partition, LogComparison.Complete(partition)) : leader;
+        // The others were eligible only for the comparison.
+        partition = leader != PartitionImage.NoLeader && LogComparison.IsAmongAll(partition) ? partition with { Eligible = [], Unverified = [] } : partition;
         return leader == PartitionImage.NoLeader || partition.Isr.Contains(leader)
             ? WithLeader(partition, leader)
             : WithIsr(WithLeader(partition, leader), [leader]) with { PartitionEpoch = partition.PartitionEpoch + 1 };
@@ -140,6 +142,23 @@ internal readonly record struct Leaderships(ClusterImage Image, TopicImage Topic
     /// <summary>The same for a replica that has lost records for sure. An only replica goes on with what it has.</summary>
     public PartitionImage Lose(PartitionImage partition, int broker) =>
         partition.Replicas.Length == 1 ? partition : Disqualify(partition, broker) with { Incomplete = partition.Incomplete.Remove(broker).Add(broker) };
+
+    /// <summary>
+    /// The same for a replica from an old folder. If it is not the first to be lost and leaves none that may lead, all nodes were restored from backups.
+    /// The longest of all logs leads then.
+    /// </summary>
+    public PartitionImage LoseOrCompareAll(PartitionImage partition, int broker)
+    {
+        if (LogComparison.IsAmongAll(partition))
+        {
+            return partition with { Incomplete = partition.Incomplete.Remove(broker).Add(broker) };
+        }
+
+        var lost = Lose(partition, broker);
+        return lost is { Isr: [], Eligible: [], Incomplete.Length: > 1 } && MayLead(partition, broker)
+            ? lost with { Eligible = lost.Replicas, Unverified = [.. lost.Replicas.Select(id => new UnverifiedReplica(id))] }
+            : lost;
+    }
 
     /// <summary>The value that the partition's leader goes by. Every node finds the same, because all sources are in the image.</summary>
     public int MinInSync(PartitionImage partition)

@@ -21,9 +21,15 @@ internal static class LogComparison
         }
 
         var reported = Reported(partition, static _ => true);
-        var isDue = reported.Count == partition.Unverified.Length || reported.Exists(r => r.Log!.IsOverdue);
+        var isDue =
+            reported.Count == partition.Unverified.Length
+            || (reported.Exists(r => r.Log!.IsOverdue) && !IsAmongAll(partition));
         return reported.Count >= 2 && isDue ? LongestOf(reported) : [];
     }
+
+    /// <summary>No replica is complete, so the comparison waits for every log. Only old folders bring that about.</summary>
+    public static bool IsAmongAll(PartitionImage partition) =>
+        partition.Unverified.Any(replica => partition.Incomplete.Contains(replica.Id));
 
     /// <summary>The best that an unclean election can do, among some of the replicas.</summary>
     public static ImmutableArray<int> Longest(PartitionImage partition, Func<int, bool> among) =>

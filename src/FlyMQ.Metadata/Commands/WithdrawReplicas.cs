@@ -15,6 +15,12 @@ public enum ReplicaTrouble
 
     /// <summary>Its log is gone. Only a process that has not registered yet says so.</summary>
     Lost,
+
+    /// <summary>
+    /// Its log is from an old copy of the folder. It counts as lost, unless the other complete ones are lost too. This
+    /// needs <see cref="MetadataVersions.ComparedLogs"/>.
+    /// </summary>
+    Old,
 }
 
 /// <summary>
@@ -60,7 +66,7 @@ public sealed record WithdrawReplicas(
     internal override CommandResult Apply(ImageEdit edit)
     {
         // A leader may still have a fetch of the last process, and would put the replica back into the ISR for it.
-        if (Trouble == ReplicaTrouble.Lost && edit.Image.BrokerOrNull(BrokerId) is { } broker)
+        if (Trouble is ReplicaTrouble.Lost or ReplicaTrouble.Old && edit.Image.BrokerOrNull(BrokerId) is { } broker)
         {
             edit.Put(broker with { Epoch = edit.Image.Version });
         }
@@ -90,6 +96,7 @@ public sealed record WithdrawReplicas(
         return trouble switch
         {
             ReplicaTrouble.Lost => topic.Lose(partition, broker),
+            ReplicaTrouble.Old => topic.LoseOrCompareAll(partition, broker),
             ReplicaTrouble.Damaged when partition.Incomplete.Contains(broker) => partition,
             ReplicaTrouble.Damaged when partition.HasOtherCompleteCopy(broker) => topic.Lose(partition, broker),
             ReplicaTrouble.DiskFull when partition.Isr.Length > topic.MinInSync(partition) => topic.Leave(

@@ -1,0 +1,62 @@
+using System.Buffers.Binary;
+using FlyMQ.Metadata.Commands;
+
+namespace FlyMQ.Metadata;
+
+/// <summary>
+/// Recognises an old copy of a data folder. A folder counts its starts, and the count is part of the incarnation under
+/// which the start registers. A folder that the cluster has seen further on than it is has gone back in time.
+/// </summary>
+/// <remarks>
+/// The count is durable before the registration, so no crash makes a folder look old. Broker epochs would not do: they
+/// are known only afterwards, and rise without a start. An incarnation with a count is a UUID of version 8. A process
+/// that does not count, such as one of an earlier release, draws one of version 4.
+/// </remarks>
+/// <param name="Count">0 in a folder that has never counted.</param>
+internal readonly record struct FolderStarts(Guid DirectoryId, int Count)
+{
+    private const int CountingVersion = 8;
+
+    /// <summary>How far a node's folder was when it registered.</summary>
+    public static FolderStarts Of(Guid directoryId, Guid incarnation)
+    {
+        Span<byte> bytes = stackalloc byte[16];
+        _ = incarnation.TryWriteBytes(bytes, bigEndian: true, out _);
+        return new(
+            directoryId,
+            incarnation.Version == CountingVersion ? BinaryPrimitives.ReadInt32BigEndian(bytes) : 0
+        );
+    }
+
+    /// <inheritdoc cref="Of(Guid, Guid)"/>
+    public static FolderStarts Of(BrokerImage? registered) =>
+        registered is null ? default : Of(registered.DirectoryId, registered.IncarnationId);
+
+    public bool IsOlderThan(FolderStarts registered) =>
+        DirectoryId == registered.DirectoryId && Count < registered.Count;
+
+    /// <summary>What a starting node withdraws all its replicas with, before it counts the start.</summary>
+    /// <param name="image">Has all that was committed before the start.</param>
+    /// <param name="isKnownOld">The quorum has found that out by other means.</param>
+    /// <returns>Null if the folder is not old.</returns>
+    public ReplicaTrouble? TroubleIn(ClusterImage image, int nodeId, bool isKnownOld = false) =>
+        !isKnownOld && !IsOlderThan(Of(image.BrokerOrNull(nodeId))) ? null
+        : MetadataVersions.Of(image) >= MetadataVersions.ComparedLogs ? ReplicaTrouble.Old
+        : ReplicaTrouble.Lost;
+
+    /// <summary>The count of the start that follows.</summary>
+    public FolderStarts Next(FolderStarts registered) =>
+        this with
+        {
+            Count = (IsOlderThan(registered) ? registered.Count : Count) + 1,
+        };
+
+    public Guid ToIncarnation(Guid random)
+    {
+        Span<byte> bytes = stackalloc byte[16];
+        _ = random.TryWriteBytes(bytes, bigEndian: true, out _);
+        BinaryPrimitives.WriteInt32BigEndian(bytes, Count);
+        bytes[6] = (byte)((CountingVersion << 4) | (bytes[6] & 0x0F));
+        return new Guid(bytes, bigEndian: true);
+    }
+}
