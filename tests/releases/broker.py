@@ -23,6 +23,9 @@ SETTINGS = {
     "topics.auto_create": "false",
     "offsets.retention_minutes": "2000000000",
     "offsets.topic_num_partitions": "3",
+    "transactions.max_timeout_ms": "2147483647",
+    "transactions.topic_num_partitions": "3",
+    "storage.cleaner_backoff_ms": "100",
     "audit.retention_days": "36500",
     "groups.initial_rebalance_delay_ms": "0",
     "storage.journal_file_bytes": "1048576",
@@ -52,17 +55,30 @@ def keys_of(program: Path) -> set[str]:
     return set(re.findall(r"^[a-z0-9_.]+", printed.stdout, re.MULTILINE))
 
 
+def free_address() -> tuple[str, dict[str, int]]:
+    """A host, and a port for each listener. No other test listens on that host, so the ports stay free."""
+    host = "127." + ".".join(str(random.SystemRandom().randrange(2, 255)) for _ in range(3))
+    names = ("clients", "login", "metadata", "metrics", "health", "admin")
+    held = {name: socket.create_server((host, 0)) for name in names}
+    ports = {name: listener.getsockname()[1] for name, listener in held.items()}
+    for listener in held.values():
+        listener.close()
+    return host, ports
+
+
 class Broker:
     """A ready broker, killed at the end of its `with`. It gets those settings whose keys its release has."""
 
-    def __init__(self, program: Path, folder: Path, settings: dict[str, str] | None = None, password: str = ""):
-        # No other test listens on this loopback address, so the ports stay free until the broker binds them.
-        self.host = "127." + ".".join(str(random.SystemRandom().randrange(2, 255)) for _ in range(3))
-        names = ("clients", "login", "metadata", "metrics", "health", "admin")
-        held = {name: socket.create_server((self.host, 0)) for name in names}
-        self.ports = {name: listener.getsockname()[1] for name, listener in held.items()}
-        for listener in held.values():
-            listener.close()
+    def __init__(
+        self,
+        program: Path,
+        folder: Path,
+        settings: dict[str, str] | None = None,
+        password: str = "",
+        address: tuple[str, dict[str, int]] | None = None,
+    ):
+        self.host, self.ports = address or free_address()
+        self.nodes = [self]
         at = {name: f"{self.host}:{port}" for name, port in self.ports.items()}
         places = {
             "data_dir": str(folder),

@@ -2,19 +2,26 @@
 """Holds a build to what make.py wrote. ReleaseTests runs it.
 
 usage: check.py FLYMQ FLYMQ_CLI surface
-       check.py FLYMQ FLYMQ_CLI COMMIT/clean.tar.xz
+       check.py FLYMQ FLYMQ_CLI COMMIT/clean.tar.xz [grow]
 """
 
+import contextlib
 import json
+import os
+import re
 import sys
 import tarfile
 import tempfile
 from pathlib import Path
+from typing import Any
 
+import compaction
 import content
 import surface
+import transactions
 from broker import Broker, run
-from wire import batch_of
+from cluster import Cluster
+from wire import DEADLINE_SECONDS, batch_of
 
 HERE = Path(__file__).resolve().parent
 PASSWORD = "given at the upgrade"
@@ -29,18 +36,24 @@ def same(expected: list[str], found: list[str], when: str) -> None:
 def check_surface(program: Path, cli: Path, scratch: Path) -> None:
     released = {entry for file in HERE.glob("*/surface.txt") for entry in file.read_text().splitlines()}
     assert released, "there is no list"
+    if os.environ.get("FLYMQ_LONG") != "1":
+        # Each command costs a process, so a short run leaves out most that are inside a group.
+        released = {entry for entry in released if not re.match(r"(command|flag) flymq-cli (?!audit)\w+ \w", entry)}
     gone = released - surface.offered(program, cli, HERE.parent.parent, released, scratch)
     assert not gone, "\n".join(["Released, and no longer working:", *sorted(gone)])
 
 
-def check_audit_trail(broker: Broker, released: list[str]) -> None:
+def check_audit_trail(broker: Broker | Cluster, released: list[str]) -> None:
     trail = [json.loads(line) for line in content.audit_trail(broker)]
-    assert trail[: len(released)] == [json.loads(line) for line in released], "the audit trail has changed"
+    earlier = [json.loads(line) for line in released]
+    for node in {event["node_id"] for event in earlier}:
+        before, now = ([event for event in events if event["node_id"] == node] for events in (earlier, trail))
+        assert now[: len(before)] == before, f"the audit trail of node {node} has changed"
     creations = [event for event in trail if (event["type"], event["resource"]) == ("user.create", "User:admin")]
     assert len(creations) == 1, f"the creations of admin in the audit trail: {creations}"
 
 
-def change(broker: Broker, producer: int, was_killed: bool) -> None:
+def change(broker: Broker | Cluster, producer: int, was_killed: bool) -> None:
     with broker.client() as client:
         # A producer in a snapshot expires as the fixture ages. One that is recovered from the journal does not.
         if was_killed:
@@ -53,37 +66,76 @@ def change(broker: Broker, producer: int, was_killed: bool) -> None:
         content.alter_user(client, "admin", remove=(1, 2))
 
 
-def check_folder(program: Path, cli: Path, archive: Path, scratch: Path) -> None:
+def change_cluster(cluster: Cluster, cli: Path, *words: str) -> None:
+    node = cluster.nodes[0]
+    login = ["--url", f"http://{node.host}:{node.ports['admin']}", "--password", content.admin_password(cluster)]
+    ran = run(cli, *login, "cluster", *words, "--yes")
+    assert ran.returncode == 0, ran.stdout + ran.stderr
+
+
+def unpack(archive: Path, scratch: Path) -> tuple[dict[str, Any], Path]:
     with tarfile.open(archive) as tar:
         # Python 3.11.4 has brought filters, and 3.12 asks for one.
         tar.extraction_filter = getattr(tarfile, "tar_filter", None)
         tar.extractall(scratch)
-    expected, folder = json.loads((scratch / "expected.json").read_text()), scratch / "data"
-    was_killed = archive.name.startswith("killed")
-    with Broker(program, folder, password=PASSWORD) as broker:
+    return json.loads((scratch / "expected.json").read_text()), scratch / "data"
+
+
+def check_growth(program: Path, cli: Path, archive: Path, scratch: Path) -> None:
+    """Follows the manual to make three nodes of a single one."""
+    expected, single = unpack(archive, scratch)
+    folder = scratch / "cluster"
+    folder.mkdir()
+    first = single.rename(folder / "1")
+    if not (first / "meta.properties").exists() or "version=1\n" in (first / "meta.properties").read_text():
+        with contextlib.closing(Cluster(program, folder, password=PASSWORD)) as refused:
+            assert refused.nodes[0].process.wait(DEADLINE_SECONDS) == 1
+            assert "Start it once without cluster.nodes" in refused.nodes[0].log.read_text()
+        with Broker(program, first, password=PASSWORD) as broker:
+            broker.stop()
+    with Cluster(program, folder, password=PASSWORD) as cluster:
+        change_cluster(cluster, cli, "finalize")
+        change_cluster(cluster, cli, "balance", "--replicas", "3")
+        same(sorted({*expected["content"], *ADMIN}), content.describe(cluster), "After growing")
+
+
+def check_folder(program: Path, cli: Path, archive: Path, scratch: Path) -> None:
+    expected, folder = unpack(archive, scratch)
+    was_killed, start = "killed" in archive.name, Cluster if archive.name.startswith("cluster") else Broker
+    with start(program, folder, password=PASSWORD) as broker:
         # A folder without admin gets one with the given password. Another keeps its own. `describe` logs in with it.
         same(sorted({*expected["content"], *ADMIN}), content.describe(broker), "After the upgrade")
         check_audit_trail(broker, expected["audit"])
+        outcomes = [transactions.finish(broker, unfinished) for unfinished in expected.get("transactions", [])]
+        if expected.get("compacts"):
+            compaction.clean_again(broker)
+        if isinstance(broker, Cluster):
+            change_cluster(broker, cli, "finalize")
         change(broker, expected["producer"], was_killed)
         changed = content.describe(broker)
         assert not set(ADMIN) & set(changed), "admin was not deleted"
         if not was_killed:
             broker.stop()
     if was_killed:
-        with Broker(program, folder, password=PASSWORD) as broker:
+        with start(program, folder, password=PASSWORD) as broker:
             same(changed, content.describe(broker), "After more changes and another kill")
+            for outcome in outcomes:
+                transactions.await_outcome(broker, *outcome)
             broker.stop()
-    verified = run(cli, "audit", "verify", "--data-dir", folder)
-    assert verified.returncode == 0, verified.stdout + verified.stderr
+    for node in broker.nodes:
+        verified = run(cli, "audit", "verify", "--data-dir", node.folder)
+        assert verified.returncode == 0, verified.stdout + verified.stderr
 
 
 def main() -> None:
-    if len(sys.argv) != 4:
+    if len(sys.argv) < 4 or sys.argv[4:] not in ([], ["grow"]):
         sys.exit(__doc__)
     program, cli = Path(sys.argv[1]).resolve(), Path(sys.argv[2]).resolve()
     with tempfile.TemporaryDirectory(prefix="flymq-release-") as scratch:
         if sys.argv[3] == "surface":
             check_surface(program, cli, Path(scratch))
+        elif sys.argv[4:]:
+            check_growth(program, cli, HERE / sys.argv[3], Path(scratch))
         else:
             check_folder(program, cli, HERE / sys.argv[3], Path(scratch))
     print(f"{sys.argv[3]} holds")

@@ -4,7 +4,8 @@ import hashlib
 from collections.abc import Iterator
 
 from broker import Broker
-from wire import HASHES, Client, Record, batch_of, encode, ok, records_of, retried
+from cluster import RACK, Cluster
+from wire import HASHES, Client, KafkaError, Record, batch_of, encode, ok, records_of, retried
 
 TOPIC, BROKER, CLIENT_METRICS, GROUP = 2, 4, 16, 32
 ALTER_USERS, CREATE_ACLS, ALTER_QUOTAS = 51, 30, 49
@@ -12,6 +13,8 @@ ALTER_USERS, CREATE_ACLS, ALTER_QUOTAS = 51, 30, 49
 STORED_SOURCES = {1, 2, 3, 7, 8}
 FIRST_TIMESTAMP = 1_700_000_000_000
 PASSWORDS = {"alice": "alice's secret", "bob": "bob's secret", "carol": "carol's secret"}
+# Open transactions time out as a fixture ages. So transactions.py checks their topic and their group.
+LEDGER = "ledger"
 
 
 def records(first: int, count: int, size: int = 0) -> list[Record]:
@@ -23,11 +26,11 @@ def records(first: int, count: int, size: int = 0) -> list[Record]:
     return [record(n) for n in range(first, first + count)]
 
 
-def produce(client: Client, topic: str, partition: int, batch: bytes) -> int:
+def produce(client: Client, topic: str, partition: int, batch: bytes, transaction: str | None = None) -> int:
     """Returns the batch's offset."""
 
     def attempt() -> int:
-        request = (None, -1, 30_000, [(topic, [(partition, batch)])])
+        request = (transaction, -1, 30_000, [(topic, [(partition, batch)])])
         [[_, [[_, error, offset, _]]]], _ = client.ask(0, 3, "shi[s[iy]]", request, "[s[ihqq]]i")
         ok(error, topic)
         return offset
@@ -49,7 +52,7 @@ def last_idempotent_batch(producer: int) -> bytes:
 
 
 def create(client: Client, topic: str, partitions: int, configs: dict[str, str]) -> None:
-    request = ([(topic, partitions, 1, [], list(configs.items()))], 30_000, 0)
+    request = ([(topic, partitions, client.replicas, [], list(configs.items()))], 30_000, 0)
     _, [[_, error, message]] = client.ask(19, 2, "[sih[i[i]][ss]]ib", request, "i[shs]")
     ok(error, message)
 
@@ -59,7 +62,8 @@ def delete(client: Client, topic: str) -> None:
 
 
 def trim(client: Client, topic: str, offset: int) -> None:
-    ok(client.ask(21, 0, "[s[iq]]i", ([(topic, [(0, offset)])], 30_000), "i[s[iqh]]")[1][0][1][0][2], topic)
+    request = ([(topic, [(0, offset)])], 30_000)
+    retried(lambda: ok(client.ask(21, 0, "[s[iq]]i", request, "i[s[iqh]]")[1][0][1][0][2], topic))
 
 
 def configure(client: Client, kind: int, name: str, configs: dict[str, str | None]) -> None:
@@ -77,10 +81,15 @@ def commit(client: Client, group: str, topic: str, partition: int, offset: int, 
 def join(client: Client, group: str) -> str:
     """Makes a group of one member, and returns the member's id."""
     request = (group, 600_000, 60_000, "", "consumer", [("range", encode("h[s]y", (0, ["orders"], None)))])
-    _, error, generation, _, _, member, _ = client.ask(11, 2, "siiss[sy]", request, "ihisss[sy]")
-    ok(error, group)
-    assignment = encode("h[s[i]]y", (0, [("orders", [0, 1, 2])], None))
-    ok(client.ask(14, 1, "sis[sy]", (group, generation, member, [(member, assignment)]), "ihy")[1], group)
+
+    def attempt() -> tuple[int, str]:
+        _, error, generation, _, _, member, _ = client.ask(11, 2, "siiss[sy]", request, "ihisss[sy]")
+        ok(error, group)
+        return generation, member
+
+    generation, member = retried(attempt)
+    assignments = [(member, encode("h[s[i]]y", (0, [("orders", [0, 1, 2])], None)))]
+    retried(lambda: ok(client.ask(14, 1, "sis[sy]", (group, generation, member, assignments), "ihy")[1], group))
     return member
 
 
@@ -155,7 +164,8 @@ def fill_late(client: Client, producer: int) -> None:
     commit(client, "billing", "orders", 0, 9, "late")
     commit(client, "readers", "trimmed", 0, 8, "")
     retried(lambda: ok(client.ask(42, 0, "[s]", (["dropped"],), "i[sh]")[1][0][1]))
-    ok(client.ask(13, 1, "ss", ("readers", join(client, "readers")), "ih")[1])
+    member = join(client, "readers")
+    retried(lambda: ok(client.ask(13, 1, "ss", ("readers", member), "ih")[1]))
     produce(client, "orders", 0, batch_of(records(12, 4)))
     produce(client, "orders", 2, last_idempotent_batch(producer))
     produce(client, "trimmed", 1, batch_of(records(110, 2)))
@@ -179,38 +189,67 @@ def offset_at(client: Client, topic: str, partition: int, timestamp: int) -> int
     return retried(attempt)
 
 
-def describe_partition(client: Client, topic: str, partition: int) -> Iterator[str]:
-    offset, end = offset_at(client, topic, partition, -2), offset_at(client, topic, partition, -1)
-    by_time = offset_at(client, topic, partition, FIRST_TIMESTAMP + 9)
-    yield f"partition {topic}-{partition} offsets {offset} to {end}, by time {by_time}"
+def fetch(client: Client, topic: str, partition: int, offset: int, committed: bool = False) -> tuple[int, list[Record]]:
+    """The last stable offset, and records from an offset on. A follower answers, too."""
+    wanted = [(topic, [(partition, -1, offset, -1, 10_000_000)])]
+    request = (-1, 100, 1, 10_000_000, committed, 0, -1, wanted, [], RACK)
+    answer = client.ask(1, 11, "iiiibii[s[iiqqi]][s[i]]s", request, "ihi[s[ihqqq[qq]iy]]")
+    [[_, [[_, error, _, stable, _, aborted, _, batches]]]] = answer[3]
+    ok(error, topic)
+    found = records_of(batches or b"", (aborted or []) if committed else None)
+    return stable, [record for record in found if record[0] >= offset]
+
+
+def read(client: Client, topic: str, partition: int, offset: int, end: int) -> Iterator[Record]:
+    def attempt() -> list[Record]:
+        # A follower may not know the high watermark yet.
+        if not (fetched := fetch(client, topic, partition, offset)[1]):
+            raise KafkaError(78, f"{topic}-{partition}, which has no record at {offset}")
+        return fetched
+
     while offset < end:
-        request = (-1, 100, 1, 10_000_000, 0, [(topic, [(partition, offset, 10_000_000)])])
-        _, [[_, [[_, error, _, _, _, batches]]]] = client.ask(1, 4, "iiiib[s[iqi]]", request, "i[s[ihqq[qq]y]]")
-        ok(error, topic)
-        fetched = [record for record in records_of(batches) if record[0] >= offset]
-        assert fetched, f"{topic}-{partition} has no record at {offset}"
-        for at, timestamp, key, value, headers in fetched:
-            shown = value if len(value or b"") < 40 else f"sha256:{hashlib.sha256(value or b'').hexdigest()}"
-            yield f"record {topic}-{partition} {at} {timestamp} {key!r} {shown!r} {headers}"
+        yield from (fetched := retried(attempt))
         offset = fetched[-1][0] + 1
 
 
-def describe_groups(client: Client) -> Iterator[str]:
+def copies_of(broker: Broker | Cluster, topic: str, partition: int) -> list[list[Record]]:
+    """The records as each node has them."""
+    with broker.client() as client:
+        start, end = offset_at(client, topic, partition, -2), offset_at(client, topic, partition, -1)
+    copies = []
+    for node in broker.nodes:
+        with node.client() as client:
+            copies.append(list(read(client, topic, partition, start, end)))
+    return copies
+
+
+def describe_partition(broker: Broker | Cluster, client: Client, topic: str, partition: int) -> Iterator[str]:
+    start, end, by_time = (offset_at(client, topic, partition, when) for when in (-2, -1, FIRST_TIMESTAMP + 9))
+    yield f"partition {topic}-{partition} offsets {start} to {end}, by time {by_time}"
+    first, *others = copies_of(broker, topic, partition)
+    assert all(copy == first for copy in others), f"the replicas of {topic}-{partition} differ"
+    for at, timestamp, key, value, headers in first:
+        shown = value if len(value or b"") < 40 else f"sha256:{hashlib.sha256(value or b'').hexdigest()}"
+        yield f"record {topic}-{partition} {at} {timestamp} {key!r} {shown!r} {headers}"
+
+
+def describe_groups(node: Broker) -> Iterator[str]:
     def attempt() -> list[str]:
         _, error, groups = client.ask(16, 1, "", (), "ih[ss]")
         ok(error)
         lines = []
-        for group, protocol in groups:
+        for group, protocol in (entry for entry in groups if entry[0] != LEDGER):
             _, topics, error = client.ask(9, 5, "s[s[i]]", (group, None), "i[s[iqish]]h")
             ok(error, group)
             lines.append(f"group {group} {protocol!r}")
             lines += [f"offset {group} {topic} {offset}" for topic, offsets in topics for offset in offsets]
         return lines
 
-    yield from retried(attempt)
+    with node.client() as client:
+        yield from retried(attempt)
 
 
-def describe_access(broker: Broker, client: Client) -> Iterator[str]:
+def describe_access(broker: Broker | Cluster, client: Client) -> Iterator[str]:
     apis = client.apis()
     if ALTER_USERS in apis:
         _, error, message, users = client.ask(50, 0, "[st]t", [None], "ihs[shs[bit]t]t")
@@ -230,7 +269,7 @@ def describe_access(broker: Broker, client: Client) -> Iterator[str]:
         yield from (f"quota {sorted(entity)} {values}" for entity, values in quotas)
 
 
-def describe(broker: Broker) -> list[str]:
+def describe(broker: Broker | Cluster) -> list[str]:
     """A line for each thing that clients can see. Each user's password is tried."""
     with broker.client() as client:
         answer = client.ask(3, 10, "[qqst]bbbt", (None, 0, 0, 0), "i[isist]si[hsqqb[hiii[i][i][i]t]it]it")
@@ -239,21 +278,22 @@ def describe(broker: Broker) -> list[str]:
         for _, topic, high, low, internal, partitions, _ in answer[4]:
             lines.append(f"topic {topic} id {encode('qq', (high, low)).hex()} partitions {len(partitions)}")
             resources.append((TOPIC, topic))
-            for partition in [] if internal else range(len(partitions)):
-                lines += describe_partition(client, topic, partition)
+            for partition in [] if internal or topic == LEDGER else range(len(partitions)):
+                lines += describe_partition(broker, client, topic, partition)
         for kind, name in resources:
             for key, value, _, source, _, _ in configs_of(client, kind, name):
                 if source in STORED_SOURCES:
                     lines.append(f"config {kind} {name!r} {key}={value} source {source}")
-        return sorted([*lines, *describe_groups(client), *describe_access(broker, client)])
+        lines += [line for node in broker.nodes for line in describe_groups(node)]
+        return sorted([*lines, *describe_access(broker, client)])
 
 
-def admin_password(broker: Broker) -> str:
+def admin_password(broker: Broker | Cluster) -> str:
     file = broker.folder / "admin-password"
     return file.read_text().strip() if file.exists() else broker.password
 
 
-def audit_trail(broker: Broker) -> list[str]:
+def audit_trail(broker: Broker | Cluster) -> list[str]:
     status, body = broker.get("admin", "/api/v1/audit/export?format=jsonl", admin_password(broker))
     assert status == 200, f"the audit trail's export: {status} {body}"
     return body.splitlines()

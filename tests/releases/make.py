@@ -2,6 +2,7 @@
 """Builds a commit and writes what later builds are held to into tests/releases/COMMIT/.
 
 clean.tar.xz, killed.tar.xz   a data folder after SIGTERM and one after SIGKILL, each with what its broker showed
+cluster-*.tar.xz              the same for the folders of three nodes, if the release has clusters
 surface.txt                   keys, variables, commands, flags, routes, metrics, alerts and API versions
 dotnet.txt                    public .NET types and members
 """
@@ -14,9 +15,12 @@ import tarfile
 import tempfile
 from pathlib import Path
 
+import compaction
 import content
 import surface
-from broker import Broker
+import transactions
+from broker import Broker, keys_of
+from cluster import Cluster
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
@@ -34,20 +38,28 @@ def without_owner(member: tarfile.TarInfo) -> tarfile.TarInfo:
     return member
 
 
-def write_fixture(program: Path, archive: Path, killed: bool, scratch: Path) -> None:
-    folder = scratch / "data"
-    with Broker(program, folder, {"metadata.snapshot_every_commands": "3"}) as broker, broker.client() as client:
+def write_fixture(program: Path, archive: Path, scratch: Path) -> None:
+    folder, start = scratch / "data", Cluster if archive.name.startswith("cluster") else Broker
+    compacts, has_transactions = compaction.KEY in keys_of(program), transactions.KEY in keys_of(program)
+    with start(program, folder, {"metadata.snapshot_every_commands": "3"}) as broker, broker.client() as client:
         producer = content.fill_early(client)
+        if compacts:
+            compaction.fill_early(broker, client)
+        unfinished = transactions.fill_early(client) if has_transactions else []
         broker.stop()
-    with Broker(program, folder) as broker, broker.client() as client:
+    with start(program, folder) as broker, broker.client() as client:
         content.fill_late(client, producer)
+        if compacts:
+            compaction.fill_late(client)
+        unfinished += transactions.fill_late(client) if has_transactions else []
         lines = content.describe(broker)
         trail = content.audit_trail(broker) if "audit.enabled" in broker.keys else []
-        if not killed:
+        if "killed" not in archive.name:
             broker.stop()
-    assert "snapshot loaded" in broker.log.read_text(), "the metadata has no snapshot"
+    assert "snapshot loaded" in broker.nodes[0].log.read_text(), "the metadata has no snapshot"
     expected = scratch / "expected.json"
-    expected.write_text(json.dumps({"producer": producer, "content": lines, "audit": trail}, indent=1))
+    shown = {"producer": producer, "content": lines, "audit": trail, "compacts": compacts, "transactions": unfinished}
+    expected.write_text(json.dumps(shown, indent=1))
     with tarfile.open(archive, "w:xz") as tar:
         for path in (expected, folder):
             tar.add(path, path.name, filter=without_owner)
@@ -56,9 +68,10 @@ def write_fixture(program: Path, archive: Path, killed: bool, scratch: Path) -> 
 def write_release(source: Path, target: Path, scratch: Path) -> None:
     program, cli = source / "src/FlyMQ.Server" / OUTPUT / "flymq", source / "src/FlyMQ.Cli" / OUTPUT / "flymq-cli"
     target.mkdir(exist_ok=True)
-    for end in ("clean", "killed"):
-        (scratch / end).mkdir()
-        write_fixture(program, target / f"{end}.tar.xz", end == "killed", scratch / end)
+    for kind in ("", "cluster-") if "cluster.nodes" in keys_of(program) else ("",):
+        for name in (f"{kind}clean", f"{kind}killed"):
+            (scratch / name).mkdir()
+            write_fixture(program, target / f"{name}.tar.xz", scratch / name)
     documented = surface.documented_keys(source)
     entries = surface.offered(program, cli, source, documented, scratch)
     assert documented <= entries, f"in the manual, and not accepted: {sorted(documented - entries)}"

@@ -23,6 +23,8 @@ SAMPLES: dict[str, Any] = {
     "headers": {"name": "value"},
     "resource_attributes": {"name": "value"},
     "endpoint": "localhost:4318",
+    "cluster.nodes": {"1": "a:9093", "2": "b:9093", "3": "c:9093"},
+    "cluster.secret": "a secret of at least 32 characters",
     "": "text",
 }
 OTLP = {"ENDPOINT": "http://localhost:4318", "PROTOCOL": "grpc", "HEADERS": "a=b", "COMPRESSION": "gzip"}
@@ -46,6 +48,10 @@ ROUTES = [
     ("admin", "/api/v1/audit/events?limit=1&order=asc"),
     ("admin", f"/api/v1/audit/events?{FILTERS}&end=2021-01-01T00:00:00Z&cursor=1"),
     *(("admin", f"/api/v1/audit/export?format={form}&{FILTERS}") for form in ("json", "jsonl", "csv")),
+    *(("admin", f"/api/v1/{path}") for path in ("me", "cluster", "clients", "slow-requests", "nodes/1/configs")),
+    *(("admin", f"/api/v1/{path}") for path in ("topics", "groups", "transactions", "users", "acls", "quotas")),
+    *(("admin", f"/api/v1/topics/orders/{path}") for path in ("partitions", "configs", "producers")),
+    ("admin", "/api/v1/groups/billing/offsets"),
 ]
 
 
@@ -80,6 +86,13 @@ def text_of(value: Any) -> str:
 
 def keys(program: Path, asked: set[str], scratch: Path) -> Iterator[str]:
     """Those of the asked `key` entries that work as a flag, as a variable and in a file."""
+    # It excludes cluster.secret.
+    apart = {entry for entry in asked if entry.startswith("key cluster.secret_file ")}
+    for together in filter(None, (asked - apart, apart)):
+        yield from keys_together(program, together, scratch)
+
+
+def keys_together(program: Path, asked: set[str], scratch: Path) -> Iterator[str]:
     usual = {entry: entry.split(" ", 2)[1:] for entry in sorted(asked) if entry.startswith("key ")}
     values = {key: json.loads(value) for key, value in usual.values()}
     tree: dict[str, Any] = {}
@@ -130,12 +143,15 @@ def commands(program: Path, asked: set[str], *words: str) -> Iterator[str]:
     if words and f"command {program.name}" in asked and f"command {name}" not in asked:
         return
     shown = run(program, *words, "--help")
-    assert "Usage:" in shown.stdout, shown.stderr
+    # The parser answers an unknown word with the help of its parent, which would be walked for ever.
+    assert "Usage:" in shown.stdout and len(words) < 5, f"{name}: {shown.stderr}"
     yield f"command {name}"
     for title, body in re.findall(r"^(Options|Commands):\n((?:  .*\n)+)", shown.stdout, re.MULTILINE):
         for left in re.findall(r"^  (\S.*?)(?:  |$)", body, re.MULTILINE):
             if title == "Commands":
-                yield from commands(program, asked, *words, left.split()[0])
+                # A command's aliases follow its name: "describe, status <argument>".
+                for word in re.findall(r"(?:^|, )([\w-]+)", left):
+                    yield from commands(program, asked, *words, word)
                 continue
             flags = re.findall(r"(?:^|, )(--?[\w?-]+)", left)
             yield from (f"flag {name} {flag}" for flag in flags)
@@ -160,6 +176,27 @@ def declared_metrics(source: Path) -> Iterator[str]:
     """Metrics' names in the source. Some are on the page only in rare states, and have only this entry."""
     for file in source.glob("src/*/**/*.cs"):
         yield from (f"declared-metric {name}" for name in re.findall(r'"(flymq_[a-z0-9_]+)"', file.read_text("utf-8")))
+
+
+def declared_routes(source: Path) -> Iterator[str]:
+    """The admin API's operations and their parameters, and the type of each field. A test keeps that file true."""
+    file = source / "docs/openapi.json"
+    document = json.loads(file.read_text("utf-8")) if file.exists() else {"paths": {}, "components": {"schemas": {}}}
+    for path, operations in document["paths"].items():
+        for method, operation in operations.items():
+            yield f"operation {method} {path}"
+            yield from (f"parameter {method} {path} {one['name']}" for one in operation.get("parameters", []))
+    for name, schema in document["components"]["schemas"].items():
+        yield from (f"choice {name} {choice}" for choice in schema.get("enum", []))
+        yield from (f"property {name}.{field} {type_of(kind)}" for field, kind in schema.get("properties", {}).items())
+
+
+def type_of(schema: dict[str, Any]) -> str:
+    if "oneOf" in schema:
+        return "|".join(map(type_of, schema["oneOf"]))
+    kinds = schema.get("type") or schema.get("$ref", "any").rpartition("/")[2]
+    items = f"[{type_of(schema['items'])}]" if "items" in schema else ""
+    return (kinds if isinstance(kinds, str) else "|".join(kinds)) + items
 
 
 def fields(value: Any, path: str = "") -> Iterator[str]:
@@ -215,7 +252,8 @@ def served(program: Path, cli: Path, asked: set[str], scratch: Path) -> set[str]
 
 def offered(program: Path, cli: Path, source: Path, asked: set[str], scratch: Path) -> set[str]:
     probes = [keys(program, asked, scratch), values(program, asked), variables(program), commands(program, asked)]
-    probes += [rules(source), declared_metrics(source), *([commands(cli, asked)] if cli.exists() else [])]
+    probes += [rules(source), declared_metrics(source), declared_routes(source)]
+    probes += [commands(cli, asked)] if cli.exists() else []
     with ThreadPoolExecutor(2) as pool:
         found = pool.map(set, probes)
         ran = {"runs flymq version"} if run(program, "version").stdout.startswith("flymq ") else set()

@@ -20,8 +20,9 @@ from typing import Any
 Record = tuple[int, int, bytes | None, bytes | None, list[tuple[bytes | None, bytes | None]]]
 
 DEADLINE_SECONDS = 120
-# Errors of a partition or a coordinator that is still being opened.
-RETRIABLE = {3, 5, 6, 14, 15, 16}
+# Errors of a partition or a coordinator that is still being opened, is busy, or is on another node.
+RETRIABLE = {3, 5, 6, 14, 15, 16, 19, 51, 78}
+TRANSACTIONAL, CONTROL = 0x10, 0x20
 HASHES = {1: "sha256", 2: "sha512"}
 
 
@@ -45,6 +46,13 @@ def retried(action: Any) -> Any:
             if error.code not in RETRIABLE or time.monotonic() > deadline:
                 raise
             time.sleep(0.02)
+
+
+def until(expected: Any, look: Any) -> None:
+    deadline = time.monotonic() + DEADLINE_SECONDS
+    while (found := look()) != expected:
+        assert time.monotonic() < deadline, f"expected {expected}, and found {found}"
+        time.sleep(0.1)
 
 
 def types_of(layout: str) -> Iterator[str]:
@@ -129,7 +137,9 @@ def crc32c(data: bytes) -> int:
     return crc ^ 0xFFFFFFFF
 
 
-def batch_of(records: list[Record], zipped: bool = False, producer: int = -1, sequence: int = -1) -> bytes:
+def batch_of(
+    records: list[Record], zipped: bool = False, producer: int = -1, sequence: int = -1, flags: int = 0
+) -> bytes:
     def sized(data: bytes | None) -> bytes:
         return signed(-1) if data is None else signed(len(data)) + data
 
@@ -138,12 +148,14 @@ def batch_of(records: list[Record], zipped: bool = False, producer: int = -1, se
         record = b"\0" + signed(timestamp - first) + signed(index) + sized(key) + sized(value) + signed(len(headers))
         body += sized(record + b"".join(sized(name) + sized(text) for name, text in headers))
     epoch = -1 if producer < 0 else 0
-    head = (int(zipped), len(records) - 1, first, records[-1][1], producer, epoch, sequence, len(records))
+    head = (flags | zipped, len(records) - 1, first, records[-1][1], producer, epoch, sequence, len(records))
     checked = encode("hiqqqhii", head) + (gzip.compress(body, mtime=0) if zipped else body)
     return encode("qiib", (0, len(checked) + 9, -1, 2)) + struct.pack(">I", crc32c(checked)) + checked
 
 
-def records_of(batches: bytes) -> Iterator[Record]:
+def records_of(batches: bytes, aborted: list[list[int]] | None = None) -> Iterator[Record]:
+    """Given the producers and first offsets of aborted transactions, it leaves out their records, and all markers."""
+
     def sized(source: io.BytesIO) -> bytes | None:
         length = read_signed(source)
         return None if length < 0 else source.read(length)
@@ -152,7 +164,13 @@ def records_of(batches: bytes) -> Iterator[Record]:
     while source.tell() < len(batches):
         base, length = decode("qi", source)
         batch = io.BytesIO(source.read(length))
-        _, _, _, attributes, _, first, _, _, _, _, count = decode("ibihiqqqhii", batch)
+        _, _, _, attributes, _, first, _, producer, _, _, count = decode("ibihiqqqhii", batch)
+        if aborted is not None:
+            begun = [entry for entry in aborted if entry[0] == producer and entry[1] <= base]
+            if attributes & CONTROL:
+                aborted = [entry for entry in aborted if entry not in begun]
+            if begun or attributes & CONTROL:
+                continue
         body = io.BytesIO(gzip.decompress(batch.read()) if attributes & 7 else batch.read())
         for _ in range(count):
             read_signed(body)
@@ -163,6 +181,8 @@ def records_of(batches: bytes) -> Iterator[Record]:
 
 
 class Client:
+    replicas = 1
+
     def __init__(self, address: tuple[str, int]):
         self.socket = socket.create_connection(address, DEADLINE_SECONDS)
         self.reader = self.socket.makefile("rb")

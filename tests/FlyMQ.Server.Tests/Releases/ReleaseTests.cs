@@ -8,20 +8,32 @@ public sealed class ReleaseTests
 {
     private static readonly string Releases = Path.Combine(Repository.Root, "tests", "releases");
 
-    public static TheoryData<string> Folders =>
-        [
-            .. Directory
-                .EnumerateFiles(Releases, "*.tar.xz", SearchOption.AllDirectories)
-                .Select(path => Path.GetRelativePath(Releases, path)),
-        ];
+    public static TheoryData<string> Folders => ArchivesOf(clusters: false);
+
+    public static TheoryData<string> Clusters => ArchivesOf(clusters: true);
 
     [Theory, MemberData(nameof(Folders))]
     public Task A_data_folder_of_a_release_opens_whole(string archive) => CheckAsync(archive);
 
-    [Fact]
+    [Theory, MemberData(nameof(Clusters)), Trait("long", "releases")]
+    public Task The_folders_of_a_released_cluster_open_whole(string archive) => CheckAsync(archive);
+
+    [Theory, MemberData(nameof(Folders)), Trait("long", "releases")]
+    public Task A_single_node_of_a_release_grows_into_three_as_the_manual_says(string archive) =>
+        CheckAsync(archive, "grow");
+
+    [Fact, Trait("scaled", "releases")]
     public Task What_the_releases_offered_still_works() => CheckAsync("surface");
 
-    private static async Task CheckAsync(string what)
+    private static TheoryData<string> ArchivesOf(bool clusters) =>
+        [
+            .. Directory
+                .EnumerateFiles(Releases, "*.tar.xz", SearchOption.AllDirectories)
+                .Where(path => Path.GetFileName(path).StartsWith("cluster-", StringComparison.Ordinal) == clusters)
+                .Select(path => Path.GetRelativePath(Releases, path)),
+        ];
+
+    private static async Task CheckAsync(string what, params string[] how)
     {
         var output = Path.GetRelativePath(
             Path.Combine(Repository.Root, "tests", "FlyMQ.Server.Tests"),
@@ -29,7 +41,10 @@ public sealed class ReleaseTests
         );
         var cli = Path.Combine(Repository.Root, "src", "FlyMQ.Cli", output, "flymq-cli");
         var program = Path.Combine(AppContext.BaseDirectory, "flymq");
-        var start = new ProcessStartInfo("python3", ["-B", Path.Combine(Releases, "check.py"), program, cli, what])
+        var start = new ProcessStartInfo(
+            "python3",
+            ["-B", Path.Combine(Releases, "check.py"), program, cli, what, .. how]
+        )
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
