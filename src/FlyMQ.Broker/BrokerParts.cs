@@ -45,6 +45,9 @@ public sealed record BrokerParts
     /// <summary>Names the data folder. It is durable, and new when the folder was wiped.</summary>
     public Guid DirectoryId { get; init; }
 
+    /// <summary>What this process registers as; null for a random id.</summary>
+    internal Guid? IncarnationId { get; init; }
+
     public required ILogStore Logs { get; init; }
 
     public required ConfigResolver Configs { get; init; }

@@ -273,7 +273,7 @@ public sealed class KafkaBroker : IAsyncDisposable
             }),
         ];
         var isNew = _parts.Metadata.Image.BrokerOrNull(_parts.NodeId) is null;
-        var registration = new RegisterBroker(Guid.NewGuid(), _parts.NodeId, Guid.NewGuid(), [.. Endpoints], _parts.Rack, StartFenced: _cluster is not null)
+        var registration = new RegisterBroker(Guid.NewGuid(), _parts.NodeId, _parts.IncarnationId ?? Guid.NewGuid(), [.. Endpoints], _parts.Rack, StartFenced: _cluster is not null)
         {
             DirectoryId = _parts.DirectoryId,
             MinInSyncReplicas = _parts.Configs.TopicConfig(ClusterImage.Empty, topic: null).MinInsyncReplicas,

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using FlyMQ.Files;
+using FlyMQ.Hosting.Running;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Records;
@@ -30,6 +31,21 @@ internal sealed partial class ReplicaStore(
 
     private readonly StoreFiles _store = LogStore.FilesIn(dataDir);
 
+    /// <summary>Comes first. An old copy of the folder keeps its logs, but none of them may lead before it has caught up.</summary>
+    /// <param name="isKnownOld">The quorum has found that out already.</param>
+    /// <returns>The incarnation to register.</returns>
+    public async Task<Guid> CountStartAsync(StartCountFile file, bool isKnownOld, CancellationToken cancellation)
+    {
+        var image = metadata.Image;
+        if (file.Starts.TroubleIn(image, nodeId, isKnownOld) is { } trouble)
+        {
+            OldFolder(dataDir);
+            await WithdrawAsync(OwnIn(image), cancellation, trouble);
+        }
+
+        return file.Count(FolderStarts.Of(image.BrokerOrNull(nodeId)));
+    }
+
     /// <param name="open">Opens the store. It is given the function that says which logs must not be missing.</param>
     public async Task<LogStore> OpenAsync(
         Func<Func<TopicIdPartition, string?>, LogStore> open,
@@ -37,13 +53,7 @@ internal sealed partial class ReplicaStore(
     )
     {
         var image = metadata.Image;
-        TopicIdPartition[] own =
-        [
-            .. from topic in image.TopicsById.Values
-            from index in Enumerable.Range(0, topic.Partitions.Length)
-            where topic.Partitions[index].Replicas.Contains(nodeId)
-            select new TopicIdPartition(topic.Id, index),
-        ];
+        var own = OwnIn(image);
         var isNew = !files.FileExists(_store.Checkpoint);
         if (isNew && !LogFolderNames.In(files, _store.Topics).Any())
         {
@@ -81,6 +91,14 @@ internal sealed partial class ReplicaStore(
         }
     }
 
+    private TopicIdPartition[] OwnIn(ClusterImage image) =>
+        [
+            .. from topic in image.TopicsById.Values
+            from index in Enumerable.Range(0, topic.Partitions.Length)
+            where topic.Partitions[index].Replicas.Contains(nodeId)
+            select new TopicIdPartition(topic.Id, index),
+        ];
+
     // Without a checkpoint, the store refuses a folder that has records.
     private static bool IsDamage(Exception error, bool lacksCheckpoint) =>
         error is JournalDamagedException or InvalidDataException
@@ -89,11 +107,15 @@ internal sealed partial class ReplicaStore(
     private bool HasOtherCopy(ClusterImage image, TopicIdPartition id) =>
         image.PartitionOrNull(id)?.HasOtherCompleteCopy(nodeId) == true;
 
-    private async Task WithdrawAsync(TopicIdPartition[] lost, CancellationToken cancellation)
+    private async Task WithdrawAsync(
+        TopicIdPartition[] lost,
+        CancellationToken cancellation,
+        ReplicaTrouble trouble = ReplicaTrouble.Lost
+    )
     {
         foreach (var piece in lost.Chunk(PartitionsOfCommand))
         {
-            var command = new WithdrawReplicas(Guid.NewGuid(), nodeId, ReplicaTrouble.Lost, [.. piece]);
+            var command = new WithdrawReplicas(Guid.NewGuid(), nodeId, trouble, [.. piece]);
             while (await metadata.ProposeAsync(command, cancellation) is { IsOk: false } refusal)
             {
                 NotWithdrawn(refusal.Message);
@@ -123,4 +145,12 @@ internal sealed partial class ReplicaStore(
         "The node cannot tell the cluster of its lost logs yet, and tries again. {Reason}"
     )]
     private partial void NotWithdrawn(string? reason);
+
+    [LoggerMessage(
+        7120,
+        LogLevel.Error,
+        "The data folder {Folder} is an old copy: this node has run on since it was made. Its replicas count as lost, "
+            + "and lead again once they have caught up with the others."
+    )]
+    private partial void OldFolder(string folder);
 }

@@ -8,6 +8,10 @@ namespace FlyMQ.Metadata.Nodes;
 /// Knows the nodes of the cluster and their addresses, and which process may speak for a node. An address comes from the
 /// node itself, or else from its registration, or else from the configuration. Safe to call from any thread.
 /// </summary>
+/// <remarks>
+/// In a restored copy of a cluster, the registrations name the original's machines. So a registered address is dialled
+/// only once a voter confirms that the node has called from there.
+/// </remarks>
 internal sealed class NodeDirectory(int nodeId, IReadOnlyDictionary<int, EndPoint> voters, TimeProvider time)
 {
     /// <summary>A node with an open connection has to be silent for this long before another address may have its id.</summary>
@@ -20,6 +24,7 @@ internal sealed class NodeDirectory(int nodeId, IReadOnlyDictionary<int, EndPoin
         v => NodeHello.TextOf(v.Value)
     );
     private readonly ConcurrentDictionary<int, Caller> _callers = new();
+    private readonly ConcurrentDictionary<int, string> _confirmed = new();
     private volatile KnownPeers? _peers;
 
     /// <summary>Where the other nodes reach this one.</summary>
@@ -63,6 +68,10 @@ internal sealed class NodeDirectory(int nodeId, IReadOnlyDictionary<int, EndPoin
         }
     }
 
+    /// <summary>The nodes that have called this process, with their addresses.</summary>
+    public IReadOnlyList<(int NodeId, string Address)> Callers =>
+        [.. from caller in _callers.Values where caller.Address is not null select (caller.NodeId, caller.Address)];
+
     public string? AddressOf(int node)
     {
         if (node == nodeId)
@@ -70,13 +79,30 @@ internal sealed class NodeDirectory(int nodeId, IReadOnlyDictionary<int, EndPoin
             return Address;
         }
 
-        var registered = Image().BrokerOrNull(node);
-        return
-            _callers.TryGetValue(node, out var caller)
-            && caller.Address is { } told
-            && (registered?.Address is null || caller.BrokerEpoch == registered.Epoch)
-            ? told
-            : registered?.Address ?? _configured.GetValueOrDefault(node);
+        var (registered, caller) = (Image().BrokerOrNull(node), _callers.GetValueOrDefault(node));
+        var isConfirmed =
+            registered?.Address is { } address
+            && (
+                _confirmed.GetValueOrDefault(node) == address
+                || (caller is not null && registered.HasReplaced(caller.DirectoryId, caller.Address))
+            );
+        return isConfirmed && (caller?.Address is null || caller.BrokerEpoch != registered!.Epoch)
+            ? registered!.Address
+            : caller?.Address ?? _configured.GetValueOrDefault(node);
+    }
+
+    /// <summary>Takes the <see cref="Callers"/> of a voter that this node has reached.</summary>
+    /// <param name="callers">Null from an earlier release, which dials all registered addresses itself.</param>
+    public void Confirm(IReadOnlyList<(int NodeId, string Address)>? callers)
+    {
+        var image = Image();
+        foreach (var (node, address) in callers ?? [.. image.Brokers.Values.Select(b => (b.Id, b.Address!))])
+        {
+            if (address is not null && image.BrokerOrNull(node)?.Address == address)
+            {
+                _confirmed[node] = address;
+            }
+        }
     }
 
     /// <summary>Whether another machine has taken the place of this process. Its votes would count twice.</summary>
@@ -86,7 +112,7 @@ internal sealed class NodeDirectory(int nodeId, IReadOnlyDictionary<int, EndPoin
     /// <summary>Why this node exchanges nothing with a process; null if it does.</summary>
     public string? ObjectionTo(NodeHello other) =>
         IsReplaced(other)
-            ? $"node {other.NodeId} was replaced by the one at {AddressOf(other.NodeId)}, and its old data folder cannot come back"
+            ? $"node {other.NodeId} was replaced by the one at {Image().BrokerOrNull(other.NodeId)?.Address}, and its old data folder cannot come back"
         : MetadataVersions.Of(Image()) is var level && other.MetadataVersion < level
             ? $"the cluster has {MetadataVersions.Feature} {level}, and the release of node {other.NodeId} reads at most {other.MetadataVersion}"
         // Only a new node is refused, so that access rules can be turned on and off one node at a time.

@@ -15,5 +15,6 @@ internal enum Guards
     Read = 16,
     Behind = 32,
     Send = 64,
-    All = Term | Duplicate | Flush | Wiped | Read | Behind | Send,
+    Old = 128,
+    All = Term | Duplicate | Flush | Wiped | Read | Behind | Send | Old,
 }

@@ -70,6 +70,12 @@ internal sealed partial class MetadataEvents(ILogger logger)
     [LoggerMessage(4022, LogLevel.Warning, "This node lets another one lead the quorum, because {Reason}")]
     public partial void SteppedDown(string reason);
 
+    [LoggerMessage(4023, LogLevel.Error, "The data folder is an old copy: node {Node} {Proof}. This node votes again once both other voters run and it has caught up")]
+    public partial void OldFolder(int node, string proof);
+
+    [LoggerMessage(4024, LogLevel.Warning, "The data folders of two voters are old copies. This node votes again, and the cluster goes on with the newest metadata of the three")]
+    public partial void VotesAgain();
+
     public void Started(int node, string voters, ClusterImage image, long elapsedMs) =>
         Started(logger, node, voters, image.Topics.Count, image.Version, elapsedMs);
 

@@ -84,6 +84,9 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
             new QuorumVoter(id, id == NodeId ? _log.LastIndex : _voter.LastIndexOf(id), Nodes?.AddressOf(id) is { } address ? NodeHello.EndPointOf(address) : _options.Voters.GetValueOrDefault(id, _options.Listen))),
     ];
 
+    /// <summary>Another voter has shown at this start that the data folder is an old copy.</summary>
+    internal bool HasOldFolder => _voter is ClusterVoter { HasOldFolder: true };
+
     internal RaftLog Log => _log;
 
     internal IVoter Voter => _voter;
@@ -226,7 +229,7 @@ public sealed class RaftMetadataQuorum : IMetadataQuorum, IAsyncDisposable
         };
         _sockets = _options.Network is null ? ClusterVoter.Listen(_options, directory, _time, loggers) : null;
         NodeVersions.Serve(Nodes!);
-        var parts = new VoterParts(_options, _log, _applier, Nodes!, _time, _events, Fail, _ended.Token);
+        var parts = new VoterParts(_options, _log, _applier, Nodes!, directory, _time, _events, Fail, _ended.Token);
         if (_options.IsObserver)
         {
             _voter = new Observer(parts);

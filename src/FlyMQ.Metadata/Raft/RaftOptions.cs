@@ -62,6 +62,9 @@ public sealed record RaftOptions
 
     public IFiles Files { get; init; } = OsFiles.Instance;
 
+    /// <summary>The starts that the data folder has counted before this one.</summary>
+    internal FolderStarts Starts { get; init; }
+
     /// <summary>Takes the place of sockets, in tests.</summary>
     internal INodeNetwork? Network { get; init; }
 

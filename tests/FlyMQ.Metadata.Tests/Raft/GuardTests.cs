@@ -228,7 +228,7 @@ public sealed class GuardTests
     }
 
     private static TestCluster With(Guards guard, bool isOn) =>
-        new(options => options with { Guards = isOn ? Guards.All : Guards.All & ~guard });
+        new(options => options with { Guards = isOn ? options.Guards : options.Guards & ~guard });
 
     /// <summary>
     /// Waits for what a guard prevents: for a moment if it is there, and for as long as it takes if not.

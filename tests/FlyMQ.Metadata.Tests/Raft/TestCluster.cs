@@ -22,6 +22,7 @@ internal sealed class TestCluster(Func<RaftOptions, RaftOptions>? change = null,
 
     private readonly ConcurrentDictionary<int, SimulatedDisk> _disks = new();
     private readonly ConcurrentDictionary<int, Node> _nodes = new();
+    private Guards _guards = Guards.All;
 
     public MemoryNetwork Network { get; } = new();
 
@@ -89,6 +90,7 @@ internal sealed class TestCluster(Func<RaftOptions, RaftOptions>? change = null,
                     EndPoint (node) => new DnsEndPoint($"node-{node}.invalid", 1)
                 ),
                 Network = Network.Add(id),
+                Guards = _guards,
                 ElectionTimeoutMinMs = 250,
                 ElectionTimeoutMaxMs = 500,
                 RequestTimeoutMs = 250,
@@ -115,6 +117,8 @@ internal sealed class TestCluster(Func<RaftOptions, RaftOptions>? change = null,
     /// <summary>Starts nodes whose folders say that they vote, so that they need no third one.</summary>
     public async Task StartAsVotersAsync(params int[] ids)
     {
+        // The test may play the other nodes, and answers no questions.
+        _guards &= ~Guards.Old;
         foreach (var id in ids)
         {
             DiskOf(id).CreateFolder(Folder);
@@ -147,6 +151,14 @@ internal sealed class TestCluster(Func<RaftOptions, RaftOptions>? change = null,
     {
         Array.ForEach(ids, id => FilesOf(id).LosePower());
         return StopAsync(ids);
+    }
+
+    /// <summary>Copies the folder of a stopped node.</summary>
+    /// <returns>Puts the copy in the folder's place.</returns>
+    public Action Backup(int id)
+    {
+        var copy = DiskOf(id).Copy();
+        return () => _disks[id] = copy;
     }
 
     public void Wipe(int id) => _disks.TryRemove(id, out _);

@@ -71,6 +71,17 @@ internal sealed class RaftLog : IAsyncDisposable
         }
     }
 
+    public LogPosition Last
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return new(_lastIndex, _content.TermAt(_lastIndex));
+            }
+        }
+    }
+
     public long LastIndex => Volatile.Read(ref _lastIndex);
 
     public long CommitIndex => Volatile.Read(ref _commitIndex);

@@ -27,6 +27,8 @@ internal sealed class ClusterVoter : IVoter
 
     public bool HasJoined => Engine.HasJoined;
 
+    public bool HasOldFolder => _formation.HasOldFolder;
+
     public string? WaitsFor => Engine.HasJoined ? null : _formation.WaitsFor;
 
     public int? LeaderId => Engine.LeaderId;

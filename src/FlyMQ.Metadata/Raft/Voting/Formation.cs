@@ -18,6 +18,9 @@ internal sealed class Formation(VoterParts parts, RaftEngine engine, Proposer pr
     private readonly int _self = parts.Options.NodeId;
     private readonly WaitNotice _notice = new(parts);
     private readonly Seeding _seeding = new(parts);
+    private readonly OldFolderCheck _check = new(parts, engine);
+
+    public bool HasOldFolder => _check.HasFoundOld;
 
     public string WaitsFor => _notice.Text;
 
@@ -26,7 +29,7 @@ internal sealed class Formation(VoterParts parts, RaftEngine engine, Proposer pr
         get
         {
             var state = parts.Log.DurableState;
-            return new(parts.Log.Term, state.IsVoter, parts.ClusterId, state.IsSeed);
+            return new(parts.Log.Term, state.IsVoter, parts.ClusterId, state.IsSeed) { Last = parts.Log.Last };
         }
     }
 
@@ -34,7 +37,9 @@ internal sealed class Formation(VoterParts parts, RaftEngine engine, Proposer pr
     /// <exception cref="ClusterFormationException">This node's options or folder do not fit the others.</exception>
     public async Task RunAsync()
     {
-        QuorumWire.Serve<Question, StandingAnswer>(parts, NodeApi.Standing, (_, _) => new(Own));
+        QuorumWire.Serve<Question, StandingAnswer>(parts, NodeApi.Standing, (peer, question) =>
+            new(AnswerTo(peer.NodeId, question))
+        );
         using PeerClient self = new(parts, _self, 1),
             first = new(parts, parts.Options.OtherVoters[0], 1),
             second = new(parts, parts.Options.OtherVoters[1], 1);
@@ -57,65 +62,112 @@ internal sealed class Formation(VoterParts parts, RaftEngine engine, Proposer pr
         engine.HasJoined = true;
     }
 
+    private StandingAnswer AnswerTo(int node, Question question) =>
+        Own with
+        {
+            Callers = parts.Directory.Callers,
+            Testimony = question == Testimony.Request ? engine.Witness.About(node) : null,
+        };
+
     private async Task JoinAsync(PeerClient self, PeerClient first, PeerClient second)
     {
         // Two processes with one id would cast its vote twice. The one that its address does not lead to gives way.
         _ = await AskAsync(self).ConfigureAwait(false);
-        if (!_seeding.IsSeed && (parts.Log.State.IsVoter || !parts.Options.Has(Guards.Wiped)))
+        if (!_seeding.IsSeed && !_check.Applies && (parts.Log.State.IsVoter || !parts.Options.Has(Guards.Wiped)))
         {
             engine.Standing = Standing.Voter;
         }
 
         Task? barrier = null;
-        while (true)
+        for (var pause = TimeSpan.Zero; ; )
         {
-            barrier ??= engine.Standing == Standing.Unknown ? null : proposer.BarrierAsync();
-            var round = RoundAsync(self, first, second, mayAdmit: barrier is null);
+            barrier = engine.Standing == Standing.Unknown ? null : barrier ?? proposer.BarrierAsync();
+            var round = AskAfterAsync(pause, self, first, second);
             if (await Task.WhenAny(barrier ?? round, round).ConfigureAwait(false) == barrier)
             {
                 await barrier.ConfigureAwait(false);
                 return;
             }
 
-            await round.ConfigureAwait(false);
+            var hasAdvanced = await TryAdvanceAsync(await round.ConfigureAwait(false), first, second)
+                .ConfigureAwait(false);
+            pause = hasAdvanced ? TimeSpan.Zero : AskEvery;
         }
     }
 
-    private async Task RoundAsync(PeerClient self, PeerClient first, PeerClient second, bool mayAdmit)
+    private async Task<StandingReply[]> AskAfterAsync(
+        TimeSpan pause,
+        PeerClient self,
+        PeerClient first,
+        PeerClient second
+    )
     {
-        var replies = (await Task.WhenAll(AskAsync(first), AskAsync(second), AskAsync(self)).ConfigureAwait(false))[
-            ..2
-        ];
+        await Task.Delay(pause, parts.Time, parts.Ended).ConfigureAwait(false);
+        return engine.HasJoined
+            ? []
+            : (await Task.WhenAll(HearAsync(first), HearAsync(second), AskAsync(self)).ConfigureAwait(false))[..2];
+
+        Task<StandingReply> HearAsync(PeerClient other) =>
+            StandingReply.AskAsync(parts, other, _check.QuestionFor(other.NodeId));
+    }
+
+    private async Task<bool> TryAdvanceAsync(StandingReply[] replies, PeerClient first, PeerClient second)
+    {
         parts.Ended.ThrowIfCancellationRequested();
         if (replies.All(reply => reply.IsMismatch))
         {
             throw new ClusterFormationException($"Node {_self} fits neither of the other nodes. {Sentences(replies)}");
         }
 
+        if (_check.Applies)
+        {
+            await _check.HearAsync(replies).ConfigureAwait(false);
+        }
+
+        var mayAdmit = engine.Standing == Standing.Unknown;
         if (mayAdmit && await TrySeedAsync(replies, first, second).ConfigureAwait(false))
         {
             engine.Standing = Standing.Voter;
-            return;
+            return true;
         }
 
         if (mayAdmit && !_seeding.IsSeed && await TryAdmitAsync(replies).ConfigureAwait(false))
         {
-            return;
+            return true;
         }
 
-        if (!engine.HasJoined)
+        if (await TryVoteAgainAsync(replies).ConfigureAwait(false))
         {
-            _notice.Say(Obstacle(replies));
+            return true;
         }
 
-        await Task.Delay(AskEvery, parts.Time, parts.Ended).ConfigureAwait(false);
+        _notice.Say(Obstacle(replies));
+        return false;
+    }
+
+    private async Task<bool> TryVoteAgainAsync(StandingReply[] replies)
+    {
+        if (
+            replies is not [{ Answer: { } a } first, { Answer: { } b } second]
+            || AreOfTwoClusters(a, b)
+            || !OldFolderCheck.MayVoteAgain(_self, [(_self, Own), (first.NodeId, a), (second.NodeId, b)])
+        )
+        {
+            return false;
+        }
+
+        await _check.AbstainAsync(Math.Max(a.Term, b.Term)).ConfigureAwait(false);
+        await BecomeVoterAsync().ConfigureAwait(false);
+        parts.Events.VotesAgain();
+        return true;
     }
 
     private Task<bool> TrySeedAsync(StandingReply[] replies, PeerClient first, PeerClient second) =>
         (replies[0].Answer, replies[1].Answer) switch
         {
             var (a, b) when _seeding.IsSeed => _seeding.TryHandOutAsync([a, b]),
-            ({ } a, { } b) when AreOfTwoClusters(a, b) => Task.FromResult(false),
+            // An old folder has entries of its own, which a copy of the seed would not replace.
+            ({ } a, { } b) when AreOfTwoClusters(a, b) || parts.Log.Term > 0 => Task.FromResult(false),
             ({ } a, { } b) when Seeding.MayCopy(a, b) => _seeding.TryCopyAsync(first, a.Term),
             ({ } a, { } b) when Seeding.MayCopy(b, a) => _seeding.TryCopyAsync(second, b.Term),
             _ => Task.FromResult(false),

@@ -33,7 +33,11 @@ internal sealed class Observer : IVoter, ILeadership
     {
         (_parts, _proposer, _notice) = (parts, new Proposer(parts, this), new WaitNotice(parts));
         _voters = [.. parts.Options.VoterIds.Select(id => new PeerClient(parts, id, connections: 1))];
-        _running = Task.WhenAll(RunAsync(FollowAsync), RunAsync(new ImageComparison(parts).RunAsync));
+        _running = Task.WhenAll(
+            RunAsync(FollowAsync),
+            RunAsync(new ImageComparison(parts).RunAsync),
+            RunAsync(() => new Reachability(parts).RunAsync(() => HasJoined))
+        );
     }
 
     public bool HasJoined => _joined.Task.IsCompletedSuccessfully;

@@ -28,8 +28,22 @@ internal sealed record StandingAnswer(long Term, bool IsVoter, Guid ClusterId, b
     /// <summary>The node has never seen an election, nor belonged to a cluster.</summary>
     public bool IsNew => Term == 0 && ClusterId == Guid.Empty;
 
+    /// <summary>The nodes that have called this one, and from where. An earlier release does not say.</summary>
+    public IReadOnlyList<(int NodeId, string Address)>? Callers { get; init; }
+
+    /// <summary>The end of the node's log. It is sent only with <see cref="Callers"/>.</summary>
+    public LogPosition Last { get; init; }
+
+    /// <summary>Only for a node that has asked for it, and only with <see cref="Callers"/>.</summary>
+    public Testimony? Testimony { get; init; }
+
     public static StandingAnswer Read(ref MetadataReader reader) =>
-        new(reader.Int(), reader.Bool(), reader.Uuid(), reader.Bool());
+        new(reader.Int(), reader.Bool(), reader.Uuid(), reader.Bool())
+        {
+            Callers = reader.Bool() ? reader.List(static (ref r) => (r.Int32(), r.Text())) : null,
+            Last = new(reader.Int(), reader.Int()),
+            Testimony = reader.Bool() ? Testimony.Read(ref reader) : null,
+        };
 
     public void Write(MetadataWriter writer)
     {
@@ -37,6 +51,19 @@ internal sealed record StandingAnswer(long Term, bool IsVoter, Guid ClusterId, b
         writer.Bool(IsVoter);
         writer.Uuid(ClusterId);
         writer.Bool(IsSeed);
+        if (Callers is not null)
+        {
+            writer.Bool(true);
+            writer.List(Callers, static (w, caller) =>
+            {
+                w.Int(caller.NodeId);
+                w.Text(caller.Address);
+            });
+            writer.Int(Last.Index);
+            writer.Int(Last.Term);
+            writer.Bool(Testimony is not null);
+            Testimony?.Write(writer);
+        }
     }
 }
 

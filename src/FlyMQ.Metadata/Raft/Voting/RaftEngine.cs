@@ -30,6 +30,7 @@ internal sealed class RaftEngine : RaftCluster<RaftPeer>, ILeadership
     {
         (_parts, _snapshots) = (parts, new SnapshotReceiver(parts));
         Progress = new ReplicaProgress(parts);
+        Witness = new Witness(parts);
         Watch = new VoterWatch(parts, this);
         AuditTrail = EngineLog.Of(parts);
         Logger = new EngineLogger(parts);
@@ -41,6 +42,27 @@ internal sealed class RaftEngine : RaftCluster<RaftPeer>, ILeadership
     public ReplicaProgress Progress { get; }
 
     public VoterWatch Watch { get; }
+
+    public Witness Witness { get; }
+
+    /// <summary>Until it has joined, this node helps no shorter log to win, its own included.</summary>
+    public LogPosition ShortestElectable
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return HasJoined ? default : field;
+            }
+        }
+        set
+        {
+            lock (_lock)
+            {
+                field = value;
+            }
+        }
+    }
 
     public int? PresumedLeader => Leader?.NodeId;
 
@@ -54,7 +76,10 @@ internal sealed class RaftEngine : RaftCluster<RaftPeer>, ILeadership
     public bool HasJoined { get; set; }
 
     public bool MayStand =>
-        Standing == Standing.Voter && !Watch.StandsBack && !HasResignedWithin(4 * _parts.Options.ElectionTimeoutMaxMs);
+        Standing == Standing.Voter
+        && !Watch.StandsBack
+        && !_parts.Log.Last.IsBefore(ShortestElectable)
+        && !HasResignedWithin(4 * _parts.Options.ElectionTimeoutMaxMs);
 
     /// <summary>
     /// The engine goes on naming this node for a while after it has stepped down, and any node while it waits for the
@@ -246,7 +271,8 @@ internal sealed class RaftEngine : RaftCluster<RaftPeer>, ILeadership
         }
 
         RequireDisk();
-        var isAccepted = result.Value == PreVoteResult.Accepted && !Watch.Opposes(peer.NodeId);
+        var isAccepted =
+            result.Value == PreVoteResult.Accepted && !Watch.Opposes(peer.NodeId) && !last.IsBefore(ShortestElectable);
         return new RaftAnswer(result.Term, (byte)(isAccepted ? result.Value : PreVoteResult.RejectedByFollower));
     }
 
@@ -263,6 +289,7 @@ internal sealed class RaftEngine : RaftCluster<RaftPeer>, ILeadership
     private async ValueTask<RaftAnswer> OnAppendAsync(INodePeer peer, AppendRequest request)
     {
         Require(Standing.CatchingUp);
+        Witness.NoteHeld(peer.NodeId, request.CommitIndex);
         request = FromCommitIndex(request);
         if (
             request.Entries.Count > 0

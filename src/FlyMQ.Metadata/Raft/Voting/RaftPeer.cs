@@ -108,6 +108,9 @@ internal sealed class RaftPeer(VoterParts parts, RaftEngine engine, int nodeId) 
         if (result != HeartbeatResult.Rejected)
         {
             engine.Progress.Note(nodeId, answer.LastIndex);
+            // Behind the request's entries the follower may have some that it will cut.
+            var matched = Math.Min(answer.LastIndex, prevLogIndex + request.Entries.Count);
+            engine.Witness.NoteHeld(nodeId, Math.Min(matched, commitIndex));
         }
 
         if (result == HeartbeatResult.Rejected || request.Bytes >= EngineLog.BatchBytes)

@@ -4,8 +4,9 @@ using FlyMQ.Metadata.Nodes;
 namespace FlyMQ.Metadata.Raft.Voting;
 
 /// <summary>
-/// Keeps calling the other two voters. Raft needs only a leader's own calls to work, but proposals and the brokers'
-/// heartbeats go the other way. Safe to call from any thread.
+/// Keeps calling the other voters. Raft needs only a leader's own calls to work, but proposals and the brokers'
+/// heartbeats go the other way. The answers also confirm addresses, which is why observers call too. Safe to
+/// call from any thread.
 /// </summary>
 internal sealed class Reachability(VoterParts parts)
 {
@@ -22,28 +23,40 @@ internal sealed class Reachability(VoterParts parts)
     public bool CanCall(int node) => _calls.GetValueOrDefault(node).IsVoter;
 
     /// <summary>Completes when the node ends.</summary>
-    public Task RunAsync() => Task.WhenAll(parts.Options.OtherVoters.Select(CallAsync));
+    /// <param name="mayCall">False while this process may be a double, which must not be taken for the node.</param>
+    public Task RunAsync(Func<bool> mayCall) =>
+        Task.WhenAll(parts.Options.OtherVoters.Select(node => KeepCallingAsync(node, mayCall)));
 
-    private async Task CallAsync(int node)
+    private async Task KeepCallingAsync(int node, Func<bool> mayCall)
     {
         using var client = new PeerClient(parts, node, connections: 1);
         var timeout = TimeSpan.FromMilliseconds(1.5 * parts.Options.RequestTimeoutMs);
         while (!parts.Ended.IsCancellationRequested)
         {
-            try
+            if (mayCall())
             {
-                var answer = await client
-                    .AskAsync<Question, StandingAnswer>(NodeApi.Standing, new Question(), timeout, default)
-                    .ConfigureAwait(false);
-                _calls[node] = (0, answer.IsVoter);
-            }
-            catch (IOException)
-            {
-                _calls[node] = (Math.Min(FailuresOfLoss, _calls.GetValueOrDefault(node).Failures + 1), false);
+                await CallAsync(client, timeout).ConfigureAwait(false);
             }
 
             await Task.Delay(timeout / 3, parts.Time, parts.Ended)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task CallAsync(PeerClient voter, TimeSpan timeout)
+    {
+        var node = voter.NodeId;
+        try
+        {
+            var answer = await voter
+                .AskAsync<Question, StandingAnswer>(NodeApi.Standing, new Question(), timeout, default)
+                .ConfigureAwait(false);
+            _calls[node] = (0, answer.IsVoter);
+            parts.Directory.Confirm(answer.Callers);
+        }
+        catch (IOException)
+        {
+            _calls[node] = (Math.Min(FailuresOfLoss, _calls.GetValueOrDefault(node).Failures + 1), false);
         }
     }
 }

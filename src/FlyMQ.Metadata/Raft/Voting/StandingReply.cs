@@ -9,12 +9,12 @@ internal sealed record StandingReply(int NodeId, StandingAnswer? Answer, string?
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     /// <exception cref="ClusterFormationException">This process is not the node whose id it has.</exception>
-    public static async Task<StandingReply> AskAsync(VoterParts parts, PeerClient client)
+    public static async Task<StandingReply> AskAsync(VoterParts parts, PeerClient client, Question? question = null)
     {
         try
         {
             var answer = await client
-                .AskAsync<Question, StandingAnswer>(NodeApi.Standing, new Question(), Timeout, parts.Ended)
+                .AskAsync<Question, StandingAnswer>(NodeApi.Standing, question ?? new Question(), Timeout, parts.Ended)
                 .ConfigureAwait(false);
             return parts.IsForeign(answer.ClusterId)
                 ? new(client.NodeId, null, NodeHello.OtherCluster(answer.ClusterId, parts.ClusterId), IsMismatch: true)

@@ -11,6 +11,7 @@ internal sealed record VoterParts(
     RaftLog Log,
     LogApplier Applier,
     INodeNetwork Network,
+    NodeDirectory Directory,
     TimeProvider Time,
     MetadataEvents Events,
     Action<string, Exception> Fatal,

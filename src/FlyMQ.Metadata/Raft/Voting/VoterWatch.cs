@@ -40,7 +40,8 @@ internal sealed class VoterWatch(VoterParts parts, RaftEngine engine)
     public bool Opposes(int candidate) => Reachability.Avoids(candidate) && !NeedsAnyLeader;
 
     /// <summary>Completes when the node ends.</summary>
-    public Task RunAsync() => Task.WhenAll(TickAsync(), Reachability.RunAsync());
+    public Task RunAsync() =>
+        Task.WhenAll(TickAsync(), Reachability.RunAsync(() => engine.Standing != Standing.Unknown));
 
     private async Task TickAsync()
     {

@@ -40,6 +40,17 @@ internal static class QuorumSamples
             Asks(NodeApi.Standing, new Question()),
             Answers(NodeApi.Standing, new StandingAnswer(7, IsVoter: true, B), "-voter"),
             Answers(NodeApi.Standing, new StandingAnswer(7, IsVoter: false, B, IsSeed: true), "-seed"),
+            Asks(NodeApi.Standing, Testimony.Request, "-testimony"),
+            Answers(
+                NodeApi.Standing,
+                new StandingAnswer(7, IsVoter: true, B)
+                {
+                    Callers = [(2, "b:9093")],
+                    Last = Last,
+                    Testimony = new(5, new(B, 3)),
+                },
+                "-testimony"
+            ),
             Of(NodeApi.Standing, $"{Answer}-refusal", "it is stopping", Refusal, RefusalIn),
             Asks(NodeApi.PreVote, new VoteRequest(7, Last)),
             .. Enum.GetValues<PreVoteResult>()
@@ -73,11 +84,11 @@ internal static class QuorumSamples
             ),
         ];
 
-    private static MessageSample Asks<T>(NodeApi api, T request)
+    private static MessageSample Asks<T>(NodeApi api, T request, string variant = "")
         where T : IQuorumMessage<T> =>
         Of(
             api,
-            Request,
+            Request + variant,
             (A, request),
             sent => QuorumWire.Request(sent.Item1, sent.Item2).ToArray(),
             bytes => QuorumWire.ReadRequest<T>(bytes)
