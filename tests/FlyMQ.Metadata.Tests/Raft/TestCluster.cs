@@ -190,10 +190,23 @@ internal sealed class TestCluster(Func<RaftOptions, RaftOptions>? change = null,
 
     /// <summary>The test sends a request in the name of a node.</summary>
     public async Task<RaftAnswer> AskAsync<TRequest>(int from, int to, NodeApi api, TRequest request)
-        where TRequest : IQuorumMessage<TRequest> =>
-        QuorumWire.ReadAnswer<RaftAnswer>(
-            (await Network.DeliverAsync(new(from, to, api, QuorumWire.Request(Guid.Empty, request)))).Span
-        );
+        where TRequest : IQuorumMessage<TRequest>
+    {
+        using var patience = new CancellationTokenSource(Patience);
+        while (true)
+        {
+            var answer = await Network.DeliverAsync(new(from, to, api, QuorumWire.Request(Guid.Empty, request)));
+            try
+            {
+                return QuorumWire.ReadAnswer<RaftAnswer>(answer.Span);
+            }
+            catch (QuorumRefusedException refusal) when (refusal.Message == EngineGate.Refusal)
+            {
+                // A busy machine looks like a slow disk. A real leader asks again too.
+                await Task.Delay(10, patience.Token);
+            }
+        }
+    }
 
     /// <summary>The test plays the leader of a term.</summary>
     /// <returns>Whether the node took the entries.</returns>
