@@ -10,9 +10,7 @@ internal sealed class ClusterProcesses : IAsyncDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
 
-    private readonly string _secret = Convert.ToHexString(
-        System.Security.Cryptography.RandomNumberGenerator.GetBytes(32)
-    );
+    private string _secret = Convert.ToHexString(System.Security.Cryptography.RandomNumberGenerator.GetBytes(32));
     private IAdminClient? _admin;
 
     private ClusterProcesses(IReadOnlyDictionary<string, string> flags) =>
@@ -57,6 +55,9 @@ internal sealed class ClusterProcesses : IAsyncDisposable
             throw;
         }
     }
+
+    /// <summary>Three more nodes with the same secret, on other ports. None is started.</summary>
+    public ClusterProcesses Beside() => new(new Dictionary<string, string>()) { _secret = _secret };
 
     public static IAdminClient AdminOf(string bootstrap)
     {

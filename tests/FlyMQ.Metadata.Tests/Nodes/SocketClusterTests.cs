@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
 using System.Net.Security;
+using System.Net.Sockets;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Nodes;
 using FlyMQ.Metadata.Raft;
@@ -149,6 +150,42 @@ public sealed class SocketClusterTests : IAsyncDisposable
         }
     }
 
+    [Fact, Trait("long", "quorum")]
+    public async Task A_restored_copy_dials_no_node_of_its_original()
+    {
+        var addresses = _voters.Add(4, FreePort.Next()).Add(5, FreePort.Next());
+        var original = await StartAllAsync([1, 2, 3, 4, 5], addresses);
+        // Nodes without a vote know each other by their registrations alone.
+        await UntilAsync(() => original[3].Nodes!.AddressOf(5) == $"{addresses[5]}");
+        Assert.Empty(await NodeVersions.ObstaclesAsync(original[0].Nodes!, 1, TimeProvider.System, default));
+        var elsewhere = addresses.ToImmutableDictionary(node => node.Key, EndPoint (_) => FreePort.Next());
+        await Task.WhenAll(original.Select(node => node.DisposeAsync().AsTask()));
+        List<TcpListener> left = [];
+        try
+        {
+            foreach (var (id, address) in addresses)
+            {
+                Directory.Move(FolderOf(address), FolderOf(elsewhere[id]));
+                left.Add(new TcpListener((IPEndPoint)address));
+                left[^1].Start();
+            }
+
+            foreach (var node in await StartAllAsync([1, 2, 4], elsewhere))
+            {
+                Assert.Equal(
+                    ["Node 3 is down, or runs an earlier release.", "Node 5 is down, or runs an earlier release."],
+                    await NodeVersions.ObstaclesAsync(node.Nodes!, 1, TimeProvider.System, default)
+                );
+            }
+
+            Assert.DoesNotContain(left, listener => listener.Pending());
+        }
+        finally
+        {
+            left.ForEach(listener => listener.Dispose());
+        }
+    }
+
     [Fact]
     public async Task Of_two_processes_with_one_id_the_one_at_the_wrong_address_gives_way()
     {
@@ -235,6 +272,46 @@ public sealed class SocketClusterTests : IAsyncDisposable
             StringComparison.Ordinal
         );
 
+    private string FolderOf(EndPoint listen) => Path.Combine(_folder.Path, $"{((IPEndPoint)listen).Port}");
+
+    /// <summary>Starts and registers nodes. The first three addresses are the voters'.</summary>
+    private async Task<List<RaftMetadataQuorum>> StartAllAsync(int[] ids, ImmutableDictionary<int, EndPoint> addresses)
+    {
+        List<RaftMetadataQuorum> nodes = [];
+        foreach (var id in ids)
+        {
+            var (voters, own) = (addresses.RemoveRange([4, 5]), (IPEndPoint)addresses[id]);
+            nodes.Add(
+                await StartAsync(1, options =>
+                    options with
+                    {
+                        NodeId = id,
+                        Voters = voters,
+                        Listen = own,
+                        Address = own,
+                    }
+                )
+            );
+        }
+
+        await JoinedAsync(nodes[0]);
+        Assert.True(
+            (
+                await nodes[0]
+                    .ProposeAsync(new InitializeCluster(Guid.NewGuid(), Guid.NewGuid(), ClusterFeatures.Levels))
+            ).IsOk
+        );
+        foreach (var node in nodes)
+        {
+            await JoinedAsync(node);
+            var command = new RegisterBroker(Guid.NewGuid(), node.NodeId, Guid.NewGuid(), [], null, StartFenced: false);
+            Assert.True((await node.ProposeAsync(command with { Address = $"{addresses[node.NodeId]}" })).IsOk);
+        }
+
+        await Task.WhenAll(nodes.Select(JoinedAsync));
+        return nodes;
+    }
+
     private async Task<RaftMetadataQuorum> StartAsync(int id, Func<RaftOptions, RaftOptions>? change = null)
     {
         var options = new RaftOptions
@@ -247,7 +324,7 @@ public sealed class SocketClusterTests : IAsyncDisposable
             ProposalTimeoutMs = (int)Patience.TotalMilliseconds,
         };
         options = change?.Invoke(options) ?? options;
-        options = options with { Folder = Path.Combine(_folder.Path, $"{options.Listen.Port}") };
+        options = options with { Folder = FolderOf(options.Listen) };
         _started.Add(
             await RaftMetadataQuorum.StartAsync(
                 options,
