@@ -63,4 +63,11 @@ internal sealed partial class ClusterEvents(ILogger logger)
 
     [LoggerMessage(4613, LogLevel.Information, "The node's metadata is up to date again.")]
     public partial void RegainedContact();
+
+    [LoggerMessage(
+        4614,
+        LogLevel.Warning,
+        "This node's clock differs from the other voters' by more than ten minutes. On node {Node} it is {Time}."
+    )]
+    public partial void WrongClock(int node, string time);
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
+using FlyMQ.Files.Clocks;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Control;
@@ -51,7 +52,8 @@ internal sealed class Controller(
             state.OnHeartbeat(broker, heartbeat, connection, NowMs);
         }
 
-        return new HeartbeatAnswer(LacksQuorum: metadata.LeaderId is null, metadata.Image.Version);
+        var own = (time as SteadyClock)?.ReadOwn();
+        return new HeartbeatAnswer(LacksQuorum: metadata.LeaderId is null, metadata.Image.Version, own);
     }
 
     /// <inheritdoc cref="ControllerState.HaveAllApplied"/>

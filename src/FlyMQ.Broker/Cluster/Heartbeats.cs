@@ -1,5 +1,6 @@
 using System.Buffers;
 using FlyMQ.Broker.Replication;
+using FlyMQ.Files.Clocks;
 using FlyMQ.Metadata.Control;
 using FlyMQ.Metadata.Nodes;
 
@@ -23,6 +24,7 @@ internal sealed class Heartbeats(
     private const int RetriesPerInterval = 5;
 
     private readonly Dictionary<int, Signal> _due = voters.ToDictionary(id => id, _ => new Signal(time));
+    private bool _hasWrongClock;
 
     private TimeSpan Interval => TimeSpan.FromMilliseconds(options.HeartbeatIntervalMs);
 
@@ -54,6 +56,22 @@ internal sealed class Heartbeats(
         }
     }
 
+    private void OnAnswer(int peer, HeartbeatAnswer answer)
+    {
+        answered(answer);
+        if (time is SteadyClock clock && answer.Time is { } told)
+        {
+            var isWrong = clock.Hear(peer, told);
+            if (!Interlocked.Exchange(ref _hasWrongClock, isWrong) && isWrong)
+            {
+                events.WrongClock(
+                    peer,
+                    DateTimeOffset.FromUnixTimeMilliseconds(told.LatestMs).UtcDateTime.ToString("O")
+                );
+            }
+        }
+    }
+
     private async Task BeatAsync(int peer, CancellationToken ending)
     {
         using var connection = nodes.Connect(peer);
@@ -74,7 +92,7 @@ internal sealed class Heartbeats(
                 var answer = await connection
                     .AskAsync(NodeApi.BrokerHeartbeat, request.WrittenMemory, givenUp.Token)
                     .ConfigureAwait(false);
-                answered(HeartbeatAnswer.Read(answer.Span));
+                OnAnswer(peer, HeartbeatAnswer.Read(answer.Span));
             }
             catch (Exception e) when (e is IOException or OperationCanceledException)
             {

@@ -2,7 +2,8 @@ namespace FlyMQ.Files.Clocks;
 
 /// <summary>
 /// A node's clock, which compares the time of day with the monotonic clock. It believes a jump only once that has
-/// lasted for <see cref="ProbationMs"/>. Only <see cref="TimeOfDay"/> shows the doubt. Any thread may read it.
+/// lasted for <see cref="ProbationMs"/>, and other nodes can outvote it. Only <see cref="TimeOfDay"/> shows the doubt.
+/// Any thread may read it.
 /// </summary>
 internal sealed class SteadyClock : TimeProvider
 {
@@ -18,6 +19,7 @@ internal sealed class SteadyClock : TimeProvider
     // The believed time of day at the start, and the one that a jump implies. Both are written under the lock.
     private long _originMs;
     private volatile Jump? _jump;
+    private volatile PeerClocks _peers = PeerClocks.None;
 
     public SteadyClock(TimeProvider system)
     {
@@ -38,7 +40,22 @@ internal sealed class SteadyClock : TimeProvider
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
         _system.CreateTimer(callback, state, dueTime, period);
 
-    public TimeOfDay Read()
+    public TimeOfDay Read() => _peers is { IsEmpty: false } peers ? peers.Correct(ReadOwn(), UptimeMs) : ReadOwn();
+
+    /// <summary>Notes the <see cref="ReadOwn"/> of another node.</summary>
+    /// <returns>True if all nodes that were heard contradict this clock.</returns>
+    public bool Hear(int node, TimeOfDay told)
+    {
+        var (own, uptimeMs) = (ReadOwn(), UptimeMs);
+        lock (_gate)
+        {
+            _peers = _peers.With(node, told, uptimeMs);
+            return _peers.Correct(own, uptimeMs) != own;
+        }
+    }
+
+    /// <summary>Without regard to other nodes.</summary>
+    public TimeOfDay ReadOwn()
     {
         var (shownMs, uptimeMs) = (_system.GetUtcNow().ToUnixTimeMilliseconds(), UptimeMs);
         var stepMs = Math.Abs(shownMs - uptimeMs - Volatile.Read(ref _originMs));

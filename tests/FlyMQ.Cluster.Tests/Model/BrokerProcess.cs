@@ -1,4 +1,5 @@
 using FlyMQ.Broker.Replication;
+using FlyMQ.Files.Clocks;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Configs;
@@ -22,7 +23,7 @@ internal sealed class BrokerProcess : Actor
         : base(cluster.World, node.Id)
     {
         (Cluster, Node, Disk, DirectoryId) = (cluster, node, node.Disk, node.DirectoryId);
-        (Clock, Log) = (new ActorClock(this, node), new StoryLog(World, node.Id));
+        (Clock, Log) = (new SteadyClock(new ActorClock(this, node)), new StoryLog(World, node.Id));
         Configs = new ConfigResolver(
             node.Id,
             new Dictionary<string, string> { ["min.insync.replicas"] = $"{MinInSyncReplicas}" }
@@ -39,7 +40,7 @@ internal sealed class BrokerProcess : Actor
 
     public SimulatedDisk Disk { get; }
 
-    public TimeProvider Clock { get; }
+    public SteadyClock Clock { get; }
 
     public ILogger Log { get; }
 

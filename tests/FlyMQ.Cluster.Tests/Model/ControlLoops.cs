@@ -91,7 +91,8 @@ internal sealed class ControlLoops(BrokerProcess process)
         return BrokerHeartbeat.Read(bytes.WrittenSpan);
     }
 
-    private HeartbeatAnswer Answer() => new(!_cluster.Quorum.KnowsLeader(process.Machine), process.Image.Version);
+    private HeartbeatAnswer Answer() =>
+        new(!_cluster.Quorum.KnowsLeader(process.Machine), process.Image.Version, process.Clock.ReadOwn());
 
     private IEnumerable<Wait> Watch()
     {
@@ -150,6 +151,7 @@ internal sealed class ControlLoops(BrokerProcess process)
                 {
                     isAnswered = true;
                     Condition.OnAnswer(answer);
+                    _ = process.Clock.Hear(voter.Id, answer.Time!.Value);
                 });
             });
             yield return Wait.Until(() => isAnswered || connection.IsReset, _options.SessionTimeoutMs);

@@ -8,7 +8,7 @@ internal sealed class Node(SimulatedCluster cluster, int id)
 {
     public const string DataDir = "/data";
     public const long ReserveBytes = 64 << 20;
-    public const long ClockJumpMs = 0L * 24 * 3600 * 1000;
+    public const long ClockJumpMs = 30L * 24 * 3600 * 1000;
 
     private readonly World _world = cluster.World;
     private (SimulatedDisk Disk, Guid DirectoryId)? _snapshot;
@@ -94,6 +94,7 @@ internal sealed class Node(SimulatedCluster cluster, int id)
         _world.Tell($"Node {id} gets the copy of its folder.");
         _world.Count(Happening.OldFolder);
         ((Disk, DirectoryId), _snapshot, IsHarmed) = (_snapshot!.Value, null, true);
+        ForgetDeletions();
     }
 
     /// <summary>A recovery cannot tell that from a write that was torn, and drops it.</summary>
@@ -105,6 +106,7 @@ internal sealed class Node(SimulatedCluster cluster, int id)
             _world.Count(Happening.DamagedJournal);
             IsHarmed = true;
             Disk.Damage(path, position + _world.Random.Next(100));
+            ForgetDeletions();
         }
     }
 
@@ -148,6 +150,9 @@ internal sealed class Node(SimulatedCluster cluster, int id)
     }
 
     private static string FolderOf(int partition) => $"{DataDir}/topics/{SimulatedCluster.TopicName}-{partition}";
+
+    // This log may still be the longest. Records that were deleted then come back, which is the safe side.
+    private void ForgetDeletions() => Array.ForEach(cluster.Ledgers, ledger => ledger.DeletedBelow = default);
 
     private void StartProcess()
     {

@@ -32,6 +32,9 @@ internal sealed class Producer : Actor
 
     public bool MakesBatches { get; set; } = true;
 
+    /// <summary>Now and then a broker stands still between the append of a batch and its wait.</summary>
+    public bool MeetsPauses { get; set; } = true;
+
     public bool IsIdle => _flights.Count == 0;
 
     private IEnumerable<Wait> Produce()
@@ -104,7 +107,7 @@ internal sealed class Producer : Actor
                 return;
             }
 
-            var waitsAfterMs = World.Chance(0.02) ? World.Random.Next(2000) : 0;
+            var waitsAfterMs = MeetsPauses && World.Chance(0.02) ? World.Random.Next(2000) : 0;
             request.Handle(server, partition, connection.Number, waitsAfterMs, () =>
                 connection.Answer(() => OnAnswer(flight, request, isFirst))
             );

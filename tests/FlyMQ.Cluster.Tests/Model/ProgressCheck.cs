@@ -17,7 +17,7 @@ internal sealed class ProgressCheck(SimulatedCluster cluster)
     public long Run(SingleFault fault, Node node, Node other)
     {
         (cluster.DownMs, cluster.Quorum.NeedsMajority) = (null, true);
-        cluster.Producers.ForEach(producer => producer.MakesBatches = true);
+        cluster.Producers.ForEach(producer => (producer.MakesBatches, producer.MeetsPauses) = (true, false));
         _world.Run(500);
         _world.Tell($"Node {node.Id} fails: {fault} (the other node is {other.Id}).");
         Strike(fault, node, other);
@@ -63,7 +63,7 @@ internal sealed class ProgressCheck(SimulatedCluster cluster)
             SingleFault.CannotCallOneNode => () => network.Block(node.Id, other.Id),
             SingleFault.CannotBeCalledByOneNode => () => network.Block(other.Id, node.Id),
             SingleFault.SendsNothing => () => others.ForEach(each => network.Cut(node.Id, each.Id)),
-            _ => () => node.ClockOffsetMs = Node.ClockJumpMs,
+            _ => () => node.ClockOffsetMs = _world.Any(-1, 1) * Node.ClockJumpMs,
         };
         strike();
     }

@@ -199,7 +199,7 @@ internal sealed class RandomRun
                 break;
             case < 120:
                 World.Tell($"The clock of node {node.Id} jumps for {lastsMs} ms.");
-                node.ClockOffsetMs = Node.ClockJumpMs;
+                node.ClockOffsetMs = World.Any(-1, 1) * Node.ClockJumpMs;
                 World.After(lastsMs, () => node.ClockOffsetMs = 0);
                 break;
             default:

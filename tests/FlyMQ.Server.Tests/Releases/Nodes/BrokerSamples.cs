@@ -53,8 +53,28 @@ internal static class BrokerSamples
             .. Conditions.Select(condition =>
                 Heartbeat($"{Request}-{condition}", new BrokerHeartbeat(300, 70_000, condition))
             ),
-            Empty(NodeApi.BrokerHeartbeat, Answer),
+            Heartbeat(
+                $"{Request}-troubled",
+                new BrokerHeartbeat(300, 70_000, BrokerCondition.Ready) { Disk = new(1, 2, 3), Unreachable = [4, 5] }
+            ),
+            Of(
+                NodeApi.BrokerHeartbeat,
+                Answer,
+                new HeartbeatAnswer(LacksQuorum: true, 70_000, new(1, 2)),
+                sent => Written(sent.Write),
+                bytes => HeartbeatAnswer.Read(bytes)
+            ) with
+            {
+                MayGrow = true,
+            },
             .. States.Select(Fetch),
+            Of(
+                NodeApi.ReplicaFetch,
+                $"{Request}-halved",
+                new ReplicaFetchHead(300, 70_000, IsFull: true) { Halvings = 5 },
+                sent => Written(sent.Write),
+                bytes => ReplicaFetchHead.Read(bytes)
+            ),
             .. Kinds.Select(Fetched),
             .. GroupStates.Select(Positions),
             Empty(NodeApi.GroupPositions, Answer),
