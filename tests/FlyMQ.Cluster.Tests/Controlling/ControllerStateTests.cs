@@ -1,48 +1,30 @@
-using FlyMQ.Cluster.Tests.Model;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
-using FlyMQ.Metadata.Configs;
 using FlyMQ.Metadata.Control;
 
 namespace FlyMQ.Cluster.Tests.Controlling;
 
-/// <summary>Ticks come every 50 ms, heartbeats every 500 ms. A transcript has each decision with its time.</summary>
-public class ControllerStateTests
+public class ControllerStateTests : ControllerScene
 {
-    private readonly MetadataScene _scene = new();
-    private readonly ControllerState _state = new(
-        new ControllerOptions(),
-        new ConfigResolver(1, new Dictionary<string, string>()),
-        Guid.NewGuid
-    );
-    private readonly Dictionary<int, Func<BrokerHeartbeat, BrokerHeartbeat>> _beats = new()
-    {
-        [1] = beat => beat,
-        [2] = beat => beat,
-        [3] = beat => beat,
-    };
-    private readonly object _connection = new();
-    private long _nowMs;
-
     [Fact]
     public void A_silent_broker_is_fenced_after_the_session_timeout_and_unfenced_by_its_next_heartbeat()
     {
         Assert.Empty(Run(1000));
-        _beats.Remove(1, out var beat);
+        Beats.Remove(1, out var beat);
         Assert.Equal(["3500 Fence 1. leader 2, isr [2 3]"], Run(4000));
-        _beats[1] = beat!;
+        Beats[1] = beat!;
         Assert.Equal(["5000 Unfence 1. leader 2, isr [2 3]"], Run(1000));
     }
 
     [Fact]
-    public void A_closed_connection_fences_after_one_interval_unless_the_broker_has_another()
+    public void A_closedConnection_fences_after_one_interval_unless_the_broker_has_another()
     {
         Run(1000);
-        _beats.Remove(1);
-        _beats.Remove(2);
+        Beats.Remove(1);
+        Beats.Remove(2);
 
-        _state.OnClosed(1, _connection, _nowMs);
-        _state.OnClosed(2, new object(), _nowMs);
+        State.OnClosed(1, Connection, NowMs);
+        State.OnClosed(2, new object(), NowMs);
 
         Assert.Equal(["1500 Fence 1. leader 2, isr [2 3]"], Run(2000));
     }
@@ -51,8 +33,8 @@ public class ControllerStateTests
     public void Of_two_sessions_that_expire_in_one_tick_the_second_decision_sees_the_first()
     {
         Run(1000);
-        _beats.Remove(1);
-        _beats.Remove(2);
+        Beats.Remove(1);
+        Beats.Remove(2);
 
         Assert.Equal(["3500 Fence 1. leader 2, isr [2 3]", "3500 Fence 2. leader 3, isr [3], eligible [2]"], Run(4000));
     }
@@ -60,7 +42,7 @@ public class ControllerStateTests
     [Fact]
     public void A_new_controller_knows_who_is_gone_and_gives_the_others_a_moment()
     {
-        _beats.Remove(1);
+        Beats.Remove(1);
 
         Assert.Empty(Run(5000, isController: false));
         Assert.Equal(["5250 Fence 1. leader 2, isr [2 3]"], Run(1000));
@@ -71,7 +53,7 @@ public class ControllerStateTests
     {
         Run(1000);
 
-        _nowMs += 20_100;
+        NowMs += 20_100;
 
         Assert.Empty(Run(5000));
     }
@@ -79,24 +61,24 @@ public class ControllerStateTests
     [Fact]
     public void A_broker_is_unfenced_only_when_its_newest_process_is_ready()
     {
-        var former = _scene.EpochOf(1);
-        _scene.Apply(_scene.Registration(1));
+        var former = Scene.EpochOf(1);
+        Scene.Apply(Scene.Registration(1));
 
-        _beats[1] = beat => beat with { BrokerEpoch = former };
+        Beats[1] = beat => beat with { BrokerEpoch = former };
         Assert.Empty(Run(1000));
-        _beats[1] = beat => beat with { Condition = BrokerCondition.Starting };
+        Beats[1] = beat => beat with { Condition = BrokerCondition.Starting };
         Assert.Empty(Run(1000));
-        _beats[1] = beat => beat;
+        Beats[1] = beat => beat;
         Assert.Equal(["2000 Unfence 1. leader 2, isr [2 3]"], Run(1000));
-        _beats[1] = beat => beat with { Condition = BrokerCondition.Failed };
+        Beats[1] = beat => beat with { Condition = BrokerCondition.Failed };
         Assert.Equal(["3000 Fence 1. leader 2, isr [2 3]"], Run(1000));
     }
 
     [Fact]
     public void A_broker_that_shuts_down_stays_fenced()
     {
-        _scene.Apply(
-            new ChangeBrokerState(Guid.NewGuid(), 1, _scene.EpochOf(1), Fenced: true, InControlledShutdown: true)
+        Scene.Apply(
+            new ChangeBrokerState(Guid.NewGuid(), 1, Scene.EpochOf(1), Fenced: true, InControlledShutdown: true)
         );
 
         Assert.Empty(Run(5000));
@@ -105,56 +87,36 @@ public class ControllerStateTests
     [Fact]
     public void A_broker_whose_image_stands_still_is_fenced()
     {
-        _beats[1] = beat => beat with { ImageVersion = 1 };
+        Beats[1] = beat => beat with { ImageVersion = 1 };
 
         Assert.Equal(["12050 Fence 1. leader 2, isr [2 3]"], Run(20_000));
-        Assert.True(_state.HaveAllApplied(_scene.Image));
+        Assert.True(State.HaveAllApplied(Scene.Image));
     }
 
     [Fact]
     public void The_preferred_replica_leads_again_when_it_has_been_ready_for_a_while()
     {
-        _scene.Fence(1);
-        _scene.Unfence(1);
-        _scene.Apply(_scene.Asking(1, 2, 3));
+        Scene.Fence(1);
+        Scene.Unfence(1);
+        Scene.Apply(Scene.Asking(1, 2, 3));
 
-        _beats[1] = beat => beat with { Condition = BrokerCondition.DiskFull };
+        Beats[1] = beat => beat with { Condition = BrokerCondition.DiskFull };
         Assert.Empty(Run(10_000));
-        _beats[1] = beat => beat;
+        Beats[1] = beat => beat;
         Assert.Equal(["15000 Elect preferred in [0]. leader 1, isr [1 2 3]"], Run(10_000));
     }
 
     [Fact]
     public void An_unclean_election_is_held_only_where_the_topic_allows_it()
     {
-        _scene.Fence(3);
-        _scene.Fence(2);
-        _scene.Fence(1);
-        _beats.Remove(1);
-        _beats.Remove(2);
+        Scene.Fence(3);
+        Scene.Fence(2);
+        Scene.Fence(1);
+        Beats.Remove(1);
+        Beats.Remove(2);
 
         Assert.Equal(["0 Unfence 3. leader none, isr [1], eligible [2]"], Run(5000));
-        _scene.Set(ConfigResource.Topic("orders"), "unclean.leader.election.enable", "true");
+        Scene.Set(ConfigResource.Topic("orders"), "unclean.leader.election.enable", "true");
         Assert.Equal(["5050 Elect any in [0]. leader 3, isr [3]"], Run(5000));
-    }
-
-    private List<string> Run(int ms, bool isController = true)
-    {
-        List<string> transcript = [];
-        for (var endMs = _nowMs + ms; _nowMs < endMs; _nowMs += 50)
-        {
-            foreach (var (broker, change) in _beats.Where(_ => _nowMs % 500 == 0))
-            {
-                var beat = new BrokerHeartbeat(_scene.EpochOf(broker), _scene.Image.Version, BrokerCondition.Ready);
-                _state.OnHeartbeat(broker, change(beat), _connection, _nowMs);
-            }
-
-            var commands = _state.Tick(_scene.Image, isController, mayPropose: true, _nowMs);
-            transcript.AddRange(
-                commands.Select(command => $"{_nowMs} {Describe.Command(command)} {_scene.Apply(command)}")
-            );
-        }
-
-        return transcript;
     }
 }

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using FlyMQ.Cluster.Tests.Model;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
+using FlyMQ.Metadata.Encoding;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 
@@ -38,6 +39,8 @@ internal sealed class MetadataScene
     public string Apply(MetadataCommand command)
     {
         (Image, var result) = MetadataStateMachine.Apply(Image, CommandCodec.Decode(CommandCodec.Encode(command)));
+        // All that a decision needs must be in a snapshot too.
+        Image = ImageCodec.Decode(ImageCodec.Encode(Image).Span);
         var roles = Image.PartitionOrNull(Id) is { } state ? Describe.Partition(state) : "";
         return result.OutcomeOf(0).Error is var error and not ErrorCode.None ? $"{error}: {roles}" : roles;
     }
@@ -49,6 +52,25 @@ internal sealed class MetadataScene
             DirectoryId = new Guid(broker, 0, 0, new byte[8]),
             MinInSyncReplicas = MinInSync,
         };
+
+    public string Finalize(short level = MetadataVersions.Latest) =>
+        Apply(new FinalizeMetadataVersion(Guid.NewGuid(), level));
+
+    /// <summary>A process that follows an unclean stop registers, and is unfenced.</summary>
+    public string ComeBackAfterCrash(int broker)
+    {
+        Apply(Registration(broker) with { MayHaveLostRecords = true });
+        return Unfence(broker);
+    }
+
+    public string Report(int broker, long end, int epoch = 0, long committed = 0, bool isOverdue = false)
+    {
+        var log = new LogReport(Offset.Zero, new(committed), new(end), new(epoch), isOverdue);
+        return Apply(new ReportLogs(Guid.NewGuid(), broker, EpochOf(broker), [new(Id, State.LeaderEpoch, log)]));
+    }
+
+    public string Demote(int broker, bool isDemoted = true) =>
+        Apply(new DemoteBroker(Guid.NewGuid(), broker, EpochOf(broker), isDemoted));
 
     public string Fence(int broker) =>
         Apply(new ChangeBrokerState(Guid.NewGuid(), broker, EpochOf(broker), true, false));

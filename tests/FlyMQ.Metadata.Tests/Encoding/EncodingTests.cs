@@ -38,6 +38,9 @@ public sealed class EncodingTests
         new AlterClientQuotas(A, [new QuotaChange(new QuotaEntity("anna", QuotaEntity.Default, null), [("producer_byte_rate", 1.5), ("consumer_byte_rate", null)])]),
         new ReassignPartitions(A, true, [new Reassignment(new TopicIdPartition(B, 1), [7, 8]), new Reassignment(new TopicIdPartition(B, 2), null)]),
         new WithdrawReplicas(A, 7, ReplicaTrouble.Lost, [new TopicIdPartition(B, 1)]),
+        new ReportLogs(A, 7, 300, [new ReportedLog(new TopicIdPartition(B, 1), new LeaderEpoch(2), new LogReport(new Offset(3), new Offset(4), new Offset(5), new LeaderEpoch(6), IsOverdue: true))]),
+        new DemoteBroker(A, 7, 300, IsDemoted: true),
+        new ReplaceLeaders(A, [new LeaderReplacement(new TopicIdPartition(B, 1), new LeaderEpoch(2), 3)]),
     ];
 
     /// <summary>The bytes that release 0.1 wrote. Logs with them exist, so no entry may change. New entries may be added.</summary>
@@ -63,6 +66,9 @@ public sealed class EncodingTests
         ["AlterClientQuotas"] = "0113000000280100112233445566778899aabbccddeeff004d000000014800000005616e6e610100021c0000001370726f64756365725f627974655f7261746501000000000000f83f1c00000013636f6e73756d65725f627974655f72617465000000000000000000",
         ["ReassignPartitions"] = "0113000000100100112233445566778899aabbccddeeff0032000000010215000000ffeeddccbbaa998877665544332211000201020e1013000000ffeeddccbbaa99887766554433221100040000",
         ["WithdrawReplicas"] = "01130000000f0100112233445566778899aabbccddeeff00180000000e040111000000ffeeddccbbaa9988776655443322110002",
+        ["ReportLogs"] = "0113000000110100112233445566778899aabbccddeeff001f0000000ed8040117000000ffeeddccbbaa99887766554433221100020406080a0c01",
+        ["DemoteBroker"] = "0113000000120100112233445566778899aabbccddeeff00040000000ed80401",
+        ["ReplaceLeaders"] = "0113000000130100112233445566778899aabbccddeeff00180000000113000000ffeeddccbbaa99887766554433221100020406",
     };
 
     [Fact]

@@ -6,18 +6,19 @@ namespace FlyMQ.Verification.Measuring;
 internal sealed class PartitionChanges
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<int, Dictionary<(Guid Topic, int Index), (int Epoch, int[] Isr)>> _last = [];
-    private readonly Dictionary<int, (int Elections, int IsrChanges)> _counts = [];
+    private readonly Dictionary<(Guid Topic, int Index), int> _epochs = [];
+    private readonly Dictionary<int, Dictionary<(Guid Topic, int Index), int[]>> _isrs = [];
+    private readonly Dictionary<int, int> _isrChanges = [];
+    private int _elections;
 
-    /// <summary>New leader epochs and changed ISRs, by the node that has told the most.</summary>
+    /// <summary>Leader epochs that no node had told before, and the changed ISRs of the node that has told the most.</summary>
     public (int Elections, int IsrChanges) Counts
     {
         get
         {
             lock (_gate)
             {
-                var counts = _counts.Values.DefaultIfEmpty();
-                return (counts.Max(count => count.Elections), counts.Max(count => count.IsrChanges));
+                return (_elections, _isrChanges.Values.DefaultIfEmpty().Max());
             }
         }
     }
@@ -26,7 +27,8 @@ internal sealed class PartitionChanges
     {
         lock (_gate)
         {
-            _counts.Clear();
+            _elections = 0;
+            _isrChanges.Clear();
         }
     }
 
@@ -34,27 +36,23 @@ internal sealed class PartitionChanges
     {
         lock (_gate)
         {
-            var (elections, isrChanges) = _counts.GetValueOrDefault(node);
-            var last = _last.GetValueOrDefault(node) ?? [];
-            var now = _last[node] = [];
+            var isrs = _isrs[node] = _isrs.GetValueOrDefault(node) ?? [];
             foreach (var (topic, told) in answer.Topics.SelectMany(topic => topic.Partitions, (t, p) => (t.TopicId, p)))
             {
-                int[] isr = [.. told.IsrNodes.Order()];
-                var isKnown = last.TryGetValue((topic, told.PartitionIndex), out var before);
                 // A node gives no epoch for a partition that it is about to lead.
-                if (told.LeaderEpoch >= 0)
+                if (told.LeaderEpoch < 0)
                 {
-                    elections += isKnown ? Math.Max(0, told.LeaderEpoch - before.Epoch) : 0;
-                    isrChanges += isKnown && !isr.SequenceEqual(before.Isr) ? 1 : 0;
-                    now[(topic, told.PartitionIndex)] = (told.LeaderEpoch, isr);
+                    continue;
                 }
-                else if (isKnown)
-                {
-                    now[(topic, told.PartitionIndex)] = before;
-                }
-            }
 
-            _counts[node] = (elections, isrChanges);
+                var (key, isr) = ((topic, told.PartitionIndex), told.IsrNodes.Order().ToArray());
+                var epoch = _epochs.GetValueOrDefault(key, told.LeaderEpoch);
+                _epochs[key] = Math.Max(epoch, told.LeaderEpoch);
+                _elections += _epochs[key] - epoch;
+                var hasChanged = isrs.TryGetValue(key, out var before) && !isr.SequenceEqual(before);
+                _isrChanges[node] = _isrChanges.GetValueOrDefault(node) + (hasChanged ? 1 : 0);
+                isrs[key] = isr;
+            }
         }
     }
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using FlyMQ.Protocol;
+using FlyMQ.Protocol.Messages.Cluster;
 using FlyMQ.Verification.Clusters;
 using FlyMQ.Verification.Measuring;
 
@@ -26,6 +27,24 @@ public sealed class HalfDeadNodeTests
             await using var fault = await scene.BeginAsync(Fault.HungDisk, node);
             topic.StartProducing();
             await RequireReplacedAsync(scene, topic, node);
+        });
+
+    [Fact]
+    public Task A_leader_that_cannot_create_a_log_hands_the_partition_over() =>
+        FaultScene.RunAsync(async scene =>
+        {
+            var node = scene.NotController;
+            var topics = Directory.CreateDirectory(Path.Combine(scene.Cluster.DataOf(node), "topics"));
+            var obstacle = Path.Combine(topics.FullName, "blocked-0");
+            await File.WriteAllTextAsync(obstacle, "A file has the name of the log's folder.");
+            await using var topic = new MeasuredTopic(scene.Cluster, "blocked", [scene.LedBy(node)]);
+
+            scene.NoteFault($"node {node} cannot create a log");
+            _ = await topic.TryCreateAsync(retentionMs: -1);
+            topic.StartProducing();
+
+            await RequireReplacedAsync(scene, topic, node);
+            File.Delete(obstacle);
         });
 
     [Fact]
@@ -91,6 +110,12 @@ public sealed class HalfDeadNodeTests
                 Unless((await loyal.ReadAsync(0, from: node)).Error)
             );
             await scene.UntilReadyAsync(node, HttpStatusCode.ServiceUnavailable);
+            using var asking = await scene.Cluster.TryConnectAsync(node, "asks for leaders");
+            await Assert.ThrowsAnyAsync<IOException>(() =>
+                FaultScene.UntilAsync("a client that keeps asking for leaders to be sent away", async () =>
+                    $"{(await asking!.AskAsync(new MetadataRequest(), 12)).Brokers.Count} brokers"
+                )
+            );
 
             static string? Unless(ErrorCode error) =>
                 error == ErrorCode.NotLeaderOrFollower ? null : $"the error {error}";
