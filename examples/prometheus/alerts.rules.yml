@@ -500,6 +500,15 @@ groups:
           description: "They keep growing, and their other replicas keep all tombstones. Runbook: the broker's log names each of them and the reason, such as a full disk or a damaged batch."
           runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqlogcannotbecleaned"
 
+      - alert: FlyMQLeaderLacksRecords
+        expr: flymq_partitions_leader_lacks_records{job="flymq"} > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "The leaders of {{ $value | humanize }} partitions lack committed records that FlyMQ at {{ $labels.instance }} has"
+          description: "The replicas here keep those records and do not follow. Runbook: the log of this node names the partitions; stop their leader, so that a replica with the records leads."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqleaderlacksrecords"
+
       - alert: FlyMQPartitionsUnderMinIsr
         expr: sum by (job, instance) (flymq_partitions_under_min_isr{job="flymq"}) > 0
         for: 1m

@@ -1364,6 +1364,26 @@ tests:
               description: "The controller has fenced them, or they were shut down. One more failure stops the cluster. Runbook: GET /health on the port of the health checks names them; start them, or mend the network between the nodes."
               runbook_url: "/user/runbooks.md#flymqnodesaway"
 
+  # FlyMQLeaderLacksRecords: one node keeps records from its leader; another is only out of sync.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_partitions_leader_lacks_records{job="flymq", instance="a:9094"}'
+        values: '0x5 2x5'
+      - series: 'flymq_partitions_leader_lacks_records{job="flymq", instance="b:9094"}'
+        values: '0x11'
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: FlyMQLeaderLacksRecords
+        exp_alerts: []
+      - eval_time: 7m
+        alertname: FlyMQLeaderLacksRecords
+        exp_alerts:
+          - exp_labels: { severity: critical, job: flymq, instance: "a:9094" }
+            exp_annotations:
+              summary: "The leaders of 2 partitions lack committed records that FlyMQ at a:9094 has"
+              description: "The replicas here keep those records and do not follow. Runbook: the log of this node names the partitions; stop their leader, so that a replica with the records leads."
+              runbook_url: "/user/runbooks.md#flymqleaderlacksrecords"
+
   # FlyMQReplicaLagHigh: a slow follower that stays in sync; one that is out of sync and copies.
   - interval: 1m
     input_series:

@@ -1,10 +1,10 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using FlyMQ.Compatibility.Audit;
+using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Browser;
 using FlyMQ.Compatibility.Processes;
 using FlyMQ.Compatibility.Scenarios;
-using FlyMQ.Compatibility.Brokers;
 using static Microsoft.Playwright.Assertions;
 
 namespace FlyMQ.Compatibility.Cluster;

@@ -12,6 +12,7 @@ internal static partial class RuleFiles
     public static readonly string[] OfClusters =
     [
         "flymq_cluster_nodes_active", "flymq_cluster_leader_known", "flymq_replica_lag_records", "flymq_replica_lag_seconds", "flymq_replica_partitions_out_of_sync", "flymq_topic_follower_bytes",
+        "flymq_partitions_leader_lacks_records",
         "flymq_cluster_group_members", "flymq_cluster_group_last_commit_age_seconds", "flymq_cluster_group_offsets_expire_seconds",
     ];
 

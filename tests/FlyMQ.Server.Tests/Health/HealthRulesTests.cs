@@ -47,6 +47,8 @@ public sealed class HealthRulesTests
         new("no leader", Well with { Serving = Serving with { LeaderId = null } }, null, "no_leader", "unhealthy"),
         new("fenced by the cluster", Well with { Serving = Serving with { Fenced = true } }, null, "fenced", "unhealthy"),
         new("a node catches up", InCluster(new(IsCatchingUp: true, 2, "orders-0", [])), null, "catching_up", "unhealthy"),
+        new("a node is cut off", Well with { Serving = Serving with { Cluster = new(IsCatchingUp: false, 0, null, []), LeaderId = null, IsCutOff = true } }, null, "cut_off", "unhealthy"),
+        new("a node is demoted", InCluster(new(IsCatchingUp: false, 2, "orders-0", []) { IsDemoted = true }), null, null, "degraded"),
         new("a node falls behind later", InCluster(new(IsCatchingUp: false, 2, "orders-0", [])), null, null, "degraded"),
         new("another node is away", InCluster(new(IsCatchingUp: false, 0, null, [3])), null, null, "degraded"),
         new("a node serves without a quorum", InCluster(new(IsCatchingUp: false, 0, null, []), leader: null), null, null, "unhealthy"),

@@ -10,7 +10,7 @@ internal sealed class HealthSection(BrokerWatch watch, bool isCluster = false) :
         Problem = new("flymq_health_problem", MetricType.Gauge, "1 while a health check has this reason not to be healthy", "check", "reason");
 
     /// <summary>The reasons that a single node never has, and has no series for.</summary>
-    private static readonly string[] OfClusters = ["catching_up", "replicas_behind", "nodes_away"];
+    private static readonly string[] OfClusters = ["cut_off", "catching_up", "demoted", "replicas_behind", "nodes_away"];
 
     /// <summary>Every reason that a check may have.</summary>
     internal static readonly (string Check, Func<HealthChecks, HealthCheck> Of, string[] Reasons)[] Checks =

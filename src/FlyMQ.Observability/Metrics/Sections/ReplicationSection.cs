@@ -39,6 +39,11 @@ internal sealed class ReplicationSection(int nodeId, IMetadataQuorum metadata, P
         "Partitions led here in which a follower is not in sync",
         "replica"
     );
+    private static readonly MetricFamily LeaderLacksRecords = new(
+        "flymq_partitions_leader_lacks_records",
+        MetricType.Gauge,
+        "Replicas on this node that keep committed records which their leader lacks"
+    );
     private static readonly MetricFamily FollowerBytes = new(
         "flymq_topic_follower_bytes",
         MetricType.Gauge,
@@ -47,7 +52,7 @@ internal sealed class ReplicationSection(int nodeId, IMetadataQuorum metadata, P
     );
 
     public IReadOnlyList<MetricFamily> Families =>
-        [ActiveNodes, LeaderKnown, LagRecords, LagSeconds, OutOfSync, FollowerBytes];
+        [ActiveNodes, LeaderKnown, LagRecords, LagSeconds, OutOfSync, LeaderLacksRecords, FollowerBytes];
 
     public async ValueTask WriteAsync(ScrapeView scrape, IMetricSink page, CancellationToken cancellation)
     {
@@ -58,6 +63,7 @@ internal sealed class ReplicationSection(int nodeId, IMetadataQuorum metadata, P
         Write(page, LagRecords, followers, follower => follower.Records);
         Write(page, LagSeconds, followers, follower => follower.Milliseconds / 1000.0);
         Write(page, OutOfSync, followers, follower => follower.OutOfSync);
+        page.One(LeaderLacksRecords, partitions.Each().Count(p => p.Follower is { KeepsLostRecords: true }));
         page.Begin(FollowerBytes);
         foreach (var topic in scrape.Topics.Own)
         {
