@@ -394,7 +394,9 @@ internal sealed class ClientConnection
             if (await _starter.StartAsync(frame, arrivedAt, share).ConfigureAwait(false) is { } started)
             {
                 await _answers.AddAsync(started).ConfigureAwait(false);
-                if (started.Request.Context is { ThrottleMs: > 0 and var pauseMs })
+                var pauseMs = started.Request.Context?.ThrottleMs ?? 0;
+                var replicated = _client.Unreplicated?.WaitForRoomAsync() ?? Task.CompletedTask;
+                if (pauseMs > 0 || !replicated.IsCompleted)
                 {
                     await _answers.FlushIfOwnerAsync().ConfigureAwait(false);
                     if (!_starter.IsFrameGivenBack)
@@ -403,7 +405,13 @@ internal sealed class ClientConnection
                         _starter.GiveBack(frame, share);
                     }
 
-                    await PauseAsync(pauseMs).ConfigureAwait(false);
+                    if (pauseMs > 0)
+                    {
+                        await PauseAsync(pauseMs).ConfigureAwait(false);
+                    }
+
+                    // The next request waits in the socket, where it takes no memory from other clients.
+                    await replicated.ConfigureAwait(false);
                 }
             }
         }

@@ -78,6 +78,8 @@ internal sealed partial class ProduceRound(ProduceServices services, ProduceRequ
     private KeptPlace? _place;
     private MemoryGuard.Claim? _claim;
     private long _unclaimedBytes;
+    private long _unreplicatedBytes;
+    private long _replicatedBytes;
     // The reason why a batch has found no memory. The request's later batches are appended only if they need not wait for memory.
     private string? _lackOfMemory;
     private TimeSpan _timeInCodecs;
@@ -428,7 +430,9 @@ internal sealed partial class ProduceRound(ProduceServices services, ProduceRequ
         // acks=1 waits for this node's flush. Until the journal has written a batch, a killed process would lose it (docs/decisions/0034).
         if (request.Acks != 0 && (partition.IsReplicated || partition.View.HighWatermark < outcome.Required))
         {
-            (_waits ??= []).Add(new Wait(partition, outcome.Required, outcome.LeaderEpoch, answer, _tracing?.Trace));
+            var unreplicatedBytes = request.Acks == -1 && partition.IsReplicated ? batch.Length : 0;
+            _unreplicatedBytes += unreplicatedBytes;
+            (_waits ??= []).Add(new Wait(partition, outcome.Required, outcome.LeaderEpoch, answer, _tracing?.Trace, unreplicatedBytes));
         }
 
         return answer;
@@ -478,13 +482,28 @@ internal sealed partial class ProduceRound(ProduceServices services, ProduceRequ
     private static PartitionProduceResponse Failed(int index, ErrorCode error, string? message)
         => new() { Index = index, ErrorCode = error, ErrorMessage = message, BaseOffset = -1 };
 
-    private ValueTask<IResponseMessage?> AnswerAsync() => _waits is null ? ValueTask.FromResult<IResponseMessage?>(_response) : AnswerAsync(_waits);
+    private ValueTask<IResponseMessage?> AnswerAsync() => _waits is null ? ValueTask.FromResult<IResponseMessage?>(_response)
+        : _unreplicatedBytes == 0 ? AnswerAsync(_waits)
+        : AnswerInWindowAsync(_waits, context.Client.Unreplicated ??= new ReplicationWindow());
+
+    private async ValueTask<IResponseMessage?> AnswerInWindowAsync(List<Wait> waits, ReplicationWindow window)
+    {
+        window.Add(_unreplicatedBytes, services.Time.GetElapsedTime(0));
+        try
+        {
+            return await AnswerAsync(waits).ConfigureAwait(false);
+        }
+        finally
+        {
+            window.Remove(_unreplicatedBytes, _replicatedBytes, services.Time.GetElapsedTime(0));
+        }
+    }
 
     private async ValueTask<IResponseMessage?> AnswerAsync(List<Wait> waits)
     {
         // All partitions share one timeout, for the client waits for their one answer.
         var began = services.Time.GetTimestamp();
-        foreach (var (partition, required, epoch, answer, trace) in waits)
+        foreach (var (partition, required, epoch, answer, trace, bytes) in waits)
         {
             var waitsForFollowers = request.Acks == -1 && partition.IsReplicated;
             var timeoutMs = waitsForFollowers ? request.TimeoutMs : Math.Max(MinFlushWaitMs, request.TimeoutMs);
@@ -493,6 +512,7 @@ internal sealed partial class ProduceRound(ProduceServices services, ProduceRequ
                 ? partition.WaitForAsync(required, epoch, leftMs, context.Aborted)
                 : partition.WaitForFlushAsync(required, epoch, leftMs, context.Aborted)).ConfigureAwait(false);
             trace?.Waited();
+            _replicatedBytes += error == ErrorCode.None ? bytes : 0;
             if (error != ErrorCode.None)
             {
                 trace?.Error = error;
@@ -506,5 +526,5 @@ internal sealed partial class ProduceRound(ProduceServices services, ProduceRequ
         return _response;
     }
 
-    private readonly record struct Wait(Partition Partition, Offset Required, LeaderEpoch Epoch, PartitionProduceResponse Answer, ProduceTrace? Trace);
+    private readonly record struct Wait(Partition Partition, Offset Required, LeaderEpoch Epoch, PartitionProduceResponse Answer, ProduceTrace? Trace, long UnreplicatedBytes);
 }

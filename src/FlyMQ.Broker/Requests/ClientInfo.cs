@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using FlyMQ.Broker.Limits;
+using FlyMQ.Broker.Producing;
 using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Broker.Requests.Quotas;
@@ -76,6 +77,9 @@ public sealed class ClientInfo(long connectionId, string listener, IPEndPoint re
     internal FetchingClient Fetching { get; } = new();
 
     internal TraceShares Traces { get; } = new();
+
+    /// <summary>Null until the client writes to a replicated partition with acks=all.</summary>
+    internal ReplicationWindow? Unreplicated { get; set; }
 
     /// <summary>The client's quotas; null until there are some.</summary>
     internal KnownQuotas? Quotas { get; set; }
