@@ -59,8 +59,10 @@ internal sealed class Heartbeats(
     private void OnAnswer(int peer, HeartbeatAnswer answer)
     {
         answered(answer);
-        if (time is SteadyClock clock && answer.Time is { } told)
+        if (time is SteadyClock clock)
         {
+            // An earlier release tells no time.
+            var told = answer.Time ?? clock.ReadOwn();
             var isWrong = clock.Hear(peer, told);
             if (!Interlocked.Exchange(ref _hasWrongClock, isWrong) && isWrong)
             {

@@ -21,14 +21,17 @@ internal sealed class PeerClocks
 
     public static PeerClocks None { get; } = new([]);
 
-    public bool IsEmpty => _origins.IsEmpty;
-
     public PeerClocks With(int node, TimeOfDay told, long uptimeMs) =>
         new(_origins.SetItem(node, new(told.EarliestMs - uptimeMs, told.LatestMs - uptimeMs)));
 
     /// <summary>Two clocks outvote this node's. One only casts doubt on it.</summary>
     public TimeOfDay Correct(TimeOfDay own, long uptimeMs)
     {
+        if (_origins.IsEmpty)
+        {
+            return own with { EarliestMs = 0 };
+        }
+
         var near = new TimeOfDay(Near(own.EarliestMs), Near(own.LatestMs));
         return _origins.Count > 1
             ? near

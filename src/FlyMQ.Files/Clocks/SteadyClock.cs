@@ -19,10 +19,12 @@ internal sealed class SteadyClock : TimeProvider
     // The believed time of day at the start, and the one that a jump implies. Both are written under the lock.
     private long _originMs;
     private volatile Jump? _jump;
-    private volatile PeerClocks _peers = PeerClocks.None;
+    private volatile PeerClocks? _peers;
 
-    public SteadyClock(TimeProvider system)
+    /// <param name="hasPeers">Nothing expires until another node was heard.</param>
+    public SteadyClock(TimeProvider system, bool hasPeers = false)
     {
+        _peers = hasPeers ? PeerClocks.None : null;
         (_system, _started) = (system, system.GetTimestamp());
         _originMs = system.GetUtcNow().ToUnixTimeMilliseconds();
     }
@@ -40,7 +42,7 @@ internal sealed class SteadyClock : TimeProvider
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
         _system.CreateTimer(callback, state, dueTime, period);
 
-    public TimeOfDay Read() => _peers is { IsEmpty: false } peers ? peers.Correct(ReadOwn(), UptimeMs) : ReadOwn();
+    public TimeOfDay Read() => _peers?.Correct(ReadOwn(), UptimeMs) ?? ReadOwn();
 
     /// <summary>Notes the <see cref="ReadOwn"/> of another node.</summary>
     /// <returns>True if all nodes that were heard contradict this clock.</returns>
@@ -49,7 +51,7 @@ internal sealed class SteadyClock : TimeProvider
         var (own, uptimeMs) = (ReadOwn(), UptimeMs);
         lock (_gate)
         {
-            _peers = _peers.With(node, told, uptimeMs);
+            _peers = (_peers ?? PeerClocks.None).With(node, told, uptimeMs);
             return _peers.Correct(own, uptimeMs) != own;
         }
     }

@@ -98,7 +98,7 @@ internal sealed class BrokerHost : IRunningBroker
         var host = new BrokerHost(failed, files, embedding);
         try
         {
-            await host.RunAsync(options, loggers, levels, watch, new SteadyClock(time), cancellation);
+            await host.RunAsync(options, loggers, levels, watch, new SteadyClock(time, options.Cluster.IsCluster), cancellation);
             return host;
         }
         catch (Exception e) when (e is JournalDamagedException or StorageFullException or InvalidDataException or InvalidOperationException)

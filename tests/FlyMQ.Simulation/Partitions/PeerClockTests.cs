@@ -37,6 +37,17 @@ public sealed class PeerClockTests
     }
 
     [Fact]
+    public void Nothing_is_old_until_another_node_is_heard()
+    {
+        var clock = new SteadyClock(_time, hasPeers: true);
+        Assert.Equal(new TimeOfDay(0, NowMs), clock.Read());
+
+        _ = clock.Hear(2, TimeOfDay.Exactly(NowMs));
+
+        Assert.Equal(TimeOfDay.Exactly(NowMs), clock.Read());
+    }
+
+    [Fact]
     public void A_difference_of_minutes_changes_nothing()
     {
         var clock = new SteadyClock(_time);
