@@ -62,5 +62,5 @@ public interface IMetadataQuorum
     /// Another voter would be a better controller. This node resigns if it leads, and leaves the elections of the next
     /// seconds to the others. Call it again while the reason lasts. It does not wait.
     /// </summary>
-    internal void StepDown() { }
+    void StepDown() { }
 }

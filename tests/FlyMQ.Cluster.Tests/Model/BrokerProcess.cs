@@ -23,7 +23,7 @@ internal sealed class BrokerProcess : Actor
         : base(cluster.World, node.Id)
     {
         (Cluster, Node, Disk, DirectoryId) = (cluster, node, node.Disk, node.DirectoryId);
-        (Clock, Log) = (new SteadyClock(new ActorClock(this, node)), new StoryLog(World, node.Id));
+        (Clock, Log) = (new SteadyClock(new ActorClock(this, node), hasPeers: true), new StoryLog(World, node.Id));
         Configs = new ConfigResolver(
             node.Id,
             new Dictionary<string, string> { ["min.insync.replicas"] = $"{MinInSyncReplicas}" }
@@ -67,7 +67,7 @@ internal sealed class BrokerProcess : Actor
 
     public bool IsLeaving { get; private set; }
 
-    private Guid DirectoryId { get; }
+    public Guid DirectoryId { get; }
 
     /// <summary>Proposes commands one after the other, up to the first that fails.</summary>
     /// <param name="onFailure">Called when a command was refused or has timed out.</param>
@@ -192,7 +192,14 @@ internal sealed class BrokerProcess : Actor
         Logs.Open();
         yield return Wait.Until(() => Logs.IsOpen);
         Start(Control.Decide());
-        var registration = new RegisterBroker(World.NewId(), Machine, World.NewId(), [], Rack: null, StartFenced: true)
+        var registration = new RegisterBroker(
+            World.NewId(),
+            Machine,
+            Logs.Incarnation,
+            [],
+            Rack: null,
+            StartFenced: true
+        )
         {
             DirectoryId = Cluster.Settings.Fault == PlantedFault.EmptyReplicaStaysInSync ? Guid.Empty : DirectoryId,
             MinInSyncReplicas = MinInSyncReplicas,

@@ -21,6 +21,7 @@ internal enum Happening
     CommandOfFormerProcess,
     WithdrawalOfLost,
     WithdrawalOfDamaged,
+    WithdrawalOfOld,
     WithdrawalOfFull,
     CrashInsideWrite,
     CleanStop,

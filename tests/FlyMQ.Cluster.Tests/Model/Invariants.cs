@@ -141,6 +141,7 @@ internal sealed class Invariants(SimulatedCluster cluster)
             AlterPartition when state.Isr.Length < former.Isr.Length => Happening.IsrShrink,
             AlterPartition when state.Isr.Length > former.Isr.Length => Happening.IsrGrowth,
             WithdrawReplicas { Trouble: ReplicaTrouble.Lost } => Happening.WithdrawalOfLost,
+            WithdrawReplicas { Trouble: ReplicaTrouble.Old } => Happening.WithdrawalOfOld,
             WithdrawReplicas { Trouble: ReplicaTrouble.Damaged } => Happening.WithdrawalOfDamaged,
             WithdrawReplicas { Trouble: ReplicaTrouble.DiskFull } => Happening.WithdrawalOfFull,
             _ => null,

@@ -15,7 +15,7 @@ internal sealed class Node(SimulatedCluster cluster, int id)
 
     public int Id => id;
 
-    public SimulatedDisk Disk { get; private set; } = new(cluster.World.Random);
+    public SimulatedDisk Disk { get; private set; } = NewDisk(cluster.World);
 
     public Guid DirectoryId { get; private set; } = cluster.World.NewId();
 
@@ -39,6 +39,9 @@ internal sealed class Node(SimulatedCluster cluster, int id)
 
     /// <summary>The error of the time of day. The monotonic clock stays right.</summary>
     public long ClockOffsetMs { get; set; }
+
+    /// <summary>A backup is made when the process ends next.</summary>
+    public bool CopiesFolderAtExit { get; set; }
 
     public bool HasSnapshot => _snapshot is not null;
 
@@ -67,6 +70,12 @@ internal sealed class Node(SimulatedCluster cluster, int id)
     public void OnExit(bool lostPower)
     {
         HasPower = !lostPower;
+        if (CopiesFolderAtExit)
+        {
+            CopiesFolderAtExit = false;
+            TakeSnapshot();
+        }
+
         cluster.OnExit(this);
     }
 
@@ -80,7 +89,7 @@ internal sealed class Node(SimulatedCluster cluster, int id)
     public void Wipe()
     {
         _world.Tell($"Node {id} gets an empty folder.");
-        (Disk, DirectoryId, IsHarmed) = (new SimulatedDisk(_world.Random), _world.NewId(), true);
+        (Disk, DirectoryId, IsHarmed) = (NewDisk(_world), _world.NewId(), true);
     }
 
     public void TakeSnapshot()
@@ -149,6 +158,13 @@ internal sealed class Node(SimulatedCluster cluster, int id)
         _world.Tell($"Node {id}: {path} is shortened from {bytes.Length} to {file.Length} bytes.");
     }
 
+    private static SimulatedDisk NewDisk(World world)
+    {
+        var disk = new SimulatedDisk(world.Random);
+        disk.CreateFolder(DataDir);
+        return disk;
+    }
+
     private static string FolderOf(int partition) => $"{DataDir}/topics/{SimulatedCluster.TopicName}-{partition}";
 
     // This log may still be the longest. Records that were deleted then come back, which is the safe side.
@@ -158,6 +174,8 @@ internal sealed class Node(SimulatedCluster cluster, int id)
     {
         _world.Tell($"Node {id} starts.");
         HasPower = true;
+        // A leader whose clock is behind from the start refuses records until it has heard another node.
+        ClockOffsetMs = Math.Max(0, ClockOffsetMs);
         Process = new BrokerProcess(cluster, this);
         cluster.Processes.Add(Process);
     }

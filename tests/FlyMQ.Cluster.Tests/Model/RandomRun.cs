@@ -177,6 +177,7 @@ internal sealed class RandomRun
                 break;
             case < 90:
                 process.Stop();
+                node.CopiesFolderAtExit = World.Chance(0.7);
                 break;
             case < 94:
                 _cluster.Quorum.Depose();
@@ -280,7 +281,7 @@ internal sealed class RandomRun
         }
 
         var segments = node.FilesOf(partition, ".log");
-        if (node.HasSnapshot && World.Chance(0.4))
+        if (node.HasSnapshot && World.Chance(0.5))
         {
             node.RestoreSnapshot();
         }

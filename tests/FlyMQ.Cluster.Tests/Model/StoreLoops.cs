@@ -1,5 +1,6 @@
 using FlyMQ.Files;
 using FlyMQ.Hosting.Composition;
+using FlyMQ.Hosting.Running;
 using FlyMQ.Storage;
 
 namespace FlyMQ.Cluster.Tests.Model;
@@ -23,6 +24,8 @@ internal sealed class StoreLoops(BrokerProcess process)
             IndexIntervalBytes = 400,
             RetentionMs = -1,
         };
+
+    public Guid Incarnation { get; private set; }
 
     /// <summary>The last process has not stopped cleanly.</summary>
     public bool HasCrashed { get; private set; }
@@ -67,14 +70,15 @@ internal sealed class StoreLoops(BrokerProcess process)
             FlushedTogether = _world.Any(3, 16),
             NewSecret = disk.NewSecret,
         };
-        var opening = new ReplicaStore(
-            process.Machine,
-            new StartingQuorum(process),
-            disk,
-            Node.DataDir,
-            clock,
-            log
-        ).OpenAsync(topicOf => LogStore.Open(disk, options, _ => Config, clock, log, topicOf: topicOf), default);
+        var replicas = new ReplicaStore(process.Machine, new StartingQuorum(process), disk, Node.DataDir, clock, log);
+        var starts = new StartCountFile(disk, Node.DataDir, process.DirectoryId);
+        var counting = replicas.CountStartAsync(starts, isKnownOld: false, default);
+        yield return Wait.Until(() => counting.IsCompleted);
+        Incarnation = counting.Done();
+        var opening = replicas.OpenAsync(
+            topicOf => LogStore.Open(disk, options, _ => Config, clock, log, topicOf: topicOf),
+            default
+        );
         yield return Wait.Until(() => opening.IsCompleted);
         if (opening.Exception?.InnerException is IOException error && disk.WasFull)
         {
