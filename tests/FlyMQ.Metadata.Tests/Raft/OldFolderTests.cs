@@ -47,7 +47,7 @@ public sealed class OldFolderTests
         await cluster.LosePowerAsync(3);
         await cluster.StartAsync(3, 1);
 
-        Assert.Equal([isOn ? "acknowledged" : "fork"], await cluster.AgreedKeysAsync());
+        Assert.Equal([isOn ? "acknowledged" : "fork"], await KeysAsync(cluster, isOn));
     }
 
     [Theory, InlineData(true), InlineData(false), Trait("long", "quorum")]
@@ -83,9 +83,7 @@ public sealed class OldFolderTests
             DropIf(m is { Api: NodeApi.PreVote, From: 1 } && (!isOn || Interlocked.Increment(ref refused) < 8));
         await cluster.StartAsync(1, 2, 3);
 
-        // Without the guard a term may have had two leaders, and the nodes need not agree.
-        await cluster.BarrierAsync(2);
-        Assert.Equal(isOn ? ["acknowledged"] : [], isOn ? await cluster.AgreedKeysAsync() : cluster.KeysOf(2));
+        Assert.Equal(isOn ? ["acknowledged"] : [], await KeysAsync(cluster, isOn));
     }
 
     [Theory, InlineData(true), InlineData(false), Trait("long", "quorum")]
@@ -143,6 +141,13 @@ public sealed class OldFolderTests
 
         Assert.Equal(["before 1", "before 2", "before 3"], await cluster.AgreedKeysAsync());
         Assert.Equal([true, true, false], Ids.Select(id => cluster[id].HasOldFolder));
+    }
+
+    // Without the guard a term may have had two leaders, and the nodes need not agree.
+    private static async Task<string[]> KeysAsync(TestCluster cluster, bool isOn)
+    {
+        await cluster.BarrierAsync(2);
+        return isOn ? await cluster.AgreedKeysAsync() : cluster.KeysOf(2);
     }
 
     private static async Task RegisterNextStartAsync(TestCluster cluster, int id)
