@@ -33,8 +33,7 @@ internal static class ReplicationKeys
         "lag_time_max_ms",
         Long(1000),
         Defaults.MaxLagMs,
-        "A follower that is behind for so long leaves the in-sync set. Until then acks=all waits for it. "
-            + "The default in a cluster is 10000.",
+        "A follower that is behind for so long leaves the in-sync set. One that is far slower than the others leaves sooner.",
         "replica.lag.time.max.ms"
     );
 
@@ -65,7 +64,6 @@ internal static class ReplicationKeys
         [
             (TopicKeys.DefaultReplicationFactor, "3"),
             (TopicKeys.Defaults.Single(key => key.KafkaName == "min.insync.replicas"), "2"),
-            (LagTimeMaxMs, "10000"),
         ];
 
     public static ReplicationOptions Read(OptionValues values) =>

@@ -27,46 +27,42 @@ public sealed class SlowLinkTests
 
     /// <summary>Partitions take turns on the link, so a record may wait for several requests of each producer.</summary>
     [Fact]
-    public Task Ten_producers_share_five_partitions_with_the_lag_time_of_Kafka() =>
-        BurstAsync(producers: 10, partitions: 5, cluster => cluster.Settings["replication.lag_time_max_ms"] = "30000");
+    public Task Ten_producers_share_five_partitions() => BurstAsync(producers: 10, partitions: 5);
 
-    private static Task BurstAsync(int producers, int partitions, Action<ClusterUnderTest>? prepare = null) =>
-        FaultScene.RunAsync(
-            async scene =>
+    private static Task BurstAsync(int producers, int partitions) =>
+        FaultScene.RunAsync(async scene =>
+        {
+            var (cluster, leader) = (scene.Cluster, scene.NotController);
+            var topic = await scene.CreateAsync([.. Enumerable.Repeat(scene.LedBy(leader), partitions)]);
+            foreach (var from in cluster.Members)
             {
-                var (cluster, leader) = (scene.Cluster, scene.NotController);
-                var topic = await scene.CreateAsync([.. Enumerable.Repeat(scene.LedBy(leader), partitions)]);
-                foreach (var from in cluster.Members)
+                foreach (var to in cluster.OthersThan(from))
                 {
-                    foreach (var to in cluster.OthersThan(from))
-                    {
-                        await cluster.Network!.SlowAsync(from, to, BytesPerSecond);
-                    }
+                    await cluster.Network!.SlowAsync(from, to, BytesPerSecond);
                 }
+            }
 
-                scene.NoteFault("slow links between all nodes");
-                var bootstrap = $"{cluster[leader].Host}:{cluster[leader].Port}";
-                var reports = await Task.WhenAll(
-                    Enumerable
-                        .Range(0, producers)
-                        .Select(producer => ProduceAsync(bootstrap, topic, $"producer {producer}", Records / producers))
-                );
+            scene.NoteFault("slow links between all nodes");
+            var bootstrap = $"{cluster[leader].Host}:{cluster[leader].Port}";
+            var reports = await Task.WhenAll(
+                Enumerable
+                    .Range(0, producers)
+                    .Select(producer => ProduceAsync(bootstrap, topic, $"producer {producer}", Records / producers))
+            );
 
-                cluster.Note("all records are acknowledged");
-                foreach (var (index, partition) in topic.Partitions.Index())
-                {
-                    // The reports are in the order of sending, so each producer's offsets must rise.
-                    var sent = reports.Select(own => own.Where(report => report.Partition == index)).ToList();
-                    Assert.All(sent, own => Assert.Equal(own.OrderBy(report => report.Offset.Value), own));
-                    var acknowledged = sent.SelectMany(own => own)
-                        .Select(report => (report.Offset.Value, NameOf(report.Value)));
-                    Assert.Equal(acknowledged.Order(), await ReadAllAsync(partition));
-                }
+            cluster.Note("all records are acknowledged");
+            foreach (var (index, partition) in topic.Partitions.Index())
+            {
+                // The reports are in the order of sending, so each producer's offsets must rise.
+                var sent = reports.Select(own => own.Where(report => report.Partition == index)).ToList();
+                Assert.All(sent, own => Assert.Equal(own.OrderBy(report => report.Offset.Value), own));
+                var acknowledged = sent.SelectMany(own => own)
+                    .Select(report => (report.Offset.Value, NameOf(report.Value)));
+                Assert.Equal(acknowledged.Order(), await ReadAllAsync(partition));
+            }
 
-                Assert.Equal((Elections: 0, IsrChanges: 0), cluster.Routes.Changes.Counts);
-            },
-            prepare
-        );
+            Assert.Equal((Elections: 0, IsrChanges: 0), cluster.Routes.Changes.Counts);
+        });
 
     private static async Task<DeliveryResult<Null, string>[]> ProduceAsync(
         string bootstrap,
