@@ -120,6 +120,12 @@ internal sealed class ReplicaUpkeep(
         }
 
         var (view, epoch) = (partition.View, partition.Log.LatestEpoch);
+        if (partition.Log.FlushedOffset < view.EndOffset)
+        {
+            // What it has copied from the last leader could be lost again.
+            return null;
+        }
+
         var report = new LogReport(view.LogStartOffset, view.HighWatermark, view.EndOffset, epoch, isOverdue);
         return new ReportedLog(partition.Id, state.LeaderEpoch, report);
     }

@@ -79,6 +79,28 @@ public sealed class PowerScenarios : Scenario
         Finish(first, second);
     }
 
+    [Fact]
+    public void A_replica_reports_its_log_only_when_it_has_flushed_what_it_has_copied()
+    {
+        var first = Begin();
+        Fence(C);
+        HoldFetchesOf(C);
+        B.LosePower();
+        B.HoldsFlushes = true;
+        Restart(B);
+        var copied = Write(A);
+        Until(() => Of(B).View.EndOffset == EndOf(copied));
+
+        A.LosePower();
+        Restart(A);
+        World.Run(2000);
+        Assert.Null(State.UnverifiedOrNull(B.Id)!.Log);
+
+        B.HoldsFlushes = false;
+        Until(() => State.UnverifiedOrNull(B.Id)!.Log?.End == EndOf(copied));
+        Finish(first, copied);
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(12)]
