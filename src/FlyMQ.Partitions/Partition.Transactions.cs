@@ -5,6 +5,7 @@ using FlyMQ.Partitions.Transactions;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Storage;
+using FlyMQ.Storage.Transactions;
 
 namespace FlyMQ.Partitions;
 
@@ -89,6 +90,51 @@ public sealed partial class Partition
         var cleaned = Offset.Max(from, Offset.Min(Log.GapsBelow, upTo));
         return Math.Max(Log.EstimateRemoved(from, cleaned), SkippedByTransactions(from, cleaned))
             + SkippedByTransactions(cleaned, upTo);
+    }
+
+    void ILogListener.UpdateAbortIndexes(AbortIndexes folder)
+    {
+        if (folder.IsEmpty && _view.Aborted.Recent.Length < AbortedTransactions.LeastOfWrite)
+        {
+            return;
+        }
+
+        var forgotten = Offset.Max(Log.StartOffset, Log.MarkersRemovedBelow);
+        var producers = _producers.States;
+        for (var aborted = Publish(null); aborted is not null; )
+        {
+            if (aborted.TryWrite(folder, Log.TailStartOffset) is not { } written)
+            {
+                folder.DeleteBelow(
+                    aborted.Indexes is [var oldest, ..] ? Offset.Min(oldest.First, forgotten) : forgotten
+                );
+                return;
+            }
+
+            aborted = Publish(written);
+        }
+
+        // Null if the producers are not known, or have been read again meanwhile.
+        AbortedTransactions? Publish(AbortIndex? index)
+        {
+            lock (_gate)
+            {
+                if (producers is null || _producers.States != producers || _fenceReason is not null)
+                {
+                    return null;
+                }
+
+                if (index is not null)
+                {
+                    producers.Transactions!.Add(index);
+                }
+
+                producers.Transactions?.ForgetBelow(forgotten);
+                var aborted = producers.Transactions?.Aborted ?? AbortedTransactions.None;
+                _view = _view.Aborted == aborted ? _view : _view with { Aborted = aborted };
+                return aborted;
+            }
+        }
     }
 
     private long SkippedByTransactions(Offset from, Offset upTo)

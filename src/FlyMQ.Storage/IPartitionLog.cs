@@ -1,6 +1,8 @@
 using System.Buffers;
 using FlyMQ.Records;
 using FlyMQ.Storage.Compaction;
+using FlyMQ.Storage.Logs;
+using FlyMQ.Storage.Transactions;
 
 namespace FlyMQ.Storage;
 
@@ -181,6 +183,12 @@ public interface ILogListener
     /// <summary>False while another replica decides what is deleted. The log then frees only what lies below its start offset.</summary>
     internal bool AppliesRetention => true;
 
+    /// <summary>Batches have reached their segments, or the log starts later. Called on the settler's thread.</summary>
+    /// <exception cref="IOException"/>
+    internal void UpdateAbortIndexes(AbortIndexes folder)
+    {
+    }
+
     /// <summary>
     /// All records below an offset are safe (<see cref="IPartitionLog.FlushedOffset"/>) and can be read. Called on the journal's thread, which writes nothing until
     /// it returns; it need not take a lock.
@@ -270,4 +278,13 @@ public sealed record RecoveredProducers(Offset Offset, IReadOnlyList<ProducerSna
 {
     /// <summary>The same headers without the checks that end <see cref="Batches"/> at the first damage. They tell what a fenced log may have beyond it.</summary>
     internal IEnumerable<RecordBatchHeader> UncheckedBatches { get; init; } = [];
+
+    /// <summary><see cref="Batches"/> with their markers; null if the log has only the headers at hand.</summary>
+    internal IEnumerable<CheckedBatch>? Checked { get; init; }
+
+    /// <summary>The batches from the log's start up to <see cref="Offset"/>.</summary>
+    internal IEnumerable<CheckedBatch> Earlier { get; init; } = [];
+
+    /// <summary>Null in a log without files.</summary>
+    internal AbortIndexes? AbortIndexes { get; init; }
 }

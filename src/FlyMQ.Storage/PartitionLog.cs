@@ -8,6 +8,7 @@ using FlyMQ.Storage.Journal;
 using FlyMQ.Storage.Logs;
 using FlyMQ.Storage.Recovery;
 using FlyMQ.Storage.Segments;
+using FlyMQ.Storage.Transactions;
 
 namespace FlyMQ.Storage;
 
@@ -40,6 +41,7 @@ internal sealed partial class PartitionLog : IPartitionLog
         };
         State = new LogState(id, store.SmallSegments, () => store.QueueToCount(this));
         Snapshots = new ProducerSnapshots(Files, store.Space, store.Events);
+        AbortIndexes = new AbortIndexes(Files, State, store.Space);
         Settled = new SettledLog(this, State, Snapshots, store.Metrics);
         SideFiles = new SideFiles(State, Files);
         _search = new LogSearch(State, Metrics, store.Time);
@@ -52,6 +54,8 @@ internal sealed partial class PartitionLog : IPartitionLog
     public string Topic { get; }
 
     public LogConfig Config { get; set; }
+
+    internal AbortIndexes AbortIndexes { get; }
 
     public Offset StartOffset => State.StartOffset;
 
@@ -193,8 +197,12 @@ internal sealed partial class PartitionLog : IPartitionLog
                 (offset, producers, isInline) = (Offset.Max(first, StartOffset), [], false);
             }
 
-            return read(new RecoveredProducers(offset, producers, offset >= EndOffset ? [] : CheckedHeaders.From(State, offset), isInline)
+            var batches = offset >= EndOffset ? [] : CheckedHeaders.From(State, offset);
+            return read(new RecoveredProducers(offset, producers, batches.Select(batch => batch.Header), isInline)
             {
+                Checked = batches,
+                Earlier = CheckedHeaders.From(State, Offset.Max(first, StartOffset)).TakeWhile(batch => batch.Header.BaseOffset < offset),
+                AbortIndexes = AbortIndexes,
                 UncheckedBatches = new LogContents(State).HeadersFrom(offset),
             });
         }
@@ -463,6 +471,11 @@ internal sealed partial class PartitionLog : IPartitionLog
         }
 
         Listener?.OnStartOffsetAdvanced(startOffset);
+        if (!AbortIndexes.IsEmpty)
+        {
+            // The settler deletes those that are no longer needed, also in an idle log.
+            _store.QueueToSettle(this);
+        }
     }
 
     /// <summary>Start. A batch from the journal that is not in the segments; in memory until settled.</summary>

@@ -26,13 +26,18 @@ internal sealed partial class ProducerStates
         {
             log.RecoverProducers(recovered =>
             {
-                table.RestoreTransactions(recovered.Snapshot, nowMs);
+                table.RestoreTransactions(recovered, nowMs);
+                if (table.LacksAbortIndex(log))
+                {
+                    throw new IOException("An index of aborted transactions is missing.");
+                }
+
                 known = recovered.Offset;
                 try
                 {
-                    foreach (var batch in recovered.Batches)
+                    foreach (var (batch, marker) in StoredMarker.Among(recovered, log))
                     {
-                        table.ApplyToTransactions(batch, batch.BaseOffset, nowMs, StoredMarker.Read(log, batch), null);
+                        table.ApplyToTransactions(batch, batch.BaseOffset, nowMs, marker, null);
                         known = batch.NextOffset;
                     }
                 }
@@ -142,13 +147,19 @@ internal sealed partial class ProducerStates
         return state;
     }
 
-    private void RestoreTransactions(IReadOnlyList<ProducerSnapshotEntry> snapshot, long nowMs)
+    private void RestoreTransactions(RecoveredProducers recovered, long nowMs)
     {
-        foreach (var entry in snapshot.Where(entry => TransactionIndex.IsOwn(entry)))
+        foreach (var entry in recovered.Snapshot.Where(entry => TransactionIndex.IsOwn(entry)))
         {
             var lastAppendMs = _states.GetValueOrDefault(entry.ProducerId)?.LastAppendMs ?? nowMs;
-            (Transactions ??= new TransactionIndex()).Restore(entry, lastAppendMs);
+            (Transactions ??= new TransactionIndex()).Restore(entry, lastAppendMs, recovered.AbortIndexes);
         }
+    }
+
+    private bool LacksAbortIndex(IPartitionLog log)
+    {
+        Transactions?.ForgetBelow(Offset.Max(log.StartOffset, log.MarkersRemovedBelow));
+        return Transactions?.Aborted.Indexes.All(index => index.IsThere()) == false;
     }
 
     private void ApplyToTransactions(

@@ -99,7 +99,13 @@ internal sealed partial class ProducerStates(ProducerOptions options, ProducerRo
             }
         }
 
-        RestoreTransactions(recovered.Snapshot, nowMs);
+        RestoreTransactions(recovered, nowMs);
+        var (indexes, settled) = (recovered.AbortIndexes, log?.TailStartOffset ?? Offset.Zero);
+        if (log is not null && LacksAbortIndex(log))
+        {
+            Transactions!.RebuildAborted(recovered.Earlier, indexes!, settled);
+        }
+
         Expire(nowMs);
         if (recovered.IsInline)
         {
@@ -108,12 +114,22 @@ internal sealed partial class ProducerStates(ProducerOptions options, ProducerRo
             InlineSnapshotTaken();
         }
 
-        foreach (var batch in recovered.Batches)
+        foreach (var (batch, marker) in StoredMarker.Among(recovered, log))
         {
             // The log has the client's timestamps and not the time of arrival. Taking the present time remembers a producer for too long, but never too briefly.
-            Apply(batch, batch.BaseOffset, network: null, nowMs, log is null ? null : StoredMarker.Read(log, batch));
+            Apply(batch, batch.BaseOffset, network: null, nowMs, marker);
             Transactions?.LastStableOffset(log?.HighWatermark ?? batch.NextOffset);
+            if (indexes is not null && marker is { Aborts: true })
+            {
+                Transactions!.WriteAbortedIfMany(indexes, settled);
+            }
+
             LeaveOutOldest();
+        }
+
+        if (indexes is not null)
+        {
+            Transactions?.WriteAborted(indexes, settled);
         }
     }
 
@@ -343,7 +359,8 @@ internal sealed partial class ProducerStates(ProducerOptions options, ProducerRo
     public void SnapshotTaken() => (_batchesSinceSnapshot, _bytesSinceSnapshot, _forgottenSinceSnapshot, _coveredByInline) = (0, 0, 0, default);
 
     /// <summary>Whether a checkpoint that begins now should get a snapshot. That has to fit, and to be much smaller than what was appended since the last one of either kind.</summary>
-    public bool IsInlineSnapshotDue(int maxEntries) => SnapshotBytes <= (long)maxEntries * ProducerSnapshotEntry.Size && HasGrownSinceInline(batches: 1, MinBytesFactor * SnapshotBytes);
+    /// <remarks>An inline snapshot has no version that would keep an earlier release from overlooking indexes of aborted transactions.</remarks>
+    public bool IsInlineSnapshotDue(int maxEntries) => Transactions is not { Aborted.Indexes.IsEmpty: false } && SnapshotBytes <= (long)maxEntries * ProducerSnapshotEntry.Size && HasGrownSinceInline(batches: 1, MinBytesFactor * SnapshotBytes);
 
     public void InlineSnapshotTaken() => _coveredByInline = (_batchesSinceSnapshot, _bytesSinceSnapshot);
 

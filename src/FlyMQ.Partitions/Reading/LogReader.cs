@@ -1,3 +1,4 @@
+using FlyMQ.Files;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Storage;
@@ -61,20 +62,36 @@ internal sealed class LogReader(IPartitionLog log)
             return nothing with { Error = read.Fault.ToErrorCode() };
         }
 
-        if (markersFrom != log.MarkersRemovedBelow)
+        IReadOnlyList<AbortedTransaction> aborted = [];
+        IOException? failure = null;
+        try
         {
-            // A consumer that is told of an aborted transaction without its marker drops the producer's later ones too.
+            aborted = request.ReadCommitted && read.Records is not null ? view.Aborted.Between(Offset.Max(request.Offset, markersFrom), read.NextOffset) : [];
+        }
+        catch (IOException e)
+        {
+            failure = e;
+        }
+
+        if (markersFrom != log.MarkersRemovedBelow || (failure is not null && request.Offset < log.StartOffset))
+        {
+            // A consumer that is told of an aborted transaction without its marker drops the producer's later ones too. And an index goes with its records.
             read.Records?.Dispose();
             return Read(view, request, mayFollow);
         }
 
-        return nothing with
+        if (failure is not null)
         {
-            Records = read.Records,
-            ReadsFiles = read.ReadsFiles,
-            NextOffset = read.Records is null ? NoOffset : read.NextOffset,
-            Aborted = request.ReadCommitted && read.Records is not null ? view.Aborted.From(markersFrom).Between(request.Offset, read.NextOffset) : [],
-        };
+            read.Records!.Dispose();
+            if (failure is not StorageShortageException)
+            {
+                log.Fence($"An index of aborted transactions cannot be read ({failure.Message}); a restart builds it again.");
+            }
+
+            return nothing with { Error = ErrorCode.KafkaStorageError };
+        }
+
+        return nothing with { Records = read.Records, ReadsFiles = read.ReadsFiles, NextOffset = read.Records is null ? NoOffset : read.NextOffset, Aborted = aborted };
     }
 
     public OffsetLookup ListOffset(ReadView view, long timestamp, bool readCommitted, LeaderEpoch current, long searchBytes)

@@ -1,17 +1,32 @@
+using System.Collections.Immutable;
 using FlyMQ.Records;
 using FlyMQ.Storage;
+using FlyMQ.Storage.Transactions;
 
 namespace FlyMQ.Partitions.Transactions;
 
 /// <summary>
-/// The aborted transactions of a log, in the order of their markers. An instance never changes, so a reader needs no
-/// lock. A longer list shares the array of the one before it.
+/// The aborted transactions of a log, in the order of their markers: the older ones in files, the newest in memory. An
+/// instance never changes, so a reader needs no lock. A longer list shares the array of the one before it.
 /// </summary>
-internal sealed class AbortedTransactions(AbortedTransaction[] array, int first, int end)
+internal sealed class AbortedTransactions(
+    ImmutableArray<AbortIndex> indexes,
+    AbortedTransaction[] array,
+    int first,
+    int end
+)
 {
-    public static readonly AbortedTransactions None = new([], 0, 0);
+    /// <summary>A write to an index costs a flush, so it waits for so many.</summary>
+    public const int LeastOfWrite = 256;
 
-    public ReadOnlySpan<AbortedTransaction> All => array.AsSpan(first..end);
+    public static readonly AbortedTransactions None = new([], [], 0, 0);
+
+    private const int MostOfWrite = 32 << 10;
+
+    public ImmutableArray<AbortIndex> Indexes => indexes;
+
+    /// <summary>Those that no index has yet.</summary>
+    public ReadOnlySpan<AbortedTransaction> Recent => array.AsSpan(first..end);
 
     /// <summary>May be called only on the newest list.</summary>
     public AbortedTransactions With(in AbortedTransaction aborted)
@@ -19,49 +34,67 @@ internal sealed class AbortedTransactions(AbortedTransaction[] array, int first,
         if (end < array.Length)
         {
             array[end] = aborted;
-            return new AbortedTransactions(array, first, end + 1);
+            return new AbortedTransactions(indexes, array, first, end + 1);
         }
 
-        var larger = new AbortedTransaction[Math.Max(4, 2 * All.Length)];
-        All.CopyTo(larger);
-        larger[All.Length] = aborted;
-        return new AbortedTransactions(larger, 0, All.Length + 1);
+        var larger = new AbortedTransaction[Math.Max(4, 2 * Recent.Length)];
+        Recent.CopyTo(larger);
+        larger[Recent.Length] = aborted;
+        return new AbortedTransactions(indexes, larger, 0, Recent.Length + 1);
     }
 
-    /// <summary>Leaves out those whose markers lie below an offset.</summary>
-    public AbortedTransactions From(Offset offset)
-    {
-        if (first == end || array[first].LastOffset >= offset)
-        {
-            return this;
-        }
+    /// <summary>Takes a new last index, or a longer state of it, in the place of the recent ones that it has.</summary>
+    public AbortedTransactions With(AbortIndex index) =>
+        Keeping([.. indexes.Where(older => older.First < index.First), index], IndexOf(index.Last + 1));
 
-        var kept = IndexOf(offset);
-        return end - kept < array.Length / 4
-            ? new AbortedTransactions(array[kept..end], 0, end - kept)
-            : new AbortedTransactions(array, kept, end);
-    }
+    /// <summary>Leaves out those whose markers lie below an offset, as far as that frees anything.</summary>
+    public AbortedTransactions From(Offset offset) =>
+        (indexes is [var oldest, ..] ? oldest.Last >= offset : first == end || array[first].LastOffset >= offset)
+            ? this
+            : Keeping([.. indexes.SkipWhile(index => index.Last < offset)], IndexOf(offset));
 
-    /// <summary>Those that overlap a range of offsets.</summary>
+    /// <summary>Writes recent ones to an index, if there are enough.</summary>
+    /// <param name="settled">Later ones stay in memory, so that a read from the log's tail touches no file.</param>
+    /// <returns>The argument for <see cref="With(AbortIndex)"/>; null if nothing was written.</returns>
+    /// <exception cref="IOException"/>
+    public AbortIndex? TryWrite(AbortIndexes folder, Offset settled) =>
+        Recent.Length >= LeastOfWrite && IndexOf(settled) - first is var count and >= LeastOfWrite
+            ? folder.TryAppend(indexes.LastOrDefault(), Recent[..Math.Min(count, MostOfWrite)])
+            : null;
+
+    /// <summary>Those that overlap a range of offsets. Reads files if the range begins below the log's tail.</summary>
+    /// <exception cref="IOException"/>
     public IReadOnlyList<AbortedTransaction> Between(Offset from, Offset upTo)
     {
-        List<AbortedTransaction>? found = null;
+        if (indexes.IsEmpty && first == end)
+        {
+            return [];
+        }
+
+        List<AbortedTransaction> found = [];
+        foreach (var index in indexes)
+        {
+            if (index.Last >= from && index.Search(from, upTo, found))
+            {
+                return found;
+            }
+        }
+
         foreach (var aborted in array.AsSpan(IndexOf(from)..end))
         {
-            if (aborted.FirstOffset < upTo)
-            {
-                (found ??= []).Add(aborted);
-            }
-
-            // Every later transaction begins at this offset or after it.
-            if (aborted.LastStableOffset >= upTo)
+            if (AbortIndex.Collect(aborted, upTo, found))
             {
                 break;
             }
         }
 
-        return found ?? (IReadOnlyList<AbortedTransaction>)[];
+        return found;
     }
+
+    private AbortedTransactions Keeping(ImmutableArray<AbortIndex> keptIndexes, int kept) =>
+        end - kept < array.Length / 4
+            ? new AbortedTransactions(keptIndexes, array[kept..end], 0, end - kept)
+            : new AbortedTransactions(keptIndexes, array, kept, end);
 
     private int IndexOf(Offset offset)
     {

@@ -2,6 +2,7 @@ using System.Buffers;
 using FlyMQ.Files;
 using FlyMQ.Records;
 using FlyMQ.Storage;
+using FlyMQ.Storage.Logs;
 
 namespace FlyMQ.Partitions.Transactions;
 
@@ -25,9 +26,21 @@ internal readonly record struct StoredMarker(bool Aborts, int CoordinatorEpoch)
             : Gone;
     }
 
-    /// <summary>The same for a batch in a log. May read files.</summary>
+    /// <inheritdoc cref="Of(in ReadOnlySequence{byte}, in RecordBatchHeader)"/>
+    public static StoredMarker? Of(in CheckedBatch batch) =>
+        Of(new ReadOnlySequence<byte>(batch.Control), batch.Header);
+
+    /// <summary>The batches after a snapshot, with their markers. Reads files while it is enumerated.</summary>
+    /// <param name="log">Has the markers, if they do not come with the batches.</param>
+    public static IEnumerable<(RecordBatchHeader Batch, StoredMarker? Marker)> Among(
+        RecoveredProducers recovered,
+        IPartitionLog? log
+    ) =>
+        recovered.Checked?.Select(batch => (batch.Header, Of(batch)))
+        ?? recovered.Batches.Select(header => (header, log is null ? null : Read(log, header)));
+
     /// <exception cref="IOException">The marker cannot be read.</exception>
-    public static StoredMarker? Read(IPartitionLog log, in RecordBatchHeader header)
+    private static StoredMarker? Read(IPartitionLog log, in RecordBatchHeader header)
     {
         if (!TransactionIndex.IsMarker(header))
         {

@@ -1,6 +1,8 @@
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Storage;
+using FlyMQ.Storage.Logs;
+using FlyMQ.Storage.Transactions;
 
 namespace FlyMQ.Partitions.Transactions;
 
@@ -12,7 +14,8 @@ namespace FlyMQ.Partitions.Transactions;
 internal sealed class TransactionIndex
 {
     private const int SkippedSpans = 64,
-        SpansOfTransaction = 16;
+        SpansOfTransaction = 16,
+        AbortedOfRecovery = 16 << 10;
 
     // The kinds of entries that it adds to a snapshot. They stand in the place of a sequence, which is never below -1.
     private const int AbortedEntry = -2,
@@ -34,7 +37,7 @@ internal sealed class TransactionIndex
 
     public AbortedTransactions Aborted { get; private set; } = AbortedTransactions.None;
 
-    public int SnapshotEntries => Aborted.All.Length + Skipped.All.Count + _openSpans;
+    public int SnapshotEntries => Aborted.Indexes.Length + Aborted.Recent.Length + Skipped.All.Count + _openSpans;
 
     public IEnumerable<Open> AllOpen => _open.Values;
 
@@ -96,9 +99,59 @@ internal sealed class TransactionIndex
     /// <summary>The log has nothing of aborted transactions below an offset any more.</summary>
     public void ForgetBelow(Offset offset) => Aborted = Aborted.From(offset);
 
+    /// <summary>Takes the result of <see cref="AbortedTransactions.TryWrite"/>.</summary>
+    public void Add(AbortIndex index) => Aborted = Aborted.With(index);
+
+    /// <summary>Moves settled aborted transactions to disk. Only for an index that nobody else has yet.</summary>
+    /// <exception cref="IOException"/>
+    public void WriteAborted(AbortIndexes folder, Offset settled)
+    {
+        while (Aborted.TryWrite(folder, settled) is { } index)
+        {
+            Add(index);
+        }
+    }
+
+    /// <summary>Finds the aborted transactions again, after a file of them was lost. The same holds as above.</summary>
+    /// <param name="batches">All of the log that this index has seen.</param>
+    /// <exception cref="IOException"/>
+    public void RebuildAborted(IEnumerable<CheckedBatch> batches, AbortIndexes folder, Offset settled)
+    {
+        var rebuilt = new TransactionIndex();
+        foreach (var batch in batches)
+        {
+            var header = batch.Header;
+            if (StoredMarker.Of(batch) is { } marker)
+            {
+                rebuilt.End(header.ProducerId, header.BaseOffset, marker.Aborts);
+                _ = rebuilt.LastStableOffset(header.NextOffset);
+                rebuilt.WriteAbortedIfMany(folder, settled);
+            }
+            else if (IsData(header))
+            {
+                rebuilt.Add(header, header.BaseOffset, nowMs: 0);
+            }
+        }
+
+        Aborted = rebuilt.Aborted;
+    }
+
+    /// <summary>Bounds the memory of a recovery, with few flushes.</summary>
+    /// <exception cref="IOException"/>
+    public void WriteAbortedIfMany(AbortIndexes folder, Offset settled)
+    {
+        if (Aborted.Recent.Length % AbortedOfRecovery == 0)
+        {
+            WriteAborted(folder, settled);
+        }
+    }
+
     public void AddTo(List<ProducerSnapshotEntry> snapshot)
     {
-        foreach (var aborted in Aborted.All)
+        snapshot.AddRange(
+            Aborted.Indexes.Select(index => Entry(AbortIndex.SnapshotEntry, -1, index.First, index.Last, index.Count))
+        );
+        foreach (var aborted in Aborted.Recent)
         {
             var (first, last) = (aborted.FirstOffset, aborted.LastOffset);
             snapshot.Add(Entry(AbortedEntry, aborted.ProducerId, first, last, aborted.LastStableOffset.Value));
@@ -115,13 +168,16 @@ internal sealed class TransactionIndex
 
     /// <summary>Takes back an entry of <see cref="AddTo"/>. They come in the order in which they were added.</summary>
     /// <param name="lastAppendMs">When the entry's producer last wrote.</param>
-    public void Restore(in ProducerSnapshotEntry entry, long lastAppendMs)
+    public void Restore(in ProducerSnapshotEntry entry, long lastAppendMs, AbortIndexes? folder)
     {
         var (first, last, number) = (entry.CurrentTxnFirstOffset, entry.LastOffset, entry.TimestampMs);
         switch (entry.LastSequence)
         {
             case AbortedEntry:
                 Aborted = Aborted.With(new AbortedTransaction(entry.ProducerId, first, last, new Offset(number)));
+                break;
+            case AbortIndex.SnapshotEntry:
+                Add(new AbortIndex(folder!, first, last, number));
                 break;
             case SkippedEntry:
                 Skipped.Add(new OffsetSpan(first, last, number));

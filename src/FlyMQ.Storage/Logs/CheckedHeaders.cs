@@ -1,4 +1,5 @@
 using System.Buffers;
+using FlyMQ.Files;
 using FlyMQ.Records;
 using FlyMQ.Storage.Segments;
 
@@ -12,49 +13,68 @@ internal static class CheckedHeaders
 {
     private const int PieceBytes = 256 << 10;
 
+    /// <summary>A marker has 78 bytes.</summary>
+    private const int ControlBytes = 1024;
+
     /// <summary>The headers of all batches that reach beyond an offset. Reads files while it is enumerated.</summary>
     /// <exception cref="DamagedLogException">A batch is damaged or missing.</exception>
-    public static IEnumerable<RecordBatchHeader> From(LogState log, Offset offset)
+    public static IEnumerable<CheckedBatch> From(LogState log, Offset offset)
     {
         while (log.Hold(offset) is { } held)
         {
             using var part = held;
             // The journal's checksums have covered the tail.
-            var headers = part.Segment is { } segment
+            var batches = part.Segment is { } segment
                 ? Of(segment, offset, part.End, log.Cleaner.Progress.GapsBelow)
-                : [part.Header];
-            foreach (var header in headers)
+                : [new CheckedBatch(part.Header, part.Header.IsControl ? part.Batch : default)];
+            foreach (var batch in batches)
             {
-                yield return header;
+                yield return batch;
             }
 
             offset = part.End;
         }
     }
 
-    private static IEnumerable<RecordBatchHeader> Of(Segment segment, Offset from, Offset end, Offset gapsBelow)
+    private static IEnumerable<CheckedBatch> Of(Segment segment, Offset from, Offset end, Offset gapsBelow)
     {
-        var (next, position) = (from, segment.Locate(from)?.Position ?? segment.Size);
-        foreach (var header in segment.Headers(position))
+        var size = segment.Size;
+        var (next, position) = (from, from <= segment.BaseOffset ? 0 : segment.Locate(from)?.Position ?? size);
+        if (position < size)
         {
-            if (next == end)
+            using var use = segment.UseLog();
+            var (headers, control) = (new HeaderReader(segment, use.File, size), new byte[ControlBytes]);
+            try
             {
-                // The settler has added this batch since the segment's end was read.
-                yield break;
-            }
+                // The settler may have added batches since the segment's end was read.
+                while (position < size && next != end)
+                {
+                    var header = headers.HeaderAt(position);
+                    var kept = control.AsMemory(
+                        0,
+                        header.IsControl && header.SizeInBytes <= ControlBytes ? header.SizeInBytes : 0
+                    );
+                    // No checksum covers base offset and length. The neighbours of the batch confirm them.
+                    if (
+                        header.BaseOffset > Offset.Max(next, gapsBelow)
+                        || header.NextOffset > end
+                        || !(
+                            (next >= gapsBelow && IsPlain(header))
+                            || HasRightChecksum(use.File, position, header, headers.Buffered.Span, kept.Span)
+                        )
+                    )
+                    {
+                        throw new DamagedLogException(segment.LogPath, position);
+                    }
 
-            // No checksum covers base offset and length. The neighbours of the batch confirm them.
-            if (
-                header.BaseOffset > Offset.Max(next, gapsBelow)
-                || header.NextOffset > end
-                || !((next >= gapsBelow && IsPlain(header)) || HasRightChecksum(segment, position, header))
-            )
+                    yield return new CheckedBatch(header, kept);
+                    (next, position) = (header.NextOffset, position + header.SizeInBytes);
+                }
+            }
+            finally
             {
-                throw new DamagedLogException(segment.LogPath, position);
+                headers.Dispose();
             }
-
-            yield return header;
-            (next, position) = (header.NextOffset, position + header.SizeInBytes);
         }
 
         if (end > Offset.Max(next, gapsBelow))
@@ -68,17 +88,29 @@ internal static class CheckedHeaders
         header is { ProducerId: -1, ProducerEpoch: -1, BaseSequence: -1, IsTransactional: false, IsControl: false }
         && header.RecordCount == header.LastOffsetDelta + 1;
 
-    // In pieces, because a damaged length may be that of the whole segment.
-    private static bool HasRightChecksum(Segment segment, long position, in RecordBatchHeader header)
+    /// <summary>Reads in pieces, because a damaged length may be that of the whole segment.</summary>
+    /// <param name="buffered">The beginning of the batch, which is not read again.</param>
+    /// <param name="copy">Gets the batch, unless it is empty.</param>
+    private static bool HasRightChecksum(
+        IFile file,
+        long position,
+        in RecordBatchHeader header,
+        ReadOnlySpan<byte> buffered,
+        Span<byte> copy
+    )
     {
-        var buffer = ArrayPool<byte>.Shared.Rent(Math.Min(PieceBytes, header.SizeInBytes));
+        var done = Math.Min(buffered.Length, header.SizeInBytes);
+        var sum = Crc32C.Append(uint.MaxValue, buffered[RecordBatchHeader.CrcCoverageStart..done]);
+        buffered[..Math.Min(done, copy.Length)].CopyTo(copy);
+        var buffer = ArrayPool<byte>.Shared.Rent(Math.Min(PieceBytes, header.SizeInBytes - done));
         try
         {
-            var sum = uint.MaxValue;
-            for (var done = RecordBatchHeader.CrcCoverageStart; done < header.SizeInBytes; )
+            while (done < header.SizeInBytes)
             {
-                var piece = buffer.AsSpan(0, Math.Min(buffer.Length, header.SizeInBytes - done));
-                if (segment.Read(piece, position + done) < piece.Length)
+                var piece = copy.IsEmpty
+                    ? buffer.AsSpan(0, Math.Min(buffer.Length, header.SizeInBytes - done))
+                    : copy[done..];
+                if (file.Read(piece, position + done) < piece.Length)
                 {
                     return false;
                 }

@@ -76,6 +76,7 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
             ArrayPool<TailBatch>.Shared.Return(batches);
         }
 
+        log.Listener?.UpdateAbortIndexes(log.AbortIndexes);
         var freedBytes = BytesBelowStart();
         // A later snapshot does not replace the one at the segment's base. On a full disk that one lets older segments go without a checkpoint.
         snapshots.WriteUpTo(state.Segments is [.., var last] ? Offset.Min(last.BaseOffset, state.TailStartOffset) : Offset.Zero, freedBytes);

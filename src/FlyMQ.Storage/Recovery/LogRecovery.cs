@@ -41,6 +41,10 @@ internal static class LogRecovery
             {
                 snapshots.Add(snapshot);
             }
+            else if (LogFileNames.TryParse(entry.Name, LogFileNames.AbortIndex, out var marker))
+            {
+                log.AbortIndexes.Add(marker);
+            }
             else if (entry.Name == JournalSalvage.Unfinished)
             {
                 // The journal still has these batches: the recovery that copied them wrote no checkpoint afterwards.

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using FlyMQ.Records;
+using FlyMQ.Storage.Transactions;
 
 namespace FlyMQ.Storage.Recovery;
 
@@ -12,10 +13,13 @@ internal static class ProducerSnapshotFile
     private const int HeaderSize = 10, EntrySize = ProducerSnapshotEntry.Size;
     private const short Version = 1;
 
+    /// <summary>The same layout, with entries that name indexes of aborted transactions. A release without those passes the file over, and reads the log.</summary>
+    private const short VersionWithIndexes = 2;
+
     public static byte[] Encode(IReadOnlyList<ProducerSnapshotEntry> producers)
     {
         var bytes = new byte[HeaderSize + (producers.Count * EntrySize)];
-        BinaryPrimitives.WriteInt16BigEndian(bytes, Version);
+        BinaryPrimitives.WriteInt16BigEndian(bytes, producers.Any(entry => entry.LastSequence == AbortIndex.SnapshotEntry) ? VersionWithIndexes : Version);
         BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(6), producers.Count);
         var at = HeaderSize;
         foreach (var producer in producers)
@@ -39,7 +43,7 @@ internal static class ProducerSnapshotFile
     /// <summary>False when the bytes are not such a file, as after a torn write.</summary>
     public static bool IsWhole(ReadOnlySpan<byte> bytes) =>
         bytes.Length >= HeaderSize
-        && BinaryPrimitives.ReadInt16BigEndian(bytes) == Version
+        && BinaryPrimitives.ReadInt16BigEndian(bytes) is Version or VersionWithIndexes
         && BinaryPrimitives.ReadUInt32BigEndian(bytes[2..]) == Crc32C.Compute(bytes[6..])
         && bytes.Length == HeaderSize + ((long)BinaryPrimitives.ReadInt32BigEndian(bytes[6..]) * EntrySize);
 

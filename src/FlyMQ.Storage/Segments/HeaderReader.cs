@@ -77,6 +77,9 @@ internal struct HeaderReader(Segment segment, IFile log, long size) : IDisposabl
         return header;
     }
 
+    /// <summary>The bytes that were read with the last header, from its position on.</summary>
+    public readonly ReadOnlyMemory<byte> Buffered => _buffer.AsMemory((int)(_last - _start).._count);
+
     // What the disk cannot read may lie behind the header that is asked for.
     private readonly int Read(int count)
     {

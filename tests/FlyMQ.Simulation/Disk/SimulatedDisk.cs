@@ -38,6 +38,9 @@ internal sealed class SimulatedDisk(Random random) : IFiles
 
     public int Flushes { get; private set; }
 
+    /// <summary>The bytes that reads have returned, by path.</summary>
+    public Dictionary<string, long> BytesRead { get; } = [];
+
     /// <summary>Called with a file's path when its flush begins: what other threads do meanwhile.</summary>
     public Action<string>? WhileFlushing { get; set; }
 
@@ -539,6 +542,7 @@ internal sealed class SimulatedDisk(Random random) : IFiles
             Check();
             var count = (int)Math.Clamp(_inode.Length - position, 0, destination.Length);
             _inode.Content.Slice((int)Math.Min(position, _inode.Length), count).CopyTo(destination);
+            _disk.BytesRead[_path] = _disk.BytesRead.GetValueOrDefault(_path) + count;
             return count;
         }
 
