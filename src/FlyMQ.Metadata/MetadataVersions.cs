@@ -14,7 +14,7 @@ public static class MetadataVersions
     /// <summary>Nodes without a vote, addresses that change, and replicas that move.</summary>
     public const short ChangingNodes = 34;
 
-    /// <summary>Elections that compare logs, folders that are recognised as old, and brokers that step aside.</summary>
+    /// <summary>Elections that compare logs, folders that are recognised as old, brokers that step aside, and multiplexed calls.</summary>
     internal const short ComparedLogs = 35;
 
     public const short Oldest = FixedNodes;

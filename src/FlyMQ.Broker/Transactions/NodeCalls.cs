@@ -3,15 +3,12 @@ using FlyMQ.Metadata.Nodes;
 
 namespace FlyMQ.Broker.Transactions;
 
-/// <summary>
-/// Sends one kind of request to other nodes. A connection carries one request at a time, so each node has a pool of
-/// them, which are opened when needed. Any thread.
-/// </summary>
+/// <summary>Sends one kind of request to other nodes, over connections that serve nothing else. Any thread.</summary>
 /// <param name="nodes">Null on a single node.</param>
 internal sealed class NodeCalls(INodeNetwork? nodes, NodeApi api, TimeProvider time, TransactionEvents events)
     : IDisposable
 {
-    /// <summary>A node accepts 128 connections of a peer, for all purposes.</summary>
+    /// <summary>Until calls are multiplexed. A node accepts 128 connections of a peer, for all purposes.</summary>
     private const int ConnectionsToNode = 24;
 
     /// <summary>About the time in which the cluster gives up a node that hangs.</summary>

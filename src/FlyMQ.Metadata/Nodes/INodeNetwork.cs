@@ -18,17 +18,23 @@ public interface INodeNetwork
     /// <summary>A connection of the caller's own, so that its requests never queue behind those of others.</summary>
     INodeConnection Connect(int nodeId);
 
+    /// <summary>A connection for many callers; null while some node may run a release that has none.</summary>
+    internal IMultiplexedConnection? Multiplex(int nodeId) => null;
+
     /// <summary>Answers one kind of request from now on. Until then such a request fails at its sender.</summary>
     void Serve(NodeApi api, NodeHandler handler);
 }
 
-/// <summary>Answers one request. A connection has one request at a time. An exception closes the connection.</summary>
+/// <summary>
+/// Answers one request. An exception fails it at its sender, and closes a connection that is not multiplexed.
+/// </summary>
 /// <param name="request">The whole request, valid until the handler ends.</param>
 /// <param name="answer">Sent when the handler has ended.</param>
 public delegate ValueTask NodeHandler(INodePeer peer, ReadOnlyMemory<byte> request, IBufferWriter<byte> answer);
 
 /// <summary>
-/// The sending end of a connection, as a handler sees it. One instance lives as long as the connection.
+/// The sending end of a connection, as a handler sees it. One instance lives as long as the connection. On a
+/// multiplexed connection each request has its own, which is closed when the sender gives up.
 /// </summary>
 public interface INodePeer
 {

@@ -34,6 +34,9 @@ public enum NodeApi : short
     /// <summary>A node asks another for the highest <c>metadata.version</c> that it reads.</summary>
     MetadataVersion = 11,
 
+    /// <summary>From its answer on, the connection carries many calls at once, each in a <c>CallFrame</c>.</summary>
+    Multiplex = 12,
+
     /// <summary>A broker tells the controller that it lives.</summary>
     BrokerHeartbeat = 20,
 

@@ -15,4 +15,7 @@ internal sealed partial class NodeEvents(ILogger logger)
 
     [LoggerMessage(4103, LogLevel.Warning, "Cannot accept a connection from another node: {Reason}")]
     public partial void AcceptFailed(string reason);
+
+    [LoggerMessage(4104, LogLevel.Error, "The request {Api} of node {Node} failed")]
+    public partial void CallFailed(NodeApi api, int node, Exception error);
 }

@@ -51,7 +51,10 @@ internal sealed class NodeLink : IDisposable
     /// its bytes are in the socket's buffer. Safe to call from any thread.
     /// </summary>
     public long BytesMoved =>
-        Platform.Sockets.TrafficOf(_socket) is var (received, taken) ? received + taken : Volatile.Read(ref _bytesRead);
+        Platform.Sockets.TrafficOf(_socket) is var (received, taken) ? received + taken : BytesRead;
+
+    /// <summary>Safe to call from any thread.</summary>
+    public long BytesRead => Volatile.Read(ref _bytesRead);
 
     /// <summary>Whether an exception is the failure of a connection.</summary>
     public static bool IsFailure(Exception error) => error is IOException or SocketException or ObjectDisposedException;

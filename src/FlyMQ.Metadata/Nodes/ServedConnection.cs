@@ -35,6 +35,14 @@ internal sealed class ServedConnection(SocketNodeNetwork network, NodeLink link,
                     return;
                 }
 
+                if (api == NodeApi.Multiplex)
+                {
+                    link.Input.End();
+                    await link.WriteAsync(api, default, CancellationToken.None).ConfigureAwait(false);
+                    await new ServedCalls(network, link, caller).RunAsync().ConfigureAwait(false);
+                    return;
+                }
+
                 answering = AnswerAsync(api, request);
             }
         }

@@ -21,6 +21,9 @@ internal sealed class SocketNodeConnection(SocketNodeNetwork network, int nodeId
     private volatile NodeLink? _greeting;
     private SilenceTimer? _silence;
 
+    /// <summary>The socket of the last request, which was answered, and where it leads.</summary>
+    public (NodeLink Link, string Address) Link => (_link!, _address);
+
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<ReadOnlyMemory<byte>> AskAsync(
         NodeApi api,

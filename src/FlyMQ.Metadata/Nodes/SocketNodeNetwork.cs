@@ -80,6 +80,11 @@ internal sealed class SocketNodeNetwork : INodeNetwork, IAsyncDisposable
 
     public INodeConnection Connect(int nodeId) => new SocketNodeConnection(this, nodeId);
 
+    public IMultiplexedConnection? Multiplex(int nodeId) =>
+        MetadataVersions.Of(Directory.Image()) >= MetadataVersions.ComparedLogs
+            ? new MultiplexedConnection(this, nodeId)
+            : null;
+
     public string? AddressOf(int nodeId) => Directory.AddressOf(nodeId);
 
     public void Serve(NodeApi api, NodeHandler handler) => _handlers[api] = handler;

@@ -11,7 +11,7 @@ using FlyMQ.Records;
 namespace FlyMQ.Broker.Tests.Transactions;
 
 /// <summary>A transactional producer of either protocol version, request by request.</summary>
-internal sealed class WireProducer(Client client, string id, bool version2)
+internal sealed class WireProducer(Running.Client client, string id, bool version2)
 {
     private readonly Dictionary<string, int> _sequences = [];
 
@@ -29,7 +29,7 @@ internal sealed class WireProducer(Client client, string id, bool version2)
         return builder.Append(Batches.NowMs(), "key"u8.ToArray(), Encoding.UTF8.GetBytes(value)).Build();
     }
 
-    public static async Task<List<string>> ReadCommittedAsync(Client client, string topic, int maxWaitMs = 0)
+    public static async Task<List<string>> ReadCommittedAsync(Running.Client client, string topic, int maxWaitMs = 0)
     {
         var request = Words.Fetch(topic, 0);
         (request.IsolationLevel, request.MaxWaitMs, request.MinBytes) = (1, maxWaitMs, maxWaitMs > 0 ? 100 : 0);

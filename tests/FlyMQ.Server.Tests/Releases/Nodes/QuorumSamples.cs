@@ -82,6 +82,15 @@ internal static class QuorumSamples
                 level => Written(w => NodeVersions.Write(level, w)),
                 bytes => NodeVersions.Read(bytes)
             ),
+            Empty(NodeApi.Multiplex, Request),
+            Empty(NodeApi.Multiplex, Answer),
+            Of(
+                NodeApi.Multiplex,
+                $"{Request}-call",
+                new CallFrame(NodeApi.WriteMarkers, 300, "abc"u8.ToArray()),
+                frame => frame.Encode().ToArray(),
+                bytes => CallFrame.Decode(NodeApi.WriteMarkers, bytes)
+            ),
         ];
 
     private static MessageSample Asks<T>(NodeApi api, T request, string variant = "")
