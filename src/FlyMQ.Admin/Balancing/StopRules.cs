@@ -33,13 +33,18 @@ internal static class StopRules
         }
 
         List<string> last = [],
-            scarce = [];
+            scarce = [],
+            tight = [];
         foreach (var (name, partition, minInSync) in partitions.Where(p => p.Partition.Isr.Contains(node)))
         {
             var left = partition.Isr.Count(Stays);
             if (left < Math.Min(minInSync, partition.ReplicationFactor))
             {
-                (left == 0 ? last : scarce).Add(name);
+                (
+                    left == 0 ? last
+                    : minInSync < partition.ReplicationFactor ? scarce
+                    : tight
+                ).Add(name);
             }
         }
 
@@ -52,6 +57,16 @@ internal static class StopRules
         {
             obstacles.Add(
                 new("min_insync_replicas", $"Fewer than min.insync.replicas would be in sync for {Some(scarce)}.")
+            );
+        }
+
+        if (tight.Count > 0)
+        {
+            obstacles.Add(
+                new(
+                    "min_insync_replicas",
+                    $"min.insync.replicas needs every replica of {Some(tight)}, so waiting does not help. Add a replica, or lower it."
+                )
             );
         }
 

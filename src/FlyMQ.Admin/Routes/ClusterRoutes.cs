@@ -114,13 +114,10 @@ internal static class ClusterRoutes
                 .Select(n => new HealthProblem(n.Id, "node_down", $"Node {n.Id} does not answer.", Severe: false)),
             .. statuses.Values.SelectMany(s => s.Problems),
         ];
-        if (offline > 0)
-        {
-            problems.Insert(
-                0,
-                new HealthProblem(null, "partitions_offline", $"{offline} partitions have no leader.", Severe: true)
-            );
-        }
+        problems.InsertRange(
+            0,
+            PartitionProblems.Of(image, topic => call.Parts.Configs.TopicConfig(image, topic).MinInsyncReplicas)
+        );
 
         // With a controller these partitions get other leaders within seconds, or count as offline.
         if (controller is null && faults.LeaderDown > 0)
@@ -133,16 +130,20 @@ internal static class ClusterRoutes
 
         if (controller is null)
         {
-            problems.Insert(
-                0,
-                new HealthProblem(
-                    null,
-                    "no_leader",
-                    "The metadata quorum has no leader, so nothing can be changed. "
-                        + "Leaders and replicas in sync are shown as this node last knew them.",
-                    Severe: true
-                )
-            );
+            int[] informed =
+            [
+                .. from other in statuses
+                where
+                    other.Key != call.Cluster.NodeId
+                    && !other.Value.Problems.Any(p => p.Reason is "no_leader" or "starting")
+                select other.Key,
+            ];
+            var message =
+                informed.Length > 0
+                    ? $"This node knows no leader of the metadata quorum, but node {informed.Min()} does. Ask that one. "
+                    : "The metadata quorum has no leader, so nothing can be changed. ";
+            message += "Leaders and replicas in sync are shown as this node last knew them.";
+            problems.Insert(0, new HealthProblem(null, "no_leader", message, Severe: true));
         }
 
         // The other nodes take over the work of a node that cannot do it.

@@ -240,8 +240,26 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
         }
     }
 
+    private void LogUncleanElections(ClusterChange change)
+    {
+        foreach (var id in change.Topics)
+        {
+            if (change.Before.TopicOrNull(id) is { } before && change.After.TopicOrNull(id) is { } after)
+            {
+                foreach (var (index, (former, now)) in before.Partitions.Zip(after.Partitions).Index())
+                {
+                    if (now.UncleanEpoch != former.UncleanEpoch)
+                    {
+                        _events.ElectedUncleanly(after.Name, index, now.Leader);
+                    }
+                }
+            }
+        }
+    }
+
     private void OnChange(ClusterChange change)
     {
+        LogUncleanElections(change);
         // The first image may be from before the registration, whose version is the broker epoch.
         if (change.Brokers.Count == 0 || change.After.Version < _epoch)
         {

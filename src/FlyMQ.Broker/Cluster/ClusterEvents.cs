@@ -70,4 +70,11 @@ internal sealed partial class ClusterEvents(ILogger logger)
         "This node's clock differs from the other voters' by more than ten minutes. On node {Node} it is {Time}."
     )]
     public partial void WrongClock(int node, string time);
+
+    [LoggerMessage(
+        4630,
+        LogLevel.Warning,
+        "An unclean election has given {Topic}-{Partition} to node {Node}. Acknowledged records may be lost."
+    )]
+    public partial void ElectedUncleanly(string topic, int partition, int node);
 }

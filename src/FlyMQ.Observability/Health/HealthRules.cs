@@ -97,6 +97,7 @@ internal static class HealthRules
     private static Problem? ClusterProblem(HealthFacts facts) => facts.Serving switch
     {
         null => facts.Phase is HealthPhase.Starting or HealthPhase.Serving ? new Problem("starting", OneLine(facts.WaitsFor ?? "The metadata is not loaded yet.")) : null,
+        { LeaderId: null, IsCutOff: true } => new Problem("no_leader", "This node knows no leader of the metadata quorum, and hears too few replicas to serve its partitions."),
         { LeaderId: null } => new Problem("no_leader", "The metadata quorum has no leader."),
         { } serving when NodeProblem(serving) is { } problem => problem,
         { Cluster.IsDemoted: true } => new Problem("demoted", "This node's disk is far slower than the others'. It leads and is in sync only where it is needed.", Severe: false),
