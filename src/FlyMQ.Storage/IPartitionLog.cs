@@ -141,6 +141,9 @@ public interface IPartitionLog
     /// <summary>The records of the batches in a range that was just read from a cleaned part of the log (<see cref="GapsBelow"/>). Reads their headers from files.</summary>
     long CountRecords(Offset from, Offset upTo) => upTo - from;
 
+    /// <summary>Where a read of a range has to begin to get a record or a marker first. If the range has none, that is its last batch. May read headers from files.</summary>
+    Offset SkipEmptyBatches(Offset from, Offset upTo) => from;
+
     /// <summary>The first record at or after a time (ms since 1970) below <paramref name="upTo"/>; null when there is none. May read files.</summary>
     /// <exception cref="SearchMemoryException">A batch and its codec need more memory than <paramref name="maxBytes"/>.</exception>
     TimestampedOffset? FindByTimestamp(long timestampMs, Offset upTo, long maxBytes = long.MaxValue);

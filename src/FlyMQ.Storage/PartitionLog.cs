@@ -357,6 +357,8 @@ internal sealed partial class PartitionLog : IPartitionLog
 
     public long CountRecords(Offset from, Offset upTo) => RemovedRecords.CountLeft(State, from, upTo);
 
+    public Offset SkipEmptyBatches(Offset from, Offset upTo) => RemovedRecords.SkipEmpty(State, from, upTo);
+
     public TimestampedOffset? FindByTimestamp(long timestampMs, Offset upTo, long maxBytes = long.MaxValue) => _search.FindByTimestamp(timestampMs, upTo, maxBytes);
 
     public TimestampedOffset? FindMaxTimestamp(Offset upTo, long maxBytes = long.MaxValue) => _search.FindMaxTimestamp(upTo, maxBytes);

@@ -57,6 +57,13 @@ internal sealed class LogReader(IPartitionLog log)
 
         var markersFrom = log.MarkersRemovedBelow;
         var read = log.Read(request.Offset, upTo, Math.Max(request.MaxBytes, 0), request.AtLeastOneBatch);
+        // Some clients cannot get past an answer without a record. A batch that compaction has emptied is a bare header, so the length tells when to look.
+        if (read.Records?.Length % RecordBatchHeader.Size == 0 && log.SkipEmptyBatches(request.Offset, upTo) is var first && first >= read.NextOffset)
+        {
+            read.Records!.Dispose();
+            read = log.Read(first, upTo, Math.Max(request.MaxBytes, 0), request.AtLeastOneBatch);
+        }
+
         if (read.Fault != LogFault.None)
         {
             return nothing with { Error = read.Fault.ToErrorCode() };

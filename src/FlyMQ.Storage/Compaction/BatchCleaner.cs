@@ -24,13 +24,13 @@ internal sealed class BatchCleaner(
     /// <summary>The offset after the last marker that was removed.</summary>
     public Offset MarkersRemovedBelow { get; private set; }
 
-    /// <param name="endsSegment">The batch stays even without records, so that readers reach the segment's end.</param>
+    /// <param name="isLast">The batch stays even without records, so that readers reach the end of the cleaned part.</param>
     /// <returns>The same memory, nothing, or a new batch that is valid until the next call.</returns>
     /// <exception cref="CorruptRecordException"/>
-    public ReadOnlyMemory<byte> Clean(ReadOnlyMemory<byte> batch, in RecordBatchHeader header, bool endsSegment)
+    public ReadOnlyMemory<byte> Clean(ReadOnlyMemory<byte> batch, in RecordBatchHeader header, bool isLast)
     {
         // A follower learns from the batches where each leader epoch begins, and cuts its log by that.
-        var stays = endsSegment || header.LeaderEpoch != _epoch;
+        var stays = isLast || header.LeaderEpoch != _epoch;
         _epoch = header.LeaderEpoch;
         if (header.BaseOffset >= rules.UpTo)
         {

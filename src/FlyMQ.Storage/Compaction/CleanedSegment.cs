@@ -37,6 +37,9 @@ internal sealed class CleanedSegment(LogStore store, PartitionLog log, Segment f
 
     public bool IsChanged { get; private set; }
 
+    /// <summary>True if it has a record or a marker.</summary>
+    public bool HasRecords { get; private set; }
+
     /// <param name="batch">Empty if nothing is left of it.</param>
     /// <param name="isOriginal">The first old segment has the same bytes.</param>
     public void Add(ReadOnlySpan<byte> batch, bool isOriginal)
@@ -58,6 +61,7 @@ internal sealed class CleanedSegment(LogStore store, PartitionLog log, Segment f
 
         Index(header);
         Size += batch.Length;
+        HasRecords |= header.RecordCount > 0;
         _records += RecordCount.Of(header);
         if (IsChanged)
         {

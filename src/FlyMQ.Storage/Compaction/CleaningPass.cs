@@ -135,16 +135,21 @@ internal sealed class CleaningPass(
     {
         var number = _state.Progress.Swaps + 1;
         using var cleaned = new CleanedSegment(store, log, plan.Segments[first], number, throttle);
-        var next = first;
+        var (next, firstWithRecords) = (first, first);
         for (var goesOn = true; goesOn; next++)
         {
+            firstWithRecords = cleaned.HasRecords ? firstWithRecords : next;
+            var isFollowed = IsCovered(next + 1, upTo);
+            var mayJoin = isFollowed && plan.EndOf(next + 1) - plan.Segments[first].BaseOffset <= int.MaxValue;
             using var reader = new SegmentReader(plan.Segments[next], plan.EndOf(next), throttle);
             while (reader.MoveNext())
             {
-                goesOn = !reader.IsAtLast || MayJoin(first, next + 1, cleaned.Size + reader.Batch.Length, upTo);
-                var batch = cleaner.Clean(reader.Batch, reader.Header, endsSegment: !goesOn);
+                var isLast = reader.IsAtLast && (!isFollowed || (!mayJoin && cleaned.Size == 0));
+                var batch = cleaner.Clean(reader.Batch, reader.Header, isLast);
                 cleaned.Add(batch.Span, isOriginal: next == first && batch.Equals(reader.Batch));
             }
+
+            goesOn = mayJoin && Fits(cleaned, plan.Segments[firstWithRecords], plan.Segments[next + 1]);
         }
 
         if (cleaned.IsChanged)
@@ -155,13 +160,15 @@ internal sealed class CleaningPass(
         return next;
     }
 
-    private bool MayJoin(int first, int next, long bytes, Offset upTo) =>
-        next < plan.Segments.Length
-        && plan.Segments[next] is { Size: > 0 } segment
-        && segment.BaseOffset < upTo
-        && bytes + segment.Size <= _config.SegmentBytes
-        && plan.EndOf(next) - plan.Segments[first].BaseOffset <= int.MaxValue
-        && (_config is not { Delete: true, RetentionMs: >= 0 } || PeriodOf(plan.Segments[first]) == PeriodOf(segment));
+    private bool IsCovered(int index, Offset upTo) =>
+        index < plan.Segments.Length && plan.Segments[index] is { Size: > 0 } segment && segment.BaseOffset < upTo;
+
+    // Without records a segment has no age, and may go beyond its size. Otherwise it would stay beside each full one.
+    private bool Fits(CleanedSegment cleaned, Segment firstWithRecords, Segment next) =>
+        cleaned.HasRecords
+            ? cleaned.Size + next.Size <= _config.SegmentBytes
+                && (_config is not { Delete: true, RetentionMs: >= 0 } || PeriodOf(firstWithRecords) == PeriodOf(next))
+            : cleaned.Size == 0 || (cleaned.Size < _config.SegmentBytes && cleaned.Size + next.Size <= int.MaxValue);
 
     // Retention goes by a segment's newest record. If young segments could always join, the oldest would never expire.
     private long PeriodOf(Segment segment) =>

@@ -33,6 +33,34 @@ internal static class RemovedRecords
         }
     }
 
+    /// <inheritdoc cref="IPartitionLog.SkipEmptyBatches"/>
+    public static Offset SkipEmpty(LogState log, Offset from, Offset upTo)
+    {
+        try
+        {
+            foreach (var header in new LogContents(log).HeadersFrom(from))
+            {
+                if (header.NextOffset > upTo)
+                {
+                    break;
+                }
+
+                from = Offset.Max(from, header.BaseOffset);
+                if (header.RecordCount > 0)
+                {
+                    break;
+                }
+            }
+
+            return from;
+        }
+        catch (IOException)
+        {
+            // The read that goes on from there meets the error too, and reports it.
+            return from;
+        }
+    }
+
     /// <inheritdoc cref="IPartitionLog.CountRecords"/>
     public static long CountLeft(LogState log, Offset from, Offset upTo)
     {

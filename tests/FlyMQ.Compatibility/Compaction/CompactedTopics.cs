@@ -120,6 +120,19 @@ public sealed class CompactedTopics
     }
 
     [Fact]
+    public Task Kafkajs_reads_past_a_long_row_of_empty_batches() => ReadPastEmptyBatchesAsync(ClientColumns.KafkaJs);
+
+    [Theory]
+    [InlineData(ClientColumns.Confluent)]
+    [InlineData(ClientColumns.Kcat)]
+    [InlineData(ClientColumns.KafkaPython)]
+    [InlineData(ClientColumns.JavaClient)]
+    [InlineData(ClientColumns.ApacheTools)]
+    [Trait("long", "clients")]
+    public Task Each_other_client_reads_past_a_long_row_of_empty_batches(string column) =>
+        ReadPastEmptyBatchesAsync(column);
+
+    [Fact]
     [Trait("long", "clients")]
     public async Task Kafka_dump_log_reads_cleaned_segments_and_their_indexes()
     {
@@ -195,6 +208,59 @@ public sealed class CompactedTopics
             await UntilRecordsAsync(cluster[id], 70);
             Assert.Equal(_written.Expected(withTombstones: false), await ReadAsync(client, 70));
         }
+    }
+
+    private static async Task ReadPastEmptyBatchesAsync(string column)
+    {
+        const int Batches = 30;
+        ClientFactory.Require(column == ClientColumns.ApacheTools ? ClientColumns.JavaClient : column);
+        SuiteEnvironment.OnlyFlyMQ();
+        await using var broker = await BrokerProcess.StartAsync(new BrokerSettings { FlyMQ = QuickCleaner });
+        await using var writer = new ConfluentClient(broker);
+        // Each batch is a day younger than the last, and so begins a segment.
+        await writer.CreateTopicAsync(
+            Topic,
+            1,
+            new Dictionary<string, string>(KeyedRecords.Eager)
+            {
+                ["cleanup.policy"] = "compact,delete",
+                ["retention.ms"] = $"{TimeSpan.FromDays(100).TotalMilliseconds}",
+                ["segment.ms"] = "3600000",
+            }
+        );
+        // The last five batches of each producer stay without records, because it may send them again.
+        for (var first = 0; first < Batches; first += 5)
+        {
+            await using var producer = await writer.OpenProducerAsync(new() { Idempotent = true });
+            foreach (var day in Enumerable.Range(first, 5))
+            {
+                var timestamp = DateTimeOffset.UtcNow.AddDays(day - Batches).ToUnixTimeMilliseconds();
+                await producer.SendAsync(Topic, [TestRecord.Of("key", $"day-{day}") with { Timestamp = timestamp }]);
+            }
+        }
+
+        await UntilRecordsAsync(broker, 1);
+
+        Assert.Equal([$"day-{Batches - 1}"], await ReadFirstValueAsync(column, broker));
+    }
+
+    private static async Task<IEnumerable<string?>> ReadFirstValueAsync(string column, BrokerProcess broker)
+    {
+        if (column == ClientColumns.Kcat)
+        {
+            KcatProgram.Require();
+            return await new KcatProgram(broker).ReadAsync(Topic);
+        }
+
+        if (column == ClientColumns.ApacheTools)
+        {
+            await using var tools = new ToolProcess();
+            string[] arguments = ["--topic", Topic, "--from-beginning", "--max-messages", "1", "--timeout-ms", "60000"];
+            return (await tools.RunAsync(broker, Tool.ConsoleConsumer, arguments)).Succeeded().Lines;
+        }
+
+        await using var reader = ClientFactory.Open(column, broker);
+        return (await reader.ReadAsync(Topic, 1, TimeSpan.FromMinutes(1))).Select(record => record.ValueText);
     }
 
     private async Task<List<string>> FillAndCleanAsync(
