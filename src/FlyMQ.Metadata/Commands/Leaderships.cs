@@ -62,9 +62,11 @@ internal readonly record struct Leaderships(ClusterImage Image, TopicImage Topic
     /// <summary>Begins a leader epoch, without a leader if none may lead.</summary>
     public PartitionImage Elect(PartitionImage partition)
     {
-        var leader = Choose(partition, partition.Isr);
+        var (image, leader) = (Image, Choose(partition, partition.Isr));
         leader = leader == PartitionImage.NoLeader ? Choose(partition, partition.Eligible.RemoveAll(id => !partition.IsComplete(id))) : leader;
-        leader = leader == PartitionImage.NoLeader && !partition.Unverified.IsEmpty ? Choose(partition, LogComparison.Complete(partition)) : leader;
+        leader = leader == PartitionImage.NoLeader && !partition.Unverified.IsEmpty
+            ? Choose(partition, LogComparison.Complete(partition, id => image.BrokerOrNull(id) is { IsActive: true }))
+            : leader;
         // The others were eligible only for the comparison.
         partition = leader != PartitionImage.NoLeader && LogComparison.IsAmongAll(partition) ? partition with { Eligible = [], Unverified = [] } : partition;
         return leader == PartitionImage.NoLeader || partition.Isr.Contains(leader)
@@ -108,10 +110,12 @@ internal readonly record struct Leaderships(ClusterImage Image, TopicImage Topic
         return ElectIfLedBy(broker, partition, WithIsr(next, partition.Isr.Remove(broker)));
     }
 
-    /// <summary>Gives the leadership to a complete replica. The former leader leaves an ISR that can do without it.</summary>
+    /// <summary>
+    /// Gives the leadership to a complete replica. The former leader leaves the ISR, even a minimal one. It may be unable to follow too, and would get the leadership back from there.
+    /// </summary>
     public PartitionImage Replace(PartitionImage partition, int successor)
     {
-        var isr = !partition.Isr.Contains(successor) ? [successor] : partition.Isr.Length > MinInSync(partition) ? partition.Isr.Remove(partition.Leader) : partition.Isr;
+        var isr = partition.Isr.Contains(successor) ? partition.Isr.Remove(partition.Leader) : [successor];
         return WithLeader(WithIsr(partition, isr), successor) with { PartitionEpoch = partition.PartitionEpoch + 1 };
     }
 
@@ -123,9 +127,8 @@ internal readonly record struct Leaderships(ClusterImage Image, TopicImage Topic
             return partition;
         }
 
-        return partition.Leader == broker ? Replace(partition, best)
-            : partition.Isr.Length > MinInSync(partition) ? WithIsr(partition, partition.Isr.Remove(broker))
-            : partition;
+        var next = partition.Isr.Length > MinInSync(partition) ? WithIsr(partition, partition.Isr.Remove(broker)) : partition;
+        return partition.Leader == broker ? WithLeader(next, best) with { PartitionEpoch = partition.PartitionEpoch + 1 } : next;
     }
 
     /// <summary>Takes a replica that has all its records out of the leadership and, unless it is the last, out of the ISR.</summary>

@@ -12,7 +12,8 @@ namespace FlyMQ.Metadata.Commands;
 internal static class LogComparison
 {
     /// <summary>The unverified replicas that may lead; none while that is not known.</summary>
-    public static ImmutableArray<int> Complete(PartitionImage partition)
+    /// <param name="isActive">A broker may die after its report. It is awaited no longer than one that never reports.</param>
+    public static ImmutableArray<int> Complete(PartitionImage partition, Func<int, bool> isActive)
     {
         if (partition is { Isr: [], Eligible: [var last] })
         {
@@ -21,10 +22,17 @@ internal static class LogComparison
         }
 
         var reported = Reported(partition, static _ => true);
-        var isDue =
-            reported.Count == partition.Unverified.Length
-            || (reported.Exists(r => r.Log!.IsOverdue) && !IsAmongAll(partition));
-        return reported.Count >= 2 && isDue ? LongestOf(reported) : [];
+        var isOverdue = reported.Exists(r => r.Log!.IsOverdue) && !IsAmongAll(partition);
+        if (reported.Count < 2 || !(isOverdue || reported.Count == partition.Unverified.Length))
+        {
+            return [];
+        }
+
+        var (longest, active) = (LongestOf(reported), Reported(partition, isActive));
+        var committed = reported.Max(replica => replica.Log!.Committed.Value);
+        return isOverdue && !longest.Any(isActive) && active.Count >= 2
+            ? LongestOf(active.FindAll(replica => replica.Log!.End.Value >= committed))
+            : longest;
     }
 
     /// <summary>No replica is complete, so the comparison waits for every log. Only old folders bring that about.</summary>

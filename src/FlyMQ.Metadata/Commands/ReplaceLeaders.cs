@@ -31,11 +31,10 @@ internal sealed record ReplaceLeaders(Guid Id, ImmutableArray<LeaderReplacement>
             return null;
         }
 
-        // Replicas that all fail must not pass the leadership round for ever.
+        // Replicas that all fail must not pass the leadership round for ever. The ISR shrinks with each handover.
         var leaderships = new Leaderships(image, topic);
-        var skipped = partition.Isr.Length > leaderships.MinInSync(partition) ? 0 : partition.Replicas.IndexOf(broker);
-        var others = partition.Replicas.Skip(skipped).Where(other => other != broker && partition.IsComplete(other));
-        var successor = leaderships.Choose(partition, [.. others]);
+        var later = partition.Replicas.Skip(partition.Replicas.IndexOf(broker)).Where(partition.IsComplete);
+        var successor = leaderships.Choose(partition, [.. partition.Isr.Union(later).Except([broker])]);
         return successor == PartitionImage.NoLeader ? null : new(id, partition.LeaderEpoch, successor);
     }
 

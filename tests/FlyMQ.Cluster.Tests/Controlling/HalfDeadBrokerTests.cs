@@ -1,4 +1,5 @@
 using FlyMQ.Metadata;
+using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Control;
 
 namespace FlyMQ.Cluster.Tests.Controlling;
@@ -116,6 +117,30 @@ public class HalfDeadBrokerTests : ControllerScene
     }
 
     [Fact]
+    public void A_leader_that_cannot_open_its_log_gets_nothing_back_even_from_a_minimal_ISR()
+    {
+        Scene.Finalize();
+        Scene.Fence(3);
+
+        Assert.Equal("leader 2, isr [2], eligible [1]", HandOver());
+        Assert.DoesNotContain(Run(20_000), line => line.Contains("Elect", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_leader_that_cannot_open_its_log_hands_over_to_an_earlier_replica_but_not_round_and_round()
+    {
+        Scene.Finalize();
+        Scene.Fence(1);
+        Scene.Fence(2);
+        Scene.Unfence(2);
+        Assert.Equal("leader 3, isr [2 3]", Scene.Apply(Scene.Asking(2, 3)));
+
+        Assert.Equal("leader 2, isr [2], eligible [3]", HandOver());
+        Assert.Equal("leader 3, isr [3], eligible [2]", HandOver());
+        Assert.Null(HandOver());
+    }
+
+    [Fact]
     public void A_demoted_broker_keeps_what_no_other_replica_can_take()
     {
         Scene.Finalize();
@@ -126,6 +151,12 @@ public class HalfDeadBrokerTests : ControllerScene
         Assert.Equal("leader 1, isr [1], eligible [2]", Scene.Demote(1));
         Assert.True(Scene.Image.Brokers[1] is BrokerImage { IsDemoted: true });
     }
+
+    /// <returns>Null if the leader, which cannot open its log, proposes no successor.</returns>
+    private string? HandOver() =>
+        ReplaceLeaders.OfUnserved(Scene.Image, MetadataScene.Id, Scene.State.Leader) is { } replacement
+            ? Scene.Apply(new ReplaceLeaders(Guid.NewGuid(), [replacement]))
+            : null;
 
     private void Hang(int broker)
     {

@@ -55,6 +55,39 @@ public class LogComparisonTests
     }
 
     [Fact]
+    public void Two_logs_decide_once_the_broker_of_a_longer_one_is_overdue()
+    {
+        CrashAll();
+        _scene.Report(3, end: 100, committed: 90);
+        _scene.Fence(3);
+        _scene.Report(1, end: 0);
+        _scene.Report(2, end: 99);
+
+        Assert.StartsWith("leader 2, isr [2]", _scene.Report(1, end: 0, isOverdue: true));
+    }
+
+    [Fact]
+    public void Two_logs_never_decide_against_one_that_has_more_committed_records()
+    {
+        CrashAll();
+        _scene.Report(3, end: 100, committed: 100);
+        _scene.Fence(3);
+        _scene.Report(1, end: 0, isOverdue: true);
+
+        Assert.Equal(Undecided, _scene.Report(2, end: 99, isOverdue: true));
+    }
+
+    [Fact]
+    public void One_log_never_decides_against_a_longer_one_whose_broker_is_away()
+    {
+        CrashAll();
+        _scene.Report(3, end: 100);
+        _scene.Fence(3);
+
+        Assert.Equal(Undecided, _scene.Report(1, end: 0, isOverdue: true));
+    }
+
+    [Fact]
     public void A_report_counts_only_for_its_process_and_its_epoch()
     {
         CrashAll();
