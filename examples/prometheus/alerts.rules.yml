@@ -138,6 +138,16 @@ groups:
           description: "Readers of committed records wait for it. Runbook: find the producer with flymq-cli transactions or kafka-transactions.sh, and end it or abort its transaction."
           runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqtransactionblocksreaders"
 
+      - alert: FlyMQTransactionMemoryHigh
+        expr: flymq_transaction_memory_bytes{job="flymq"} / flymq_transaction_memory_limit_bytes{job="flymq"} > 0.8
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Transactions at {{ $labels.instance }} use {{ $value | humanizePercentage }} of their memory ({{ $labels.use }})"
+          description: "At the limit new transactional ids, or new transactions, have to wait. Runbook: raise transactions.memory_bytes, or lower transactions.id_expiration_ms so that idle ids are forgotten sooner."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqtransactionmemoryhigh"
+
       - alert: FlyMQConnectionsLeap
         expr: |
           flymq_server_connections_active{job="flymq"} > 100

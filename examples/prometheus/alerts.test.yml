@@ -315,6 +315,30 @@ tests:
               description: "Readers of committed records wait for it. Runbook: find the producer with flymq-cli transactions or kafka-transactions.sh, and end it or abort its transaction."
               runbook_url: "/user/runbooks.md#flymqtransactionblocksreaders"
 
+  # FlyMQTransactionMemoryHigh: idle ids that stay; a burst of open transactions.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_transaction_memory_bytes{job="flymq", instance="a:9094", use="ids"}'
+        values: '700x5 850x10'
+      - series: 'flymq_transaction_memory_limit_bytes{job="flymq", instance="a:9094", use="ids"}'
+        values: '1000x16'
+      - series: 'flymq_transaction_memory_bytes{job="flymq", instance="a:9094", use="open"}'
+        values: '10x8 240 10x6'
+      - series: 'flymq_transaction_memory_limit_bytes{job="flymq", instance="a:9094", use="open"}'
+        values: '250x16'
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: FlyMQTransactionMemoryHigh
+        exp_alerts: []
+      - eval_time: 9m
+        alertname: FlyMQTransactionMemoryHigh
+        exp_alerts:
+          - exp_labels: { severity: warning, job: flymq, instance: "a:9094", use: ids }
+            exp_annotations:
+              summary: "Transactions at a:9094 use 85% of their memory (ids)"
+              description: "At the limit new transactional ids, or new transactions, have to wait. Runbook: raise transactions.memory_bytes, or lower transactions.id_expiration_ms so that idle ids are forgotten sooner."
+              runbook_url: "/user/runbooks.md#flymqtransactionmemoryhigh"
+
   # FlyMQConnectionsLeap: 200 connections where there were 50; another broker always has 200.
   - interval: 1m
     input_series:

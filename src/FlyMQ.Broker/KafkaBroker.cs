@@ -149,6 +149,8 @@ public sealed class KafkaBroker : IAsyncDisposable
 
     public TransactionCounts Transactions => _transactions.Coordinator.Counts;
 
+    internal TransactionMemory TransactionMemory => _transactions.Coordinator.Memory;
+
     /// <inheritdoc cref="GroupCoordinator.NearlyFullMemory"/>
     public string? NearlyFullGroupMemory => _groups.NearlyFullMemory;
 

@@ -12,7 +12,8 @@ public sealed class TransactionShardTests : ITransactionListener, ITopicLookup
 
     private readonly List<(byte[] Key, byte[]? Value)> _log = [];
     private readonly List<TransactionState> _decided = [];
-    private readonly GroupMemory _memory = new(1 << 20);
+    private readonly GroupMemory _openMemory = new(1 << 18);
+    private GroupMemory _memory = new(1 << 20);
     private TransactionShard _shard;
     private long _nowMs,
         _unixMs = 1_800_000_000_000,
@@ -202,12 +203,83 @@ public sealed class TransactionShardTests : ITransactionListener, ITopicLookup
     {
         var producer = Init().Producer;
         var errors = Enumerable
-            .Range(0, 3000)
+            .Range(0, 10_000)
             .Select(i =>
                 Decide(effects => _shard.Init($"id-{i}", TimeoutMs, ProducerIdentity.None, effects, Now)).Error
             );
         Assert.Equal([ErrorCode.None, ErrorCode.CoordinatorNotAvailable], errors.Distinct());
         Assert.Equal(ErrorCode.None, Add(producer).Error);
+    }
+
+    [Fact]
+    public void A_load_keeps_more_ids_than_the_memory_holds_and_each_can_run_a_transaction()
+    {
+        var producer = Init().Producer;
+        InitOthers(0, 4000);
+        var stored = _shard.All.ToList();
+
+        _memory = new GroupMemory(64 << 10);
+        Move();
+
+        Assert.Equal(stored, _shard.All);
+        Assert.True(_memory.Used > 10 * _memory.Limit);
+        Assert.Equal([ErrorCode.CoordinatorNotAvailable], InitOthers(4000, 1));
+        Assert.Equal([ErrorCode.None], InitOthers(0, 1));
+        Assert.Equal(ErrorCode.None, Add(producer).Error);
+        Assert.Equal(ErrorCode.None, End(producer, commits: true, version2: true).Error);
+        WriteMarkers();
+        Assert.Equal((TransactionStatus.CompleteCommit, 0), (_shard.Find(Id)!.Status, _openMemory.Used));
+    }
+
+    [Fact]
+    public void A_transaction_that_has_filled_the_memory_of_open_ones_can_end()
+    {
+        var producer = Init().Producer;
+        var added = Enumerable.Range(0, 3000).Select(partition => ("orders", partition)).Chunk(500);
+
+        var errors = added.Select(some => Decide(effects => _shard.Add(Id, producer, some, effects, Now)).Error);
+
+        Assert.Equal([ErrorCode.None, ErrorCode.CoordinatorNotAvailable], errors.Distinct());
+        Assert.Equal(ErrorCode.None, End(producer, commits: false, version2: true).Error);
+        WriteMarkers();
+        Assert.Equal(0, _openMemory.Used);
+    }
+
+    [Fact]
+    public void Idle_ids_expire_in_their_order_unless_they_are_used()
+    {
+        var halfMs = new TransactionOptions().IdExpirationMs / 2;
+        InitOthers(0, 100);
+        Pass(halfMs);
+        InitOthers(90, 20);
+
+        Pass(halfMs);
+
+        Assert.Equal(Enumerable.Range(90, 20).Select(i => $"id-{i}").Order(), _shard.Entries.Order());
+        Assert.Equal(_nowMs + halfMs, _shard.NextDeadlineMs());
+        Pass(halfMs);
+        Assert.Equal((0, 0, 0), (_shard.Entries.Count, _shard.RecordBytes, _memory.Used));
+    }
+
+    [Fact]
+    public void An_idle_id_keeps_every_field_and_a_compaction_copies_it_until_it_changes()
+    {
+        var state = new TransactionState(new(7, 6), 5, TransactionStatus.CompleteAbort, _unixMs)
+        {
+            Previous = new(4, 3),
+            StartedMs = 2,
+            Number = 1,
+            RaisedEpoch = true,
+        };
+        _log.Add(new TransactionRecord(Id, state).Encode());
+        Move();
+
+        var copy = Assert.Single(_shard.RecordsOf(Id));
+
+        Assert.Equal(new TransactionRecord(Id, state), copy);
+        Assert.True(_shard.Holds(copy));
+        Init();
+        Assert.False(_shard.Holds(copy));
     }
 
     void ITransactionListener.Decided(string transactionalId, TransactionState state) => _decided.Add(state);
@@ -220,7 +292,8 @@ public sealed class TransactionShardTests : ITransactionListener, ITopicLookup
 
     int ITopicLookup.PartitionsOf(string topic) => 2;
 
-    private TransactionShard NewShard() => new(new TransactionOptions(), () => ++_lastProducerId, this, _memory);
+    private TransactionShard NewShard() =>
+        new(new TransactionOptions(), () => ++_lastProducerId, this, _memory, _openMemory);
 
     private ProducerIdentity AtLastEpoch()
     {
@@ -234,6 +307,12 @@ public sealed class TransactionShardTests : ITransactionListener, ITopicLookup
 
     private TransactionVerdict Init(ProducerIdentity? expected = null, int timeoutMs = TimeoutMs) =>
         Decide(effects => _shard.Init(Id, timeoutMs, expected ?? ProducerIdentity.None, effects, Now));
+
+    private List<ErrorCode> InitOthers(int first, int count) =>
+        [
+            .. from i in Enumerable.Range(first, count)
+            select Decide(effects => _shard.Init($"id-{i}", TimeoutMs, ProducerIdentity.None, effects, Now)).Error,
+        ];
 
     private TransactionVerdict Add(ProducerIdentity producer, int partition = 0) =>
         Decide(effects => _shard.Add(Id, producer, [("orders", partition)], effects, Now));

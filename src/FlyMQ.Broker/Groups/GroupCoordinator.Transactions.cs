@@ -11,9 +11,6 @@ namespace FlyMQ.Broker.Coordinators;
 // order of its log.
 internal sealed partial class GroupCoordinator
 {
-    /// <summary>The memory of committed offsets. Transactional ids count in it too.</summary>
-    public GroupMemory OffsetMemory => _offsets;
-
     public ITopicLookup Topics => _topics;
 
     /// <summary>Lets a group's shard decide on offsets that belong to a verified transaction.</summary>

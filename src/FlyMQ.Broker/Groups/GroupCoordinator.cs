@@ -89,8 +89,8 @@ internal sealed partial class GroupCoordinator : IAsyncDisposable
         (_answers, _answerReserve) = (new MemoryBudget(work.ListingBytes), new MemoryBudget(work.ListingBytes / 4));
         _time = time;
         _events = new CoordinatorEvents(loggers.CreateLogger("FlyMQ.Groups"));
-        _members = new GroupMemory(options.MemberMemoryBytes, new FullMemoryWarning(MemberMemoryKey, options.MemberMemoryBytes, _events, time).Refused);
-        _offsets = new GroupMemory(options.OffsetMemoryBytes, new FullMemoryWarning(OffsetMemoryKey, options.OffsetMemoryBytes, _events, time).Refused);
+        _members = new GroupMemory(options.MemberMemoryBytes, new FullMemoryWarning(MemberMemoryKey, options.MemberMemoryBytes, _events.MemoryFull, time).Refused);
+        _offsets = new GroupMemory(options.OffsetMemoryBytes, new FullMemoryWarning(OffsetMemoryKey, options.OffsetMemoryBytes, _events.MemoryFull, time).Refused);
         _assignments = new GroupMemory(options.AssignmentMemoryBytes);
         _loads = new ShardLoads(LoadingShards(work, options), _offsets, _members);
         var interval = TimeSpan.FromMilliseconds(Math.Min(options.ExpirationCheckIntervalMs, int.MaxValue));

@@ -14,7 +14,7 @@ namespace FlyMQ.Broker.Transactions;
 /// The transactional ids that this node coordinates: one shard for each partition of <c>__transaction_state</c> that
 /// it leads. An id belongs to the partition that it hashes to, as in Kafka.
 /// </summary>
-/// <param name="groups">Shares its memory and its view of the topics.</param>
+/// <param name="groups">Shares its view of the topics.</param>
 /// <param name="backlogBytes">The memory of the requests that wait in all shards.</param>
 internal sealed class TransactionCoordinator(
     CoordinatorOptions options,
@@ -45,6 +45,8 @@ internal sealed class TransactionCoordinator(
     private bool _disposed;
 
     public TransactionCounts Counts { get; } = new();
+
+    public TransactionMemory Memory { get; } = new(options.Transactions, new TransactionEvents(logger), time);
 
     /// <summary>Shards whose ids are unavailable because they could not be loaded or written.</summary>
     public int FailedShards => _shards.Values.Count(shard => shard.Runner.HasFailed);
@@ -203,7 +205,7 @@ internal sealed class TransactionCoordinator(
         new(
             partition,
             partition.View.LeaderEpoch,
-            () => new TransactionShard(options.Transactions, ids.TryTake, owner, groups.OffsetMemory),
+            () => new TransactionShard(options.Transactions, ids.TryTake, owner, Memory.Ids, Memory.Open),
             groups.Topics,
             tails,
             _backlogs,

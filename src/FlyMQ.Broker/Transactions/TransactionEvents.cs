@@ -35,6 +35,21 @@ internal sealed partial class TransactionEvents(ILogger logger)
     )]
     public partial void EndedByHand(string principal, long producerId, string outcome);
 
+    [LoggerMessage(
+        6105,
+        LogLevel.Warning,
+        "A new transactional id does not fit into {Key} ({Limit} bytes), and has to wait. Raise that setting, or lower "
+            + "transactions.id_expiration_ms."
+    )]
+    public partial void NoRoomForId(string key, long limit);
+
+    [LoggerMessage(
+        6106,
+        LogLevel.Warning,
+        "Open transactions fill their share of {Key} ({Limit} bytes), and further ones have to wait. Raise that setting."
+    )]
+    public partial void NoRoomForTransaction(string key, long limit);
+
     /// <summary>Clients choose these names, and some are longer than a log line should be.</summary>
     public static string Short(string id) =>
         id.Length > 100 ? $"{id[..(char.IsHighSurrogate(id[99]) ? 99 : 100)]}…" : id;

@@ -39,6 +39,9 @@ public sealed class GroupMemory(long limit, Action? refused = null)
 
     public long Limit => limit;
 
+    /// <summary>The multiple of the limit at which the reserve ends.</summary>
+    public double Ceiling { get; init; } = LimitsWithReserve;
+
     public long Used => Volatile.Read(ref _used);
 
     /// <summary>Nine tenths of the limit are taken, or more.</summary>
@@ -102,6 +105,15 @@ public sealed class GroupMemory(long limit, Action? refused = null)
         }
     }
 
+    /// <summary>The one copy of the name of a payer that holds memory. Each request brings another.</summary>
+    internal string Intern(string payer)
+    {
+        lock (_lock)
+        {
+            return _ofPayer.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(payer, out var known, out _) ? known : payer;
+        }
+    }
+
     private void Count(long bytes, string payer)
     {
         var after = _ofPayer.AddTo(payer, bytes);
@@ -112,7 +124,7 @@ public sealed class GroupMemory(long limit, Action? refused = null)
 
     // The last condition is the ceiling. A start charges groups to other payers, so without it each start would open a new reserve.
     private bool HasReserveFor(long added, string payer) =>
-        IsLittle(_ofPayer.GetValueOrDefault(payer) + added) && _ofSmallPayers + added <= limit / ReservePart && _used + _expected + added <= LimitsWithReserve * limit;
+        IsLittle(_ofPayer.GetValueOrDefault(payer) + added) && _ofSmallPayers + added <= limit / ReservePart && _used + _expected + added <= Ceiling * limit;
 
     private bool IsLittle(long bytes) => bytes <= limit / LittlePart;
 }

@@ -24,6 +24,9 @@ internal sealed class MemoryAccount(GroupMemory memory)
         return isTaken;
     }
 
+    /// <inheritdoc cref="GroupMemory.Intern"/>
+    public string Intern(string payer) => memory.Intern(payer);
+
     /// <summary>Counts bytes that a group has taken, or with a negative number has freed.</summary>
     public void Change(long bytes, string payer)
     {

@@ -8,4 +8,10 @@ public sealed record TransactionOptions
 
     /// <summary>A transactional id without a transaction is forgotten after this time.</summary>
     public int IdExpirationMs { get; init; } = 604_800_000;
+
+    /// <summary>The memory that the ids of a node may take.</summary>
+    public long MemoryBytes { get; init; } = 256L << 20;
+
+    /// <summary>The memory that their open transactions may take in addition.</summary>
+    public long OpenMemoryBytes => MemoryBytes / 4;
 }

@@ -4,26 +4,44 @@ using FlyMQ.Protocol;
 namespace FlyMQ.Coordination.Transactions;
 
 /// <summary>The transactional ids of one partition of <c>__transaction_state</c>. Not thread-safe: one owner.</summary>
-/// <param name="takeProducerId">Gives a new producer id, or null while the node has none.</param>
-/// <param name="memory">Counts the ids of all shards; null when this is the only one.</param>
-public sealed class TransactionShard(
-    TransactionOptions options,
-    Func<long?> takeProducerId,
-    ITransactionListener listener,
-    GroupMemory? memory = null
-) : ICoordinatorShard
+public sealed class TransactionShard : ICoordinatorShard
 {
     /// <summary>The pause before the shard repeats a step of its own that has not come to an end.</summary>
     private const int RetryMs = 500;
 
-    /// <summary>The memory of an id without its text, and of each partition in its transaction.</summary>
-    private const int IdBytes = 600,
-        PartitionBytes = 120;
+    private readonly Dictionary<string, StoredId> _entries = new(StringComparer.Ordinal);
+    private readonly TransactionOptions _options;
+    private readonly ITransactionListener _listener;
+    private readonly TransactionRules _rules;
+    private readonly IdDeadlines _deadlines;
+    private readonly MemoryAccount _idMemory,
+        _openMemory;
 
-    private readonly Dictionary<string, Entry> _entries = new(StringComparer.Ordinal);
-    private readonly TransactionRules _rules = new(takeProducerId);
-    private readonly MemoryAccount _memory = new(memory ?? new GroupMemory(long.MaxValue));
-    private readonly Deadlines _deadlines = new();
+    /// <param name="takeProducerId">Gives a new producer id, or null while the node has none.</param>
+    /// <param name="memory">Counts the ids of all shards; null when this is the only one.</param>
+    public TransactionShard(
+        TransactionOptions options,
+        Func<long?> takeProducerId,
+        ITransactionListener listener,
+        GroupMemory? memory = null
+    )
+        : this(options, takeProducerId, listener, memory ?? new(long.MaxValue), new GroupMemory(long.MaxValue)) { }
+
+    /// <param name="takeProducerId">Gives a new producer id, or null while the node has none.</param>
+    /// <param name="idMemory">Counts the ids of all shards.</param>
+    /// <param name="openMemory">Counts their open transactions, which no number of idle ids may keep out.</param>
+    public TransactionShard(
+        TransactionOptions options,
+        Func<long?> takeProducerId,
+        ITransactionListener listener,
+        GroupMemory idMemory,
+        GroupMemory openMemory
+    )
+    {
+        (_options, _listener, _rules) = (options, listener, new TransactionRules(takeProducerId));
+        (_idMemory, _openMemory) = (new MemoryAccount(idMemory), new MemoryAccount(openMemory));
+        _deadlines = new IdDeadlines(_entries);
+    }
 
     public IReadOnlyCollection<string> Entries => _entries.Keys;
 
@@ -47,7 +65,7 @@ public sealed class TransactionShard(
         ShardContext context,
         string clientHost = ""
     ) =>
-        timeoutMs <= 0 || timeoutMs > options.MaxTimeoutMs
+        timeoutMs <= 0 || timeoutMs > _options.MaxTimeoutMs
             ? TransactionVerdict.Refused(ErrorCode.InvalidTransactionTimeout)
             : Take(id, _rules.Init(Find(id), expected, timeoutMs, context.UnixMs), effects, clientHost);
 
@@ -100,8 +118,7 @@ public sealed class TransactionShard(
     public IEnumerable<CoordinatorRecord> RecordsOf(string entry) =>
         Find(entry) is { } state ? [new TransactionRecord(entry, state)] : [];
 
-    public bool Holds(CoordinatorRecord record) =>
-        record is TransactionRecord held && ReferenceEquals(held.State, Find(held.Id));
+    public bool Holds(CoordinatorRecord record) => record is TransactionRecord held && held.State == Find(held.Id);
 
     public CoordinatorRecord? Decode(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? value) =>
         TransactionRecord.Decode(key, value);
@@ -134,7 +151,7 @@ public sealed class TransactionShard(
         }
         else if (before is { IsEnding: true })
         {
-            listener.Completed(before.Commits == true);
+            _listener.Completed(before.Commits == true);
         }
     }
 
@@ -151,13 +168,13 @@ public sealed class TransactionShard(
     /// <summary>Aborts a transaction whose time is over, asks for markers again, or forgets an unused id.</summary>
     public void Tick(string entry, Effects effects, ShardContext context)
     {
-        if (Find(entry) is not { } state || _deadlines.Of(entry) > context.NowMs)
+        if (Find(entry) is not { } state || !_deadlines.IsDue(entry, context.NowMs))
         {
             return;
         }
 
         // This deadline stays only if no record is appended.
-        _deadlines.Set(entry, context.NowMs + RetryMs);
+        _deadlines.Retry(entry, context.NowMs + RetryMs);
         if (state.IsEnding)
         {
             AskForMarkers(entry, effects);
@@ -166,7 +183,7 @@ public sealed class TransactionShard(
         {
             var aborted = TransactionRules.Fence(state, mayResume: true, context.UnixMs);
             effects.Records.Add(new TransactionRecord(entry, aborted));
-            effects.Answer(() => listener.TimedOut(entry, state), static _ => { });
+            effects.Answer(() => _listener.TimedOut(entry, state), static _ => { });
         }
         else
         {
@@ -176,7 +193,7 @@ public sealed class TransactionShard(
 
     public long NextDeadlineMs()
     {
-        _memory.Release();
+        ReleaseMemory();
         return _deadlines.Next;
     }
 
@@ -193,30 +210,27 @@ public sealed class TransactionShard(
     {
         foreach (var (id, entry) in _entries)
         {
-            _memory.Change(-BytesOf(id, entry.State), entry.Payer);
+            Charge(id, entry.State, null, entry.Payer);
             _deadlines.Set(id, long.MaxValue);
         }
 
         _entries.Clear();
-        _memory.Release();
-        (RecordBytes, MemoryBytes) = (0, 0);
+        ReleaseMemory();
     }
 
-    private static long BytesOf(string id, TransactionState? state) =>
-        state is null
-            ? 0
-            : IdBytes + (sizeof(char) * (long)id.Length) + (PartitionBytes * (long)state.Partitions.Count);
+    private static long RecordBytesOf(string id, TransactionState? state) =>
+        state is null ? 0 : new TransactionRecord(id, state).Bytes;
 
     // No marker may be written before the outcome is committed. If the commit fails, the next tick asks again.
     private void AskForMarkers(string id, Effects effects)
     {
-        var entry = _entries[id];
+        var entry = (BusyId)_entries[id];
         effects.Answer(
             () =>
             {
                 if (!entry.IsReplaced)
                 {
-                    listener.Decided(id, entry.State);
+                    _listener.Decided(id, entry.State);
                 }
             },
             static _ => { }
@@ -234,7 +248,7 @@ public sealed class TransactionShard(
         var (sinceMs, allowedMs) =
             state.Status == TransactionStatus.Ongoing
                 ? (state.StartedMs, state.TimeoutMs)
-                : (state.UpdatedMs, options.IdExpirationMs);
+                : (state.UpdatedMs, _options.IdExpirationMs);
         return Math.Clamp(allowedMs - (unixMs - sinceMs), 0, allowedMs);
     }
 
@@ -247,29 +261,27 @@ public sealed class TransactionShard(
 
         var known = _entries.GetValueOrDefault(id);
         var payer = known?.Payer ?? GroupMemory.PayerOf(clientHost);
-        var claim = known is null ? MemoryClaim.New : MemoryClaim.Known;
-        if (!_memory.TryReserve(BytesOf(id, next) - BytesOf(id, known?.State), claim, payer))
+        var (account, bytes) = known is null
+            ? (_idMemory, StoredId.BytesOf(id, next))
+            : (_openMemory, StoredId.TransactionBytesOf(next) - StoredId.TransactionBytesOf(known.State));
+        if (!account.TryReserve(bytes, MemoryClaim.New, payer))
         {
             return TransactionVerdict.Refused(ErrorCode.CoordinatorNotAvailable);
         }
 
-        effects.Records.Add(new TransactionRecord(id, next) { Payer = payer });
+        effects.Records.Add(new TransactionRecord(id, next) { Payer = known?.Payer ?? account.Intern(payer) });
         return step.Verdict;
     }
 
     private void Store(TransactionRecord record)
     {
         var before = _entries.GetValueOrDefault(record.Id);
-        before?.IsReplaced = true;
+        (before as BusyId)?.IsReplaced = true;
         var payer = before?.Payer ?? record.Payer;
-        var recordBytes = record.State is null ? 0 : record.Bytes;
-        var added = BytesOf(record.Id, record.State) - BytesOf(record.Id, before?.State);
-        _memory.Change(added, payer);
-        MemoryBytes += added;
-        RecordBytes += recordBytes - (before?.RecordBytes ?? 0);
+        Charge(record.Id, before?.State, record.State, payer);
         if (record.State is { } state)
         {
-            _entries[record.Id] = new Entry(state, payer, recordBytes);
+            _entries[record.Id] = StoredId.Of(state, payer);
         }
         else
         {
@@ -278,9 +290,19 @@ public sealed class TransactionShard(
         }
     }
 
-    private sealed record Entry(TransactionState State, string Payer, long RecordBytes)
+    private void Charge(string id, TransactionState? before, TransactionState? after, string payer)
     {
-        /// <summary>Answers read it, on any thread.</summary>
-        public volatile bool IsReplaced;
+        var ofId = StoredId.BytesOf(id, after) - StoredId.BytesOf(id, before);
+        var ofTransaction = StoredId.TransactionBytesOf(after) - StoredId.TransactionBytesOf(before);
+        _idMemory.Change(ofId, payer);
+        _openMemory.Change(ofTransaction, payer);
+        MemoryBytes += ofId + ofTransaction;
+        RecordBytes += RecordBytesOf(id, after) - RecordBytesOf(id, before);
+    }
+
+    private void ReleaseMemory()
+    {
+        _idMemory.Release();
+        _openMemory.Release();
     }
 }

@@ -1,4 +1,5 @@
 using FlyMQ.Broker;
+using FlyMQ.Broker.Transactions;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Server.Options;
 
@@ -30,12 +31,12 @@ internal static class LastingMemory
         var ofShards = (2.4 * shards * groups.Groups.ForOneOf(shards).UnusedBytes) + ((long)(shards - GroupOptions.UsualShards) * BytesOfShard);
         var ofGroups = (GroupMemory.LimitsWithReserve * ((double)groups.OffsetMemoryBytes + groups.MemberMemoryBytes)) + (GroupMemory.NewLimitsWithReserve * groups.AssignmentMemoryBytes)
             + ofShards + (100L * work.FirstOffsets) + (350L * work.LagPositions);
-        return ofLogs + ofMetadata + ofGroups + ((long)BytesOfPair * state.Limit(options.Metrics.Limits).MaxPairs);
+        return ofLogs + ofMetadata + ofGroups + TransactionMemory.MostBytes(groups.Transactions) + ((long)BytesOfPair * state.Limit(options.Metrics.Limits).MaxPairs);
     }
 
     /// <summary>The warning for limits that leave no memory for requests; null if they fit. A machine that is too small anyway has a warning of its own.</summary>
     public static string? WarningOf(BrokerOptions options) => options.MemoryBytes >= MemoryDefaults.SmallestBytes && MostBytes(options) is var most && most > options.MemoryBytes / 16 * 11
-        ? $"With {OffsetKeys.MemoryBytes.Name}, {OffsetKeys.TopicNumPartitions.Name} and {GroupKeys.MemberMemoryBytes.Name} as they are set, clients can fill {(long)(most / (1 << 20))} "
+        ? $"With {OffsetKeys.MemoryBytes.Name}, {OffsetKeys.TopicNumPartitions.Name}, {GroupKeys.MemberMemoryBytes.Name} and {TransactionKeys.MemoryBytes.Name} as they are set, clients can fill {(long)(most / (1 << 20))} "
             + $"of the {options.MemoryBytes >> 20} MiB that this process may have. Large requests would then fail, and so may the next start. Lower them, or give the broker more memory."
         : null;
 }

@@ -25,6 +25,7 @@ internal static class MemoryDefaults
         (GroupKeys.MemberMemoryBytes, 40),
         // Every start loads all offsets. Groups that have committed before may take twice the limit.
         (OffsetKeys.MemoryBytes, 16),
+        (TransactionKeys.MemoryBytes, 48),
         (MetricsKeys.MaxBytes, 16),
     ];
 

@@ -28,7 +28,7 @@ internal static class OffsetKeys
 
     public static readonly OptionKey<long> MemoryBytes = Section.Key(
         "memory_bytes", Long(1024 * 1024), Defaults.OffsetMemoryBytes,
-        "The memory that the committed offsets of all groups may take, about 200 bytes each and their texts. A group takes 3 KB more, and 400 bytes for each further topic. A transactional id takes about 700 bytes of it. Above it, the consumers of new groups wait to join. Running groups can still commit. Offsets of their new partitions may take half as much again. Hosts that use little of it share a reserve of a quarter more.");
+        "The memory that the committed offsets of all groups may take, about 200 bytes each and their texts. A group takes 3 KB more, and 400 bytes for each further topic. Above it, the consumers of new groups wait to join. Running groups can still commit. Offsets of their new partitions may take half as much again. Hosts that use little of it share a reserve of a quarter more.");
 
     public static readonly OptionKey<int> TopicNumPartitions = Section.Key(
         "topic_num_partitions", Whole(1, 100_000), Topic.OffsetsPartitions, "Partitions of __consumer_offsets; cannot be changed once the topic exists.", "offsets.topic.num.partitions");

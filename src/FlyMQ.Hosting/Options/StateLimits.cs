@@ -40,7 +40,7 @@ internal sealed record StateLimits(long MemoryBytes)
 
     /// <summary>Unused groups and member ids take up to 120 times their limit for one shard.</summary>
     public CoordinatorOptions Limit(CoordinatorOptions groups) =>
-        groups with { Groups = groups.Groups with { UnusedBytes = (int)Math.Clamp(MemoryBytes / 2048, 256 << 10, groups.Groups.UnusedBytes) } };
+        groups with { Groups = groups.Groups with { UnusedBytes = (int)Math.Clamp(MemoryBytes / 4096, 128 << 10, groups.Groups.UnusedBytes) } };
 
     public MeasuringLimits Limit(MeasuringLimits measuring) => measuring with { MaxPairs = (int)Math.Min(measuring.MaxPairs, MemoryBytes / (64 << 10)) };
 

@@ -30,6 +30,15 @@ internal static class TransactionKeys
         "transactional.id.expiration.ms"
     );
 
+    public static readonly OptionKey<long> MemoryBytes = Section.Key(
+        "memory_bytes",
+        Long(1024 * 1024),
+        Defaults.MemoryBytes,
+        "The memory that transactional ids may take: 176 bytes each, and two for each character. Above it, new ids "
+            + "wait and known ones go on. Open transactions may take a quarter as much again. Hosts that use little "
+            + "of it share a reserve of a quarter more."
+    );
+
     public static readonly OptionKey<int> TopicNumPartitions = Section.Key(
         "topic_num_partitions",
         Whole(1, 10_000),
@@ -39,5 +48,10 @@ internal static class TransactionKeys
     );
 
     public static TransactionOptions Read(OptionValues values) =>
-        new() { MaxTimeoutMs = values.Get(MaxTimeoutMs), IdExpirationMs = values.Get(IdExpirationMs) };
+        new()
+        {
+            MaxTimeoutMs = values.Get(MaxTimeoutMs),
+            IdExpirationMs = values.Get(IdExpirationMs),
+            MemoryBytes = values.Get(MemoryBytes),
+        };
 }

@@ -41,10 +41,11 @@ public sealed class MemoryDefaultsTests
     public void Limits_of_the_operator_that_do_not_fit_together_are_a_warning()
     {
         Assert.StartsWith(
-            "With offsets.memory_bytes, offsets.topic_num_partitions and groups.member_memory_bytes as they are set, clients can fill 5",
+            "With offsets.memory_bytes, offsets.topic_num_partitions, groups.member_memory_bytes and transactions.memory_bytes as they are set, clients can fill 5",
             Assert.Single(Load(512 * Mebi, ("offsets.memory_bytes", 128 * Mebi)).Warnings), StringComparison.Ordinal);
         Assert.Single(Load(512 * Mebi, ("offsets.topic_num_partitions", 2000)).Warnings);
         Assert.Empty(Load(512 * Mebi, ("offsets.memory_bytes", 40 * Mebi), ("groups.member_memory_bytes", 4 * Mebi)).Warnings);
+        Assert.Single(Load(512 * Mebi, ("transactions.memory_bytes", 16 * Mebi)).Warnings);
         Assert.Single(Load(512 * Mebi, ("groups.member_memory_bytes", 16 * Mebi)).Warnings);
     }
 

@@ -112,6 +112,7 @@ public sealed class OptionReachTests
         To(GroupKeys.MemberMemoryBytes, o => o.Groups.MemberMemoryBytes),
         To(TransactionKeys.MaxTimeoutMs, o => o.Groups.Transactions.MaxTimeoutMs),
         To(TransactionKeys.IdExpirationMs, o => o.Groups.Transactions.IdExpirationMs),
+        To(TransactionKeys.MemoryBytes, o => o.Groups.Transactions.MemoryBytes),
         To(TransactionKeys.TopicNumPartitions, o => o.Topics.TransactionPartitions),
         To(OffsetKeys.MemoryBytes, o => o.Groups.OffsetMemoryBytes),
         To(OffsetKeys.RetentionMinutes, o => (int)TimeSpan.FromMilliseconds(o.Groups.Groups.OffsetsRetentionMs).TotalMinutes),

@@ -44,9 +44,23 @@ internal sealed class TransactionsSection(KafkaBroker broker) : IMetricsSection
                 "partition",
                 "producer_id",
                 "transactional_id"
+            ),
+        Memory =
+            new(
+                "flymq_transaction_memory_bytes",
+                MetricType.Gauge,
+                "The memory of this coordinator's transactional ids, and of their open transactions",
+                "use"
+            ),
+        MemoryLimit =
+            new(
+                "flymq_transaction_memory_limit_bytes",
+                MetricType.Gauge,
+                "The memory above which new ids, or new transactions, have to wait",
+                "use"
             );
 
-    public IReadOnlyList<MetricFamily> Families => [Ended, TimedOut, Open, Oldest, Blocking];
+    public IReadOnlyList<MetricFamily> Families => [Ended, TimedOut, Memory, MemoryLimit, Open, Oldest, Blocking];
 
     public ValueTask WriteAsync(ScrapeView scrape, IMetricSink page, CancellationToken cancellation)
     {
@@ -54,6 +68,14 @@ internal sealed class TransactionsSection(KafkaBroker broker) : IMetricsSection
         page.Sample(Ended, broker.Transactions.Committed, "committed");
         page.Sample(Ended, broker.Transactions.Aborted, "aborted");
         page.One(TimedOut, broker.Transactions.TimedOut);
+
+        var memory = broker.TransactionMemory;
+        page.Begin(Memory);
+        page.Sample(Memory, memory.Ids.Used, "ids");
+        page.Sample(Memory, memory.Open.Used, "open");
+        page.Begin(MemoryLimit);
+        page.Sample(MemoryLimit, memory.Ids.Limit, "ids");
+        page.Sample(MemoryLimit, memory.Open.Limit, "open");
 
         var held = broker
             .Partitions.Each()
