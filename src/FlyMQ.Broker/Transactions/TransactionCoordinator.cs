@@ -21,6 +21,7 @@ internal sealed class TransactionCoordinator(
     GroupCoordinator groups,
     ProducerIds ids,
     MarkerSender markers,
+    LeadershipCheck leadership,
     ITailMemory tails,
     long backlogBytes,
     TimeProvider time,
@@ -118,6 +119,13 @@ internal sealed class TransactionCoordinator(
                 // The node's block of producer ids is used up.
                 hasRefilled = true;
                 await ids.NextAsync(asker.Abandoned).ConfigureAwait(false);
+            }
+            else if (LeadershipCheck.IsFinal(verdict.Error))
+            {
+                var isCurrent = leadership.IsCurrentAsync(shard.Runner.Id, shard.Runner.Epoch, asker.Abandoned);
+                return await isCurrent.ConfigureAwait(false)
+                    ? verdict
+                    : TransactionVerdict.Refused(ErrorCode.NotCoordinator);
             }
             else if (verdict.Error != ErrorCode.ConcurrentTransactions || TimeLeft() <= TimeSpan.Zero)
             {

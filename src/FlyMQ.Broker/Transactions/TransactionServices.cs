@@ -32,7 +32,18 @@ internal sealed class TransactionServices : IAsyncDisposable
         Ids = new ProducerIds(metadata, nodeId, Guid.NewGuid);
         Markers = new LocalMarkers(partitions, groups, metadata);
         _sender = new MarkerSender(nodeId, Markers, metadata, nodes, time, Events);
-        Coordinator = new TransactionCoordinator(options, groups, Ids, _sender, tails, backlogBytes, time, logger);
+        var leadership = new LeadershipCheck(metadata, time);
+        Coordinator = new TransactionCoordinator(
+            options,
+            groups,
+            Ids,
+            _sender,
+            leadership,
+            tails,
+            backlogBytes,
+            time,
+            logger
+        );
         Verifier = new TransactionVerifier(nodeId, Coordinator, metadata, nodes, time, Events);
     }
 
