@@ -48,6 +48,37 @@ public sealed class HalfDeadNodeTests
         });
 
     [Fact]
+    public Task A_leader_that_cannot_create_one_of_two_replicas_does_not_get_it_back() =>
+        FaultScene.RunAsync(async scene =>
+        {
+            var (node, other) = (scene.NotController, scene.Controller);
+            var topics = Directory.CreateDirectory(Path.Combine(scene.Cluster.DataOf(node), "topics"));
+            var obstacle = Path.Combine(topics.FullName, "blocked-0");
+            await File.WriteAllTextAsync(obstacle, "A file has the name of the log's folder.");
+            await using var topic = new MeasuredTopic(
+                scene.Cluster,
+                "blocked",
+                [
+                    [node, other],
+                ]
+            );
+
+            scene.NoteFault($"node {node} cannot create a log");
+            _ = await topic.TryCreateAsync(retentionMs: -1);
+            await FaultScene.UntilAsync($"node {other} to lead", () =>
+                Task.FromResult(scene.Cluster.Routes.LeaderOf(topic.Name, 0).Node == other ? null : "no such leader")
+            );
+            scene.Cluster.Routes.Changes.Reset();
+            // A node that serves gets its leaderships back after five seconds.
+            await FaultScene.HoldAsync(8);
+            Assert.Equal(0, scene.Cluster.Routes.Changes.Counts.Elections);
+
+            File.Delete(obstacle);
+            topic.StartProducing();
+            await FaultScene.UntilFlowingAsync(topic);
+        });
+
+    [Fact]
     public Task Nobody_is_fenced_when_all_disks_hang() =>
         FaultScene.RunAsync(async scene =>
         {
