@@ -60,6 +60,8 @@ public sealed class TransactionShardTests : ITransactionListener, ITopicLookup
         var old = Init().Producer;
         var producer = Init().Producer;
         var records = _log.Count;
+        var first = version2 ? ErrorCode.ConcurrentTransactions : ErrorCode.InvalidTxnState;
+        Assert.Equal(first, End(producer, commits: true, version2).Error);
         Assert.Equal(ErrorCode.InvalidTxnState, End(producer, commits: true, version2).Error);
         Assert.Equal(ErrorCode.ProducerFenced, End(old, commits: false, version2).Error);
         Assert.Equal(ErrorCode.ProducerFenced, Add(old).Error);

@@ -127,7 +127,11 @@ internal sealed class TransactionCoordinator(
                     ? verdict
                     : TransactionVerdict.Refused(ErrorCode.NotCoordinator);
             }
-            else if (verdict.Error != ErrorCode.ConcurrentTransactions || TimeLeft() <= TimeSpan.Zero)
+            else if (
+                verdict.Error != ErrorCode.ConcurrentTransactions
+                || verdict.WaitsForClient
+                || TimeLeft() <= TimeSpan.Zero
+            )
             {
                 return verdict;
             }

@@ -1,7 +1,7 @@
 namespace FlyMQ.Coordination.Transactions;
 
 /// <summary>
-/// An id without a transaction, in one object without padding. Some clients leave an id behind every few seconds, so
+/// An id without a transaction, in one small object. Some clients leave an id behind every few seconds, so
 /// nearly all ids are idle.
 /// </summary>
 internal sealed class IdleId(TransactionState state, string payer) : StoredId(payer)
@@ -19,6 +19,9 @@ internal sealed class IdleId(TransactionState state, string payer) : StoredId(pa
 
     /// <summary>On the clock of <see cref="ShardContext.NowMs"/>.</summary>
     public long ExpiresAtMs { get; set; } = long.MaxValue;
+
+    /// <summary>A commit has come before its transaction began. The log does not keep this.</summary>
+    public bool HadEarlyCommit { get; set; }
 
     public override TransactionState State =>
         new(new ProducerIdentity(_producerId, _epoch), _timeoutMs, _status, _updatedMs)

@@ -100,7 +100,19 @@ public sealed class TransactionShard : ICoordinatorShard
         bool raisesEpoch,
         Effects effects,
         ShardContext context
-    ) => Take(id, _rules.End(Find(id), producer, commits, raisesEpoch, context.UnixMs), effects);
+    )
+    {
+        var step = _rules.End(Find(id), producer, commits, raisesEpoch, context.UnixMs);
+        var isEarly = commits && raisesEpoch && step.Verdict.Error == ErrorCode.InvalidTxnState;
+        if (!isEarly || _entries[id] is not IdleId { HadEarlyCommit: false } idle)
+        {
+            return Take(id, step, effects);
+        }
+
+        // Java's producer can send its commit ahead of its first batch. Before a retry it sends that batch.
+        idle.HadEarlyCommit = true;
+        return TransactionVerdict.Refused(ErrorCode.ConcurrentTransactions) with { WaitsForClient = true };
+    }
 
     /// <summary>Every partition of a transaction has committed its marker.</summary>
     /// <param name="decided">The state that <see cref="ITransactionListener.Decided"/> was given.</param>

@@ -7,5 +7,8 @@ namespace FlyMQ.Coordination.Transactions;
 /// <param name="Number">The number of the id's latest transaction.</param>
 public readonly record struct TransactionVerdict(ErrorCode Error, ProducerIdentity Producer, long Number = 0)
 {
+    /// <summary>Only the client can end this CONCURRENT_TRANSACTIONS, so its request must not wait in the broker.</summary>
+    internal bool WaitsForClient { get; init; }
+
     public static TransactionVerdict Refused(ErrorCode error) => new(error, ProducerIdentity.None);
 }

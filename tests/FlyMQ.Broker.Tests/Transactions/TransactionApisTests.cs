@@ -54,6 +54,29 @@ public sealed class TransactionApisTests(TestBroker broker) : IClassFixture<Test
         Assert.Equal(8, (await _client.ListOffsetAsync(_name, -1)).Offset);
     }
 
+    [Fact]
+    public async Task A_commit_that_has_overtaken_its_first_batch_may_be_sent_again()
+    {
+        var producer = await BeginAsync(version2: true);
+        foreach (var value in new[] { "one", "two" })
+        {
+            var early = new EndTxnRequest
+            {
+                TransactionalId = _name,
+                ProducerId = producer.Identity.Id,
+                ProducerEpoch = producer.Identity.Epoch,
+                Committed = true,
+            };
+            Assert.Equal(ErrorCode.ConcurrentTransactions, (await _client.AskAsync(early, 5)).ErrorCode);
+            await producer.SendAsync(_name, value);
+            Assert.Equal(ErrorCode.None, await producer.EndAsync(commits: true));
+        }
+
+        await producer.ReachesAsync("CompleteCommit");
+        Assert.Equal(["one", "two"], await WireProducer.ReadCommittedAsync(_client, _name));
+        Assert.Equal(ErrorCode.InvalidTxnState, await producer.EndAsync(commits: true));
+    }
+
     [Theory, MemberData(nameof(Versions))]
     public async Task A_waiting_fetch_gets_what_an_abort_frees_with_the_aborted_list(bool version2)
     {

@@ -10,9 +10,9 @@ public sealed class EarlyEndTxnTests
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(4);
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_commit_overtakes_its_batch_on_either_broker_unless_the_producer_flushes(bool isKafka)
+    [InlineData(false, "committed")]
+    [InlineData(true, "InvalidTxnStateException")]
+    public async Task A_commit_overtakes_its_batch_unless_the_producer_flushes(bool isKafka, string ofOnlyRecord)
     {
         SuiteEnvironment.OnlyFlyMQ();
         JavaHelper.Require();
@@ -24,11 +24,7 @@ public sealed class EarlyEndTxnTests
         var run = await JavaHelper.RunAsync("flymq.compat.EarlyEndTxn", Limit, broker.Address);
 
         Assert.Equal(
-            [
-                "only record: InvalidTxnStateException",
-                "second record: part of the next transaction",
-                "with flush: committed",
-            ],
+            [$"only record: {ofOnlyRecord}", "second record: part of the next transaction", "with flush: committed"],
             run.Succeeded().Lines
         );
     }

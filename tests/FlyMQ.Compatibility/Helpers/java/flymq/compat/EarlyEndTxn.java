@@ -8,6 +8,7 @@ import java.util.concurrent.Future;
 import java.util.function.BooleanSupplier;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.TransactionState;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
@@ -44,6 +45,7 @@ public final class EarlyEndTxn {
             producer.send(new ProducerRecord<>(TOPIC, "earlier")).get();
             if (!hasEarlierRecord) {
                 producer.commitTransaction();
+                awaitMarkers(bootstrap);
                 producer.beginTransaction();
             }
 
@@ -70,6 +72,15 @@ public final class EarlyEndTxn {
                     .flatMapToLong(state -> state.currentTransactionStartOffset().stream()).max().orElseThrow();
                 producer.abortTransaction();
                 return open == offset ? "part of the next transaction" : open == next ? "committed" : "open at " + open;
+            }
+        }
+    }
+
+    /** Until they are written, Kafka has any EndTxn sent again, which hides the race. */
+    private static void awaitMarkers(String bootstrap) throws Exception {
+        try (Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
+            while (admin.describeTransactions(List.of(TOPIC)).description(TOPIC).get().state() != TransactionState.COMPLETE_COMMIT) {
+                Thread.sleep(10);
             }
         }
     }
