@@ -30,6 +30,31 @@ public sealed class DamagedNodeTests
             cluster => cluster.Settings["health.canary_enabled"] = "false"
         );
 
+    /// <summary>The second of three replicas to register takes the ISR below its minimum, and so stays eligible.</summary>
+    [Fact]
+    public Task Records_survive_when_the_replica_with_the_wrong_bit_is_the_second_to_come_back() =>
+        FaultScene.RunAsync(
+            async scene =>
+            {
+                var topic = await scene.CreateAsync([4, 1, 2]);
+                await FaultScene.WriteAsync(topic.Partitions[0], records: 100);
+                scene.NoteFault("all killed, and a wrong bit in node 1");
+                await scene.Cluster.KillAllAsync();
+                Assert.True(JournalDamage.TryFlipLastRecord(scene.Cluster.DataOf(1)));
+                scene.Start(2, 3);
+                await scene.UntilAllAsync("node 2 to register", [2, 3], partition => !partition.IsrNodes.Contains(2));
+                scene.Start(1);
+                await scene.UntilAllAsync("node 1 to register", [1], partition => partition.IsrNodes is [4]);
+                scene.Start(4);
+            },
+            cluster =>
+            {
+                cluster.Add(4, cluster[1].Binary);
+                cluster.Settings["health.canary_enabled"] = "false";
+                cluster.Settings["replication.session_timeout_ms"] = "40000";
+            }
+        );
+
     [Fact]
     public Task Records_survive_when_a_leader_comes_back_first_and_with_an_old_copy() =>
         BackFirstAsync(isSnapshot: false);
