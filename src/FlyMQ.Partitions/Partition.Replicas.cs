@@ -1,6 +1,7 @@
 using FlyMQ.Partitions.Follower;
 using FlyMQ.Partitions.Leader;
 using FlyMQ.Partitions.Replication;
+using FlyMQ.Partitions.Transactions;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Storage;
@@ -38,6 +39,12 @@ public sealed partial class Partition
 
     /// <summary>Whether a follower may cut records that it knows to be committed.</summary>
     internal bool MayCutCommitted => _rules.AcceptsLoss || !(Log.LatestEpoch >= _assignment?.UncleanEpoch);
+
+    /// <inheritdoc cref="ReplicaAssignment.KeepsTransactions"/>
+    internal bool KeepsTransactions => _assignment is { KeepsTransactions: true };
+
+    /// <summary>Null until <see cref="Assign"/> has told of other replicas.</summary>
+    internal ReplicaAssignment? Assignment => _assignment;
 
     /// <summary>Null unless this node leads.</summary>
     internal LeaderRole? Leader => _leader;
@@ -192,6 +199,7 @@ public sealed partial class Partition
     // Leader and followers each clean their own log.
     CleaningLimits? ILogListener.CleaningLimits()
     {
+        LostMarkers.Heal(this);
         lock (_gate)
         {
             if (!KnowsProducers || _fenceReason is not null)
@@ -199,8 +207,14 @@ public sealed partial class Partition
                 return null;
             }
 
+            // First, because it ends at any moment, and the others' progress then counts in a stricter way.
+            var keepsTransactions = KeepsTransactions;
             var (others, goal) = _leader?.Cleaning ?? _follower?.Cleaning ?? default;
-            return new CleaningLimits(_view.LastStableOffset, _view.HighWatermark, others) { Goal = goal };
+            return new CleaningLimits(_view.LastStableOffset, _view.HighWatermark, others)
+            {
+                Goal = goal,
+                KeepsTransactions = keepsTransactions,
+            };
         }
     }
 

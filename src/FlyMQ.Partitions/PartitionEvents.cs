@@ -39,6 +39,11 @@ internal sealed partial class PartitionEvents(ILogger logger, string topic, int 
     [LoggerMessage(5020, LogLevel.Error, "The leader of {Topic}-{Partition} lacks committed records from offset {Offset} to {HighWatermark}, without an unclean election. This replica keeps them and does not follow. See the runbook of FlyMQLeaderLacksRecords.")]
     private static partial void KeepsCommitted(ILogger logger, string topic, int partition, Offset offset, Offset highWatermark);
 
+    [LoggerMessage(5021, LogLevel.Warning, "The transaction of producer {ProducerId} at offset {Offset} of {Topic}-{Partition} counts as committed: another replica had removed its marker before this one could copy it.")]
+    private static partial void CommitsWithoutMarker(ILogger logger, string topic, int partition, long producerId, Offset offset);
+
+    public void CommitsWithoutMarker(long producerId, Offset offset) => CommitsWithoutMarker(logger, topic, partition, producerId, offset);
+
     public void KeepsCommitted(Offset offset, Offset highWatermark) => KeepsCommitted(logger, topic, partition, offset, highWatermark);
 
     public void Truncates(ReadView view, Offset offset)

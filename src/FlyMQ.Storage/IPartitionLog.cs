@@ -56,6 +56,9 @@ public interface IPartitionLog
     /// <summary>Below it the cleaner has removed every aborted record, and every record with a successor there.</summary>
     Offset CleanUpTo => Offset.Zero;
 
+    /// <summary>Below <see cref="CleanUpTo"/> only markers are transactional, so no batch there needs one.</summary>
+    bool IsPlain => true;
+
     /// <summary>How far the other replicas have to clean, so that this one can remove its tombstones and markers; 0 if none waits for that.</summary>
     Offset CleanGoal => Offset.Zero;
 
@@ -140,6 +143,10 @@ public interface IPartitionLog
 
     /// <summary>The records of the batches in a range that was just read from a cleaned part of the log (<see cref="GapsBelow"/>). Reads their headers from files.</summary>
     long CountRecords(Offset from, Offset upTo) => upTo - from;
+
+    /// <summary>Whether a cleaner has removed a batch at or after an offset, here or on a leader. Reads headers from files.</summary>
+    /// <exception cref="IOException"/>
+    bool HasGapAfter(Offset offset) => false;
 
     /// <summary>Where a read of a range has to begin to get a record or a marker first. If the range has none, that is its last batch. May read headers from files.</summary>
     Offset SkipEmptyBatches(Offset from, Offset upTo) => from;

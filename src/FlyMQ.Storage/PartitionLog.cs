@@ -103,6 +103,8 @@ internal sealed partial class PartitionLog : IPartitionLog
 
     public Offset CleanGoal => State.Cleaner.Progress is var progress && progress.Removals.OnceClean <= progress.CleanUpTo ? progress.CleanUpTo : Offset.Zero;
 
+    public bool IsPlain => State.Cleaner.Progress.IsPlain;
+
     public Offset GapsBelow => State.Cleaner.Progress.GapsBelow;
 
     public Offset MarkersRemovedBelow => State.Cleaner.Progress.MarkersRemovedBelow;
@@ -356,6 +358,8 @@ internal sealed partial class PartitionLog : IPartitionLog
     public long EstimateRemoved(Offset from, Offset upTo) => from < GapsBelow ? RemovedRecords.Estimate(State, from, upTo) : 0;
 
     public long CountRecords(Offset from, Offset upTo) => RemovedRecords.CountLeft(State, from, upTo);
+
+    public bool HasGapAfter(Offset offset) => RemovedRecords.HasGapAfter(State, offset);
 
     public Offset SkipEmptyBatches(Offset from, Offset upTo) => RemovedRecords.SkipEmpty(State, from, upTo);
 

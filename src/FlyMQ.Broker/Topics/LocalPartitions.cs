@@ -262,6 +262,16 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
             Update(topic, change.Topics[topic.Id]);
         }
 
+        if (MetadataVersions.Of(change.Before) != MetadataVersions.Of(_image))
+        {
+            // The level is part of each replica's assignment.
+            var replicated = _partitions.All.Where(p => p.IsReplicated).Select(p => p.Id.TopicId).Except(change.Topics.Keys).ToList();
+            foreach (var topic in replicated.Select(_image.TopicOrNull).OfType<TopicImage>())
+            {
+                Update(topic, _image.Version);
+            }
+        }
+
         if (change.ConfiguresBroker)
         {
             foreach (var ofTopic in _partitions.All.GroupBy(p => p.Id.TopicId))

@@ -15,6 +15,7 @@ internal static class ReplicaAssignments
             Unverified = state.Unverified.IsEmpty ? [] : [.. state.Unverified.Select(replica => replica.Id)],
             IsMovingAway = state.Removing.Contains(nodeId),
             PrefersFirst = balancesLeaders,
+            KeepsTransactions = MetadataVersions.Of(image) < MetadataVersions.ComparedLogs,
             // Below that level no election is marked as unclean.
             UncleanEpoch =
                 MetadataVersions.Of(image) >= MetadataVersions.ComparedLogs

@@ -23,6 +23,7 @@ internal sealed class FollowerRole(Partition partition, LeaderEpoch epoch, Follo
     private long _leadersStart = former?._leadersStart ?? 0;
     private volatile bool _hasLostLeader = former?._hasLostLeader ?? false;
     private bool _hasRefusedCut;
+    private (Offset CleanOnAll, Offset Goal, bool IsPlain) _cleaning;
 
     public LeaderEpoch Epoch => epoch;
 
@@ -35,7 +36,14 @@ internal sealed class FollowerRole(Partition partition, LeaderEpoch epoch, Follo
     public Offset LeadersWatermark { get; private set; } = former?.LeadersWatermark ?? Offset.Zero;
 
     /// <summary>The leader's last word on how far all replicas have cleaned, and should clean.</summary>
-    public (Offset CleanOnAll, Offset Goal) Cleaning { get; private set; }
+    public (Offset CleanOnAll, Offset Goal) Cleaning =>
+        (_cleaning.IsPlain || partition.KeepsTransactions ? _cleaning.CleanOnAll : Offset.Zero, _cleaning.Goal);
+
+    /// <summary>Under the lock. The log reaches a high watermark that the leader has told after its last gap was copied.</summary>
+    public bool HasCaughtUp { get; private set; }
+
+    /// <inheritdoc cref="ReplicaPosition.IsPlain"/>
+    public bool IsPlain => Log.CleanUpTo > Offset.Zero && Log.IsPlain && !partition.KeepsTransactions;
 
     /// <summary>
     /// Consumers are sent away until the leader answers again. A node that is cut off does not learn that it has left
@@ -68,6 +76,7 @@ internal sealed class FollowerRole(Partition partition, LeaderEpoch epoch, Follo
             return new ReplicaPosition(partition.Id, state, epoch, start, Log.FlushedOffset, end, last)
             {
                 CleanUpTo = Log.CleanUpTo,
+                IsPlain = IsPlain,
                 CleanGoal = Log.CleanGoal,
                 HasReaders = HasReaders,
             };
@@ -94,12 +103,13 @@ internal sealed class FollowerRole(Partition partition, LeaderEpoch epoch, Follo
         lock (partition.Gate)
         {
             // The first offset falls when a replica begins again with an empty log.
-            Cleaning = (said.CleanOnAll, said.CleanGoal);
+            _cleaning = (said.CleanOnAll, said.CleanGoal, said.IsPlain);
             if (!CanFollow || partition.IsFenced || Log.EndOffset != end)
             {
                 return false;
             }
 
+            var gapsBelow = Log.GapsBelow;
             while (stored == LogFault.None && reader.MoveNext() && reader.Header.BaseOffset >= Log.EndOffset)
             {
                 var (batch, header) = (new ReadOnlySequence<byte>(reader.Current), reader.Header);
@@ -107,6 +117,7 @@ internal sealed class FollowerRole(Partition partition, LeaderEpoch epoch, Follo
             }
 
             LeadersWatermark = Offset.Min(said.Offset, Log.EndOffset);
+            HasCaughtUp = said.Offset <= Log.EndOffset && Log.GapsBelow == gapsBelow;
             partition.ProducerKeeper.Expire(nowMs);
             _hasLostLeader = false;
             advanced = partition.PublishChange();

@@ -232,7 +232,8 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
     private bool HasCleaned(Partition partition) =>
         partition.Log is { CleanUpTo.Value: > 0 } log
         && Find(partition.Id) is { Told: var told }
-        && (told.CleanUpTo, told.CleanGoal) != (log.CleanUpTo, log.CleanGoal);
+        && (told.CleanUpTo, told.CleanGoal, told.IsPlain)
+            != (log.CleanUpTo, log.CleanGoal, partition.Follower?.IsPlain);
 
     private Entry? Find(TopicIdPartition id)
     {

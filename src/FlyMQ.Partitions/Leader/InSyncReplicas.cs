@@ -86,12 +86,13 @@ internal sealed class InSyncReplicas
     }
 
     /// <summary>The least offset that a follower has cleaned up to, in sync or not. One that has not fetched counts as 0.</summary>
-    public Offset CleanOnFollowers()
+    /// <param name="onlyPlain">So does one that may have transactional batches there.</param>
+    public Offset CleanOnFollowers(bool onlyPlain)
     {
         var least = new Offset(long.MaxValue);
         foreach (var follower in _followers)
         {
-            least = Offset.Min(least, follower.CleanUpTo);
+            least = Offset.Min(least, onlyPlain && !follower.IsPlain ? Offset.Zero : follower.CleanUpTo);
         }
 
         return least;
@@ -211,6 +212,7 @@ internal sealed class InSyncReplicas
 
         (follower.Flushed, follower.Start) = (Offset.Min(position.Flushed, position.End), position.Start);
         (follower.CleanUpTo, follower.CleanGoal) = (position.CleanUpTo, position.CleanGoal);
+        follower.IsPlain = position.IsPlain;
         // Under load the high watermark is always a flush ahead of an outside follower, unless it waits for it.
         var isNear = follower.Flushed >= follower.EndAtLastFetch || HasCaughtUp(follower, view);
         follower.EndAtLastFetch = view.EndOffset;
@@ -400,6 +402,8 @@ internal sealed class InSyncReplicas
         public Offset Start { get; set; } = Unknown;
 
         public Offset CleanUpTo { get; set; }
+
+        public bool IsPlain { get; set; }
 
         public Offset CleanGoal { get; set; }
 

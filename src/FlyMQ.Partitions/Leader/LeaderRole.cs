@@ -32,7 +32,10 @@ internal sealed class LeaderRole(Partition partition, LeaderEpoch firstEpoch)
 
     /// <summary>Under the lock. How far all followers have cleaned, and how far one of them waits for that.</summary>
     public (Offset CleanOnAll, Offset Goal) Cleaning =>
-        (Isr?.CleanOnFollowers() ?? new Offset(long.MaxValue), Isr?.CleanGoal(Offset.Zero) ?? Offset.Zero);
+        (
+            Isr?.CleanOnFollowers(!partition.KeepsTransactions) ?? new Offset(long.MaxValue),
+            Isr?.CleanGoal(Offset.Zero) ?? Offset.Zero
+        );
 
     private int MinInSync => partition.Rules.MinInSyncReplicas;
 
@@ -235,16 +238,21 @@ internal sealed class LeaderRole(Partition partition, LeaderEpoch firstEpoch)
                 return answer.Kind == ReplicaAnswerKind.Restart && !isr.TryRelease(follower) ? default : answer;
             }
 
-            var hasCleaned = (follower.CleanUpTo, follower.CleanGoal) != (position.CleanUpTo, position.CleanGoal);
+            var hasCleaned =
+                (follower.CleanUpTo, follower.CleanGoal, follower.IsPlain)
+                != (position.CleanUpTo, position.CleanGoal, position.IsPlain);
             isr.Note(follower, position, mayJoin, partition.View, MinInSync, partition.MonotonicMs());
             isInSync = follower.IsInSync;
             // The other followers have to hear how far all have cleaned.
             advanced = PublishIfCommitted() || hasCleaned;
             _deletions?.CompleteUpTo(isr.LowWatermark(partition.View.LogStartOffset));
+            var onlyPlain = !partition.KeepsTransactions;
+            var cleanOnAll = Offset.Min(log.CleanUpTo, isr.CleanOnFollowers(onlyPlain));
             answer = answer with
             {
                 Offset = partition.View.HighWatermark,
-                CleanOnAll = Offset.Min(log.CleanUpTo, isr.CleanOnFollowers()),
+                CleanOnAll = cleanOnAll,
+                IsPlain = onlyPlain && cleanOnAll > Offset.Zero && log.IsPlain,
                 CleanGoal = isr.CleanGoal(log.CleanGoal),
             };
         }
@@ -262,13 +270,16 @@ internal sealed class LeaderRole(Partition partition, LeaderEpoch firstEpoch)
     {
         var view = partition.View;
         var answer = new ReplicaAnswer(partition.Id, ReplicaAnswerKind.Records, _epoch, first, view.LogStartOffset);
-        if (
-            position.State == FollowerState.Broken
-            || position.LastEpoch > _epoch
-            || (!hasAllCommitted && IsDeleted(position.LastEpoch))
-        )
+        if (position.State == FollowerState.Broken || position.LastEpoch > _epoch)
         {
             return answer with { Kind = ReplicaAnswerKind.Restart };
+        }
+
+        if (!hasAllCommitted && IsDeleted(position.LastEpoch))
+        {
+            // The follower may give up what it has before this log's first batch, which compaction can put beyond its start.
+            var firstBatch = Offset.Max(answer.Start, partition.Log.EndOfEpoch(position.LastEpoch).EndOffset);
+            return answer with { Kind = ReplicaAnswerKind.Restart, Start = firstBatch };
         }
 
         if (position.LastEpoch != LeaderEpoch.None)
@@ -296,8 +307,11 @@ internal sealed class LeaderRole(Partition partition, LeaderEpoch firstEpoch)
             return false;
         }
 
-        var oldest = partition.Log.EpochAt(start);
-        return epoch < (oldest == LeaderEpoch.None ? _epoch : oldest);
+        // A log has no epoch at its start if it is empty, or was copied from a gap on.
+        var (log, oldest) = (partition.Log, partition.Log.EpochAt(start));
+        return oldest != LeaderEpoch.None
+            ? epoch < oldest
+            : epoch < _epoch && log.EpochAt(log.EndOfEpoch(epoch).EndOffset - 1) == LeaderEpoch.None;
     }
 
     /// <summary>Under the lock. Waiting fetches read again for each new view, so none is made in vain.</summary>

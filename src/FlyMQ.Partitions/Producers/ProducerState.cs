@@ -94,6 +94,8 @@ internal sealed class ProducerState(long producerId)
     /// <param name="nowMs">A refusal counts like an append here. If the producer expired now, its next batch in flight would be taken for its first.</param>
     public void Await(AwaitedBatch? refused, long nowMs) => (_awaited, LastAppendMs) = (refused, nowMs);
 
+    public void LeaveTransaction() => CurrentTransactionFirstOffset = new Offset(-1);
+
     public void SilentSince(long timeMs) => LastAppendMs = timeMs;
 
     /// <summary>The oldest remembered batch that a log lacks once it ends at an offset; null if it lacks none.</summary>

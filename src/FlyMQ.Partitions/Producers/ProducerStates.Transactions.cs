@@ -133,6 +133,13 @@ internal sealed partial class ProducerStates
         && open.ProducerEpoch == marker.ProducerEpoch
         && marker.Number < open.Number;
 
+    /// <inheritdoc cref="TransactionIndex.CommitWithoutMarker"/>
+    public void CommitWithoutMarker(long producerId)
+    {
+        Transactions?.CommitWithoutMarker(producerId);
+        _states.GetValueOrDefault(producerId)?.LeaveTransaction();
+    }
+
     private static ProducerVerdict Invalid(string message) =>
         ProducerVerdict.Reject(ErrorCode.InvalidTxnState, message);
 

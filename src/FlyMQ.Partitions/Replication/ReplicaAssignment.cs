@@ -32,6 +32,9 @@ public sealed record ReplicaAssignment(
     /// <summary>A log that ends before this epoch may have committed records that an unclean election has given up.</summary>
     internal LeaderEpoch UncleanEpoch { get; init; } = new(int.MaxValue);
 
+    /// <inheritdoc cref="Storage.Compaction.CleaningLimits.KeepsTransactions"/>
+    internal bool KeepsTransactions { get; init; }
+
     /// <summary>The most that <c>min.insync.replicas</c> can ask for.</summary>
     public int ReplicationFactor => Replicas.Length - Adding.Length;
 }

@@ -76,6 +76,7 @@ public readonly record struct ReplicaPosition(
     public const int Size = 69;
 
     private const int ReadersBit = 0x80;
+    private const int PlainBit = 0x40;
 
     /// <summary>Consumers fetch from it, so it wants each high watermark at once. Never below metadata.version 34.</summary>
     public bool HasReaders { get; init; }
@@ -83,13 +84,16 @@ public readonly record struct ReplicaPosition(
     /// <summary>How far it has cleaned a compacted log.</summary>
     public Offset CleanUpTo { get; init; }
 
+    /// <summary>No batch below <see cref="CleanUpTo"/> needs a marker. Never below metadata.version 35.</summary>
+    internal bool IsPlain { get; init; }
+
     /// <summary>How far it waits for the other replicas to clean.</summary>
     public Offset CleanGoal { get; init; }
 
     public static ReplicaPosition Read(ReadOnlySpan<byte> bytes) =>
         new(
             new TopicIdPartition(new Guid(bytes[..16]), BinaryPrimitives.ReadInt32LittleEndian(bytes[16..])),
-            (FollowerState)(bytes[20] & ~ReadersBit),
+            (FollowerState)(bytes[20] & ~(ReadersBit | PlainBit)),
             new LeaderEpoch(BinaryPrimitives.ReadInt32LittleEndian(bytes[21..])),
             new Offset(BinaryPrimitives.ReadInt64LittleEndian(bytes[25..])),
             new Offset(BinaryPrimitives.ReadInt64LittleEndian(bytes[33..])),
@@ -98,6 +102,7 @@ public readonly record struct ReplicaPosition(
         )
         {
             HasReaders = (bytes[20] & ReadersBit) != 0,
+            IsPlain = (bytes[20] & PlainBit) != 0,
             CleanUpTo = new Offset(BinaryPrimitives.ReadInt64LittleEndian(bytes[53..])),
             CleanGoal = new Offset(BinaryPrimitives.ReadInt64LittleEndian(bytes[61..])),
         };
@@ -107,7 +112,7 @@ public readonly record struct ReplicaPosition(
         var bytes = writer.GetSpan(Size);
         Id.TopicId.TryWriteBytes(bytes);
         BinaryPrimitives.WriteInt32LittleEndian(bytes[16..], Id.Partition);
-        bytes[20] = (byte)((int)State | (HasReaders ? ReadersBit : 0));
+        bytes[20] = (byte)((int)State | (HasReaders ? ReadersBit : 0) | (IsPlain ? PlainBit : 0));
         BinaryPrimitives.WriteInt32LittleEndian(bytes[21..], LeaderEpoch.Value);
         BinaryPrimitives.WriteInt64LittleEndian(bytes[25..], Start.Value);
         BinaryPrimitives.WriteInt64LittleEndian(bytes[33..], Flushed.Value);
@@ -152,8 +157,13 @@ public readonly record struct ReplicaAnswer(
 {
     public const int Size = 65;
 
+    private const int PlainBit = 0x40;
+
     /// <summary>How far every assigned replica has cleaned a compacted log.</summary>
     public Offset CleanOnAll { get; init; }
+
+    /// <summary>No replica has a batch below <see cref="CleanOnAll"/> that needs a marker. Never below metadata.version 35.</summary>
+    internal bool IsPlain { get; init; }
 
     /// <summary>The furthest that any replica waits for the others to clean.</summary>
     public Offset CleanGoal { get; init; }
@@ -161,7 +171,7 @@ public readonly record struct ReplicaAnswer(
     public static ReplicaAnswer Read(ReadOnlySpan<byte> bytes) =>
         new(
             new TopicIdPartition(new Guid(bytes[..16]), BinaryPrimitives.ReadInt32LittleEndian(bytes[16..])),
-            (ReplicaAnswerKind)bytes[20],
+            (ReplicaAnswerKind)(bytes[20] & ~PlainBit),
             new LeaderEpoch(BinaryPrimitives.ReadInt32LittleEndian(bytes[21..])),
             new Offset(BinaryPrimitives.ReadInt64LittleEndian(bytes[25..])),
             new Offset(BinaryPrimitives.ReadInt64LittleEndian(bytes[33..])),
@@ -169,6 +179,7 @@ public readonly record struct ReplicaAnswer(
             BinaryPrimitives.ReadInt32LittleEndian(bytes[45..])
         )
         {
+            IsPlain = (bytes[20] & PlainBit) != 0,
             CleanOnAll = new Offset(BinaryPrimitives.ReadInt64LittleEndian(bytes[49..])),
             CleanGoal = new Offset(BinaryPrimitives.ReadInt64LittleEndian(bytes[57..])),
         };
@@ -177,7 +188,7 @@ public readonly record struct ReplicaAnswer(
     {
         Id.TopicId.TryWriteBytes(bytes);
         BinaryPrimitives.WriteInt32LittleEndian(bytes[16..], Id.Partition);
-        bytes[20] = (byte)Kind;
+        bytes[20] = (byte)((int)Kind | (IsPlain ? PlainBit : 0));
         BinaryPrimitives.WriteInt32LittleEndian(bytes[21..], LeaderEpoch.Value);
         BinaryPrimitives.WriteInt64LittleEndian(bytes[25..], Offset.Value);
         BinaryPrimitives.WriteInt64LittleEndian(bytes[33..], Start.Value);

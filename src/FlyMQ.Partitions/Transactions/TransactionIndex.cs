@@ -84,6 +84,17 @@ internal sealed class TransactionIndex
         }
     }
 
+    /// <summary>Takes an open transaction for committed.</summary>
+    public void CommitWithoutMarker(long producerId)
+    {
+        if (_open.Remove(producerId, out var open))
+        {
+            _open.ShrinkIfSparse();
+            _openSpans -= open.Spans.All.Count;
+            _unstable.Remove(open.FirstOffset);
+        }
+    }
+
     /// <summary>The offset below which every transaction has a committed marker.</summary>
     public Offset LastStableOffset(Offset highWatermark)
     {

@@ -13,9 +13,6 @@ internal sealed class BatchCleaner(
 {
     private readonly BatchThinner _thinner = new();
     private readonly List<Range> _kept = [];
-
-    // The producers whose current transaction keeps a record, and so needs its marker.
-    private readonly SortedSet<long> _withRecords = [];
     private LeaderEpoch? _epoch;
 
     /// <summary>What the tombstones and markers that have stayed so far wait for.</summary>
@@ -44,11 +41,6 @@ internal sealed class BatchCleaner(
 
         if (header.RecordCount > 0 && !transactions.IsAborted(header) && CleanRecords(batch, header) is { } rest)
         {
-            if (header.IsTransactional)
-            {
-                _withRecords.Add(header.ProducerId);
-            }
-
             return rest;
         }
 
@@ -86,14 +78,18 @@ internal sealed class BatchCleaner(
         }
 
         var horizonMs = hasTombstone && header.NextOffset <= rules.UpTo ? AwaitRemoval(header) : null;
-        return _kept.Count == header.RecordCount && horizonMs is null
-            ? batch
-            : _thinner.Thin(header with { MaxTimestamp = maxTimestampMs }, opened.RecordBytes.Span, _kept, horizonMs);
+        // Replicas remove a committed record at different times. As a plain batch it needs no marker wherever it stays.
+        var next = rules.KeepsTransactions ? header : BatchThinner.AsPlain(header);
+        return _kept.Count < header.RecordCount || horizonMs is not null
+                ? _thinner.Thin(next with { MaxTimestamp = maxTimestampMs }, opened.RecordBytes.Span, _kept, horizonMs)
+            : next.Attributes != header.Attributes ? _thinner.Relabel(next, batch.Span[RecordBatchHeader.Size..])
+            : batch;
     }
 
     private ReadOnlyMemory<byte> CleanMarker(ReadOnlyMemory<byte> batch, in RecordBatchHeader header, bool stays)
     {
-        if (TransactionMarkers.TypeOf(batch.Span, header) is null || _withRecords.Remove(header.ProducerId))
+        var type = TransactionMarkers.TypeOf(batch.Span, header);
+        if (type is null || (type == ControlRecordType.Commit && rules.KeepsTransactions))
         {
             return batch;
         }

@@ -9,10 +9,26 @@ namespace FlyMQ.Storage.Compaction;
 /// </summary>
 internal sealed class BatchThinner : IDisposable
 {
+    private const short TransactionalAttribute = 0x10;
     private const short DeleteHorizonAttribute = 0x40;
 
     private readonly PooledBuffer _records = new();
     private readonly PooledBuffer _batch = new();
+
+    /// <summary>The header of a batch that belongs to no transaction. Its producer and sequences stay.</summary>
+    public static RecordBatchHeader AsPlain(in RecordBatchHeader header) =>
+        header with
+        {
+            Attributes = (short)(header.Attributes & ~TransactionalAttribute),
+        };
+
+    /// <summary>Puts another header before records, which stay compressed as they are.</summary>
+    public ReadOnlyMemory<byte> Relabel(in RecordBatchHeader header, ReadOnlySpan<byte> storedRecords)
+    {
+        Begin();
+        _batch.Write(storedRecords);
+        return End(header);
+    }
 
     /// <param name="header">The old header, with the greatest timestamp of the records that stay.</param>
     /// <param name="records">All records, decompressed.</param>

@@ -16,15 +16,30 @@ internal sealed record CleanerProgress(
     PendingRemovals Removals
 )
 {
+    /// <summary>The numbers that a swap file has room for. The checkpoint has one more, which earlier releases pass over.</summary>
     public const int Numbers = 6;
 
     public static readonly CleanerProgress None = new(0, Offset.Zero, Offset.Zero, Offset.Zero, PendingRemovals.None);
 
+    /// <inheritdoc cref="IPartitionLog.IsPlain"/>
+    public bool IsPlain { get; init; } = true;
+
     public static CleanerProgress From(ReadOnlySpan<long> numbers) =>
-        new(numbers[0], new(numbers[1]), new(numbers[2]), new(numbers[3]), new(numbers[4], new(numbers[5])));
+        new(numbers[0], new(numbers[1]), new(numbers[2]), new(numbers[3]), new(numbers[4], new(numbers[5])))
+        {
+            IsPlain = numbers[1] == 0 || numbers[Numbers..] is [1, ..],
+        };
 
     public long[] ToNumbers() =>
-        [Swaps, CleanUpTo.Value, GapsBelow.Value, MarkersRemovedBelow.Value, Removals.AtMs, Removals.OnceClean.Value];
+        [
+            Swaps,
+            CleanUpTo.Value,
+            GapsBelow.Value,
+            MarkersRemovedBelow.Value,
+            Removals.AtMs,
+            Removals.OnceClean.Value,
+            IsPlain ? 1 : 0,
+        ];
 
     /// <summary>The state after a truncation. Other records will have the offsets from there on.</summary>
     public CleanerProgress CutTo(Offset end) =>

@@ -40,6 +40,9 @@ internal sealed class CleanerState
     /// <summary>The cleaner's. How far another replica waits for this one to clean, and since which timestamp.</summary>
     public (Offset UpTo, long Since)? Awaited { get; set; }
 
+    /// <summary>The cleaner's. The first offset of an open transaction in a closed segment, and since which timestamp.</summary>
+    public (Offset At, long Since)? Blocked { get; set; }
+
     /// <summary>The cleaner's. The timestamp of the last failure.</summary>
     public long? FailedAt { get; set; }
 

@@ -15,6 +15,6 @@ public sealed record CleaningFigures
 
     public double LastPassSeconds { get; init; }
 
-    /// <summary>Why the last attempt failed; null if it did not.</summary>
+    /// <summary>Why the last attempt failed, or which transaction has long held the cleaner back; else null.</summary>
     public string? Failure { get; init; }
 }

@@ -12,4 +12,10 @@ public readonly record struct CleaningLimits(Offset LastStableOffset, Offset Hig
 {
     /// <summary>The greatest <see cref="IPartitionLog.CleanGoal"/> of the replicas.</summary>
     public Offset Goal { get; init; }
+
+    /// <summary>
+    /// Another replica may run a release that leaves committed batches transactional. This one then does so too, and keeps
+    /// their markers. Otherwise <see cref="CleanOnOthers"/> counts only logs that are <see cref="IPartitionLog.IsPlain"/>.
+    /// </summary>
+    public bool KeepsTransactions { get; init; }
 }

@@ -35,7 +35,8 @@ internal sealed class CleaningPass(
         using var keys = new KeyMap(options.KeyMapBytes, DirtyRecords(), hash);
         var transactions = new TransactionOutcomes(
             from => TransactionMarkers.Scan(log.State, from, limits.HighWatermark),
-            options.MaxTransactions
+            options.MaxTransactions,
+            HasLostMarker
         );
         Offset upTo;
         using (transactions)
@@ -57,7 +58,8 @@ internal sealed class CleaningPass(
             _state.SnapshotAt,
             nowMs,
             config.DeleteRetentionMs,
-            options.MaxOpenedBytes
+            options.MaxOpenedBytes,
+            limits.KeepsTransactions
         );
         using var cleaner = new BatchCleaner(rules, keys, transactions, new KnownProducers(producers));
         for (var next = 0; next < plan.Segments.Length && plan.Segments[next].BaseOffset < upTo; )
@@ -70,13 +72,27 @@ internal sealed class CleaningPass(
             RequireUncut();
             lock (log.State.Gate)
             {
-                _state.Progress = _state.Progress with { CleanUpTo = upTo, Removals = cleaner.Removals };
+                _state.Progress = _state.Progress with
+                {
+                    CleanUpTo = upTo,
+                    Removals = cleaner.Removals,
+                    IsPlain = !limits.KeepsTransactions && (_state.Progress.IsPlain || plan.End >= upTo),
+                };
             }
 
             store.QueueToSettle(log);
         });
         return true;
     }
+
+    // The partition has ended such a transaction by itself. After a start it is also stable beyond transactions whose
+    // markers lie above the high watermark, and those may be aborts.
+    private bool HasLostMarker(RecordBatchHeader batch) =>
+        batch.NextOffset <= limits.LastStableOffset
+        && log.HasGapAfter(batch.NextOffset)
+        && !TransactionMarkers
+            .Scan(log.State, limits.HighWatermark, log.EndOffset)
+            .Any(later => later.Marker is not null && later.Header.ProducerId == batch.ProducerId);
 
     private long DirtyRecords()
     {
@@ -188,7 +204,10 @@ internal sealed class CleaningPass(
                 Offset.Max(before.GapsBelow, end),
                 Offset.Max(before.MarkersRemovedBelow, cleaner.MarkersRemovedBelow),
                 before.Removals.And(cleaner.Removals)
-            );
+            )
+            {
+                IsPlain = before.IsPlain && !limits.KeepsTransactions,
+            };
             new SegmentSwap(store, log).Run(old, segment, progress, cleaned.Swap);
         });
         BytesRemoved += old.Sum(source => source.Size) - segment.Size;

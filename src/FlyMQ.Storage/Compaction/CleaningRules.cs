@@ -10,6 +10,7 @@ namespace FlyMQ.Storage.Compaction;
 /// <param name="NowMs">The time of the pass, ms since 1970.</param>
 /// <param name="DeleteRetentionMs"><c>delete.retention.ms</c>.</param>
 /// <param name="MaxOpenedBytes">The most bytes that a batch may have when it is decompressed.</param>
+/// <param name="KeepsTransactions">See <see cref="CleaningLimits.KeepsTransactions"/>.</param>
 internal sealed record CleaningRules(
     Offset UpTo,
     Offset CleanOnAll,
@@ -17,5 +18,6 @@ internal sealed record CleaningRules(
     Offset SnapshotAt,
     long NowMs,
     long DeleteRetentionMs,
-    int MaxOpenedBytes
+    int MaxOpenedBytes,
+    bool KeepsTransactions
 );

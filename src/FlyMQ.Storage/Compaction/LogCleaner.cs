@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using FlyMQ.Files;
 using FlyMQ.Files.Clocks;
 using FlyMQ.Records;
+using FlyMQ.Storage.Logs;
 
 namespace FlyMQ.Storage.Compaction;
 
@@ -17,6 +18,9 @@ internal sealed class LogCleaner(
 {
     /// <summary>A failure seldom passes quickly, and each attempt reads the log again.</summary>
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMinutes(1);
+
+    /// <summary>Clients' default time-out has ended most transactions by then.</summary>
+    private static readonly TimeSpan BlockPatience = TimeSpan.FromMinutes(1);
 
     private readonly Lock _starting = new();
     private readonly ManualResetEventSlim _stopping = new();
@@ -117,7 +121,8 @@ internal sealed class LogCleaner(
             try
             {
                 hasCleaned |= Clean(log, truncations, ref lacksCheckpoint);
-                (state.FailedAt, state.Figures) = (null, state.Figures with { Failure = null });
+                state.FailedAt = null;
+                Report(log, BlockOf(state), cause: null);
             }
             catch (Exception e) when (IsOvertaken(log, truncations, e))
             {
@@ -145,8 +150,11 @@ internal sealed class LogCleaner(
             || log.Listener?.CleaningLimits() is not { } limits
         )
         {
+            log.State.Cleaner.Blocked = null;
             return false;
         }
+
+        NoteBlock(log.State, limits);
 
         // A pass both deletes by the time and stores it, so it waits while the clock is in doubt.
         if (TimeOfDay.Of(store.Time) is not { IsSure: true, LatestMs: var nowMs })
@@ -182,7 +190,11 @@ internal sealed class LogCleaner(
             plan = PlanBelow(state.CheckpointedBelow);
         }
 
-        return IsDue(plan) && RunPass(log, config, plan, limits, truncations, nowMs, removalsAreDue);
+        return IsDue(plan) && RunPass(log, config, plan, limits, truncations, nowMs, HasOldWork(plan));
+
+        // A log that an earlier release has cleaned gets one pass that makes its batches plain.
+        bool HasOldWork(CleaningPlan plan) =>
+            removalsAreDue || (!progress.IsPlain && !limits.KeepsTransactions && plan.End >= plan.DirtyFrom);
 
         CleaningPlan PlanBelow(Offset end) =>
             CleaningPlan.Of(
@@ -196,7 +208,7 @@ internal sealed class LogCleaner(
             );
 
         bool IsDue(CleaningPlan plan) =>
-            removalsAreDue
+            HasOldWork(plan)
             || plan.DirtyFrom < Offset.Min(Offset.Max(state.Goal, overdue), plan.DirtyUpTo)
             || plan.IsDirtyEnough(config, nowMs);
     }
@@ -265,18 +277,38 @@ internal sealed class LogCleaner(
         return true;
     }
 
+    private void NoteBlock(LogState log, CleaningLimits limits)
+    {
+        var stable = limits.LastStableOffset;
+        log.Cleaner.Blocked =
+            stable >= limits.HighWatermark || log.Segments is not [.., var last] || stable >= last.BaseOffset ? null
+            : log.Cleaner.Blocked is { } known && known.At == stable ? known
+            : (stable, store.Time.GetTimestamp());
+    }
+
+    private string? BlockOf(CleanerState state) =>
+        state.Blocked is var (at, since) && store.Time.GetElapsedTime(since) >= BlockPatience
+            ? $"The transaction that begins at offset {at} is still open."
+            : null;
+
     private void NoteFailure(PartitionLog log, Exception cause)
     {
-        var state = log.State.Cleaner;
         var reason = cause is CorruptRecordException { Fault: RecordBatchFault.DecompressionLimitExceeded }
             ? $"A batch has more than {Options.MaxOpenedBytes} bytes when it is decompressed. Raise storage.cleaner_buffer_bytes."
             : cause.Message;
-        if (reason != state.Figures.Failure)
+        log.State.Cleaner.FailedAt = store.Time.GetTimestamp();
+        Report(log, reason, cause is IOException ? null : cause);
+    }
+
+    private void Report(PartitionLog log, string? reason, Exception? cause)
+    {
+        var state = log.State.Cleaner;
+        if (reason is not null && reason != state.Figures.Failure)
         {
-            store.Events.CannotClean(cause is IOException ? null : cause, log.Topic, log.Id.Partition, reason);
+            store.Events.CannotClean(cause, log.Topic, log.Id.Partition, reason);
         }
 
-        (state.FailedAt, state.Figures) = (store.Time.GetTimestamp(), state.Figures with { Failure = reason });
+        state.Figures = state.Figures with { Failure = reason };
     }
 
     private void Commit(Action change) => store.OnSettlerAsync(change).GetAwaiter().GetResult();

@@ -61,6 +61,23 @@ internal static class RemovedRecords
         }
     }
 
+    /// <inheritdoc cref="IPartitionLog.HasGapAfter"/>
+    public static bool HasGapAfter(LogState log, Offset offset)
+    {
+        var gapsBelow = log.Cleaner.Progress.GapsBelow;
+        foreach (var header in new LogContents(log).HeadersFrom(offset))
+        {
+            if (offset >= gapsBelow || header.BaseOffset > offset)
+            {
+                return offset < gapsBelow;
+            }
+
+            offset = header.NextOffset;
+        }
+
+        return false;
+    }
+
     /// <inheritdoc cref="IPartitionLog.CountRecords"/>
     public static long CountLeft(LogState log, Offset from, Offset upTo)
     {

@@ -52,7 +52,7 @@ internal sealed record SwapRecord(
             .Chunk(NoteNumbers)
             .Select(n => new SegmentNote(new(n[0]), n[1], n[2], n[3]));
         return new SwapRecord(
-            CleanerProgress.From(numbers),
+            CleanerProgress.From(numbers.AsSpan(..CleanerProgress.Numbers)),
             new(offsets[0]),
             new(offsets[1]),
             new(offsets[2]),
@@ -65,7 +65,7 @@ internal sealed record SwapRecord(
         long[] numbers =
         [
             HeadNumbers + (Notes.Count * NoteNumbers) + 1,
-            .. Progress.ToNumbers(),
+            .. Progress.ToNumbers()[..CleanerProgress.Numbers],
             Base.Value,
             End.Value,
             NotesBelow.Value,

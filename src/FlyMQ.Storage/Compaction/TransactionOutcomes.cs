@@ -8,9 +8,11 @@ namespace FlyMQ.Storage.Compaction;
 /// </summary>
 /// <param name="batches">The batches from an offset up to the high watermark, each with its marker's type if it is one.</param>
 /// <param name="maxTransactions">Once it remembers so many, transactions that begin later count as undecided.</param>
+/// <param name="hasLostMarker">Whether a batch without a marker among those counts as committed all the same.</param>
 internal sealed class TransactionOutcomes(
     Func<Offset, IEnumerable<(RecordBatchHeader Header, ControlRecordType? Marker)>> batches,
-    int maxTransactions
+    int maxTransactions,
+    Func<RecordBatchHeader, bool> hasLostMarker
 ) : IDisposable
 {
     // Sorted, because clients choose producer ids and could make a hash table slow.
@@ -36,7 +38,7 @@ internal sealed class TransactionOutcomes(
 
             if (!_ahead.MoveNext())
             {
-                return false;
+                return hasLostMarker(batch);
             }
 
             Note(_ahead.Current.Header, _ahead.Current.Marker);

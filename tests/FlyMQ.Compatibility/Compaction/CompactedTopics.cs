@@ -85,7 +85,7 @@ public sealed class CompactedTopics
         await WriteAsync("b", "new");
         producer.CommitTransaction(Patience);
         await UntilRecordsAsync(broker, 2);
-        await Until.TrueAsync("only the markers of two commits are left", () => MarkersInFiles(broker) == 2, Patience);
+        await Until.TrueAsync("only the marker that ends the log is left", () => MarkersInFiles(broker) == 1, Patience);
         await WriteAsync("a", "open");
 
         Assert.Equal(["kept", "new"], (await client.ReadAsync(Topic, 2, Patience)).Select(record => record.ValueText));

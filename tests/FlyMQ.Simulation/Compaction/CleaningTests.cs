@@ -73,7 +73,7 @@ public sealed class CleaningTests
 
         Assert.Equal("a=1 b=1 c=1 x=3 x=4 Abort x=5 Commit d=1 z=0 (0)", passes[0]);
         Assert.Equal("a=1 b=1 c=1 Abort x=5 Commit d=1 z=0 (0)", passes[1]);
-        Assert.Equal("a=1 b=1 c=1 x=5 Commit d=1 z=0 (8)", passes[^1]);
+        Assert.Equal("a=1 b=1 c=1 x=5 d=1 z=0 (10)", passes[^1]);
     }
 
     [Fact]

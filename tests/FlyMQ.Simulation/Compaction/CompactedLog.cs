@@ -91,10 +91,10 @@ internal sealed class CompactedLog : ILogListener
         Open();
     }
 
-    public void Append(byte[] batch)
+    public void Append(byte[] batch, Offset? afterGap = null)
     {
         RecordBatchHeader.TryRead(batch, out var header);
-        var offset = Log.EndOffset;
+        var offset = afterGap ?? Log.EndOffset;
         var append = Log.Append(new ReadOnlySequence<byte>(batch), header, offset, Epoch);
         Assert.Equal(LogFault.None, append.Fault);
         if (append.StartsSegment && offset > Offset.Zero)

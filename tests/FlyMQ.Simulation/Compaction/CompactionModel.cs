@@ -53,9 +53,20 @@ internal sealed class CompactionModel
     public void Check(List<Entry> found, long start, long stable, long cleanUpTo, Func<Entry, bool> mayExpire)
     {
         Assert.True(found.Zip(found.Skip(1)).All(pair => pair.First.Offset < pair.Second.Offset), "Out of order.");
-        Assert.Equal(found.Select(entry => History[(int)entry.Offset]), found);
         var offsets = found.Select(entry => entry.Offset).ToHashSet();
         var (latest, markers, foundMarkers) = (Latest(stable), MarkersOf(History), MarkersOf(found));
+        // A committed record may have left its transaction.
+        Assert.Equal(
+            found.Select(entry =>
+                entry.Transaction < 0 && markers.GetValueOrDefault(entry.Offset)?.Marker == ControlRecordType.Commit
+                    ? History[(int)entry.Offset] with
+                    {
+                        Transaction = -1,
+                    }
+                    : History[(int)entry.Offset]
+            ),
+            found
+        );
         foreach (var gone in History.Skip((int)start).Where(entry => !offsets.Contains(entry.Offset)))
         {
             var isLatest = gone.Marker is null && latest.GetValueOrDefault(gone.Key!) == gone;
@@ -71,11 +82,11 @@ internal sealed class CompactionModel
         }
 
         Assert.Equal(
-            found.Select(entry => markers.GetValueOrDefault(entry.Offset)),
+            found.Select(entry => entry.Transaction < 0 ? null : markers.GetValueOrDefault(entry.Offset)),
             found.Select(entry => foundMarkers.GetValueOrDefault(entry.Offset))
         );
         var clean = found.FindAll(entry => entry.Offset < cleanUpTo && entry.Marker is null);
         Assert.Distinct(clean.Select(entry => entry.Key));
-        Assert.DoesNotContain(clean, e => markers.GetValueOrDefault(e.Offset)?.Marker == ControlRecordType.Abort);
+        Assert.DoesNotContain(clean, entry => entry.Transaction >= 0);
     }
 }

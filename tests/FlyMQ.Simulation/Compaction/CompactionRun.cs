@@ -215,7 +215,7 @@ internal sealed class CompactionRun
         {
             Crash();
         }
-        else if (Log.Cleaning.Failure is { } failure)
+        else if (Log.Cleaning.Failure is { } failure && !failure.EndsWith("is still open.", StringComparison.Ordinal))
         {
             Assert.True(fault is >= 4 and <= 6, failure);
             _log.Time.Advance(TimeSpan.FromMinutes(1));
@@ -334,7 +334,8 @@ internal sealed class CompactionRun
             _model
                 .Latest(Log.EndOffset.Value)
                 .Values.Where(e => e.Value is not null && e.Offset >= Log.StartOffset.Value)
-                .OrderBy(e => e.Offset),
+                .OrderBy(e => e.Offset)
+                .Select(e => e with { Transaction = -1 }),
             Check().Where(entry => entry.Marker is null)
         );
     }

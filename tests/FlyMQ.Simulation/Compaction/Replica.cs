@@ -28,6 +28,14 @@ internal sealed class Replica
 
     public Partition Partition { get; private set; } = null!;
 
+    /// <summary>This replica's image is below metadata.version 35. It counts from the next assignment on.</summary>
+    public bool KeepsTransactions { get; set; }
+
+    public LeaderEpoch UncleanEpoch { get; set; } = new(int.MaxValue);
+
+    /// <summary>A fetch of this replica, or its answer, had a flag that 6035b765 does not know.</summary>
+    public bool HasMetPlainFlag { get; private set; }
+
     public static void Elect(int leader, int epoch, params Replica[] inSync)
     {
         foreach (var replica in inSync)
@@ -39,7 +47,12 @@ internal sealed class Replica
     public void Assign(int leader, int epoch, params int[] inSync)
     {
         (_epoch, _connection) = (new LeaderEpoch(epoch), null);
-        Assert.True(Partition.Assign(new ReplicaAssignment(_id, leader, _epoch, epoch, [1, 2, 3], [.. inSync], [])));
+        var assignment = new ReplicaAssignment(_id, leader, _epoch, epoch, [1, 2, 3], [.. inSync], [])
+        {
+            KeepsTransactions = KeepsTransactions,
+            UncleanEpoch = UncleanEpoch,
+        };
+        Assert.True(Partition.Assign(assignment));
         _fetcher.Follow(Partition, _epoch);
         _fetcher.ResetSession();
     }
@@ -78,6 +91,11 @@ internal sealed class Replica
                 _connection.Value.Session.Collect(answer, mayJoin: false);
             }
 
+            HasMetPlainFlag |=
+                (
+                    request.WrittenCount > ReplicaFetchHead.Size
+                    && ReplicaPosition.Read(request.WrittenSpan[ReplicaFetchHead.Size..]).IsPlain
+                ) || (answer.WrittenCount > 0 && ReplicaAnswer.Read(answer.WrittenSpan).IsPlain);
             _fetcher.Apply(answer.WrittenMemory);
             Log.Store.FlushOnce();
         }
@@ -89,7 +107,7 @@ internal sealed class Replica
     }
 
     /// <summary>Takes a committed batch from a leader that the test stands for.</summary>
-    public void Receive(byte[] batch, long? offset = null)
+    public void Receive(byte[] batch, long? offset = null, long? highWatermark = null)
     {
         RecordBatchHeader.Stamp(batch, offset is { } given ? new Offset(given) : Log.Log.EndOffset, _epoch);
         var answer = new ArrayBufferWriter<byte>();
@@ -98,7 +116,7 @@ internal sealed class Replica
             Partition.Id,
             ReplicaAnswerKind.Records,
             _epoch,
-            new Offset(long.MaxValue),
+            highWatermark is { } committed ? new Offset(committed) : new Offset(long.MaxValue),
             Length: batch.Length
         ).Write(answer);
         answer.Write(batch);

@@ -51,8 +51,8 @@ public sealed class ReplicatedCleaningTests
     }
 
     [Theory]
-    [InlineData(ControlRecordType.Abort, "Abort y=1 Commit z=0", "y=1 Commit z=0 z=1")]
-    [InlineData(ControlRecordType.Commit, "x=1 Commit y=1 Commit z=0", "x=1 Commit y=1 Commit z=0 z=1")]
+    [InlineData(ControlRecordType.Abort, "Abort y=1 Commit z=0", "y=1 z=0 z=1")]
+    [InlineData(ControlRecordType.Commit, "x=1 Commit y=1 Commit z=0", "x=1 y=1 z=0 z=1")]
     public void A_marker_stays_for_a_replica_that_has_seen_only_the_open_transaction(
         ControlRecordType outcome,
         string whileAway,
@@ -118,6 +118,26 @@ public sealed class ReplicatedCleaningTests
         Assert.Equal(3, _c.Produce("k=4 k=5", producer: 7, sequence: 0).BaseOffset.Value);
         Assert.Equal(10, _c.Produce("k=9", producer: 7, sequence: 5).BaseOffset.Value);
         Assert.Equal("j=1 k=8 z=0 k=9", _c.Log.Text);
+    }
+
+    [Fact]
+    public async Task A_replica_that_has_copied_a_log_which_starts_in_a_gap_can_lead_the_others()
+    {
+        Replica.Elect(leader: 1, epoch: 1, _a);
+        Array.ForEach(["k=1", "k=2", "k=3"], words => _a.Produce(words));
+        Roll(_a);
+        _a.Produce("z=0");
+        _a.Log.Clean();
+        await _a.Log.Log.AdvanceStartOffsetAsync(new Offset(1));
+        _c.Assign(leader: 1, epoch: 1, 1);
+        _c.Fetch(_a);
+        Replica.Elect(leader: 3, epoch: 2, _c);
+        _c.Produce("z=1");
+
+        _a.Assign(leader: 3, epoch: 2, 3);
+        _a.Fetch(_c);
+
+        Assert.Equal(("k=3 z=0 z=1", 1), (_a.Log.Text, _c.Log.Log.StartOffset.Value));
     }
 
     [Fact]

@@ -75,6 +75,24 @@ internal static class BrokerSamples
                 sent => Written(sent.Write),
                 bytes => ReplicaFetchHead.Read(bytes)
             ),
+            Of(
+                NodeApi.ReplicaFetch,
+                $"{Request}-plain",
+                new ReplicaPosition(Id, FollowerState.Fetching, new(5)) { CleanUpTo = new Offset(12), IsPlain = true },
+                sent => Written(sent.Write),
+                bytes => ReplicaPosition.Read(bytes)
+            ),
+            Of(
+                NodeApi.ReplicaFetch,
+                $"{Answer}-plain",
+                new ReplicaAnswer(Id, ReplicaAnswerKind.Records, new(5))
+                {
+                    CleanOnAll = new Offset(12),
+                    IsPlain = true,
+                },
+                sent => Written(w => sent.Write(w)),
+                bytes => ReplicaAnswer.Read(bytes)
+            ),
             .. Kinds.Select(Fetched),
             .. GroupStates.Select(Positions),
             Empty(NodeApi.GroupPositions, Answer),

@@ -1,0 +1,73 @@
+using FlyMQ.Records;
+
+namespace FlyMQ.Partitions.Transactions;
+
+/// <summary>
+/// Ends transactions whose markers this replica will never get. 6035b765 removes a commit marker while other replicas
+/// still hand out its records, so a replica that has copied from two leaders can have the records alone.
+/// </summary>
+/// <remarks>
+/// A cleaner stops at the first open transaction. So a gap after a transaction's last batch shows that its marker was
+/// committed, and a replica with all committed records would have it. It was no abort, because that marker stays until
+/// no replica has the records.
+/// </remarks>
+internal static class LostMarkers
+{
+    /// <summary>Called on the cleaner's thread. Reads files only for a transaction that is open in the cleaned part.</summary>
+    /// <exception cref="IOException"/>
+    public static void Heal(Partition partition)
+    {
+        while (FindSuspect(partition) is { } suspect && partition.Log.HasGapAfter(suspect.End))
+        {
+            lock (partition.Gate)
+            {
+                if (FindSuspect(partition) != suspect)
+                {
+                    return;
+                }
+
+                partition.ProducerKeeper.States!.CommitWithoutMarker(suspect.Open.ProducerId);
+                partition.PublishChange();
+            }
+
+            partition.Events.CommitsWithoutMarker(suspect.Open.ProducerId, suspect.Open.FirstOffset);
+            partition.Notify();
+        }
+    }
+
+    /// <returns>The open transaction whose last batch comes first, if gaps may follow it.</returns>
+    private static (TransactionIndex.Open Open, Offset End)? FindSuspect(Partition partition)
+    {
+        var log = partition.Log;
+        lock (partition.Gate)
+        {
+            if (
+                partition.View.LastStableOffset >= log.GapsBelow
+                || !HasAllCommitted(partition)
+                || partition.ProducerKeeper.States?.Transactions?.AllOpen.MinBy(EndOf) is not { } open
+            )
+            {
+                return null;
+            }
+
+            var end = Offset.Max(EndOf(open), log.StartOffset);
+            // An unclean election may have given up an abort marker. Below metadata.version 35 nothing tells of one.
+            var mayBeGivenUp =
+                partition.Assignment is { KeepsTransactions: false } roles && log.EpochAt(end - 1) < roles.UncleanEpoch;
+            return end < log.GapsBelow && !mayBeGivenUp ? (open, end) : null;
+        }
+    }
+
+    private static Offset EndOf(TransactionIndex.Open open) => open.Spans.All.Max(span => span.To);
+
+    private static bool HasAllCommitted(Partition partition) =>
+        partition is { KnowsProducers: true, IsFenced: false }
+        && (
+            partition.Leader is not null
+            || (
+                partition is { Follower: { HasCaughtUp: true } follower, Assignment: { } roles }
+                && roles.LeaderEpoch == follower.Epoch
+                && roles.Isr.Contains(roles.Self)
+            )
+        );
+}

@@ -1,0 +1,187 @@
+using FlyMQ.Records;
+using static FlyMQ.Simulation.Compaction.CompactedLog;
+
+namespace FlyMQ.Simulation.Compaction;
+
+/// <summary>Commit markers among replicas that remove a transaction's records at different times.</summary>
+public sealed class MarkerRemovalTests
+{
+    private readonly Replica _a = new(1) { UncleanEpoch = LeaderEpoch.None };
+    private readonly Replica _b = new(2) { UncleanEpoch = LeaderEpoch.None };
+    private readonly Replica _c = new(3) { UncleanEpoch = LeaderEpoch.None };
+
+    private Replica[] All => [_a, _b, _c];
+
+    private byte[] InTransaction => Entry.Batch("x=1", _a.Log.NowMs, producer: 7, sequence: 0, inTransaction: true);
+
+    [Fact]
+    public void A_replica_that_copies_a_record_from_one_leader_needs_no_marker_from_the_next()
+    {
+        CommitOnAll();
+        CleanForDays(All, days: 1);
+        _a.Produce("x=2");
+        Roll();
+        CleanForDays([_b], days: 4);
+        Assert.Equal(("x=1 Commit y=0 z=0 x=2 z=0", "y=0 z=0 x=2 z=0"), (_a.Log.Text, _b.Log.Text));
+
+        var replaced = new Replica(3);
+        replaced.Assign(leader: 1, epoch: 1, 1, 2);
+        var first = Entry.HeadersOf(_a.Log.Log)[0].SizeInBytes;
+        replaced.Receive(Entry.BatchesOf(_a.Log.Log)[..first]);
+        Replica.Elect(leader: 2, epoch: 3, _a, _b);
+        replaced.Assign(leader: 2, epoch: 3, 1, 2);
+        replaced.Fetch(_b);
+        Replica.Elect(leader: 3, epoch: 4, replaced);
+
+        Assert.Equal(("x=1 y=0 z=0 x=2 z=0", 6), (replaced.Log.Text, replaced.Partition.View.LastStableOffset.Value));
+    }
+
+    [Theory, InlineData(0), InlineData(2)]
+    public void Commit_markers_stay_while_any_replica_may_be_of_an_earlier_release(int earlier)
+    {
+        All[earlier].KeepsTransactions = true;
+        CommitOnAll();
+
+        Assert.All(CleanForDays(All), log => Assert.Equal("x=1 Commit y=0 z=0", log));
+        Assert.True(Entry.HeadersOf(All[earlier].Log.Log)[0].IsTransactional);
+
+        All[earlier].KeepsTransactions = false;
+        All[earlier].Log.Store.CheckpointOnce();
+        All[earlier].Restart();
+        Replica.Elect(leader: 1, epoch: 3, All);
+        Assert.All(CleanForDays(All), log => Assert.Equal("x=1 y=0 z=0", log));
+    }
+
+    [Fact]
+    public void Tombstones_go_beside_an_earlier_release_and_no_message_has_a_new_flag()
+    {
+        Array.ForEach(All, replica => replica.KeepsTransactions = true);
+        CommitOnAll();
+        _a.Produce("x");
+        Roll();
+
+        Assert.All(CleanForDays(All), log => Assert.Equal("Commit y=0 z=0 z=0", log));
+        Assert.DoesNotContain(All, replica => replica.HasMetPlainFlag);
+    }
+
+    [Theory, InlineData(3, false), InlineData(3, true), InlineData(1, false)]
+    public void A_replica_with_a_transaction_whose_marker_is_gone_heals(int leader, bool keepsTransactions)
+    {
+        _c.KeepsTransactions = keepsTransactions;
+        CopyWithoutMarker(leader, inSync: [3]);
+        Assert.Equal(0, _c.Partition.View.LastStableOffset.Value);
+
+        Assert.Equal("x=2 y=0 z=0", _c.Log.Clean());
+        Assert.Equal((5, 4), (_c.Partition.View.LastStableOffset.Value, _c.Log.Log.CleanUpTo.Value));
+
+        _c.Restart();
+        Replica.Elect(leader: 3, epoch: 3, _c);
+        _c.Log.Clean();
+        Assert.Equal(5, _c.Partition.View.LastStableOffset.Value);
+        Assert.Empty(_c.Partition.OpenTransactions());
+    }
+
+    [Theory, InlineData(1, 1, 0), InlineData(3, 3, 2)]
+    public void A_replica_that_may_lack_an_abort_marker_waits_and_its_cleaner_says_so(
+        int leader,
+        int inSync,
+        int uncleanEpoch
+    )
+    {
+        _c.UncleanEpoch = new LeaderEpoch(uncleanEpoch);
+        CopyWithoutMarker(leader, [inSync]);
+
+        Assert.Equal(("x=1 x=2 y=0 z=0", null), (_c.Log.Clean(), _c.Log.Log.Cleaning!.Failure));
+        _c.Log.Clean(afterMs: 60_000);
+
+        Assert.Equal(0, _c.Partition.View.LastStableOffset.Value);
+        Assert.Equal("The transaction that begins at offset 0 is still open.", _c.Log.Log.Cleaning.Failure);
+    }
+
+    [Fact]
+    public void A_transaction_that_begins_where_gaps_were_cut_off_stays_open_until_its_marker()
+    {
+        Replica.Elect(leader: 1, epoch: 1, _c);
+        _c.Receive(Entry.Batch("y=0", _c.Log.NowMs), highWatermark: 0);
+        _c.Receive(Entry.Batch("y=1", _c.Log.NowMs), offset: 10, highWatermark: 0);
+        _c.Log.Truncate(new Offset(1));
+        _c.Receive(InTransaction);
+        _c.Log.Log.EndSegment();
+        _c.Receive(Entry.Batch("z=0", _c.Log.NowMs));
+        Replica.Elect(leader: 3, epoch: 2, _c);
+
+        _c.Log.Clean();
+        _c.Log.Clean(afterMs: 60_000);
+        Assert.Equal("The transaction that begins at offset 1 is still open.", _c.Log.Log.Cleaning!.Failure);
+
+        _c.Partition.AppendMarker(new TransactionMarker(7, 0, Commits: false, 0));
+        _c.Log.Store.FlushOnce();
+        Assert.Equal(("y=0 z=0 Abort", null), (_c.Log.Clean(), _c.Log.Log.Cleaning.Failure));
+    }
+
+    [Fact]
+    public void A_transaction_whose_marker_is_above_the_high_watermark_is_not_taken_for_committed()
+    {
+        // A start from a snapshot after the marker is stable up to the high watermark.
+        var log = new CompactedLog { HighWatermark = new Offset(4) };
+        log.WriteAs(7, "x=1");
+        log.Append(Entry.Batch("y=0", log.NowMs), new Offset(2));
+        log.Write("|", "z=0");
+        log.WriteAs(7, "Abort");
+
+        Assert.Equal(("x=1 y=0 z=0 Abort", 0), (log.Clean(), log.Log.CleanUpTo.Value));
+        log.HighWatermark = null;
+        Assert.Equal("y=0 z=0 Abort", log.Clean());
+    }
+
+    // The marker was at offset 1.
+    private void CopyWithoutMarker(int leader, int[] inSync)
+    {
+        _c.Assign(leader: 2, epoch: 1, 2);
+        _c.Receive(InTransaction);
+        _c.Receive(Entry.Batch("x=2", _c.Log.NowMs), offset: 2);
+        _c.Receive(Entry.Batch("y=0", _c.Log.NowMs));
+        _c.Log.Log.EndSegment();
+        _c.Assign(leader: 1, epoch: 1, inSync);
+        _c.Receive(Entry.Batch("z=0", _c.Log.NowMs), highWatermark: 5);
+        if (leader == 3)
+        {
+            _c.Assign(leader, epoch: 2, inSync);
+        }
+    }
+
+    private void CommitOnAll()
+    {
+        Replica.Elect(leader: -1, epoch: 1, All);
+        foreach (var replica in All)
+        {
+            replica.Receive(InTransaction);
+            replica.Receive(ControlRecord.BuildEndTransactionMarker(ControlRecordType.Commit, _a.Log.NowMs, 7, 0, 0));
+            replica.Receive(Entry.Batch("y=0", _a.Log.NowMs));
+        }
+
+        Replica.Elect(leader: 1, epoch: 2, All);
+        Roll();
+    }
+
+    private void Roll()
+    {
+        Sync();
+        Array.ForEach(All, replica => replica.Log.Log.EndSegment());
+        _a.Produce("z=0");
+    }
+
+    private void Sync() => Array.ForEach([_b, _c, _b, _c], follower => follower.Fetch(_a));
+
+    private string[] CleanForDays(Replica[] replicas, int days = 7)
+    {
+        string[] logs = [];
+        for (var day = 0; day < days; day++)
+        {
+            Sync();
+            logs = Array.ConvertAll(replicas, replica => replica.Log.Clean(afterMs: DayMs));
+        }
+
+        return logs;
+    }
+}
