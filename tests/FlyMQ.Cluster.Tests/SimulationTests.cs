@@ -11,11 +11,67 @@ public class SimulationTests(ITestOutputHelper output)
     [Trait("scaled", "cluster")]
     public async Task No_acknowledged_record_is_lost_doubled_or_reordered_and_the_cluster_recovers()
     {
+        var (seeds, missed) = await RunSeedsAsync(TestSize.Of(100, 5000), compacts: false);
+
+        // A hundred seeds may miss these two. Scenarios have late requests for a replica that has changed.
+        Happening[] rare = [Happening.StoreFailure, Happening.IneligibleReplica];
+        Assert.DoesNotContain(missed, happening =>
+            seeds >= 100 && happening < Happening.Commit && !rare.Contains(happening)
+        );
+    }
+
+    [Fact]
+    [Trait("scaled", "cluster")]
+    public async Task Every_replica_that_may_lead_has_the_last_committed_value_of_each_key()
+    {
+        var (seeds, missed) = await RunSeedsAsync(TestSize.Of(20, 5000), compacts: true);
+
+        Assert.DoesNotContain(missed, happening => seeds >= 20 && happening >= Happening.Commit);
+    }
+
+    [Theory]
+    [InlineData(3, false)]
+    [InlineData(4, false)]
+    [InlineData(5, true)]
+    public void A_seed_repeats_its_story(int seed, bool compacts)
+    {
+        List<string> first = [];
+        List<string> second = [];
+
+        new RandomRun(seed, first, compacts: compacts).Go();
+        new RandomRun(seed, second, compacts: compacts).Go();
+
+        Assert.Equal(first, second);
+    }
+
+    [Theory]
+    [InlineData(PlantedFault.ReportsBeforeFlush)]
+    [InlineData(PlantedFault.TruncatesToWatermark)]
+    [InlineData(PlantedFault.EmptyReplicaStaysInSync)]
+    [InlineData(PlantedFault.UncleanStopUntold)]
+    public void A_planted_fault_is_found_as_soon_as_it_could_lose_a_record(PlantedFault fault) =>
+        AssertFound(fault, checksElectable: true, "Electable: ", seeds: 100);
+
+    [Theory]
+    [InlineData(PlantedFault.ReportsBeforeFlush)]
+    [InlineData(PlantedFault.TruncatesToWatermark)]
+    [InlineData(PlantedFault.EmptyReplicaStaysInSync)]
+    [InlineData(PlantedFault.UncleanStopUntold)]
+    public void A_planted_fault_loses_a_record_that_clients_miss(PlantedFault fault) =>
+        AssertFound(fault, checksElectable: false, "Lost: ", seeds: 5000);
+
+    [Fact]
+    [Trait("long", "cluster")]
+    public void A_marker_that_goes_while_a_replica_hands_out_its_transaction_is_found() =>
+        AssertFound(PlantedFault.CleanMeansNoRecords, checksElectable: true, "Stuck: ", seeds: 500);
+
+    private async Task<(int Seeds, Happening[] Missed)> RunSeedsAsync(int count, bool compacts)
+    {
         var counts = new ConcurrentDictionary<Happening, int>();
 
-        var seeds = await Seeds.RunAsync(TestSize.Of(100, 5000), (seed, story) =>
+        var seeds = await Seeds.RunAsync(count, (seed, story) =>
         {
-            var run = new RandomRun(seed, story);
+            var run = new RandomRun(seed, story, compacts: compacts);
             var hasPassed = false;
             try
             {
@@ -40,40 +96,8 @@ public class SimulationTests(ITestOutputHelper output)
         output.WriteLine(
             $"{seeds} seeds: {string.Join(", ", counts.OrderBy(c => c.Key).Select(c => $"{c.Key} {c.Value}"))}"
         );
-        // A hundred seeds may miss these two. Scenarios have late requests for a replica that has changed.
-        Happening[] rare = [Happening.StoreFailure, Happening.IneligibleReplica];
-        Assert.DoesNotContain(counts, count => seeds >= 100 && count.Value == 0 && !rare.Contains(count.Key));
+        return (seeds, [.. counts.Where(happening => happening.Value == 0).Select(happening => happening.Key)]);
     }
-
-    [Theory]
-    [InlineData(3)]
-    [InlineData(4)]
-    public void A_seed_repeats_its_story(int seed)
-    {
-        List<string> first = [];
-        List<string> second = [];
-
-        new RandomRun(seed, first).Go();
-        new RandomRun(seed, second).Go();
-
-        Assert.Equal(first, second);
-    }
-
-    [Theory]
-    [InlineData(PlantedFault.ReportsBeforeFlush)]
-    [InlineData(PlantedFault.TruncatesToWatermark)]
-    [InlineData(PlantedFault.EmptyReplicaStaysInSync)]
-    [InlineData(PlantedFault.UncleanStopUntold)]
-    public void A_planted_fault_is_found_as_soon_as_it_could_lose_a_record(PlantedFault fault) =>
-        AssertFound(fault, checksElectable: true, "Electable: ", seeds: 100);
-
-    [Theory]
-    [InlineData(PlantedFault.ReportsBeforeFlush)]
-    [InlineData(PlantedFault.TruncatesToWatermark)]
-    [InlineData(PlantedFault.EmptyReplicaStaysInSync)]
-    [InlineData(PlantedFault.UncleanStopUntold)]
-    public void A_planted_fault_loses_a_record_that_clients_miss(PlantedFault fault) =>
-        AssertFound(fault, checksElectable: false, "Lost: ", seeds: 5000);
 
     private void AssertFound(PlantedFault fault, bool checksElectable, string finding, int seeds)
     {
@@ -81,7 +105,13 @@ public class SimulationTests(ITestOutputHelper output)
         {
             try
             {
-                new RandomRun(seed, [], fault, checksElectable).Go();
+                new RandomRun(
+                    seed,
+                    [],
+                    fault,
+                    checksElectable,
+                    compacts: fault == PlantedFault.CleanMeansNoRecords
+                ).Go();
             }
             catch (XunitException e)
             {

@@ -18,6 +18,8 @@ internal sealed class Batch
 
     public required byte[] Bytes { get; init; }
 
+    public Transaction? Transaction { get; init; }
+
     /// <summary>When its producer stopped sending it.</summary>
     public long? ClosedAtMs { get; set; }
 

@@ -1,4 +1,5 @@
 using FlyMQ.Metadata.Control;
+using FlyMQ.Storage.Compaction;
 
 namespace FlyMQ.Cluster.Tests.Model;
 
@@ -24,6 +25,14 @@ internal sealed record ClusterSettings
 
     /// <summary>The share of the settler's turns that apply retention.</summary>
     public double RetentionShare { get; init; }
+
+    /// <summary>Null unless the topic is compacted too.</summary>
+    public CompactionConfig? Compaction { get; init; }
+
+    /// <summary>The keys of a compacted topic.</summary>
+    public int Keys { get; init; }
+
+    public CleanerOptions Cleaner { get; init; } = new();
 
     public ControllerOptions Controller { get; init; } =
         new()

@@ -41,4 +41,12 @@ internal enum Happening
     ControllerStepsDown,
     OldFolder,
     DamagedJournal,
+
+    // These need a compacted topic.
+    Commit,
+    Abort,
+    ZombieRefused,
+    TombstoneGone,
+    MarkerGone,
+    InterruptedCopy,
 }

@@ -19,7 +19,7 @@ internal sealed class HostedPartitions(BrokerProcess process)
     private readonly ThrottledReplicas _throttled = new(process.Configs, process.Clock);
     private TopicConfig? _config;
     private TopicImage? _topic;
-    private PartitionRules _rules = new();
+    private PartitionRules _rules = new() { Compact = process.Cluster.Settings.Compaction is not null, Delete = true };
 
     public PartitionSet Partitions { get; } = new();
 
@@ -128,6 +128,13 @@ internal sealed class HostedPartitions(BrokerProcess process)
 
             if (Store.Find(id) is { } log)
             {
+                var seen = Open[index]?.View.LeaderEpoch ?? LeaderEpoch.None;
+                if (MovedLogs.MayHaveMissedCleaning(log, state, process.Machine, seen))
+                {
+                    Discard(index);
+                    continue;
+                }
+
                 Assign(Open[index] ??= OpenOn(log), state);
                 continue;
             }

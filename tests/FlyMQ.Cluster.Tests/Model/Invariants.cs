@@ -57,6 +57,13 @@ internal sealed class Invariants(SimulatedCluster cluster)
                         $"Lost: node {process.Machine} ends at {log.EndOffset}, and the ledger at {ledger.End}."
                     );
                 }
+
+                if (partition.View.LastStableOffset != ledger.End)
+                {
+                    ledger.Fail($"Stuck: node {process.Machine} is stable below {partition.View.LastStableOffset}.");
+                }
+
+                TableCheck.Run(process, ledger);
             }
         }
     }

@@ -6,7 +6,8 @@ namespace FlyMQ.Cluster.Tests.Model;
 /// The history of one partition as the outside has seen it. Whatever any replica shows below its high watermark is
 /// entered, or has to be what was entered before.
 /// </summary>
-internal sealed class Ledger(World world, int partition)
+/// <param name="keys">The number of keys in a compacted topic; else 0.</param>
+internal sealed class Ledger(World world, int partition, int keys = 0)
 {
     /// <summary>A produce request arrives within this time or not at all.</summary>
     public const int RequestLifeMs = 1500;
@@ -19,6 +20,9 @@ internal sealed class Ledger(World world, int partition)
     private readonly List<Batch> _records = [];
 
     public int Partition => partition;
+
+    /// <summary>Null unless the topic is compacted.</summary>
+    public KeyedHistory? Keys => keys == 0 ? null : field ??= new KeyedHistory(world, Fail);
 
     public Offset End => new(_records.Count);
 
@@ -35,19 +39,29 @@ internal sealed class Ledger(World world, int partition)
     /// <summary>The time of the last answer to acks=all.</summary>
     public long AcknowledgedAtMs { get; private set; }
 
-    public Batch Make(long producerId, short epoch, int sequence, int number, int records, short acks)
+    public Batch Make(
+        long producerId,
+        short epoch,
+        int sequence,
+        int number,
+        int records,
+        short acks,
+        Transaction? transaction = null
+    )
     {
         using var builder = new RecordBatchBuilder
         {
             ProducerId = producerId,
             ProducerEpoch = epoch,
             BaseSequence = sequence,
+            IsTransactional = transaction is not null,
         };
         for (var i = 0; i < records; i++)
         {
             var value = new byte[world.Random.Next(8, 60)];
             BitConverter.TryWriteBytes(value, world.Random.NextInt64());
-            builder.Append(World.StartUnixMs + world.NowMs, null, value);
+            byte[]? key = keys == 0 ? null : [(byte)world.Random.Next(keys)];
+            builder.Append(World.StartUnixMs + world.NowMs, key, keys > 0 && world.Chance(0.2) ? null : value);
         }
 
         var batch = new Batch
@@ -58,7 +72,9 @@ internal sealed class Ledger(World world, int partition)
             Records = records,
             CreatedAtMs = world.NowMs,
             Bytes = builder.Build(),
+            Transaction = transaction,
         };
+        transaction?.Batches.Add(batch);
         _made.Add((producerId, epoch, sequence), batch);
         _open.Enqueue(batch);
         return batch;
@@ -72,8 +88,16 @@ internal sealed class Ledger(World world, int partition)
         foreach (var bytes in new RecordBatchReader(batches))
         {
             RecordBatchHeader.TryRead(bytes.Span, out var header);
-            var batch = _made.GetValueOrDefault((header.ProducerId, header.ProducerEpoch, header.BaseSequence));
-            if (batch is null || !bytes.Span[16..].SequenceEqual(batch.Bytes.AsSpan(16)))
+            var isOld = Keys is not null && header.BaseOffset < End;
+            var batch = header.IsControl
+                ? MarkerOf(bytes, header)
+                : _made.GetValueOrDefault((header.ProducerId, header.ProducerEpoch, header.BaseSequence));
+            // Compaction leaves gaps, and TableCheck finds those that it must not leave.
+            from = Keys is null ? from : Offset.Max(from, Offset.Min(header.BaseOffset, End));
+            if (
+                batch is null
+                || !(bytes.Span[16..].SequenceEqual(batch.Bytes.AsSpan(16)) || (isOld && Keys!.Has(bytes, header)))
+            )
             {
                 Fail($"Node {node} shows bytes at offset {from} that nobody has produced.");
             }
@@ -84,6 +108,7 @@ internal sealed class Ledger(World world, int partition)
             else if (header.BaseOffset == End)
             {
                 Enter(node, batch, header);
+                Keys?.Enter(batch, bytes, header);
             }
             else if (batch.CommittedAt != header.BaseOffset || batch.LeaderEpoch != header.LeaderEpoch)
             {
@@ -145,6 +170,20 @@ internal sealed class Ledger(World world, int partition)
 
     public void Fail(string finding) => Assert.Fail($"{finding} (Partition {partition}, {world.NowMs} ms.)");
 
+    // The leader makes a marker's bytes.
+    private Batch MarkerOf(ReadOnlyMemory<byte> bytes, in RecordBatchHeader header) =>
+        header.BaseOffset < End
+            ? _records[(int)header.BaseOffset.Value]
+            : new Batch
+            {
+                ProducerId = -header.ProducerId,
+                Number = (int)End.Value,
+                Acks = 0,
+                Records = 1,
+                CreatedAtMs = Math.Min(header.MaxTimestamp - World.StartUnixMs, world.NowMs),
+                Bytes = bytes.ToArray(),
+            };
+
     private void Enter(int node, Batch batch, in RecordBatchHeader header)
     {
         var last = _lastOf.GetValueOrDefault(batch.ProducerId)?.Number ?? -1;
@@ -153,8 +192,8 @@ internal sealed class Ledger(World world, int partition)
             Fail($"Doubled: node {node} has {batch} at offset {End}, and it is at {first}.");
         }
 
-        // With acks=1 a change of leader may take batches away.
-        if (batch.Acks == -1 ? batch.Number != last + 1 : batch.Number <= last)
+        // With acks=1 a change of leader may take batches away, and a transaction may be given up.
+        if (batch is { Acks: -1, Transaction: null } ? batch.Number != last + 1 : batch.Number <= last)
         {
             Fail($"Reordered: node {node} has {batch} at offset {End}, after batch {last}.");
         }

@@ -16,4 +16,7 @@ public enum PlantedFault
 
     /// <summary>A node says nothing of its unclean stop, so no logs are compared.</summary>
     UncleanStopUntold,
+
+    /// <summary>A node has cleaned past a marker and lets it go, although it still hands out its transaction.</summary>
+    CleanMeansNoRecords,
 }

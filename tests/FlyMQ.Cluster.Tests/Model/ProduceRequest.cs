@@ -9,6 +9,8 @@ internal sealed class ProduceRequest(Ledger ledger, Batch batch, int timeoutMs)
 {
     public Batch Batch => batch;
 
+    public TransactionGuard? Guard { get; init; }
+
     public AppendOutcome Outcome { get; private set; }
 
     /// <summary>Null until the broker has its answer.</summary>
@@ -24,7 +26,7 @@ internal sealed class ProduceRequest(Ledger ledger, Batch batch, int timeoutMs)
         HasMetCurrentLeader =
             before.IsLeader
             && before.LeaderEpoch == process.Cluster.Quorum.Topic!.Partitions[ledger.Partition].LeaderEpoch;
-        var options = new AppendOptions(batch.Acks) { Connection = connection };
+        var options = new AppendOptions(batch.Acks) { Connection = connection, Transaction = Guard };
         Outcome = partition.Append(new ReadOnlySequence<byte>(batch.Bytes), options);
         if (Outcome.Error != ErrorCode.None)
         {

@@ -1,5 +1,6 @@
 using FlyMQ.Metadata;
 using FlyMQ.Records;
+using FlyMQ.Storage.Compaction;
 
 namespace FlyMQ.Cluster.Tests.Model;
 
@@ -17,7 +18,14 @@ internal sealed class RandomRun
     private int _minInSync = 2;
     private bool _hasEnded;
 
-    public RandomRun(int seed, List<string> story, PlantedFault fault = PlantedFault.None, bool checksElectable = true)
+    /// <param name="compacts">The topic is compacted, and has transactions.</param>
+    public RandomRun(
+        int seed,
+        List<string> story,
+        PlantedFault fault = PlantedFault.None,
+        bool checksElectable = true,
+        bool compacts = false
+    )
     {
         World = new World(seed, story);
         _leastReplicas = seed % 2 == 1 && fault == PlantedFault.None ? World.Any(1, 2, 3) : null;
@@ -36,7 +44,7 @@ internal sealed class RandomRun
             Fault = fault,
             ChecksElectable = checksElectable,
         };
-        _cluster = new SimulatedCluster(World, settings);
+        _cluster = new SimulatedCluster(World, compacts ? Compacted(settings) : settings);
         _configured = World.Any(ConfigResource.Topic(SimulatedCluster.TopicName), ConfigResource.AllBrokers);
     }
 
@@ -61,7 +69,15 @@ internal sealed class RandomRun
         Repeat(longestCalmMs, Strike);
         Repeat(3000, TakeSnapshot);
         Repeat(200, () => AtAnyNode((process, ledger) => process.After(0, () => Readers.Read(process, ledger))));
-        Repeat(World.Any(500, 1500, 100_000), () => AtAnyNode(Delete));
+        var isCompacted = _cluster.Settings.Compaction is not null;
+        Repeat(isCompacted ? World.Any(3000, 100_000, 100_000) : World.Any(500, 1500, 100_000), () =>
+            AtAnyNode(Delete)
+        );
+        if (isCompacted)
+        {
+            AddTransactions();
+        }
+
         if (_leastReplicas is { } least)
         {
             _cluster.Throttle(World.Any("leader", "follower"), World.Any(20_000, 1_000_000));
@@ -78,6 +94,50 @@ internal sealed class RandomRun
         if (_cluster.Settings is { StepsAside: true, Fault: PlantedFault.None })
         {
             FailAlone();
+        }
+    }
+
+    private ClusterSettings Compacted(ClusterSettings settings) =>
+        settings with
+        {
+            Compaction = new CompactionConfig
+            {
+                MinDirtyRatio = World.Any(0, 0, 0.4),
+                MaxLagMs = World.Any(700, long.MaxValue),
+                DeleteRetentionMs = World.Any(0, 200, 1000),
+            },
+            Keys = World.Any(4, 15, 60),
+            Cleaner = new CleanerOptions { KeyMapBytes = World.Any(500, 1 << 20, 1 << 20) },
+            // A cleaned segment is as old as the records that it has left, so the ledger cannot say what retention may take.
+            RetentionShare = 0,
+        };
+
+    private void AddTransactions()
+    {
+        foreach (var id in (int[])[40, 41])
+        {
+            var ledger = World.Any(_cluster.Ledgers);
+            _cluster.TransactionalProducers.Add(new TransactionalProducer(_cluster, ledger, id, World.Chance(0.6)));
+        }
+
+        Repeat(500, () => AtAnyNode((process, ledger) => process.After(0, () => TableCheck.Run(process, ledger))));
+        Repeat(20, InterruptCopy);
+    }
+
+    // Chance alone would seldom have a replica get the records of a transaction from one leader, and go on with another.
+    private void InterruptCopy()
+    {
+        var ledger = World.Any(_cluster.Ledgers);
+        var state = _cluster.Quorum.Topic!.Partitions[ledger.Partition];
+        var isInTransaction = state.Incomplete.Any(id =>
+            _cluster.Nodes[id - 1].Process is { IsAlive: true } process
+            && process.Local.Open[ledger.Partition]?.View is { } view
+            && view.LastStableOffset < view.HighWatermark
+        );
+        if (isInTransaction && state.HasLeader && _cluster.LeaderOf(ledger).IsRunning && World.Chance(0.3))
+        {
+            World.Count(Happening.InterruptedCopy);
+            _cluster.LeaderOf(ledger).Kill();
         }
     }
 
@@ -284,6 +344,14 @@ internal sealed class RandomRun
         if (node.HasSnapshot && World.Chance(0.5))
         {
             node.RestoreSnapshot();
+            // The others keep tombstones and markers for a replica, and not for its copies.
+            if (
+                _cluster.Settings.Compaction is not null
+                && (node.HasCleanedSinceSnapshot || _leastReplicas is not null)
+            )
+            {
+                Array.ForEach(_cluster.Ledgers, ledger => node.RemoveLog(ledger.Partition));
+            }
         }
         else if (World.Chance(0.3))
         {

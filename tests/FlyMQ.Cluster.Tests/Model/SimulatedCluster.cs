@@ -22,7 +22,10 @@ internal sealed class SimulatedCluster
     {
         (World, Settings, Network) = (world, settings, new Network(world));
         (Quorum, Invariants) = (new Quorum(this), new Invariants(this));
-        Ledgers = [.. Enumerable.Range(0, settings.Partitions).Select(index => new Ledger(world, index))];
+        Ledgers =
+        [
+            .. Enumerable.Range(0, settings.Partitions).Select(index => new Ledger(world, index, settings.Keys)),
+        ];
         Nodes = [.. Enumerable.Range(1, settings.Nodes).Select(id => new Node(this, id))];
         Quorum.Commit(new FinalizeMetadataVersion(world.NewId(), MetadataVersions.Latest));
         Array.ForEach(Nodes, node => node.Start());
@@ -63,6 +66,8 @@ internal sealed class SimulatedCluster
 
     public List<Producer> Producers { get; } = [];
 
+    public List<TransactionalProducer> TransactionalProducers { get; } = [];
+
     /// <summary>False leaves all fencing and all elections to a script.</summary>
     public bool RunsController { get; set; } = true;
 
@@ -79,6 +84,7 @@ internal sealed class SimulatedCluster
         Processes.Count == Nodes.Length
         && Quorum.Image.Brokers.Values.All(broker => broker is { IsActive: true, IsDemoted: false })
         && Producers.TrueForAll(producer => producer.IsIdle)
+        && TransactionalProducers.TrueForAll(producer => producer.IsIdle)
         && Quorum.Topic!.Partitions.All(p =>
             p is { HasLeader: true, IsMoving: false, IsUnderReplicated: false, Eligible: [], Incomplete: [] }
         )

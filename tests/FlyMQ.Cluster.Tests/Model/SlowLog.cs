@@ -47,6 +47,16 @@ internal sealed class SlowLog(IPartitionLog log, BrokerProcess process) : IParti
 
     public PartitionLogMetrics Metrics => log.Metrics;
 
+    public Offset CleanUpTo => log.CleanUpTo;
+
+    public bool IsPlain => log.IsPlain || KeepsTransactionsUnsaid;
+
+    public Offset CleanGoal => log.CleanGoal;
+
+    public Offset GapsBelow => log.GapsBelow;
+
+    public Offset MarkersRemovedBelow => log.MarkersRemovedBelow;
+
     public string? FenceReason => log.FenceReason;
 
     public bool HasRoomToCut => log.HasRoomToCut;
@@ -54,8 +64,11 @@ internal sealed class SlowLog(IPartitionLog log, BrokerProcess process) : IParti
     public ILogListener? Listener
     {
         get => log.Listener;
-        set => log.Listener = value;
+        set => log.Listener = KeepsTransactionsUnsaid && value is not null ? new KeepingListener(value) : value;
     }
+
+    private bool KeepsTransactionsUnsaid =>
+        process.Cluster.Settings.Fault == PlantedFault.CleanMeansNoRecords && process.Machine == 1;
 
     public ValueTask TruncateAsync(Offset offset) =>
         Later(Happening.Truncation, $"cuts partition {Id.Partition} from {EndOffset} to {offset}", () =>
@@ -106,6 +119,10 @@ internal sealed class SlowLog(IPartitionLog log, BrokerProcess process) : IParti
 
     public LogRead Read(Offset from, Offset upTo, int maxBytes, bool atLeastOneBatch) =>
         log.Read(from, upTo, Math.Min(maxBytes, process.Cluster.ReadBytes), atLeastOneBatch);
+
+    public bool HasGapAfter(Offset offset) => log.HasGapAfter(offset);
+
+    public Offset SkipEmptyBatches(Offset from, Offset upTo) => log.SkipEmptyBatches(from, upTo);
 
     public TimestampedOffset? FindByTimestamp(long timestampMs, Offset upTo, long maxBytes = long.MaxValue) =>
         log.FindByTimestamp(timestampMs, upTo, maxBytes);

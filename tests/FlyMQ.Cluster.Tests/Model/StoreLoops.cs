@@ -23,6 +23,7 @@ internal sealed class StoreLoops(BrokerProcess process)
             SegmentBytes = _settings.SegmentBytes,
             IndexIntervalBytes = 400,
             RetentionMs = -1,
+            Compaction = _settings.Compaction,
         };
 
     public Guid Incarnation { get; private set; }
@@ -69,6 +70,7 @@ internal sealed class StoreLoops(BrokerProcess process)
             JournalBytes = 256 << 10,
             FlushedTogether = _world.Any(3, 16),
             NewSecret = disk.NewSecret,
+            Cleaner = _settings.Cleaner,
         };
         var replicas = new ReplicaStore(process.Machine, new StartingQuorum(process), disk, Node.DataDir, clock, log);
         var starts = new StartCountFile(disk, Node.DataDir, process.DirectoryId);
@@ -89,6 +91,11 @@ internal sealed class StoreLoops(BrokerProcess process)
         Store = opening.Done();
         process.Start(Flush());
         process.Start(Probe());
+        if (_settings.Compaction is not null)
+        {
+            process.Start(new CleanerLoop(process, Store).Run());
+        }
+
         while (Store.Failure is null)
         {
             yield return Wait.For(_world.Random.Next(100, 700));
