@@ -63,7 +63,7 @@ public class SimulationTests(ITestOutputHelper output)
     [Fact]
     [Trait("long", "cluster")]
     public void A_marker_that_goes_while_a_replica_hands_out_its_transaction_is_found() =>
-        AssertFound(PlantedFault.CleanMeansNoRecords, checksElectable: true, "Stuck: ", seeds: 500);
+        AssertFound(PlantedFault.CleanMeansNoRecords, checksElectable: true, "Stuck: ", seeds: 5000);
 
     private async Task<(int Seeds, Happening[] Missed)> RunSeedsAsync(int count, bool compacts)
     {

@@ -28,7 +28,8 @@ internal sealed class RandomRun
     )
     {
         World = new World(seed, story);
-        _leastReplicas = seed % 2 == 1 && fault == PlantedFault.None ? World.Any(1, 2, 3) : null;
+        var mayMove = fault is PlantedFault.None or PlantedFault.CleanMeansNoRecords;
+        _leastReplicas = seed % 2 == 1 && mayMove ? World.Any(1, 2, 3) : null;
         var usual = new ClusterSettings();
         var settings = usual with
         {
@@ -121,11 +122,14 @@ internal sealed class RandomRun
         }
 
         Repeat(500, () => AtAnyNode((process, ledger) => process.After(0, () => TableCheck.Run(process, ledger))));
-        Repeat(20, InterruptCopy);
+        Repeat(20, () => InterruptCopy(isAimed: false));
+        Repeat(4, () => InterruptCopy(isAimed: true));
+        _cluster.ReadBytes = World.Any(_cluster.ReadBytes, 150);
     }
 
     // Chance alone would seldom have a replica get the records of a transaction from one leader, and go on with another.
-    private void InterruptCopy()
+    // An aimed interruption waits for a transaction whose marker another replica may have removed.
+    private void InterruptCopy(bool isAimed)
     {
         var ledger = World.Any(_cluster.Ledgers);
         var state = _cluster.Quorum.Topic!.Partitions[ledger.Partition];
@@ -133,12 +137,16 @@ internal sealed class RandomRun
             _cluster.Nodes[id - 1].Process is { IsAlive: true } process
             && process.Local.Open[ledger.Partition]?.View is { } view
             && view.LastStableOffset < view.HighWatermark
+            && (!isAimed || _cluster.Processes.Exists(p => RemovedBelow(p) > view.EndOffset))
         );
-        if (isInTransaction && state.HasLeader && _cluster.LeaderOf(ledger).IsRunning && World.Chance(0.3))
+        var strikes = isInTransaction && (isAimed || World.Chance(0.1));
+        if (strikes && state.HasLeader && _cluster.LeaderOf(ledger).IsRunning)
         {
             World.Count(Happening.InterruptedCopy);
             _cluster.LeaderOf(ledger).Kill();
         }
+
+        Offset? RemovedBelow(BrokerProcess process) => process.Local.Open[ledger.Partition]?.Log.MarkersRemovedBelow;
     }
 
     private void FailAlone()

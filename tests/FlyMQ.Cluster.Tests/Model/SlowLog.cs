@@ -120,7 +120,9 @@ internal sealed class SlowLog(IPartitionLog log, BrokerProcess process) : IParti
     public LogRead Read(Offset from, Offset upTo, int maxBytes, bool atLeastOneBatch) =>
         log.Read(from, upTo, Math.Min(maxBytes, process.Cluster.ReadBytes), atLeastOneBatch);
 
-    public bool HasGapAfter(Offset offset) => log.HasGapAfter(offset);
+    // A replica that heals would hide the planted fault.
+    public bool HasGapAfter(Offset offset) =>
+        process.Cluster.Settings.Fault != PlantedFault.CleanMeansNoRecords && log.HasGapAfter(offset);
 
     public Offset SkipEmptyBatches(Offset from, Offset upTo) => log.SkipEmptyBatches(from, upTo);
 

@@ -29,7 +29,8 @@ internal sealed class TransactionalProducer : Actor
     public TransactionalProducer(SimulatedCluster cluster, Ledger ledger, long id, bool isVersion2)
         : base(cluster.World, Network.Clients)
     {
-        (_cluster, _ledger, _rules, _isVersion2) = (cluster, ledger, new TransactionRules(() => id), isVersion2);
+        (_cluster, _ledger, _isVersion2) = (cluster, ledger, isVersion2);
+        _rules = new TransactionRules(() => id += 100);
         Start(Produce());
     }
 
@@ -78,7 +79,9 @@ internal sealed class TransactionalProducer : Actor
             }
 
             Assert.True(!isWhole || transaction.MarkerAt is not null, "Lost: an acknowledged marker is not committed.");
-            Become(verdict.Error == ErrorCode.ConcurrentTransactions ? Take(Init()) : verdict);
+            // The id may expire. No later marker then ends a transaction whose own a replica has missed.
+            _state = World.Chance(0.4) ? null : _state;
+            Become(_state is null || verdict.Error == ErrorCode.ConcurrentTransactions ? Take(Init()) : verdict);
         }
     }
 
