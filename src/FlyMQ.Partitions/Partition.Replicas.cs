@@ -37,6 +37,12 @@ public sealed partial class Partition
     /// <summary>The node is about to hand over its leaderships.</summary>
     internal bool IsLeaving { get; private set; }
 
+    /// <summary>
+    /// The node has found this compacted log in an old folder. The others have not kept their tombstones and markers for
+    /// it, so it is copied anew. Until a leader says so it stays, because a comparison of logs may need it.
+    /// </summary>
+    internal bool IsOutdatedCopy { get; private set; }
+
     /// <summary>Whether a follower may cut records that it knows to be committed.</summary>
     internal bool MayCutCommitted => _rules.AcceptsLoss || !(Log.LatestEpoch >= _assignment?.UncleanEpoch);
 
@@ -61,6 +67,14 @@ public sealed partial class Partition
     public bool Assign(ReplicaAssignment assignment)
     {
         Replicas = new ReplicaCounts(assignment.Isr.Length, assignment.ReplicationFactor);
+        IsOutdatedCopy =
+            assignment.WasLost
+            && assignment.Leader != assignment.Self
+            && (
+                _assignment is null
+                    ? Log.Config.Compaction is not null && Log.EndOffset > Log.StartOffset
+                    : IsOutdatedCopy
+            );
         _assignment = assignment;
         _replicaWatchers ??= new Watchers();
         RequestUpkeep();

@@ -71,7 +71,7 @@ internal sealed class FollowerRole(Partition partition, LeaderEpoch epoch, Follo
             }
 
             var (start, end) = (Log.StartOffset, Log.EndOffset);
-            var state = partition.IsFenced ? FollowerState.Broken : FollowerState.Fetching;
+            var state = partition.IsFenced || partition.IsOutdatedCopy ? FollowerState.Broken : FollowerState.Fetching;
             var last = end > start ? Log.LatestEpoch : LeaderEpoch.None;
             return new ReplicaPosition(partition.Id, state, epoch, start, Log.FlushedOffset, end, last)
             {
