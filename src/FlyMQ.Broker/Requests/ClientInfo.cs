@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using FlyMQ.Broker.Limits;
-using FlyMQ.Broker.Producing;
 using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Broker.Requests.Quotas;

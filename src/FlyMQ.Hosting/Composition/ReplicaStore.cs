@@ -36,14 +36,13 @@ internal sealed partial class ReplicaStore(
     /// <returns>The incarnation to register.</returns>
     public async Task<Guid> CountStartAsync(StartCountFile file, bool isKnownOld, CancellationToken cancellation)
     {
-        var image = metadata.Image;
-        if (file.Starts.TroubleIn(image, nodeId, isKnownOld) is { } trouble)
+        if (file.Starts.TroubleIn(metadata.Image, nodeId, isKnownOld) is { } trouble)
         {
             OldFolder(dataDir);
-            await WithdrawAsync(OwnIn(image), cancellation, trouble);
+            await WithdrawAsync(OwnIn(metadata.Image), cancellation, trouble);
         }
 
-        return file.Count(FolderStarts.Of(image.BrokerOrNull(nodeId)));
+        return file.Count(FolderStarts.Of(metadata.Image.BrokerOrNull(nodeId)));
     }
 
     /// <param name="open">Opens the store. It is given the function that says which logs must not be missing.</param>

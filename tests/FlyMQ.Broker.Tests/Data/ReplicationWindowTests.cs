@@ -1,4 +1,4 @@
-using FlyMQ.Broker.Producing;
+using FlyMQ.Broker.Dispatch;
 
 namespace FlyMQ.Broker.Tests.Data;
 
