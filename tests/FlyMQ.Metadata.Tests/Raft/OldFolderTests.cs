@@ -120,6 +120,57 @@ public sealed class OldFolderTests
         Assert.False(cluster[2].HasOldFolder || cluster[3].HasOldFolder);
     }
 
+    [Theory, InlineData(true), InlineData(false), Trait("long", "quorum")]
+    public async Task A_snapshot_waits_for_the_third_voter_if_the_other_was_away_when_it_was_taken(bool isOn)
+    {
+        await using var cluster = With(isOn, generation: 3);
+        await LeaveNodeTwoAwayForMinutesAsync(cluster);
+        await cluster.StopAsync(3);
+        var restore = cluster.Backup(3);
+        await cluster.StartAsync(3);
+        await cluster.SetAsync(3, "acknowledged");
+        await cluster.StopAsync(1, 3);
+        restore();
+
+        await cluster.StartAsync(2, 3);
+        await UntilAsync(() => isOn ? WaitsForThird(cluster) : cluster[3].LeaderId is not null);
+        await cluster.SetAsync(2, isOn ? [] : ["fork"]);
+        await cluster.StartAsync(1);
+
+        Assert.Equal(["before", isOn ? "acknowledged" : "fork"], (await KeysAsync(cluster, isOn)).OrderBy(k => k != "before"));
+    }
+
+    [Fact]
+    public async Task A_voter_that_waits_for_a_lost_one_goes_on_when_that_is_replaced()
+    {
+        await using var cluster = With(isOn: true, generation: 3);
+        await LeaveNodeTwoAwayForMinutesAsync(cluster);
+        await cluster.LosePowerAsync(1, 3);
+        await cluster.StartAsync(2, 3);
+        await UntilAsync(() => WaitsForThird(cluster));
+        Assert.Equal(Standing.Unknown, cluster.EngineOf(3).Standing);
+
+        cluster.Wipe(1);
+        await cluster.StartAsync(1);
+
+        Assert.Equal(["before"], await cluster.AgreedKeysAsync());
+    }
+
+    [Fact, Trait("long", "quorum")]
+    public async Task A_voter_that_has_caught_up_with_the_third_can_tell_for_it()
+    {
+        await using var cluster = With(isOn: true, generation: 3);
+        await LeaveNodeTwoAwayForMinutesAsync(cluster);
+        await cluster.LosePowerAsync(3);
+        cluster.Network.Rule = m => DropIf(m.From == 1 || m.To == 1);
+        await cluster.StartAsync(2, 3);
+        await UntilAsync(() => WaitsForThird(cluster));
+
+        cluster.Network.Rule = m => DropIf(m is { From: 1, To: 3 } or { From: 3, To: 1 });
+
+        await UntilAsync(() => cluster.EngineOf(3).Standing == Standing.Voter);
+    }
+
     [Fact, Trait("long", "quorum")]
     public async Task Backups_that_were_taken_node_by_node_start_with_the_newest_metadata()
     {
@@ -158,19 +209,31 @@ public sealed class OldFolderTests
         Assert.True((await cluster[id].ProposeAsync(command with { DirectoryId = Copied.DirectoryId })).IsOk);
     }
 
-    private static async Task AdvanceWhileRunningAsync(TestCluster cluster, int id)
+    private static bool WaitsForThird(TestCluster cluster) =>
+        cluster[3].WaitsFor?.Contains("Node 2 has been away too long", StringComparison.Ordinal) == true;
+
+    private static async Task LeaveNodeTwoAwayForMinutesAsync(TestCluster cluster)
+    {
+        await cluster.FormAsync();
+        await cluster.BarrierAsync(2);
+        await cluster.StopAsync(2);
+        await AdvanceWhileRunningAsync(cluster, 3, to: 3);
+        await cluster.SetAsync(3, "before");
+    }
+
+    private static async Task AdvanceWhileRunningAsync(TestCluster cluster, int id, int to = 2)
     {
         var start = new RegisterBroker(Guid.NewGuid(), id, Copied.ToIncarnation(Guid.NewGuid()), [], null, true);
         var epoch = (await cluster[id].ProposeAsync(start with { DirectoryId = Copied.DirectoryId })).Value;
-        var command = new AdvanceGeneration(Guid.NewGuid(), id, epoch, Copied.Next(default));
+        var command = new AdvanceGeneration(Guid.NewGuid(), id, epoch, Copied with { Count = to });
         Assert.True((await cluster[id].ProposeAsync(command)).IsOk);
     }
 
-    private static TestCluster With(bool isOn) =>
+    private static TestCluster With(bool isOn, int generation = 1) =>
         new(options =>
             options with
             {
-                Generation = options.NodeId == 3 ? Copied : default,
+                Generation = options.NodeId == 3 ? Copied with { Count = generation } : default,
                 Guards = isOn ? Guards.All : Guards.All & ~Guards.Old,
             }
         );

@@ -209,7 +209,11 @@ internal sealed class Formation(VoterParts parts, RaftEngine engine, Proposer pr
         if (replies is not [{ Answer: { } a } first, { Answer: { } b } second])
         {
             var away = replies.Where(reply => reply.Answer is null).ToList();
-            return $"{string.Join(" and ", away.Select(reply => $"node {reply.NodeId}"))}. {Sentences(away)}";
+            var reason = _check.OutdatedWitness is { } witness
+                ? $" Node {witness} has been away too long to tell whether this data folder is an old copy. "
+                    + $"If node {away[0].NodeId} is lost, start it with an empty data folder."
+                : "";
+            return $"{string.Join(" and ", away.Select(reply => $"node {reply.NodeId}"))}. {Sentences(away)}{reason}";
         }
 
         if (AreOfTwoClusters(a, b))

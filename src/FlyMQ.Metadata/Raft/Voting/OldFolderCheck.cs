@@ -4,7 +4,8 @@ namespace FlyMQ.Metadata.Raft.Voting;
 
 /// <summary>
 /// A voter's folder may be an old copy, which has forgotten votes and entries. Before it votes, the node hears at least
-/// one other voter about that. It goes on asking the third until it has caught up. <see cref="Formation"/> owns it.
+/// one other voter about that, and both if one has been away for long. It goes on asking the third until it has caught
+/// up. <see cref="Formation"/> owns it.
 /// </summary>
 internal sealed class OldFolderCheck(VoterParts parts, RaftEngine engine)
 {
@@ -12,6 +13,7 @@ internal sealed class OldFolderCheck(VoterParts parts, RaftEngine engine)
     private readonly TimeSpan _patience = TimeSpan.FromMilliseconds(10L * parts.Options.ElectionTimeoutMaxMs);
     private readonly Dictionary<int, LogPosition> _heard = [];
     private long _firstHeardAt;
+    private FolderGeneration? _logged;
 
     /// <summary>False in a folder without a vote, and in a seed, whose log is all there is.</summary>
     public bool Applies { get; private set; } =
@@ -19,12 +21,22 @@ internal sealed class OldFolderCheck(VoterParts parts, RaftEngine engine)
 
     public bool HasFoundOld { get; private set; }
 
+    /// <summary>The only voter that has answered last, if it cannot tell whether this folder is old.</summary>
+    public int? OutdatedWitness { get; private set; }
+
     public Question QuestionFor(int node) => Applies && !_heard.ContainsKey(node) ? Testimony.Request : new Question();
 
     /// <summary>Lets the node vote, or takes its vote away, which leaves it as a wiped one.</summary>
     public async Task HearAsync(StandingReply[] replies)
     {
         var answers = replies.Where(reply => reply.Answer is not null).ToDictionary(r => r.NodeId, r => r.Answer!);
+        OutdatedWitness = answers.Count == 1 && IsOutdated(answers.Values.Single()) ? answers.Keys.Single() : null;
+        if (OutdatedWitness is not null)
+        {
+            // It is asked again, because it may catch up with the third.
+            return;
+        }
+
         _firstHeardAt = _heard.Count == 0 ? parts.Time.GetTimestamp() : _firstHeardAt;
         foreach (var (node, answer) in answers)
         {
@@ -57,6 +69,12 @@ internal sealed class OldFolderCheck(VoterParts parts, RaftEngine engine)
             engine.Standing = Standing.Voter;
         }
     }
+
+    private bool IsOutdated(StandingAnswer answer) =>
+        _heard.Count == 0
+        && answer.Testimony is { } testimony
+        && testimony.Against(parts.Options.Generation, parts.Log.LastIndex) is null
+        && testimony.IsOutdated(_logged ??= engine.Witness.About(parts.Options.NodeId).Registered);
 
     /// <summary>
     /// Two old folders would wait for each other for ever, as after a restore of backups from different moments. The
