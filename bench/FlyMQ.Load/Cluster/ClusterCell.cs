@@ -62,6 +62,7 @@ internal abstract class ClusterCell(string name, string title, Settings load) : 
             MegabytesPerSecond = result.MegabytesPerSecond(topic.Settings),
             P50Ms = result.LatencyMs(0.5),
             P99Ms = result.LatencyMs(0.99),
+            P999Ms = result.LatencyMs(0.999),
             CpuSecondsPerGigabyte = cpuSeconds / (acknowledged * topic.Settings.RecordBytes / 1e9),
             Disk = diskUse,
             CompilerPercent = contestant.Kind.IsFlyMQ ? null : 100 * compilerSeconds / (compilerSeconds + cpuSeconds),

@@ -5,9 +5,6 @@ namespace FlyMQ.Load.Cluster;
 /// <summary>The clusters of a comparison, one for each command. They stay from cell to cell, so that Java stays compiled.</summary>
 internal sealed class WarmClusters(Plan plan, string work, CancellationToken interrupted)
 {
-    // Java discards compiled code when a topic comes or goes for the first time, so the warm-up has several.
-    private const int JavaLaps = 3;
-
     private readonly Dictionary<Delegate, LocalCluster> _running = [];
 
     public LocalCluster Of(BrokerKind kind)
@@ -16,10 +13,8 @@ internal sealed class WarmClusters(Plan plan, string work, CancellationToken int
         {
             _running[kind.Command] = cluster = new LocalCluster(kind, work, interrupted);
             cluster.GrowTo(LocalCluster.Voters);
-            for (var lap = 0; lap < (kind.IsFlyMQ ? 1 : JavaLaps); lap++)
-            {
-                WarmUp(cluster, Math.Min(plan.Seconds, 6), callSeconds: plan.Seconds * (kind.IsFlyMQ ? 0.3 : 7));
-            }
+            var seconds = Math.Min(plan.Seconds, 3);
+            WarmUp.Run(cluster.Nodes, () => RunLap(cluster, seconds, seconds * (kind.IsFlyMQ ? 0.3 : 7)));
         }
 
         return cluster;
@@ -48,7 +43,7 @@ internal sealed class WarmClusters(Plan plan, string work, CancellationToken int
     }
 
     // Java compiles by the number of calls, so most requests are small. Few connections leave the compilers some CPU time.
-    private static void WarmUp(LocalCluster cluster, double seconds, double callSeconds)
+    private static void RunLap(LocalCluster cluster, double seconds, double callSeconds)
     {
         var large = ClusterCells.Large with { Partitions = 18, Seconds = seconds };
         Run(ClusterCells.Paced with { Seconds = seconds }, settings => new FixedRate(settings).Run());

@@ -9,8 +9,8 @@ internal sealed class Contestant(BrokerKind kind, Plan plan, string work, WarmCl
     /// <summary>The processor that a broker has to itself while it is under load. The load has the other one.</summary>
     public const string LoadedCore = "0";
 
-    // A longer warm-up compiles nothing more, and it would exhaust a disk that is fast only in bursts.
-    private const double MaxWarmUpSeconds = 10;
+    // A longer lap would exhaust a disk that is fast only in bursts.
+    private const double MaxLapSeconds = 4;
 
     private BrokerProcess? _running;
     private int _topics;
@@ -51,17 +51,25 @@ internal sealed class Contestant(BrokerKind kind, Plan plan, string work, WarmCl
     private BrokerProcess StartWarm()
     {
         _running = Another(LoadedCore);
-        var seconds = Math.Min(plan.Seconds, MaxWarmUpSeconds);
-        var settings = On(_running, Cells.Sustained with { Partitions = 10 }) with { Seconds = seconds, WarmupSeconds = seconds / 5 };
-        _running.StartUntilReady(settings, create: true);
-        new Produce(settings with { Seconds = seconds * 2 }).Run();
-        if (plan.RetentionBytes is null)
+        var seconds = Math.Min(plan.Seconds, MaxLapSeconds);
+        var first = On(_running, Cells.Sustained);
+        _running.StartUntilReady(first, create: true);
+        new Topic(first).Delete();
+        WarmUp.Run([_running], () =>
         {
-            // The consumer begins at offset 0, which retention may have deleted.
-            new Consume(settings).Run();
-        }
+            var settings = On(_running, Cells.Sustained with { Partitions = 10 }) with { Seconds = seconds, WarmupSeconds = 0 };
+            new Topic(settings).Create();
+            new Produce(settings).Run();
+            if (plan.RetentionBytes is null)
+            {
+                // The consumer begins at offset 0, which retention may have deleted.
+                new Consume(settings with { Seconds = seconds / 2 }).Run();
+            }
 
-        new Topic(settings).Delete();
+            // Java compiles by the number of calls, so most requests are small.
+            new Produce(settings with { BatchRecords = 1, Seconds = kind.IsFlyMQ ? seconds / 4 : seconds * 2 }).Run();
+            new Topic(settings).Delete();
+        });
         return _running;
     }
 }

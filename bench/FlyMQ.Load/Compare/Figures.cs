@@ -9,6 +9,7 @@ internal sealed record Figures
         new("MB/s", "F0", f => f.MegabytesPerSecond),
         new("p50 ms", "F2", f => f.P50Ms),
         new("p99 ms", "F2", f => f.P99Ms),
+        new("p99.9 ms", "F1", f => f.P999Ms),
         new("slowest ms", "F0", f => f.SlowestMs),
         new("disk stall ms", "F0", f => f.Disk?.LongestStallMs, HasRatio: false),
         new("disk busy %", "F0", f => f.Disk?.BusyPercent, HasRatio: false),
@@ -25,6 +26,8 @@ internal sealed record Figures
 
     public double? P99Ms { get; init; }
 
+    public double? P999Ms { get; init; }
+
     public double? SlowestMs { get; init; }
 
     /// <summary>The disk's work from the first request to the last answer, with the warm-up if there is one.</summary>
@@ -33,7 +36,7 @@ internal sealed record Figures
     /// <summary>CPU time of the broker's process, what it does after the load included, for each 10⁹ bytes of records.</summary>
     public double? CpuSecondsPerGigabyte { get; init; }
 
-    /// <summary>The share of a cluster's CPU time that Java's compilers took. A large one means that Kafka was not warm.</summary>
+    /// <summary>The share of a broker's CPU time that Java's compilers took. A large one means that Kafka was not warm.</summary>
     public double? CompilerPercent { get; init; }
 
     /// <summary>Resident memory after the run.</summary>

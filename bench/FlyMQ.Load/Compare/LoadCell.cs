@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using FlyMQ.Load.Cluster;
 
 namespace FlyMQ.Load.Compare;
 
@@ -16,6 +17,7 @@ internal abstract class LoadCell(string name, string title, bool quick, Settings
         broker.AwaitIdle();
 
         var (began, cpuBefore) = (Stopwatch.GetTimestamp(), broker.CpuSeconds);
+        var compilerBefore = CpuClock.CompilerSecondsOf(broker.ProcessId);
         var loadCpuBefore = Environment.CpuUsage.TotalTime;
         using var disk = new DiskWatch(contestant.Work);
         var (result, records) = Load(settings);
@@ -23,12 +25,13 @@ internal abstract class LoadCell(string name, string title, bool quick, Settings
         var loadShare = (Environment.CpuUsage.TotalTime - loadCpuBefore) / Stopwatch.GetElapsedTime(began);
         broker.AwaitIdle();
         var (seconds, cpuSeconds) = (Stopwatch.GetElapsedTime(began).TotalSeconds, broker.CpuSeconds - cpuBefore);
+        var compilerSeconds = CpuClock.CompilerSecondsOf(broker.ProcessId) - compilerBefore;
 
         var figures = new Figures
         {
-            MegabytesPerSecond = result.MegabytesPerSecond(settings), P50Ms = result.LatencyMs(0.5), P99Ms = result.LatencyMs(0.99), SlowestMs = result.LatencyMs(1),
-            CpuSecondsPerGigabyte = cpuSeconds / (records * settings.RecordBytes / 1e9), ResidentMiB = broker.ResidentMiB,
-            Disk = diskUse, LoadShare = loadShare,
+            MegabytesPerSecond = result.MegabytesPerSecond(settings), P50Ms = result.LatencyMs(0.5), P99Ms = result.LatencyMs(0.99), P999Ms = result.LatencyMs(0.999), SlowestMs = result.LatencyMs(1),
+            CpuSecondsPerGigabyte = (cpuSeconds - compilerSeconds) / (records * settings.RecordBytes / 1e9), ResidentMiB = broker.ResidentMiB,
+            Disk = diskUse, LoadShare = loadShare, CompilerPercent = contestant.Kind.IsFlyMQ ? null : 100 * compilerSeconds / cpuSeconds,
         };
         // A broker on one core cannot have used more time than there was. Linux counts in hundredths of a second.
         if (figures is not { MegabytesPerSecond: > 0, P50Ms: > 0 } || cpuSeconds <= 0 || cpuSeconds > seconds + 0.02)
