@@ -24,6 +24,7 @@ internal sealed class NodeLink : IDisposable
     private readonly Socket _socket;
     private readonly byte[] _head = new byte[HeadBytes];
     private Stream _stream;
+    private volatile GatheringStream? _records;
     private long _bytesRead;
 
     public NodeLink(Socket socket)
@@ -40,6 +41,9 @@ internal sealed class NodeLink : IDisposable
     public FrameBuffer Input { get; } = new();
 
     public FrameBuffer Output { get; } = new();
+
+    /// <summary>The memory of all its buffers. Safe to call from any thread.</summary>
+    public long BufferBytes => Input.Capacity + Output.Capacity + (_records?.Capacity ?? 0);
 
     /// <summary>
     /// For a sender between two requests: nothing is due then, so anything readable is the peer's end.
@@ -62,7 +66,7 @@ internal sealed class NodeLink : IDisposable
     /// <summary>Everything goes through the returned stream from now on.</summary>
     public SslStream Encrypt()
     {
-        var encrypted = new SslStream(_stream);
+        var encrypted = new SslStream(_records = new GatheringStream(_stream));
         _stream = encrypted;
         return encrypted;
     }
@@ -83,6 +87,7 @@ internal sealed class NodeLink : IDisposable
     {
         while (!bytes.IsEmpty)
         {
+            _records?.ReadsAhead = bytes.Length >= GatheringStream.LargeFrameBytes;
             var read = await _stream.ReadAsync(bytes, cancellation).ConfigureAwait(false);
             bytes = read > 0 ? bytes[read..] : throw new EndOfStreamException("the connection was closed");
             Volatile.Write(ref _bytesRead, _bytesRead + read);
@@ -119,16 +124,42 @@ internal sealed class NodeLink : IDisposable
         var frame = Output.Written;
         BinaryPrimitives.WriteInt32BigEndian(frame.Span, frame.Length - HeadBytes + rest.Length);
         BinaryPrimitives.WriteInt16BigEndian(frame.Span[sizeof(int)..], (short)api);
-        await _stream.WriteAsync(frame, cancellation).ConfigureAwait(false);
+        await SendAsync(frame, cancellation).ConfigureAwait(false);
         Output.End();
         if (!rest.IsEmpty)
         {
-            await _stream.WriteAsync(rest, cancellation).ConfigureAwait(false);
+            await SendAsync(rest, cancellation).ConfigureAwait(false);
         }
+    }
+
+    /// <inheritdoc cref="FrameBuffer.Sweep"/>
+    public void Sweep()
+    {
+        Input.Sweep();
+        Output.Sweep();
+        _records?.Sweep();
     }
 
     /// <summary>Ends reads and writes that wait. Safe to call from any thread.</summary>
     public void Close() => _socket.Dispose();
 
     public void Dispose() => _stream.Dispose();
+
+    private ValueTask SendAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation) =>
+        _records is { } records && bytes.Length >= GatheringStream.LargeFrameBytes
+            ? SendGatheredAsync(records, bytes, cancellation)
+            : _stream.WriteAsync(bytes, cancellation);
+
+    // A failure ends the link, so nothing is left to undo.
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    private async ValueTask SendGatheredAsync(
+        GatheringStream records,
+        ReadOnlyMemory<byte> bytes,
+        CancellationToken cancellation
+    )
+    {
+        records.BeginGathering();
+        await _stream.WriteAsync(bytes, cancellation).ConfigureAwait(false);
+        await records.EndGatheringAsync(cancellation).ConfigureAwait(false);
+    }
 }

@@ -76,7 +76,7 @@ internal sealed class SocketNodeNetwork : INodeNetwork, IAsyncDisposable
     public CancellationToken Stopped => _stopped.Token;
 
     /// <summary>The memory that the buffers of all connections have.</summary>
-    public long BufferBytes => _links.Sum(link => link.Key.Input.Capacity + link.Key.Output.Capacity);
+    public long BufferBytes => _links.Sum(link => link.Key.BufferBytes);
 
     public INodeConnection Connect(int nodeId) => new SocketNodeConnection(this, nodeId);
 
@@ -111,8 +111,7 @@ internal sealed class SocketNodeNetwork : INodeNetwork, IAsyncDisposable
     {
         foreach (var (link, _) in _links)
         {
-            link.Input.Sweep();
-            link.Output.Sweep();
+            link.Sweep();
         }
     }
 

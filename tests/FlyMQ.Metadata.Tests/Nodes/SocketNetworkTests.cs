@@ -55,6 +55,24 @@ public sealed class SocketNetworkTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Small_and_large_frames_in_any_order_arrive_whole()
+    {
+        var (one, two) = (Start(1), Start(2));
+        two.Serve(Api, Echo);
+        using var connection = await ConnectAsync(one);
+        var (random, bytes) = (new Random(2), new byte[600_000]);
+        random.NextBytes(bytes);
+        int[] edges = [40, 16 << 10, GatheringStream.LargeFrameBytes, 256 << 10, 512 << 10];
+
+        for (var i = 0; i < 200; i++)
+        {
+            var sent = bytes.AsMemory(i, edges[random.Next(edges.Length)] + random.Next(-30, 30));
+            var answer = await connection.AskAsync(Api, sent, default);
+            Assert.True(answer.Span[1..].SequenceEqual(sent.Span), $"frame {i} of {sent.Length} bytes");
+        }
+    }
+
+    [Fact]
     public async Task A_handler_learns_that_its_sender_has_gone_and_the_sender_connects_again()
     {
         var (one, two) = (Start(1), Start(2));

@@ -137,7 +137,10 @@ public sealed class OldFolderTests
         await cluster.SetAsync(2, isOn ? [] : ["fork"]);
         await cluster.StartAsync(1);
 
-        Assert.Equal(["before", isOn ? "acknowledged" : "fork"], (await KeysAsync(cluster, isOn)).OrderBy(k => k != "before"));
+        Assert.Equal(
+            ["before", isOn ? "acknowledged" : "fork"],
+            (await KeysAsync(cluster, isOn)).OrderBy(k => k != "before")
+        );
     }
 
     [Fact]
