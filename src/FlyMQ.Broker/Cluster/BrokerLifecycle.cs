@@ -1,6 +1,7 @@
 using FlyMQ.Broker.Auditing;
 using FlyMQ.Broker.Replication;
 using FlyMQ.Broker.Topics;
+using FlyMQ.Files.Clocks;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Control;
@@ -216,12 +217,10 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
     private async Task WatchAsync(CancellationToken ending)
     {
         var options = _options.Controller;
-        using var timer = new PeriodicTimer(
-            TimeSpan.FromMilliseconds(options.HeartbeatIntervalMs / LooksPerHeartbeat),
-            _time
-        );
-        while (await timer.WaitForNextTickAsync(ending).ConfigureAwait(false))
+        var interval = TimeSpan.FromMilliseconds(options.HeartbeatIntervalMs / LooksPerHeartbeat);
+        while (true)
         {
+            await Task.Delay(_time.UntilNextTick(interval), _time, ending).ConfigureAwait(false);
             var hadLostContact = _condition.HasLostContact;
             if (_condition.Look(_metadata.Image.Version, (long)_time.GetElapsedTime(0).TotalMilliseconds))
             {

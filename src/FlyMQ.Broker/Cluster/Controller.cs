@@ -68,10 +68,12 @@ internal sealed class Controller(
     public async Task RunAsync(CancellationToken ending)
     {
         var interval = TimeSpan.FromMilliseconds(Math.Max(1, options.HeartbeatIntervalMs / TicksPerHeartbeat));
-        using var timer = new PeriodicTimer(interval, time);
         var proposing = Task.CompletedTask;
-        while (await timer.WaitForNextTickAsync(ending).ConfigureAwait(false))
+        while (true)
         {
+            // Another voter only keeps the sessions.
+            var pause = time.UntilNextTick(metadata.LeaderId == nodeId ? interval : 2 * interval);
+            await Task.Delay(pause, time, ending).ConfigureAwait(false);
             var mayPropose = proposing.IsCompleted;
             List<MetadataCommand> commands;
             lock (_gate)

@@ -52,7 +52,7 @@ internal sealed class Heartbeats(
         while (true)
         {
             answered(own.OnHeartbeat(nodeId, current(), connection: null));
-            await _due[nodeId].WaitAsync(Interval, ending).ConfigureAwait(false);
+            await _due[nodeId].WaitAsync(time.UntilNextTick(Interval), ending).ConfigureAwait(false);
         }
     }
 
@@ -102,7 +102,7 @@ internal sealed class Heartbeats(
                 pause /= RetriesPerInterval;
             }
 
-            await _due[peer].WaitAsync(pause, ending).ConfigureAwait(false);
+            await _due[peer].WaitAsync(time.UntilNextTick(pause), ending).ConfigureAwait(false);
         }
     }
 }

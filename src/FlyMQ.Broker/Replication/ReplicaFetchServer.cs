@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
 using FlyMQ.Broker.Limits;
+using FlyMQ.Files.Clocks;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Nodes;
 using FlyMQ.Partitions;
@@ -27,7 +28,7 @@ internal sealed class ReplicaFetchServer(
     public async ValueTask HandleAsync(INodePeer peer, ReadOnlyMemory<byte> request, IBufferWriter<byte> answer)
     {
         var connection = _connections.GetValue(peer, Open);
-        var began = time.GetTimestamp();
+        var (began, wait) = (time.GetTimestamp(), time.UntilNextTick(LongestWait));
         await threads.EnterAsync();
         if (!connection.TryEnter())
         {
@@ -45,7 +46,7 @@ internal sealed class ReplicaFetchServer(
 
             while (
                 !session.Collect(answer, IsActive(peer.NodeId, session.BrokerEpoch))
-                && LongestWait - time.GetElapsedTime(began) is { TotalMilliseconds: >= 1 } left
+                && wait - time.GetElapsedTime(began) is { TotalMilliseconds: >= 1 } left
             )
             {
                 await connection.Changed.WaitAsync(left, CancellationToken.None).ConfigureAwait(false);

@@ -1,5 +1,6 @@
 using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Topics;
+using FlyMQ.Files.Clocks;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Control;
@@ -86,7 +87,7 @@ internal sealed class Replicas
     {
         while (true)
         {
-            await Task.Delay(UpkeepInterval, _time, ending).ConfigureAwait(false);
+            await Task.Delay(_time.UntilNextTick(UpkeepInterval), _time, ending).ConfigureAwait(false);
             await TryUpkeepAsync(brokerEpoch, ending).ConfigureAwait(false);
         }
     }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using FlyMQ.Files.Clocks;
 using FlyMQ.Metadata.Nodes;
 
 namespace FlyMQ.Metadata.Raft.Voting;
@@ -38,7 +39,7 @@ internal sealed class Reachability(VoterParts parts)
                 await CallAsync(client, timeout).ConfigureAwait(false);
             }
 
-            await Task.Delay(timeout / 3, parts.Time, parts.Ended)
+            await Task.Delay(parts.Time.UntilNextTick(timeout / 3), parts.Time, parts.Ended)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

@@ -1,3 +1,5 @@
+using FlyMQ.Files.Clocks;
+
 namespace FlyMQ.Metadata.Raft.Voting;
 
 /// <summary>
@@ -60,7 +62,8 @@ internal sealed class VoterWatch(VoterParts parts, RaftEngine engine)
                 }
             }
 
-            await Task.Delay(_tick, parts.Time, parts.Ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(parts.Time.UntilNextTick(_tick), parts.Time, parts.Ended)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
