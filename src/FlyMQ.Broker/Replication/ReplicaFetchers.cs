@@ -141,6 +141,7 @@ internal sealed class ReplicaFetchers(
             attempts.OnAnswer(answer.Length, askedAtMs, NowMs);
             await threads.EnterAsync();
             var mayGoOn = fetcher.Apply(answer);
+            fetcher.IsEarly = mayGoOn && attempts.FetchesEarly(metadata.Image);
             await fetcher.WhenFlushedAsync(FlushWaitMs).ConfigureAwait(false);
             if (!mayGoOn)
             {

@@ -143,14 +143,16 @@ internal sealed class FollowerRole(Partition partition, LeaderEpoch epoch, Follo
         return fits && stored == LogFault.None;
     }
 
-    /// <summary>Completes when the log is flushed to its end, when the role ends, or when the time is over.</summary>
-    public Task WhenFlushedAsync(int timeoutMs)
+    /// <summary>Completes when the log is flushed up to an offset, when the role ends, or when the time is over.</summary>
+    public Task WhenFlushedAsync(Offset end, int timeoutMs)
     {
         lock (partition.Gate)
         {
-            return partition.Flushed >= Log.EndOffset || partition.IsFenced || partition.Follower != this
+            // The log may have been cut since.
+            end = Offset.Min(end, Log.EndOffset);
+            return partition.Flushed >= end || partition.IsFenced || partition.Follower != this
                 ? Task.CompletedTask
-                : (_flushes ??= partition.NewPendingAcks()).Add(Log.EndOffset, timeoutMs, default).Task;
+                : (_flushes ??= partition.NewPendingAcks()).Add(end, timeoutMs, default).Task;
         }
     }
 

@@ -17,7 +17,10 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
     private readonly Dictionary<TopicIdPartition, Entry> _entries = [];
     private readonly HashSet<TopicIdPartition> _changed = [];
     private readonly List<TopicIdPartition> _told = [];
-    private readonly List<FollowerRole> _appended = [];
+
+    // The last append of the last answer, and that of an earlier one whose flush was not awaited.
+    private (FollowerRole Role, Offset End)? _appended;
+    private (FollowerRole Role, Offset End)? _unawaited;
     private long _sequence;
     private bool _hasSession;
     private (bool Clients, bool Internal) _isFull;
@@ -26,6 +29,9 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
 
     /// <inheritdoc cref="ReplicaFetchHead.Halvings"/>
     internal int Halvings { get; set; }
+
+    /// <inheritdoc cref="ReplicaFetchHead.IsEarly"/>
+    internal bool IsEarly { get; set; }
 
     /// <summary>Fetches a partition from now on, in a leader epoch.</summary>
     public void Follow(Partition partition, LeaderEpoch epoch)
@@ -92,7 +98,11 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
             _changed.Clear();
         }
 
-        new ReplicaFetchHead(brokerEpoch, ++_sequence, IsFull: !_hasSession) { Halvings = Halvings }.Write(request);
+        new ReplicaFetchHead(brokerEpoch, ++_sequence, IsFull: !_hasSession)
+        {
+            Halvings = Halvings,
+            IsEarly = IsEarly,
+        }.Write(request);
         (_hasSession, _isFull) = (true, isFull);
         foreach (var id in _told)
         {
@@ -106,7 +116,7 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
     public bool Apply(ReadOnlyMemory<byte> answer)
     {
         var (hasMoved, isStuck) = (false, false);
-        _appended.Clear();
+        _appended = null;
         using var oneFlush = AppendGroup.Begin();
         while (!answer.IsEmpty)
         {
@@ -130,13 +140,17 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
         return hasMoved || !isStuck;
     }
 
-    /// <summary>Completes when the last answer's records are flushed, so that the next fetch can say so.</summary>
+    /// <summary>
+    /// Completes when the last answer's records are flushed, so that the next fetch can say so. Before an early fetch,
+    /// those of the answer before it are enough.
+    /// </summary>
     public async ValueTask WhenFlushedAsync(int timeoutMs)
     {
         // The journal flushes in order, so the last wait covers the others.
-        if (_appended is [.., var last])
+        (var awaited, _unawaited) = IsEarly ? (_unawaited, _appended) : (_appended ?? _unawaited, null);
+        if (awaited is var (role, end))
         {
-            await last.WhenFlushedAsync(timeoutMs).ConfigureAwait(false);
+            await role.WhenFlushedAsync(end, timeoutMs).ConfigureAwait(false);
         }
     }
 
@@ -171,7 +185,7 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
         entry.LeadersStart = said.Start;
         if (!records.IsEmpty)
         {
-            _appended.Add(role);
+            _appended = (role, partition.Log.EndOffset);
             partition.ThrottleOfFetches?.Spend(records.Length);
         }
 

@@ -85,7 +85,7 @@ public sealed class ReplicaSession(int replica, PartitionSet partitions, Action 
     /// <returns>True when the answer should be sent now. A new high watermark alone waits, unless the follower has readers.</returns>
     public bool Collect(IBufferWriter<byte> answer, bool mayJoin)
     {
-        var (isDue, endMs) = (false, NowMs() + LongestCollectMs);
+        var (isDue, endMs) = (_fetch?.IsEarly == true, NowMs() + LongestCollectMs);
         _link.IsDemoted = IsDemoted;
         // Partitions that find no room stay at the front, so that each has its turn.
         for (var left = ChangedCount(); left > 0 && _bytesLeft > 0; left--)

@@ -18,9 +18,16 @@ public readonly record struct ReplicaFetchHead(long BrokerEpoch, long Sequence, 
     internal const int MaxHalvings = 6;
 
     private const int MaxAnswerBytes = 8 << 20;
+    private const int EarlyBit = 0x80;
 
     /// <summary>How often the leader halves its largest answer, for a slow link. 0 below metadata.version 35.</summary>
     internal int Halvings { get; init; }
+
+    /// <summary>
+    /// The follower still flushes the last answer, and will soon have to say so. The leader therefore does not wait for
+    /// records. Never below metadata.version 35.
+    /// </summary>
+    internal bool IsEarly { get; init; }
 
     internal static int BytesOf(int halvings) => MaxAnswerBytes >> Math.Min(halvings, MaxHalvings);
 
@@ -31,7 +38,8 @@ public readonly record struct ReplicaFetchHead(long BrokerEpoch, long Sequence, 
             (bytes[16] & 1) != 0
         )
         {
-            Halvings = bytes[16] >> 1,
+            Halvings = (bytes[16] & ~EarlyBit) >> 1,
+            IsEarly = (bytes[16] & EarlyBit) != 0,
         };
 
     public void Write(IBufferWriter<byte> writer)
@@ -39,7 +47,7 @@ public readonly record struct ReplicaFetchHead(long BrokerEpoch, long Sequence, 
         var bytes = writer.GetSpan(Size);
         BinaryPrimitives.WriteInt64LittleEndian(bytes, BrokerEpoch);
         BinaryPrimitives.WriteInt64LittleEndian(bytes[8..], Sequence);
-        bytes[16] = (byte)((Halvings << 1) | (IsFull ? 1 : 0));
+        bytes[16] = (byte)((Halvings << 1) | (IsFull ? 1 : 0) | (IsEarly ? EarlyBit : 0));
         writer.Advance(Size);
     }
 }

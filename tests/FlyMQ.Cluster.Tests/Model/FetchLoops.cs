@@ -66,11 +66,15 @@ internal sealed class FetchLoops(BrokerProcess process)
         return changed.WrittenSpan.ToArray();
     }
 
+    // The batches here are small.
+    private FetchAttempts NewAttempts() => new(_cluster.Settings.Controller) { LargeAnswerBytes = 1024 };
+
     private IEnumerable<Wait> Fetch(Node leader, ReplicaFetcher fetcher)
     {
         var writer = new ArrayBufferWriter<byte>();
-        var attempts = new FetchAttempts(_cluster.Settings.Controller);
+        var attempts = NewAttempts();
         Connection? open = null;
+        Wait? unawaited = null;
         while (true)
         {
             if (_cluster.Settings.StepsAside && !fetcher.HasPartitions && !attempts.IsUnreachable)
@@ -79,7 +83,7 @@ internal sealed class FetchLoops(BrokerProcess process)
                 open = null;
                 fetcher.ResetSession();
                 yield return Wait.Until(() => fetcher.HasPartitions);
-                attempts = new FetchAttempts(_cluster.Settings.Controller);
+                attempts = NewAttempts();
             }
 
             var connection = open ??= new Connection(
@@ -120,10 +124,14 @@ internal sealed class FetchLoops(BrokerProcess process)
 
             var (appended, _, _) = process.Logs.Store.Progress;
             var mayGoOn = fetcher.Apply(answer);
+            fetcher.IsEarly = mayGoOn && attempts.FetchesEarly(process.Image);
             // The fetcher's own wait would go on in the thread pool.
-            if (process.Logs.Store.Progress is var (now, _, _) && now > appended && !ReportsBeforeFlush)
+            var hasAppended = process.Logs.Store.Progress is var (now, _, _) && now > appended && !ReportsBeforeFlush;
+            var flush = hasAppended ? process.Logs.Flushed(FlushWaitMs) : (Wait?)null;
+            (var awaited, unawaited) = fetcher.IsEarly ? (unawaited, flush) : (flush ?? unawaited, null);
+            if (awaited is { } wait)
             {
-                yield return process.Logs.Flushed(FlushWaitMs);
+                yield return wait;
             }
 
             if (!mayGoOn)

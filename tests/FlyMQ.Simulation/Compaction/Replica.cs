@@ -82,28 +82,9 @@ internal sealed class Replica
     /// <summary>Fetches until it has the leader's records and high watermark.</summary>
     public void Fetch(Replica leader)
     {
-        if (_connection?.Leader != leader)
-        {
-            var partitions = new PartitionSet();
-            partitions.Add(leader.Partition);
-            _connection = (leader, new ReplicaSession(_id, partitions, () => { }));
-        }
-
         for (var i = 0; i < 4; i++)
         {
-            var (request, answer) = (new ArrayBufferWriter<byte>(), new ArrayBufferWriter<byte>());
-            _fetcher.WriteFetch(request, _brokerEpoch);
-            if (_connection.Value.Session.Begin(request.WrittenSpan, answer))
-            {
-                _connection.Value.Session.Collect(answer, mayJoin: false);
-            }
-
-            HasMetPlainFlag |=
-                (
-                    request.WrittenCount > ReplicaFetchHead.Size
-                    && ReplicaPosition.Read(request.WrittenSpan[ReplicaFetchHead.Size..]).IsPlain
-                ) || (answer.WrittenCount > 0 && ReplicaAnswer.Read(answer.WrittenSpan).IsPlain);
-            _fetcher.Apply(answer.WrittenMemory);
+            FetchOnce(leader);
             Log.Store.FlushOnce();
         }
 
@@ -111,6 +92,37 @@ internal sealed class Replica
             ((IsDiscarded ? this : leader).Log.Log.EndOffset, null, null),
             (Log.Log.EndOffset, Log.Log.FenceReason, leader.Log.Log.FenceReason)
         );
+    }
+
+    /// <summary>Appends one answer, and does not flush it.</summary>
+    /// <returns>True if the leader would send that answer without waiting.</returns>
+    public bool FetchOnce(Replica leader)
+    {
+        if (_connection?.Leader != leader)
+        {
+            var partitions = new PartitionSet();
+            partitions.Add(leader.Partition);
+            _connection = (leader, new ReplicaSession(_id, partitions, () => { }));
+        }
+
+        var (request, answer) = (new ArrayBufferWriter<byte>(), new ArrayBufferWriter<byte>());
+        _fetcher.WriteFetch(request, _brokerEpoch);
+        var session = _connection.Value.Session;
+        var isDue = !session.Begin(request.WrittenSpan, answer) || session.Collect(answer, mayJoin: false);
+        HasMetPlainFlag |=
+            (
+                request.WrittenCount > ReplicaFetchHead.Size
+                && ReplicaPosition.Read(request.WrittenSpan[ReplicaFetchHead.Size..]).IsPlain
+            ) || (answer.WrittenCount > 0 && ReplicaAnswer.Read(answer.WrittenSpan).IsPlain);
+        _fetcher.Apply(answer.WrittenMemory);
+        return isDue;
+    }
+
+    /// <summary>Completes when the next fetch may be sent.</summary>
+    public Task PrepareFetchAsync(bool isEarly)
+    {
+        _fetcher.IsEarly = isEarly;
+        return _fetcher.WhenFlushedAsync(int.MaxValue).AsTask();
     }
 
     /// <summary>Takes a committed batch from a leader that the test stands for.</summary>

@@ -77,6 +77,13 @@ internal static class BrokerSamples
             ),
             Of(
                 NodeApi.ReplicaFetch,
+                $"{Request}-early",
+                new ReplicaFetchHead(300, 70_000, IsFull: false) { Halvings = 5, IsEarly = true },
+                sent => Written(sent.Write),
+                bytes => ReplicaFetchHead.Read(bytes)
+            ),
+            Of(
+                NodeApi.ReplicaFetch,
                 $"{Request}-plain",
                 new ReplicaPosition(Id, FollowerState.Fetching, new(5)) { CleanUpTo = new Offset(12), IsPlain = true },
                 sent => Written(sent.Write),
