@@ -42,6 +42,11 @@ public interface IFile : IDisposable
     {
     }
 
+    /// <summary>Lets the operating system begin to read a range into its cache. Does nothing where the system cannot.</summary>
+    internal void ReadAhead(long position, long length)
+    {
+    }
+
     /// <summary>
     /// Lets the operating system begin to write a range to the disk, so that a later <see cref="Flush"/> has less left to do. Does nothing where the system cannot. Waits for nothing and promises nothing.
     /// </summary>

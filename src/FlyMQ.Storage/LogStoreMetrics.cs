@@ -22,7 +22,7 @@ public sealed class LogStoreMetrics
     public long RoomWaits => Interlocked.Read(ref _roomWaits);
 
     /// <summary>Those of the settled bytes that stayed in the journal's files, and were not written again.</summary>
-    internal long KeptBytes => Volatile.Read(ref _keptBytes);
+    public long KeptBytes => Volatile.Read(ref _keptBytes);
 
     /// <summary>By the settler alone.</summary>
     internal void Settled(long bytes, bool isDirect, bool isKept)

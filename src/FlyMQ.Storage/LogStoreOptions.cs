@@ -86,7 +86,7 @@ public sealed record LogStoreOptions
     public Func<uint> NewSecret { get; init; } = static () => BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(sizeof(uint)));
 
     /// <summary><c>storage.write_once</c>: under heavy load, large batches stay in the journal's files and are not copied to segments.</summary>
-    public bool WriteOnce { get; init; }
+    public bool WriteOnce { get; init; } = true;
 
     internal KeepingRules Keeping { get; init; } = new();
 

@@ -20,6 +20,7 @@ public sealed class KeptBatchesTests : IDisposable
 
     private readonly string _root = Directory.CreateTempSubdirectory("flymq-kept-").FullName;
     private readonly ConcurrentDictionary<TopicIdPartition, List<string>> _appended = [];
+    private int _segmentBytes = 1 << 30;
 
     private string Folder => Path.Combine(_root, "data");
 
@@ -31,6 +32,8 @@ public sealed class KeptBatchesTests : IDisposable
     // The size of the batches of clicks in all kept files. Holes read as zeros.
     private int BytesOfClicks => KeptFiles.Sum(path => File.ReadAllBytes(path).AsSpan().Count(FillOf(Clicks)));
 
+    private LogConfig Config => LogConfig.Default with { RetentionMs = -1, SegmentBytes = _segmentBytes };
+
     private LogStoreOptions Options =>
         new()
         {
@@ -38,7 +41,6 @@ public sealed class KeptBatchesTests : IDisposable
             Threads = false,
             MinFreeBytes = 0,
             JournalFileBytes = 1 << 20,
-            WriteOnce = true,
             HasKeptFormat = () => true,
             Keeping = new KeepingRules { MinBytesPerSecond = 0, KeepsFirstFile = true },
         };
@@ -248,6 +250,115 @@ public sealed class KeptBatchesTests : IDisposable
         await AssertWholeAfterStartAsync(Options);
     }
 
+    [Theory]
+    [InlineData(false, 0, true)]
+    [InlineData(false, 10, false)]
+    [InlineData(true, 0, false)]
+    [InlineData(true, 10, true)]
+    public async Task Lost_places_stop_their_log_at_the_start_and_their_batches_wait_for_them(
+        bool isOfOlderSegment,
+        int entriesLeft,
+        bool stopsCleanly
+    )
+    {
+        _segmentBytes = isOfOlderSegment ? 1 << 20 : _segmentBytes;
+        await using (var store = Open(Options))
+        {
+            await WriteBothAsync(store);
+            if (stopsCleanly)
+            {
+                await store.CloseCleanlyAsync(CancellationToken.None);
+            }
+        }
+
+        var path = Path.ChangeExtension(OrdersLog, ".places");
+        var intact = LosePlaces(path, entriesLeft);
+        // The second start has only the first one's checkpoint.
+        for (var start = 0; start < 2; start++)
+        {
+            await using var store = Open(Options);
+            Assert.Contains($"{path} is {(entriesLeft == 0 ? "missing" : "damaged")}", store.Find(Orders)!.FenceReason);
+            AssertWhole(store.Find(Clicks)!);
+            store.CollectOnce();
+            await store.CloseCleanlyAsync(CancellationToken.None);
+        }
+
+        File.WriteAllBytes(path, intact);
+        await AssertWholeAfterStartAsync(Options);
+    }
+
+    [Theory, InlineData(0), InlineData(10)]
+    public async Task Places_that_are_lost_under_a_running_store_protect_only_the_files_of_their_time(int entriesLeft)
+    {
+        await using (var store = Open(Options))
+        {
+            await WriteBothAsync(store);
+            var older = KeptFiles;
+            for (var round = 0; round < 50; round++)
+            {
+                Write(store, store.Find(Clicks)!);
+            }
+
+            store.CheckpointOnce();
+            var newest = KeptFiles[^1];
+            var path = Path.ChangeExtension(OrdersLog, ".places");
+            var intact = LosePlaces(path, entriesLeft);
+            await store.DeleteAsync(Clicks);
+            store.CollectOnce();
+
+            Assert.Equal([.. older, newest], KeptFiles);
+            File.WriteAllBytes(path, intact);
+        }
+
+        _appended.TryRemove(Clicks, out _);
+        await AssertWholeAfterStartAsync(Options);
+    }
+
+    [Fact]
+    public async Task A_folder_without_its_kept_files_says_so_at_the_start()
+    {
+        await using (var store = Open(Options))
+        {
+            await WriteBothAsync(store);
+            await store.CloseCleanlyAsync(CancellationToken.None);
+        }
+
+        var (kept, away) = (Path.GetDirectoryName(KeptFiles[0])!, Path.Combine(_root, "away"));
+        Directory.Move(kept, away);
+        await using (var store = Open(Options with { WriteOnce = false }))
+        {
+            Assert.Contains($"{OrdersLog} has batches in {kept}", store.Find(Orders)!.FenceReason);
+            await store.CloseCleanlyAsync(CancellationToken.None);
+        }
+
+        Directory.Move(away, kept);
+        await AssertWholeAfterStartAsync(Options);
+    }
+
+    [Fact]
+    public async Task A_restored_backup_gets_places_of_its_own_and_survives_a_crash_before_its_first_checkpoint()
+    {
+        await using (var store = Open(Options))
+        {
+            await WriteBothAsync(store);
+            await store.CloseCleanlyAsync(CancellationToken.None);
+        }
+
+        var restored = Options with { DataDir = Directory.CreateDirectory(Path.Combine(_root, "backup")).FullName };
+        FolderSnapshot.Copy(new Disk(), Folder, restored.DataDir, keptFreeBytes: 0);
+        await using (var store = Open(restored))
+        {
+            for (var round = 0; round < 50; round++)
+            {
+                Write(store, store.Find(Orders)!);
+            }
+
+            Assert.InRange(store.Metrics.KeptBytes, 43 * BatchBytes, 51 * BatchBytes);
+        }
+
+        await AssertWholeAfterStartAsync(restored);
+    }
+
     [Fact]
     public async Task A_backup_has_whole_segments_although_their_records_are_deleted_meanwhile()
     {
@@ -319,26 +430,31 @@ public sealed class KeptBatchesTests : IDisposable
 
     private static byte FillOf(TopicIdPartition id) => id == Clicks ? (byte)0xC1 : (byte)0x0D;
 
+    private static byte[] LosePlaces(string path, int entriesLeft)
+    {
+        var intact = File.ReadAllBytes(path);
+        File.Delete(path);
+        if (entriesLeft > 0)
+        {
+            File.WriteAllBytes(path, intact[..(entriesLeft * PlaceEntry.Size)]);
+        }
+
+        return intact;
+    }
+
     // The store stamps the offset and the epoch before these bytes.
     private static string HashOf(byte[] batch) => Convert.ToHexString(SHA256.HashData(batch.AsSpan(16)));
 
     private LogStore Open(LogStoreOptions options, IFiles? files = null)
     {
         Assert.SkipUnless(OsFiles.Instance.CanFreeRanges(_root), "Batches are kept only on ext4 and XFS.");
-        return LogStore.Open(
-            files ?? OsFiles.Instance,
-            options,
-            _ => LogConfig.Default with { RetentionMs = -1 },
-            TimeProvider.System,
-            NullLogger.Instance
-        );
+        return LogStore.Open(files ?? OsFiles.Instance, options, _ => Config, TimeProvider.System, NullLogger.Instance);
     }
 
     // No batch is kept before the settler has seen the log.
     private async Task<IPartitionLog> BeginAsync(LogStore store, TopicIdPartition id)
     {
-        var config = LogConfig.Default with { RetentionMs = -1 };
-        var log = await store.CreateAsync(id, id == Clicks ? "clicks" : "orders", config);
+        var log = await store.CreateAsync(id, id == Clicks ? "clicks" : "orders", Config);
         Append(log, 10);
         await store.Journal.WhenFlushedAsync(store.Journal.AppendedSequence, waitsForRoom: true);
         await store.OnSettlerAsync(() => store.SettleOnce());

@@ -19,7 +19,7 @@ internal static partial class LibC
     /// <summary>Asks statx for the number of names and for the inode.</summary>
     private const uint Identity = 0x4 | 0x100;
 
-    public const int LockExclusive = 2, LockNonBlocking = 4, KeepSize = 1, PunchHole = 2, SeekData = 3, NotNeeded = 4, WantsHugePages = 14;
+    public const int LockExclusive = 2, LockNonBlocking = 4, KeepSize = 1, PunchHole = 2, SeekData = 3, WillNeed = 3, NotNeeded = 4, WantsHugePages = 14;
     public const int ReadAndWritePages = 0x1 | 0x2, PrivateMemory = 0x2 | 0x20;
     public const uint AwaitWriting = 1, StartWriting = 2;
     public const int NotPermitted = 1, AccessDenied = 13, InvalidArgument = 22, SystemFileLimit = 23, ProcessFileLimit = 24, NoSpace = 28, NotSeekable = 29, NotImplemented = 38, NotSupported = 95, QuotaExceeded = 122;

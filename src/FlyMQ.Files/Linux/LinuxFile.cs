@@ -102,6 +102,8 @@ internal sealed class LinuxFile(string path, SafeFileHandle handle) : IFile
     // Only advice: the pages stay if it fails.
     public void DropFromCache(long position, long length) => _ = LibC.Advise(handle, position, length, LibC.NotNeeded);
 
+    public void ReadAhead(long position, long length) => _ = LibC.Advise(handle, position, length, LibC.WillNeed);
+
     public void StartWriteBack(long position, long length) => _ = TrySyncRange(position, length, LibC.StartWriting);
 
     public void AwaitWriteBack(long position, long length) => _ = TrySyncRange(position, length, LibC.AwaitWriting);

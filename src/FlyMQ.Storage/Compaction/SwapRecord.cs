@@ -1,12 +1,14 @@
 using System.Buffers.Binary;
 using FlyMQ.Records;
+using FlyMQ.Storage.Kept;
 using FlyMQ.Storage.Recovery;
 
 namespace FlyMQ.Storage.Compaction;
 
 /// <summary>
-/// The content of a <see cref="SwapFile"/>: two lists of 64-bit numbers, little-endian, each between its count and its
+/// The content of a <see cref="SwapFile"/>: lists of 64-bit numbers, little-endian, each between its count and its
 /// checksum. The first commits the swap. The second has the segments' lengths, and earlier releases pass over it.
+/// A third follows if a segment has kept batches, with a <see cref="KeptSummary"/> for each.
 /// </summary>
 /// <param name="Progress">The cleaner's state after the swap.</param>
 /// <param name="Base">The base offset of the new segment.</param>
@@ -24,7 +26,8 @@ internal sealed record SwapRecord(
     private const int NoteNumbers = 4;
 
     /// <summary>The bytes of a record with so many notes.</summary>
-    public static int SizeWith(int notes) => SizeOf(HeadNumbers + (notes * NoteNumbers)) + SizeOf(notes);
+    public static int SizeWith(int notes) =>
+        SizeOf(HeadNumbers + (notes * NoteNumbers)) + SizeOf(notes) + SizeOf(notes * KeptSummary.Numbers);
 
     /// <returns>Null unless the first list was written whole.</returns>
     public static SwapRecord? Decode(ReadOnlySpan<byte> bytes)
@@ -34,11 +37,23 @@ internal sealed record SwapRecord(
             return null;
         }
 
-        var lengths = DecodeList(bytes[SizeOf(numbers.Length)..]) ?? [];
+        bytes = bytes[SizeOf(numbers.Length)..];
+        var lengths = DecodeList(bytes) ?? [];
+        var kept = (lengths.Length > 0 ? DecodeList(bytes[SizeOf(lengths.Length)..]) : null) ?? [];
         var offsets = numbers.AsSpan(CleanerProgress.Numbers);
         var notes = numbers[HeadNumbers..]
             .Chunk(NoteNumbers)
-            .Select((n, i) => new SegmentNote(new(n[0]), n[1], n[2], n[3], i < lengths.Length ? lengths[i] : -1));
+            .Select(
+                (n, i) =>
+                    new SegmentNote(
+                        new(n[0]),
+                        n[1],
+                        n[2],
+                        n[3],
+                        i < lengths.Length ? lengths[i] : -1,
+                        KeptSummary.From(kept.AsSpan(Math.Min(kept.Length, i * KeptSummary.Numbers)))
+                    )
+            );
         return new SwapRecord(
             CleanerProgress.From(numbers.AsSpan(..CleanerProgress.Numbers)),
             new(offsets[0]),
@@ -58,7 +73,10 @@ internal sealed record SwapRecord(
             NotesBelow.Value,
             .. Notes.SelectMany(n => (long[])[n.Base.Value, n.Records, n.UntimedAppendMs, n.MaxTimestampMs]),
         ];
-        return [.. EncodeList(numbers), .. EncodeList([.. Notes.Select(n => n.Bytes)])];
+        var kept = Notes.Any(n => n.Kept is not null)
+            ? EncodeList([.. Notes.SelectMany(n => KeptSummary.ToNumbers(n.Kept))])
+            : [];
+        return [.. EncodeList(numbers), .. EncodeList([.. Notes.Select(n => n.Bytes)]), .. kept];
     }
 
     /// <summary>The log's line in an older checkpoint, as it would be after this swap.</summary>

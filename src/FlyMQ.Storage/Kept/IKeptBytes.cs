@@ -7,4 +7,7 @@ internal interface IKeptBytes
     /// <returns>False if the segment has to end here, which only a backup says.</returns>
     /// <exception cref="IOException"/>
     bool TryRead(Span<byte> destination, KeptPlace place);
+
+    /// <summary>Says that these batches will probably be read soon.</summary>
+    void ReadAhead(IEnumerable<PlaceEntry> entries) { }
 }

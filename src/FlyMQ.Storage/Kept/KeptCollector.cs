@@ -48,9 +48,16 @@ internal sealed class KeptCollector(LogStore store, StrayLogs strays, Func<bool>
         foreach (var files in generations.Chunk(FilesAtOnce))
         {
             var live = new LivePages(files);
+            var unseen = SummariesByPath();
             foreach (var path in places.TakeWhile(_ => !isStopping()))
             {
-                Mark(live, path);
+                Mark(live, path, unseen);
+            }
+
+            // Somebody may bring the places back. If the store has deleted or cut them, another pass follows.
+            foreach (var lost in unseen.Values)
+            {
+                live.Doubt(lost.FirstGeneration, lost.LastGeneration);
             }
 
             // A folder may have been missed under both of its names.
@@ -68,6 +75,20 @@ internal sealed class KeptCollector(LogStore store, StrayLogs strays, Func<bool>
         }
 
         return isDone;
+    }
+
+    private Dictionary<string, KeptSummary> SummariesByPath()
+    {
+        Dictionary<string, KeptSummary> summaries = [];
+        foreach (var segment in store.Logs.Cast<PartitionLog>().SelectMany(log => log.State.Segments))
+        {
+            if (segment.Kept is { } kept)
+            {
+                summaries[segment.PlacesPath] = kept;
+            }
+        }
+
+        return summaries;
     }
 
     // A folder that somebody has moved away, or whose disk is not mounted, may come back with its places.
@@ -110,12 +131,16 @@ internal sealed class KeptCollector(LogStore store, StrayLogs strays, Func<bool>
         }
     }
 
-    private void Mark(LivePages live, string path)
+    private void Mark(LivePages live, string path, Dictionary<string, KeptSummary> unseen)
     {
         try
         {
             using var places = store.Files.Open(path, FileOpenMode.Read);
             live.Mark(places);
+            if (unseen.TryGetValue(path, out var kept) && PlaceEntry.Read(places, kept.Count - 1) is not null)
+            {
+                unseen.Remove(path);
+            }
         }
         catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {

@@ -41,6 +41,26 @@ internal sealed class KeptFolder(IFiles files, string journalFolder)
     /// <summary>The paths of the files that a replay from a generation reads.</summary>
     public List<string> PathsFrom(long generation) => [.. List().Where(found => found >= generation).Select(PathOf)];
 
+    /// <summary>Lets the system begin to read batches.</summary>
+    public void ReadAhead(IEnumerable<PlaceEntry> entries)
+    {
+        try
+        {
+            foreach (var ofFile in entries.GroupBy(entry => entry.Place.Generation))
+            {
+                using var file = files.Open(PathOf(ofFile.Key), FileOpenMode.Read);
+                foreach (var entry in ofFile)
+                {
+                    file.ReadAhead(entry.Place.Position, entry.Length);
+                }
+            }
+        }
+        catch (IOException)
+        {
+            // Whoever reads those batches meets the same error. The reader of earlier ones should not.
+        }
+    }
+
     /// <summary>Makes a file for the journal's writer. Its name is on disk when this returns.</summary>
     /// <exception cref="StorageShortageException">A later call takes over what this one has left.</exception>
     public IFile Create(long generation, int bytes)

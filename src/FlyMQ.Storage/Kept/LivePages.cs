@@ -15,7 +15,7 @@ internal sealed class LivePages(long[] generations)
     private readonly bool[] _isDoubtful = new bool[generations.Length];
     private readonly byte[] _buffer = new byte[EntriesOfRead * PlaceEntry.Size];
 
-    /// <summary>The number of a file's pages that are needed. Null if a damaged entry may refer to any of them.</summary>
+    /// <summary>The number of a file's pages that are needed. Null if a damaged or lost entry may refer to any of them.</summary>
     public int? CountOf(int file) => _isDoubtful[file] ? null : _counts[file];
 
     /// <summary>Adds the entries of a <c>.places</c> file.</summary>
@@ -54,6 +54,15 @@ internal sealed class LivePages(long[] generations)
         if (isDamaged && later is not null)
         {
             Doubt(0, later.Value);
+        }
+    }
+
+    /// <summary>Protects the files of some generations whole.</summary>
+    public void Doubt(long first, long last)
+    {
+        for (var file = 0; file < generations.Length; file++)
+        {
+            _isDoubtful[file] |= generations[file] >= first && generations[file] <= last;
         }
     }
 
@@ -111,14 +120,6 @@ internal sealed class LivePages(long[] generations)
         {
             _counts[file] += pages[page] ? 0 : 1;
             pages[page] = true;
-        }
-    }
-
-    private void Doubt(long first, long last)
-    {
-        for (var file = 0; file < generations.Length; file++)
-        {
-            _isDoubtful[file] |= generations[file] >= first && generations[file] <= last;
         }
     }
 }

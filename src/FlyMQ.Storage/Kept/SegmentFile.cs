@@ -10,12 +10,18 @@ namespace FlyMQ.Storage.Kept;
 /// </summary>
 internal sealed class SegmentFile : IFile
 {
+    /// <summary>A read that passes a multiple of this announces so many bytes, one such step ahead.</summary>
+    private const int ReadAheadBytes = 2 << 20;
+
     private readonly IFile _log;
     private readonly string _path;
     private readonly IKeptBytes _kept;
     private IFile? _places;
     private Action? _closed;
     private int _count;
+
+    // Only a guess, so readers may overwrite each other's.
+    private int _lastRead;
 
     /// <param name="log">The log file, which this one owns.</param>
     /// <param name="path">Its path, for messages.</param>
@@ -39,7 +45,8 @@ internal sealed class SegmentFile : IFile
     }
 
     /// <summary>Appends kept batches, once the file <see cref="HasPlaces"/>. After an exception it can be repeated.</summary>
-    public void Keep(ReadOnlySpan<PlaceEntry> entries)
+    /// <returns>The number of all entries.</returns>
+    public int Keep(ReadOnlySpan<PlaceEntry> entries)
     {
         var bytes = new byte[entries.Length * PlaceEntry.Size];
         for (var i = 0; i < entries.Length; i++)
@@ -50,15 +57,24 @@ internal sealed class SegmentFile : IFile
         _places!.Write(bytes, (long)_count * PlaceEntry.Size);
         _log.Truncate(entries[^1].End);
         Volatile.Write(ref _count, _count + entries.Length);
+        return _count;
     }
+
+    /// <summary>Sums up the kept batches that begin below a position. Null if there are none.</summary>
+    /// <param name="firstGeneration">That of the segment's first kept batch.</param>
+    public KeptSummary? SummaryBelow(long position, long firstGeneration) =>
+        CountBelow(position, _count) is > 0 and var count && EntryAt(count - 1) is var last
+            ? new KeptSummary(count, last.Position, firstGeneration, last.Place.Generation)
+            : null;
 
     public int Read(Span<byte> destination, long position)
     {
         var count = Volatile.Read(ref _count);
+        ReadAhead(position, position + destination.Length, count);
         var done = 0;
         for (var index = IndexBehind(position, count); done < destination.Length && index < count; index++)
         {
-            var entry = EntryAt(index);
+            var entry = EntryAt(_lastRead = index);
             var before = destination[done..][
                 ..(int)Math.Clamp(entry.Position - position - done, 0, destination.Length - done)
             ];
@@ -168,10 +184,43 @@ internal sealed class SegmentFile : IFile
         return count;
     }
 
+    // The system cannot foresee these reads, which jump from file to file.
+    private void ReadAhead(long from, long to, int count)
+    {
+        var (first, end) = ((from / ReadAheadBytes) + 2, (to / ReadAheadBytes) + 2);
+        if (first < end && count > 0)
+        {
+            _kept.ReadAhead(EntriesBetween(first * ReadAheadBytes, end * ReadAheadBytes, count));
+        }
+    }
+
+    private IEnumerable<PlaceEntry> EntriesBetween(long from, long to, int count)
+    {
+        for (
+            var index = IndexBehind(from, count);
+            index < count && EntryAt(index) is var entry && entry.Position < to;
+            index++
+        )
+        {
+            yield return entry;
+        }
+    }
+
     // The first entry that ends behind a position.
     private int IndexBehind(long position, int count)
     {
         var low = 0;
+        if (
+            _lastRead is var last
+            && last < count
+            && PlaceEntry.Read(_places!, last) is { } guess
+            && guess.Position <= position
+            && position <= guess.End
+        )
+        {
+            return position < guess.End ? last : last + 1;
+        }
+
         while (low < count)
         {
             var middle = (low + count) >>> 1;

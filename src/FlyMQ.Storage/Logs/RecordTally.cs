@@ -104,7 +104,7 @@ internal sealed class RecordTally(LogState state, Action queueToCount)
             var segment = segments[i];
             var offsets = state.EndOf(i) - segment.BaseOffset;
             var note = known.GetValueOrDefault(segment.BaseOffset, new SegmentNote(segment.BaseOffset, Records: -1, UntimedAppendMs: -1, MaxTimestampMs: -1));
-            (segment.UntimedAppendMs, segment.NotedMaxTimestampMs) = (note.UntimedAppendMs, note.MaxTimestampMs);
+            (segment.UntimedAppendMs, segment.NotedMaxTimestampMs, segment.Kept) = (note.UntimedAppendMs, note.MaxTimestampMs, note.Kept);
             segment.Records = note.Records >= 0 && note.Records <= offsets
                 ? RecordCount.Of(note.Records)
                 : RecordCount.Presumed(Math.Max(0, offsets), segment.Size);

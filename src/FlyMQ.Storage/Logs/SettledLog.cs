@@ -190,7 +190,7 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
             Cleaner: state.Cleaner.Progress == CleanerProgress.None ? null : state.Cleaner.Progress);
     }
 
-    public static SegmentNote NoteOf(Segment s) => new(s.BaseOffset, s.Records.IsExact ? s.Records.Value : -1, s.UntimedAppendMs, s.NotedMaxTimestampMs, s.NotedBytes);
+    public static SegmentNote NoteOf(Segment s) => new(s.BaseOffset, s.Records.IsExact ? s.Records.Value : -1, s.UntimedAppendMs, s.NotedMaxTimestampMs, s.NotedBytes, s.Kept);
 
     /// <summary>True if the segment that takes new batches has had one since a time, ms since 1970. Any thread.</summary>
     public bool HasOpenSegmentSince(long timeMs)

@@ -24,7 +24,7 @@ internal static class LogRecovery
         var files = paths.Files;
         var found = new List<(Offset Base, long Length)>();
         var snapshots = new List<Offset>();
-        var places = new List<Offset>();
+        var places = new Dictionary<Offset, long>();
         var hasEpochs = false;
         var entries = files.List(paths.Folder);
         if (SwapFile.Recover(paths, entries, checkpoint) is { } swapped)
@@ -44,7 +44,7 @@ internal static class LogRecovery
             }
             else if (LogFileNames.TryParse(entry.Name, LogFileNames.Places, out var ofSegment))
             {
-                places.Add(ofSegment);
+                places.Add(ofSegment, entry.Length);
             }
             else if (LogFileNames.TryParse(entry.Name, LogFileNames.AbortIndex, out var marker))
             {
@@ -60,16 +60,19 @@ internal static class LogRecovery
         }
 
         found.Sort();
-        var damage = fence ?? DamageBelow(found, checkpoint, clean, paths);
+        var lengths = found.ToDictionary(f => f.Base, f => f.Length);
+        var kept = new KeptCheck(paths, lengths, places);
+        checkpoint = kept.Check(checkpoint, clean);
+        var damage = fence ?? DamageBelow(found, checkpoint, clean, paths)
+            ?? (kept.Faults.TryGetValue(checkpoint.SegmentBase, out var ofLast) ? $"{ofLast}. Nothing was changed." : null);
         // A file that is too short keeps its noted length, so that reads of its end fail and the next checkpoint has that length too.
         var noted = checkpoint.Notes.Where(n => n.Base < checkpoint.SegmentBase).ToDictionary(n => n.Base, n => n.Bytes);
         List<Segment> segments = [.. found.Select(f => f.Base == checkpoint.SegmentBase
             ? new Segment(paths, f.Base, Math.Min(f.Length, checkpoint.SegmentBytes), checkpoint.Entries)
             : new Segment(paths, f.Base, Math.Max(f.Length, noted.GetValueOrDefault(f.Base)), entries: null))];
-        var lengths = found.ToDictionary(f => f.Base, f => f.Length);
-        var misfits = Misfits(lengths, noted, checkpoint);
+        var misfits = Misfits(lengths, noted, checkpoint, kept);
         var lost = misfits.FindAll(s => s.Next > checkpoint.StartOffset);
-        var unreadable = lost.Select(l => l.Base).Where(b => !lengths.TryGetValue(b, out var length) || length > noted[b]).ToHashSet();
+        var unreadable = lost.Select(l => l.Base).Where(b => !lengths.TryGetValue(b, out var length) || length > noted[b] || kept.Faults.ContainsKey(b)).ToHashSet();
         segments.RemoveAll(s => unreadable.Contains(s.BaseOffset));
         segments.AddRange(unreadable.Select(b => Segment.Lost(paths, b, noted.GetValueOrDefault(b, -1))));
         segments.Sort(InOrder);
@@ -79,7 +82,7 @@ internal static class LogRecovery
             AddUnwritten(segments, checkpoint, paths);
             if (!clean)
             {
-                EndAtCheckpoint(segments, checkpoint, found, buffers, places.Contains(checkpoint.SegmentBase));
+                EndAtCheckpoint(segments, checkpoint, found, buffers, places.ContainsKey(checkpoint.SegmentBase));
                 foreach (var beyond in snapshots.Where(s => s > checkpoint.RecoveryPoint))
                 {
                     paths.Delete(paths.PathOf(beyond, LogFileNames.ProducerSnapshot));
@@ -96,7 +99,7 @@ internal static class LogRecovery
             DropBelow(segments, misfits.FindLast(s => s.Next <= checkpoint.StartOffset && noted.GetValueOrDefault(s.Base, -1) != 0).Next);
             DropBelowStart(segments, checkpoint, log.Snapshots, paths);
             // They have outlived their segments, and would keep the room of those batches.
-            places.Except(segments.Select(s => s.BaseOffset)).ToList().ForEach(orphan => paths.DeletePlaces(orphan));
+            places.Keys.Except(segments.Select(s => s.BaseOffset)).ToList().ForEach(orphan => paths.DeletePlaces(orphan));
         }
 
         log.LastingFence = fence;
@@ -115,20 +118,20 @@ internal static class LogRecovery
                 : string.Create(CultureInfo.InvariantCulture, $"seems to be a copy from before its last compaction: it has {length} bytes instead of {noted[first]}");
             log.FenceForLoss(lost[^1].Next, string.Create(
                 CultureInfo.InvariantCulture,
-                $"{paths.PathOf(first, LogFileNames.Log)} {fault}. It had the offsets {first} to {next - 1}.{(lost.Count > 1 ? $" Of this log, {lost.Count} such files are missing{(lost.Exists(l => lengths.ContainsKey(l.Base)) ? " or of a wrong length" : "")}." : "")} Bring back what is missing and restart, or delete the records before offset {lost[^1].Next}."));
+                $"{kept.Faults.GetValueOrDefault(first) ?? $"{paths.PathOf(first, LogFileNames.Log)} {fault}"}. It had the offsets {first} to {next - 1}.{(lost.Count > 1 ? $" Of this log, {lost.Count} such files are missing{(lost.Exists(l => lengths.ContainsKey(l.Base)) ? " or of a wrong length" : "")}." : "")} Bring back what is missing and restart, or delete the records before offset {lost[^1].Next}."));
         }
     }
 
     private static int InOrder(Segment one, Segment other) => one.BaseOffset.Value.CompareTo(other.BaseOffset.Value);
 
     // Older segments that the checkpoint names and whose file is missing or does not fit. Those that end at the start offset or below it were deleted, and also count if it no longer names them.
-    private static List<(Offset Base, Offset Next)> Misfits(Dictionary<Offset, long> lengths, Dictionary<Offset, long> noted, LogCheckpoint checkpoint)
+    private static List<(Offset Base, Offset Next)> Misfits(Dictionary<Offset, long> lengths, Dictionary<Offset, long> noted, LogCheckpoint checkpoint, KeptCheck kept)
     {
         Offset[] all = [.. lengths.Keys.Union(checkpoint.Notes.Select(n => n.Base)).Append(checkpoint.SegmentBase).Where(b => b <= checkpoint.SegmentBase).Distinct().Order()];
         return [.. all.Zip(all.Skip(1)).Where(s => !Fits(s.First) || (s.Second <= checkpoint.StartOffset && checkpoint.Notes.Count > 0 && !noted.ContainsKey(s.First)))];
 
         // A longer file in the cleaned part may have aborted records and deleted keys, whose markers and tombstones are gone.
-        bool Fits(Offset segment) => lengths.TryGetValue(segment, out var length) && noted.GetValueOrDefault(segment, -1) is var bytes
+        bool Fits(Offset segment) => !kept.Faults.ContainsKey(segment) && lengths.TryGetValue(segment, out var length) && noted.GetValueOrDefault(segment, -1) is var bytes
             && (bytes < 0 || length == bytes || (length > bytes && !(segment < checkpoint.Cleaner?.CleanUpTo)));
     }
 

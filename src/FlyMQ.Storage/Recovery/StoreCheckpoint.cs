@@ -4,6 +4,7 @@ using System.Text;
 using FlyMQ.Records;
 using FlyMQ.Files;
 using FlyMQ.Storage.Compaction;
+using FlyMQ.Storage.Kept;
 using FlyMQ.Storage.Segments;
 
 namespace FlyMQ.Storage.Recovery;
@@ -90,7 +91,9 @@ internal sealed record StoreCheckpoint(
     // At the end of the line, so that versions without it can read the line. Records are counted again in checkpoints that they write.
     private static string NotesOf(in LogCheckpoint log) => log.Notes.Count == 0
         ? ""
-        : " " + string.Join(',', log.Notes.Select(n => string.Create(CultureInfo.InvariantCulture, $"{n.Base}:{n.Records}:{n.UntimedAppendMs}:{n.MaxTimestampMs}:{n.Bytes}")));
+        : " " + string.Join(',', log.Notes.Select(n => string.Create(CultureInfo.InvariantCulture, $"{n.Base}:{n.Records}:{n.UntimedAppendMs}:{n.MaxTimestampMs}:{n.Bytes}{KeptOf(n)}")));
+
+    private static string KeptOf(SegmentNote note) => note.Kept is null ? "" : ":" + string.Join(':', KeptSummary.ToNumbers(note.Kept));
 
     // After the notes, for the same reason. A log with samples has a segment, and so it has notes.
     private static void AppendSamples(StringBuilder text, IReadOnlyList<IndexSample> samples)
@@ -103,7 +106,7 @@ internal sealed record StoreCheckpoint(
     }
 
     private static SegmentNote[] NotesIn(string text) =>
-        [.. ItemsIn(text).Select(note => new SegmentNote(new Offset(note[0]), note[1], note.Length > 2 ? note[2] : -1, note.Length > 3 ? note[3] : -1, note.Length > 4 ? note[4] : -1))];
+        [.. ItemsIn(text).Select(note => new SegmentNote(new Offset(note[0]), note[1], note.Length > 2 ? note[2] : -1, note.Length > 3 ? note[3] : -1, note.Length > 4 ? note[4] : -1, KeptSummary.From(note.AsSpan(Math.Min(5, note.Length)))))];
 
     private static IndexSample[] SamplesIn(string text) =>
         [.. ItemsIn(text).Select(sample => new IndexSample(new OffsetEntry((int)sample[0], (int)sample[1]), new TimeEntry(sample[2], (int)sample[3])))];
@@ -190,4 +193,5 @@ internal readonly record struct LogCheckpoint(
 /// <param name="UntimedAppendMs">The latest append of a batch without a timestamp, ms since 1970; −1 if there is none.</param>
 /// <param name="MaxTimestampMs">The greatest timestamp of its batches; −1 if none has one, or it is not known.</param>
 /// <param name="Bytes">The length of its file; −1 if it is not known. Offsets cannot show that a cleaned segment has lost its end.</param>
-internal readonly record struct SegmentNote(Offset Base, long Records, long UntimedAppendMs, long MaxTimestampMs, long Bytes = -1);
+/// <param name="Kept">Null if it has no kept batches.</param>
+internal readonly record struct SegmentNote(Offset Base, long Records, long UntimedAppendMs, long MaxTimestampMs, long Bytes = -1, KeptSummary? Kept = null);

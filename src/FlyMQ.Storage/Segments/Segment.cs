@@ -24,6 +24,7 @@ internal sealed class Segment : IKeptBytes
     private bool _isInherited;
     private long? _lostBytes;
     private long _sweepsWhenUnlinked;
+    private volatile KeptSummary? _kept;
 
     /// <summary>A segment that is there.</summary>
     /// <param name="files">Its folder.</param>
@@ -74,6 +75,9 @@ internal sealed class Segment : IKeptBytes
     /// <summary>The latest append of a batch without a timestamp, ms since 1970; −1 if there is none. The checkpoint keeps it. Written by the settler.</summary>
     public long UntimedAppendMs { get; set; } = -1;
 
+    /// <summary>Null without kept batches. The checkpoint keeps it. Written by the settler, and never ahead of the places.</summary>
+    public KeptSummary? Kept { get => _kept; set => _kept = value; }
+
     /// <summary>The time of the first batch, ms since 1970; −1 when it is not known. The newest batch is as young at least.</summary>
     public long FirstTimestampMs { get; set; } = -1;
 
@@ -91,7 +95,7 @@ internal sealed class Segment : IKeptBytes
 
     public string LogPath => _files.PathOf(BaseOffset, LogFileNames.Log);
 
-    private string PlacesPath => _files.PathOf(BaseOffset, LogFileNames.Places);
+    public string PlacesPath => _files.PathOf(BaseOffset, LogFileNames.Places);
 
     /// <inheritdoc cref="LogFile.IsUnconfirmed"/>
     public bool IsUnconfirmed => _log.IsUnconfirmed;
@@ -313,6 +317,12 @@ internal sealed class Segment : IKeptBytes
     /// <exception cref="DamagedLogException"/>
     public void ForgetBehind(long position, Offset offset)
     {
+        if (_kept is { } kept && kept.LastPosition >= position)
+        {
+            using var use = _log.Use();
+            _kept = ((SegmentFile)use.File).SummaryBelow(position, kept.FirstGeneration);
+        }
+
         Volatile.Write(ref _size, position);
         _crashCut.Truncate(position);
         _indexes.TruncateTo(position, offset);
@@ -612,13 +622,25 @@ internal sealed class Segment : IKeptBytes
         var file = new SegmentFile(log, LogPath, this);
         try
         {
-            if (_files.Files.FileExists(PlacesPath))
+            var kept = _kept;
+            if (kept is not null || _files.Files.FileExists(PlacesPath))
             {
-                AttachPlaces(file, _files.Files.Open(PlacesPath, mode));
+                var places = _files.Files.Open(PlacesPath, mode);
+                AttachPlaces(file, places);
+                // New entries would hide the loss. A truncation may have come in between.
+                if (places.Length < kept?.PlacesBytes && kept == _kept && !IsUnlinked)
+                {
+                    throw new DamagedLogException(PlacesPath, places.Length, isUnread: true);
+                }
             }
 
             // The names may have gone between the two files, and the holes would pass for records.
             return IsUnlinked ? throw new RecordsGoneException($"{LogPath} was deleted or cut off.") : file;
+        }
+        catch (FileNotFoundException) when (IsUnlinked)
+        {
+            file.Dispose();
+            throw new RecordsGoneException($"{LogPath} was deleted or cut off.");
         }
         catch
         {
@@ -649,13 +671,16 @@ internal sealed class Segment : IKeptBytes
 
         try
         {
-            file.Keep(entries);
+            var (first, last) = (_kept?.FirstGeneration ?? entries[0].Place.Generation, entries[^1]);
+            _kept = new KeptSummary(file.Keep(entries), last.Position, first, last.Place.Generation);
         }
         finally
         {
             _log.NoteChanged();
         }
     }
+
+    void IKeptBytes.ReadAhead(IEnumerable<PlaceEntry> entries) => _files.Kept!.ReadAhead(entries);
 
     bool IKeptBytes.TryRead(Span<byte> destination, KeptPlace place)
     {

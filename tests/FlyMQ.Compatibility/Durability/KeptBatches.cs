@@ -37,7 +37,6 @@ public sealed class KeptBatches
                 {
                     ["storage.journal_file_bytes"] = "1MiB",
                     ["storage.journal_bytes"] = "8MiB",
-                    ["storage.write_once"] = "true",
                     ["storage.write_once_bytes_per_second"] = "0",
                     ["topics.segment_bytes"] = "2MiB",
                 },

@@ -21,6 +21,7 @@ internal sealed class JournalSection(LogStore logs, string dataDir) : IMetricsSe
     private static readonly MetricFamily JournalLimit = new("flymq_storage_journal_limit_bytes", MetricType.Gauge, "Bytes of journal near which a checkpoint makes files free");
     private static readonly MetricFamily SettledBytes = new("flymq_storage_settled_bytes_total", MetricType.Counter, "Bytes of batches moved into segments");
     private static readonly MetricFamily DirectBytes = new("flymq_storage_direct_bytes_total", MetricType.Counter, "Bytes of batches written to segments past the page cache");
+    private static readonly MetricFamily KeptBytes = new("flymq_storage_kept_bytes_total", MetricType.Counter, "Bytes of settled batches that stayed in the files of the journal, and so were written once");
     private static readonly MetricFamily IndexBytes = new("flymq_storage_index_bytes_written_total", MetricType.Counter, "Bytes written to the indexes of segments");
     private static readonly MetricFamily UnsettledBytes = new("flymq_storage_unsettled_bytes", MetricType.Gauge, "Bytes of batches in memory that are in no segment yet");
     private static readonly MetricFamily TailMemory = new("flymq_storage_tail_memory_bytes", MetricType.Gauge, "Memory that batches lie in until they are in segments");
@@ -37,7 +38,7 @@ internal sealed class JournalSection(LogStore logs, string dataDir) : IMetricsSe
     public IReadOnlyList<MetricFamily> Families =>
     [
         QueuedRecords, UnflushedBytes, UnflushedAge, JournalRecords, JournalBytes, JournalRounds, JournalSize, JournalLimit,
-        SettledBytes, DirectBytes, IndexBytes, UnsettledBytes, TailMemory, TailLimit, RoomWaits, StrayLogs, DiskFree, MinFree, Writable, DiskSize,
+        SettledBytes, DirectBytes, KeptBytes, IndexBytes, UnsettledBytes, TailMemory, TailLimit, RoomWaits, StrayLogs, DiskFree, MinFree, Writable, DiskSize,
     ];
 
     public ValueTask WriteAsync(ScrapeView scrape, IMetricSink page, CancellationToken cancellation)
@@ -53,6 +54,7 @@ internal sealed class JournalSection(LogStore logs, string dataDir) : IMetricsSe
         page.One(JournalLimit, journal.FileBytesLimit);
         page.One(SettledBytes, logs.Metrics.SettledBytes);
         page.One(DirectBytes, logs.Metrics.DirectBytes);
+        page.One(KeptBytes, logs.Metrics.KeptBytes);
         page.One(IndexBytes, logs.Metrics.IndexBytesWritten);
         var tail = logs.TailLoad;
         page.One(UnsettledBytes, tail.UnsettledBytes);
