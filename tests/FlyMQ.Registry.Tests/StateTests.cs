@@ -90,6 +90,32 @@ public sealed class StateTests
     }
 
     [Fact]
+    public void An_import_gives_a_deleted_id_only_to_the_schema_that_had_it()
+    {
+        Apply(Register("a", 1, SchemaOf(1)));
+        Apply(Delete("a", 1, isPermanent: true));
+        _image = ImageCodec.Decode(ImageCodec.Encode(_image).Span);
+
+        Assert.Equal(SchemaCommand.Outdated, Apply(Register("b", 1, SchemaOf(2)) with { ImportedId = 1 }).Error);
+        Assert.Equal(1, Apply(Register("b", 1, SchemaOf(1)) with { ImportedId = 1 }).Value);
+    }
+
+    [Fact]
+    public void An_import_gets_no_id_below_those_whose_deletion_is_remembered()
+    {
+        var retired = Enumerable
+            .Range(1, RetiredIds.Limit + 2)
+            .Aggregate(RetiredIds.None, (all, i) => all.With(10 * i, SchemaOf(i).Fingerprint));
+        _image = ImageCodec.Decode(
+            ImageCodec.Encode(_image with { Schemas = Schemas with { Retired = retired } }).Span
+        );
+
+        Assert.Equal(RetiredIds.Limit, Schemas.Retired.Fingerprints.Count);
+        int[] ids = [10, 15, 20, 21, 30];
+        Assert.Equal([21], ids.Where(id => Apply(Register($"s{id}", 1, SchemaOf(1)) with { ImportedId = id }).IsOk));
+    }
+
+    [Fact]
     public void No_id_follows_the_greatest()
     {
         Assert.True(Apply(Register("a", 1, SchemaOf(1)) with { ImportedId = int.MaxValue }).IsOk);
@@ -188,7 +214,7 @@ public sealed class StateTests
                 ImageCodec.Encode(_image).Length
                     - ImageCodec.Encode(_image with { Schemas = SchemaImage.Empty }).Length,
                 0,
-                Schemas.Bytes + 20
+                Schemas.Bytes + 30 + (25 * Schemas.Retired.Fingerprints.Count)
             );
         }
     }
@@ -213,6 +239,18 @@ public sealed class StateTests
                 + "0200000000000000000000037B7D035B5D020C0000000261020001030000000202002800000002620801180000001363"
                 + "6F6D7061746962696C6974794C6576656C054E4F4E450103000000081201",
             Convert.ToHexString(snapshot.Written.Span)
+        );
+        var withRetired = new MetadataWriter();
+        SchemaCodec.Write(
+            withRetired,
+            Schemas with
+            {
+                Retired = RetiredIds.None.With(5, SchemaOf(5).Fingerprint) with { Floor = 3 },
+            }
+        );
+        Assert.Equal(
+            "0601110000000A00000005000200000000000000000000",
+            Convert.ToHexString(withRetired.Written.Span[snapshot.Written.Length..])
         );
     }
 
@@ -276,6 +314,10 @@ public sealed class StateTests
                 next,
                 SchemaOf(100 + _commands, new StoredReference("n", target, Schemas.Schemas[version.Id].Fingerprint))
             ),
+            5 => Register(subject, next, SchemaOf(random.Next(30))) with
+            {
+                ImportedId = random.Next(1, (int)Schemas.NextId + 3),
+            },
             _ => Register(subject, next, SchemaOf(random.Next(30))),
         };
     }

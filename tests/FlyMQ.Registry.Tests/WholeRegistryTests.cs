@@ -55,6 +55,25 @@ public sealed class WholeRegistryTests
     }
 
     [Fact]
+    public async Task An_import_brings_a_deleted_schema_back_and_gives_its_id_to_no_other()
+    {
+        await using var broker = await FlyMQBroker.StartAsync(SharedRegistry.OptionsOf());
+        using var registry = new RegistryClient(broker.SchemaRegistryUrl);
+        await registry.RegisterAsync("gone", "'int'");
+        await registry.AskAsync("DELETE /subjects/gone");
+        await registry.AskAsync("DELETE /subjects/gone?permanent=true");
+        await registry.AskAsync("PUT /mode", "{'mode':'IMPORT'}");
+        await broker.RestartAsync();
+        using var later = new RegistryClient(broker.SchemaRegistryUrl);
+
+        var refusal = await later.RegisterAsync("other", "'string'", "'id':1");
+
+        Assert.Equal(42205, refusal.Code);
+        Assert.StartsWith("The id 1 belonged to another schema", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(1, (await later.RegisterAsync("gone", "'int'", "'id':1")).Id);
+    }
+
+    [Fact]
     public async Task Every_node_knows_an_id_as_soon_as_one_has_given_it_and_racing_nodes_give_no_version_twice()
     {
         await using var cluster = await FlyMQCluster.StartAsync(options: SharedRegistry.OptionsOf());

@@ -87,6 +87,15 @@ internal static class RegistrationRules
             throw NotPermitted($"The id {request.Id} belongs to another schema.");
         }
 
+        if (!image.Schemas.ContainsKey(request.Id.Value) && !image.Retired.Allows(request.Id.Value, schema.Fingerprint))
+        {
+            throw NotPermitted(
+                image.Retired.Fingerprints.ContainsKey(request.Id.Value)
+                    ? $"The id {request.Id} belonged to another schema, which was deleted permanently. Records and clients may still have it."
+                    : $"The id {request.Id} may have belonged to another schema: the registry has forgotten which ids below {image.Retired.Floor} were deleted permanently."
+            );
+        }
+
         if (request.Guid is not null && image.IsGuidTaken(schema))
         {
             throw NotPermitted($"The guid {request.Guid} belongs to another schema.");

@@ -42,7 +42,11 @@ internal sealed record RegisterSchema(Guid Id, SchemaBasis Basis, int Number, St
         // The basis covers only this subject. Other subjects may have changed too.
         var stored = image.Schemas.GetValueOrDefault((int)id);
         var isOutdated =
-            (stored is null ? image.IsGuidTaken(Schema) : stored.Fingerprint != Schema.Fingerprint)
+            (
+                stored is null
+                    ? image.IsGuidTaken(Schema) || !image.Retired.Allows((int)id, Schema.Fingerprint)
+                    : stored.Fingerprint != Schema.Fingerprint
+            )
             || image.VersionOrNull(new(Basis.Subject!, Number)) is not null
             || !Schema.References.All(reference => Holds(image, reference));
         return isOutdated

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using FlyMQ.Metadata.Encoding;
 
 namespace FlyMQ.Metadata.Schemas;
@@ -27,6 +28,15 @@ internal static class SchemaCodec
                 w.Bool(version.Value.IsDeleted);
             });
         });
+        if (!image.Retired.Fingerprints.IsEmpty)
+        {
+            writer.Int(image.Retired.Floor);
+            writer.List(image.Retired.Fingerprints, static (w, retired) =>
+            {
+                w.Int(retired.Key);
+                w.Uuid(retired.Value);
+            });
+        }
     }
 
     public static SchemaImage ReadImage(ref MetadataReader reader)
@@ -57,7 +67,9 @@ internal static class SchemaCodec
             );
         }
 
-        return image;
+        var floor = reader.Int32();
+        var retired = reader.List(static (ref MetadataReader r) => KeyValuePair.Create(r.Int32(), r.Uuid()));
+        return image with { Retired = new(retired.ToImmutableSortedDictionary(), floor) };
     }
 
     public static void Write(MetadataWriter writer, StoredSchema schema)

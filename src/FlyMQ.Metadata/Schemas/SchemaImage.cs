@@ -21,6 +21,9 @@ internal sealed record SchemaImage
     /// <summary>The first id that was never given. It never falls, and is past <see cref="int.MaxValue"/> when all are given.</summary>
     public long NextId { get; init; } = 1;
 
+    /// <summary>They have a bound of their own, and do not count in <see cref="Bytes"/>. Otherwise a registry could fill up for good.</summary>
+    public RetiredIds Retired { get; init; } = RetiredIds.None;
+
     public ImmutableSortedDictionary<int, StoredSchema> Schemas { get; private init; } =
         ImmutableSortedDictionary<int, StoredSchema>.Empty;
 
@@ -148,6 +151,7 @@ internal sealed record SchemaImage
             : image with
             {
                 Schemas = Schemas.Remove(id),
+                Retired = Retired.With(id, schema.Fingerprint),
                 IdsByFingerprint = IdsByFingerprint.Without(schema.Fingerprint, id),
                 IdsByGuid = IdsByGuid.Without(schema.Guid, id),
                 Referrers = schema.References.Aggregate(Referrers, (all, reference) =>
