@@ -9,7 +9,7 @@ internal sealed class MetadataFeed(VoterParts parts, RaftEngine engine)
     /// <summary>How long a request waits for an entry.</summary>
     public static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(500);
 
-    private const int MaxImageBytes = 128 << 20;
+    public const int MaxImageBytes = 128 << 20;
 
     public void Start()
     {
