@@ -16,5 +16,5 @@ HEALTHCHECK --interval=10s --timeout=5s --start-period=5m CMD ["/usr/bin/flymq",
 ENV FLYMQ_DEFAULT_DATA_DIR=/var/lib/flymq
 USER 10001:10001
 VOLUME /var/lib/flymq
-EXPOSE 8080 9092
+EXPOSE 8080 8081 9092
 ENTRYPOINT ["/usr/bin/flymq"]

@@ -34,7 +34,7 @@ services:
       <<: *settings
       FLYMQ_NODE_ID: "1"
       FLYMQ_ADVERTISED_LISTENERS: clients=flymq-1:9092,host=127.0.0.1:9092
-    ports: ["127.0.0.1:9092:19092", "127.0.0.1:8080:8080"]
+    ports: ["127.0.0.1:9092:19092", "127.0.0.1:8080:8080", "127.0.0.1:8081:8081"]
     volumes: ["flymq-1:/var/lib/flymq"]
 
   flymq-2:
@@ -43,7 +43,7 @@ services:
       <<: *settings
       FLYMQ_NODE_ID: "2"
       FLYMQ_ADVERTISED_LISTENERS: clients=flymq-2:9092,host=127.0.0.1:9192
-    ports: ["127.0.0.1:9192:19092", "127.0.0.1:8180:8080"]
+    ports: ["127.0.0.1:9192:19092", "127.0.0.1:8180:8080", "127.0.0.1:8181:8081"]
     volumes: ["flymq-2:/var/lib/flymq"]
 
   flymq-3:
@@ -52,7 +52,7 @@ services:
       <<: *settings
       FLYMQ_NODE_ID: "3"
       FLYMQ_ADVERTISED_LISTENERS: clients=flymq-3:9092,host=127.0.0.1:9292
-    ports: ["127.0.0.1:9292:19092", "127.0.0.1:8280:8080"]
+    ports: ["127.0.0.1:9292:19092", "127.0.0.1:8280:8080", "127.0.0.1:8281:8081"]
     volumes: ["flymq-3:/var/lib/flymq"]
 
   prometheus:

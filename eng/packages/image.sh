@@ -66,7 +66,7 @@ cat > "$work/config" << END
   "config": {
     "User": "$user:$user", "Entrypoint": ["/usr/bin/flymq"], "WorkingDir": "/",
     "Env": ["PATH=/usr/bin", "FLYMQ_DEFAULT_DATA_DIR=/var/lib/flymq"],
-    "Volumes": { "/var/lib/flymq": {} }, "ExposedPorts": { "8080/tcp": {}, "9092/tcp": {} },
+    "Volumes": { "/var/lib/flymq": {} }, "ExposedPorts": { "8080/tcp": {}, "8081/tcp": {}, "9092/tcp": {} },
     "Healthcheck": {
       "Test": ["CMD", "/usr/bin/flymq", "health"], "Interval": $((10 * second)), "Timeout": $((5 * second)), "StartPeriod": $((300 * second))
     },

@@ -44,7 +44,11 @@ public static class FlyMQBuilderExtensions
             .WithEndpoint(port, name: FlyMQResource.KafkaEndpointName, scheme: "tcp")
             .WithHttpEndpoint(name: FlyMQResource.ConsoleEndpointName)
             .WithHttpEndpoint(name: FlyMQResource.HealthEndpointName)
+            .WithHttpEndpoint(name: FlyMQResource.SchemaRegistryEndpointName)
             .WithUrlForEndpoint(FlyMQResource.ConsoleEndpointName, url => url.DisplayText = "Console")
+            .WithUrlForEndpoint(FlyMQResource.SchemaRegistryEndpointName, url =>
+                url.DisplayLocation = UrlDisplayLocation.DetailsOnly
+            )
             .WithUrlForEndpoint(FlyMQResource.HealthEndpointName, url =>
             {
                 url.Url = "/health";
@@ -121,12 +125,11 @@ public static class FlyMQBuilderExtensions
         );
         variables["FLYMQ_ADMIN_LISTEN"] = Loopback(FlyMQResource.ConsoleEndpointName);
         variables["FLYMQ_HEALTH_LISTEN"] = Loopback(FlyMQResource.HealthEndpointName);
+        variables["FLYMQ_SCHEMAS_LISTEN"] = Loopback(FlyMQResource.SchemaRegistryEndpointName);
         variables["FLYMQ_ADMIN_PASSWORD"] = resource.AdminPasswordParameter;
         // Aspire takes each line of standard error for an error.
         variables["FLYMQ_LOGGING_STDOUT"] = "true";
         // Metrics go over OTLP. Prometheus' page would take the same port in every broker.
         variables["FLYMQ_OBSERVABILITY_METRICS_ENABLED"] = "false";
-        // So would the schema registry.
-        variables["FLYMQ_SCHEMAS_ENABLED"] = "false";
     }
 }

@@ -6,6 +6,7 @@ public sealed class FlyMQResource : ExecutableResource, IResourceWithConnectionS
     internal const string KafkaEndpointName = "tcp";
     internal const string ConsoleEndpointName = "console";
     internal const string HealthEndpointName = "health";
+    internal const string SchemaRegistryEndpointName = "schemas";
 
     internal FlyMQResource(string name, string workingDirectory, ParameterResource adminPassword)
         : base(name, "dotnet", workingDirectory)
@@ -13,6 +14,7 @@ public sealed class FlyMQResource : ExecutableResource, IResourceWithConnectionS
         AdminPasswordParameter = adminPassword;
         PrimaryEndpoint = new(this, KafkaEndpointName);
         ConsoleEndpoint = new(this, ConsoleEndpointName);
+        SchemaRegistryEndpoint = new(this, SchemaRegistryEndpointName);
     }
 
     /// <summary>The endpoint of Kafka's clients. It asks for no password.</summary>
@@ -26,6 +28,9 @@ public sealed class FlyMQResource : ExecutableResource, IResourceWithConnectionS
 
     /// <summary>The endpoint of the console and of the admin API.</summary>
     public EndpointReference ConsoleEndpoint { get; }
+
+    /// <summary>The endpoint of the schema registry. It asks for no password. A published application does not have it.</summary>
+    public EndpointReference SchemaRegistryEndpoint { get; }
 
     /// <summary>The password of the user <c>admin</c>, for the console and the admin API.</summary>
     public ParameterResource AdminPasswordParameter { get; }
@@ -45,6 +50,11 @@ public sealed class FlyMQResource : ExecutableResource, IResourceWithConnectionS
 
     IEnumerable<KeyValuePair<string, ReferenceExpression>> IResourceWithConnectionString.GetConnectionProperties() =>
         Deployed is null
-            ? [new("Host", ReferenceExpression.Create($"{Host}")), new("Port", ReferenceExpression.Create($"{Port}"))]
+            ?
+            [
+                new("Host", ReferenceExpression.Create($"{Host}")),
+                new("Port", ReferenceExpression.Create($"{Port}")),
+                new("SchemaRegistryUrl", ReferenceExpression.Create($"{SchemaRegistryEndpoint}")),
+            ]
             : [];
 }

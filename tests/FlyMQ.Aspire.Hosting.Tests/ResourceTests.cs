@@ -30,12 +30,13 @@ public sealed class ResourceTests : IDisposable
         Assert.Equal("localhost:6002", variables["FLYMQ_HEALTH_LISTEN"]);
         Assert.Equal("secret", variables["FLYMQ_ADMIN_PASSWORD"]);
         Assert.Equal("true", variables["FLYMQ_LOGGING_STDOUT"]);
-        Assert.Equal("false", variables["FLYMQ_SCHEMAS_ENABLED"]);
+        Assert.Equal("localhost:6003", variables["FLYMQ_SCHEMAS_LISTEN"]);
         var ofShop = (await ConfigurationAsync(app, shop)).EnvironmentVariables.ToDictionary();
         Assert.Equal(
             ("localhost:5000", "localhost", "5000"),
             (ofShop["ConnectionStrings__kafka"], ofShop["KAFKA_HOST"], ofShop["KAFKA_PORT"])
         );
+        Assert.Equal("http://localhost:5003", ofShop["KAFKA_SCHEMAREGISTRYURL"]);
     }
 
     [Fact]

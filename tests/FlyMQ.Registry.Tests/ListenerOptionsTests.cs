@@ -40,6 +40,7 @@ public sealed class ListenerOptionsTests
     [Theory]
     [InlineData("listeners=clients=localhost:8081", "the listener clients")]
     [InlineData("admin.listen=localhost:8081", "admin.listen")]
+    [InlineData("schemas.listen=*:8081 health.listen=localhost:8081", "health.listen")]
     public void The_registry_leaves_its_default_port_to_a_setting(string setting, string user)
     {
         var loaded = Load(setting);
@@ -55,6 +56,14 @@ public sealed class ListenerOptionsTests
             StringComparison.Ordinal
         );
     }
+
+    [Fact]
+    public void Another_port_that_is_given_twice_is_a_mistake() =>
+        Assert.Contains(
+            "are both on port 8082",
+            $"{Assert.Single(Load("schemas.listen=*:8082 health.listen=localhost:8082").Problems)}",
+            StringComparison.Ordinal
+        );
 
     [Fact]
     public void Https_needs_a_certificate() =>

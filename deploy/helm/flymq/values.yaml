@@ -10,7 +10,8 @@ imagePullSecrets: []
 
 # A Secret with the keys cluster-secret and admin-password. If empty, the chart makes one.
 existingSecret: ""
-# A Secret of the type kubernetes.io/tls. With one, clients connect with SASL_SSL instead of SASL_PLAINTEXT.
+# A Secret of the type kubernetes.io/tls. With one, clients connect with SASL_SSL instead of SASL_PLAINTEXT,
+# and to the schema registry with https.
 tlsSecret: ""
 
 # Any keys of flymq.json. They beat the chart's own.

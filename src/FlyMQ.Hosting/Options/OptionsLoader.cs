@@ -87,7 +87,9 @@ internal static class OptionsLoader
         // A configuration from before there was an admin API or a registry may use their ports for something else.
         foreach (var (name, enabled, listen) in new[] { ("admin API", AdminKeys.Enabled, AdminKeys.Listen), ("schema registry", SchemaKeys.Enabled, SchemaKeys.Listen) })
         {
-            if (!holds.ContainsKey(enabled) && !holds.ContainsKey(listen) && OptionRules.OtherUserOfPort(new OptionValues(values), listen) is { } user)
+            // The image and the chart set the registry's address for their users, with the default port.
+            var isChosen = holds.ContainsKey(listen) && (listen == AdminKeys.Listen || new OptionValues(values).Get(listen).Port != listen.Default.Port);
+            if (!holds.ContainsKey(enabled) && !isChosen && OptionRules.OtherUserOfPort(new OptionValues(values), listen) is { } user)
             {
                 Take(new OptionSetting(enabled, "false", $"default while {user} has its port"));
                 warnings.Add($"The {name} is off, because {user} has its port {listen.Default.Port}. Give it another one with {listen}.");

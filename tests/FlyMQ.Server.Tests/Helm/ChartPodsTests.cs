@@ -42,6 +42,8 @@ public sealed class ChartPodsTests
         kafka 3 -C -p 0 -c 2
         cli cluster status -o json | jq -r '.nodes[] | "\(.address) \(.state) \(.quorum_role != "observer") \(.replicas > 0)"'
         ask 3 9094/metrics | grep '^flymq_health_ok{endpoint="live"'
+        curl -s --noproxy '*' "http://flymq-3.$DOMAIN:8081/subjects" | jq .error_code
+        curl -s --noproxy '*' -u "admin:$PASSWORD" "http://flymq-3.$DOMAIN:8081/config" | jq -r .compatibilityLevel
         """;
 
     [Fact]
@@ -89,6 +91,8 @@ public sealed class ChartPodsTests
                 $"flymq-2.{domain}:9092 up true true",
                 $"flymq-3.{domain}:9092 up false true",
                 "flymq_health_ok{endpoint=\"live\"} 1",
+                "40101",
+                "BACKWARD",
             ],
             run.Succeeded().Lines
         );

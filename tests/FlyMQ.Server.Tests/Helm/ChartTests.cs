@@ -99,6 +99,26 @@ public sealed class ChartTests
         Assert.Equal($"{chart.Container["volumeMounts"][3]["mountPath"]}/tls.key", $"{security["tls"]!["key_file"]}");
     }
 
+    [Theory]
+    [InlineData("replicas=3", "*:8081", false)]
+    [InlineData("tlsSecret=tls", "*:8081", true)]
+    [InlineData("tlsSecret=tls,config.schemas.tls=false,config.schemas.listen=localhost:8081", null, null)]
+    public async Task The_service_offers_the_schema_registry_with_the_TLS_of_the_nodes(
+        string values,
+        string? listen,
+        bool? tls
+    )
+    {
+        var chart = await RenderedChart.OfAsync(values);
+        var variables = chart.VariablesOf(0);
+
+        Assert.Equal(listen, variables.GetValueOrDefault("FLYMQ_SCHEMAS_LISTEN"));
+        Assert.Equal(tls, variables.TryGetValue("FLYMQ_SCHEMAS_TLS", out var text) ? bool.Parse(text) : null);
+        // A pod of release 6035b765 reads the new ConfigMap if it restarts during an upgrade.
+        Assert.Equal(listen is null, JsonNode.Parse(chart.Config)!.AsObject().ContainsKey("schemas"));
+        Assert.Contains((YamlSequenceNode)chart["Service"]["spec"]["ports"], port => (string?)port["port"] == "8081");
+    }
+
     [Fact]
     public async Task Alerts_and_dashboard_are_those_of_the_examples()
     {

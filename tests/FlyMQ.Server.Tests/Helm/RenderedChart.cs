@@ -50,7 +50,10 @@ internal sealed class RenderedChart(List<YamlNode> objects)
     public Dictionary<string, string> VariablesOf(int pod) =>
         ((YamlSequenceNode)Container["env"]).ToDictionary(
             v => (string)v["name"]!,
-            v => ValueOf((YamlMappingNode)v["valueFrom"], pod)
+            v =>
+                ((YamlMappingNode)v).Children.TryGetValue("value", out var value)
+                    ? (string)value!
+                    : ValueOf((YamlMappingNode)v["valueFrom"], pod)
         );
 
     public IEnumerable<string> ArgumentsOf(int pod) =>

@@ -91,3 +91,9 @@ logging:
 {{- define "flymq.config" -}}
 {{ mergeOverwrite (include "flymq.defaults" . | fromYaml) .Values.config | toPrettyJson }}
 {{- end }}
+
+{{/* The schema registry has TLS wherever the nodes have a certificate. */}}
+{{- define "flymq.registryScheme" -}}
+{{- $config := include "flymq.config" . | fromJson }}
+{{- if dig "schemas" "tls" (dig "security" "tls" "certificate_file" "" $config) $config }}https{{ else }}http{{ end }}
+{{- end }}

@@ -10,6 +10,8 @@ spec:
   ports:
     - name: kafka
       port: 9092
+    - name: schemas
+      port: 8081
 ---
 # Gives each pod its host name.
 apiVersion: v1

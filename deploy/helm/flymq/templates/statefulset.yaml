@@ -80,12 +80,21 @@ spec:
                 secretKeyRef:
                   name: {{ include "flymq.secret" . }}
                   key: admin-password
+            {{- /* Not in the ConfigMap: a pod of release 6035b765 that restarts during an upgrade would refuse these keys there. */}}
+            {{- range $key, $value := dict "listen" "*:8081" "tls" (eq (include "flymq.registryScheme" .) "https") }}
+            {{- if not (or (hasKey ($.Values.config.schemas | default dict) $key) (hasKey $.Values.config (print "schemas." $key))) }}
+            - name: FLYMQ_SCHEMAS_{{ upper $key }}
+              value: {{ quote $value }}
+            {{- end }}
+            {{- end }}
             {{- with .Values.extraEnv }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
           ports:
             - name: kafka
               containerPort: 9092
+            - name: schemas
+              containerPort: 8081
             - name: cluster
               containerPort: 9093
             - name: metrics

@@ -60,6 +60,7 @@ foreach (var name in new[] { "kafka", "kept" })
 {
     var servers = configuration.GetConnectionString(name);
     File.WriteAllText($"/tmp/{run}.{name}-servers", servers);
+    File.WriteAllText($"/tmp/{run}.{name}-registry", configuration[$"{name}_SCHEMAREGISTRYURL"]);
     using var producer = new ProducerBuilder<Null, string>(new ProducerConfig { BootstrapServers = servers }).Build();
     var trace = new Headers { { "traceparent", "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"u8.ToArray() } };
     await producer.ProduceAsync("greetings", new() { Value = run, Headers = trace });
@@ -119,6 +120,7 @@ run() {
     password=$(jq -r ".\"Parameters:$name-password\"" ~/.microsoft/usersecrets/shop/secrets.json)
     [[ $(curl --silent --fail "$console") == *'<title>FlyMQ'* ]]
     [[ $(curl --silent --fail --user "admin:$password" "${console%/}/api/v1/topics") == *'"greetings"'* ]]
+    prints '[]' curl --silent --fail "$(< "/tmp/$RUN.$name-registry")/subjects"
   done
 
   touch "/tmp/$RUN.restart"

@@ -33,6 +33,9 @@ put hello -b flymq-1:9092 "${login[@]}"
 prints "$(jq -r '.[].ports[] | select(endswith(":19092")) | rtrimstr(":19092")' /tmp/services.json)" \
   jq -r '.brokers | sort_by(.id)[].name' <(kcat -LJ -b flymq-1:19092 "${login[@]}")
 for target in $(grep -oE 'flymq-.:[0-9]+' prometheus.yml); do curl --silent --fail "$target/metrics" | grep -x 'flymq_cluster_leader_known 1'; done
+prints 401 curl --silent --output /dev/null --write-out '%{http_code}' flymq-1:8081/subjects
+curl --silent --fail --user "admin:$FLYMQ_ADMIN_PASSWORD" flymq-1:8081/subjects/s/versions -H 'Content-Type: application/json' -d '{"schema": "\"int\""}'
+prints '["s"]' curl --silent --user "admin:$FLYMQ_ADMIN_PASSWORD" flymq-3:8081/subjects
 fails_with 'node of a cluster' in_container flymq-1 flymq backup /tmp/copy
 stop /tmp/flymq-1/rootfs/var/lib/flymq
 prints hello get -b flymq-3:9092 "${login[@]}"

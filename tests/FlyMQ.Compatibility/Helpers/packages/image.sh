@@ -28,12 +28,15 @@ grep -F 'SIL OPEN FONT LICENSE' /tmp/flymq/rootfs/usr/share/doc/flymq/THIRD-PART
 grep -F '/usr/share/doc/libc6/copyright' /tmp/flymq/rootfs/usr/share/doc/flymq/THIRD-PARTY-NOTICES
 grep -F 'GNU LESSER GENERAL PUBLIC LICENSE' /tmp/flymq/rootfs/usr/share/common-licenses/LGPL-2.1
 prints 401 curl --silent --output /dev/null --write-out '%{http_code}' 10.89.0.254:8080/api/v1/topics
+prints 401 curl --silent --output /dev/null --write-out '%{http_code}' 10.89.0.254:8081/subjects
+prints '[]' curl --silent --user "admin:$password" 10.89.0.254:8081/subjects
 stop $volume
 fails_with 'No broker answers' in_container flymq "${check[@]}"
 
 FLYMQ_SECURITY_PROTOCOLS=clients=PLAINTEXT FLYMQ_SECURITY_ALLOW_ANONYMOUS=true in_container flymq > /tmp/container.log 2>&1 &
 ready
 prints 'hello again' get
+prints '[]' curl --silent 10.89.0.254:8081/subjects
 
 prints "$(tail -n 6 Containerfile)" jq -r '.config |
   (.Healthcheck | "HEALTHCHECK --interval=\(.Interval / 1e9)s --timeout=\(.Timeout / 1e9)s --start-period=\(.StartPeriod / 6e10)m CMD \(.Test[1:])"),
