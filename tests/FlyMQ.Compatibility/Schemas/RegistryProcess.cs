@@ -62,6 +62,14 @@ public sealed class RegistryProcess
         await registry.RegisterAsync("gone", RegistryClient.RecordOf("Gone"));
         await registry.AskAsync("DELETE /subjects/gone");
         await registry.AskAsync("DELETE /subjects/gone?permanent=true");
+        await registry.RegisterAsync(
+            "soft",
+            "{'type':'array','items':'Kept'}",
+            "'references':[{'name':'Kept','subject':'kept','version':1}]"
+        );
+        await registry.AskAsync("DELETE /subjects/soft");
+        await registry.AskAsync("PUT /config/kept", "{'compatibility':'FULL'}");
+        var all = await registry.AskAsync("GET /schemas?deleted=true");
 
         await using var restored = BrokerProcess.Create(new BrokerSettings());
         (
@@ -77,7 +85,10 @@ public sealed class RegistryProcess
             await node.StartAgainAsync();
             using var later = ClientOf(node);
             Assert.Equal(RegistryClient.RecordOf("Kept"), await later.AskAsync("GET /schemas/ids/1/schema"));
-            Assert.Equal(3, (await later.RegisterAsync("new", RegistryClient.RecordOf("New"))).Id);
+            Assert.Equal(all, await later.AskAsync("GET /schemas?deleted=true"));
+            Assert.Equal("[1]", await later.AskAsync("GET /subjects/soft/versions?deletedOnly=true"));
+            Assert.Equal("{'compatibilityLevel':'FULL'}", await later.AskAsync("GET /config/kept"));
+            Assert.Equal(4, (await later.RegisterAsync("new", RegistryClient.RecordOf("New"))).Id);
         }
     }
 
