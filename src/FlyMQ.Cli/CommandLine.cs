@@ -5,6 +5,7 @@ using FlyMQ.Cli.Commands;
 using FlyMQ.Cli.Connections;
 using FlyMQ.Cli.Parsing;
 using FlyMQ.Cli.Records;
+using FlyMQ.Cli.Schemas;
 using FlyMQ.Cli.Terminals;
 
 namespace FlyMQ.Cli;
@@ -49,6 +50,7 @@ internal static class CommandLine
             ProduceCommand.Create(),
             ConsumeCommand.Create(),
             GroupCommands.Create(),
+            SchemaCommands.Create(),
             UserCommands.Create(),
             AclCommands.Create(),
             QuotaCommands.Create(),

@@ -29,6 +29,9 @@ public sealed class EarlierBroker : IAsyncDisposable
     /// <summary>Makes it a plain proxy.</summary>
     public bool HasAllRoutes { get; set; }
 
+    /// <summary>It passes on so many requests more, and then answers 502.</summary>
+    public int RequestsLeft { get; set; } = int.MaxValue;
+
     public static async Task<EarlierBroker> StartAsync(SharedBroker broker)
     {
         var earlier = new EarlierBroker(broker);
@@ -50,6 +53,12 @@ public sealed class EarlierBroker : IAsyncDisposable
 
     private async Task AnswerAsync(HttpContext context, string target)
     {
+        if (RequestsLeft-- <= 0)
+        {
+            context.Response.StatusCode = StatusCodes.Status502BadGateway;
+            return;
+        }
+
         var (asked, login) = (context.Request, context.Request.Headers.Authorization.ToString());
         Logins.Enqueue(Encoding.UTF8.GetString(Convert.FromBase64String(login["Basic ".Length..])));
         var isNew = !HasAllRoutes && asked.Path.Value!.Split('/')[^1] is "batches" or "open-transactions";

@@ -27,6 +27,8 @@ public sealed class SharedBroker : IAsyncLifetime, ICollectionFixture<SharedBrok
 
     public string Url => $"http://127.0.0.1:{_broker.AdminPort}";
 
+    public string RegistryUrl => $"http://127.0.0.1:{_broker.SchemaRegistryPort}";
+
     public async Task<string> MetricsUrlAsync() => $"http://127.0.0.1:{await _broker.MetricsPort}/metrics";
 
     /// <summary>The port of a listener whose clients may do everything.</summary>
@@ -49,7 +51,7 @@ public sealed class SharedBroker : IAsyncLifetime, ICollectionFixture<SharedBrok
             ["listeners"] = "clients=127.0.0.1:0,guarded=127.0.0.1:0",
             ["metadata.listen"] = "127.0.0.1:0",
             ["admin.listen"] = "127.0.0.1:0",
-            ["schemas.enabled"] = "false",
+            ["schemas.listen"] = "127.0.0.1:0",
             ["observability.metrics.listen"] = "127.0.0.1:0",
             ["security.protocols"] = "guarded=SASL_PLAINTEXT",
             ["security.admin_password"] = Password,

@@ -13,6 +13,7 @@ namespace FlyMQ.Admin.Api;
 /// <param name="newClient">Makes the client of a new connection.</param>
 internal sealed class RegistryApi(
     RegistryParts parts,
+    Lazy<RegistryServices> registry,
     Func<IPEndPoint, AdminClient> newClient,
     TrustedProxies proxies,
     RegistryEvents events
@@ -24,7 +25,7 @@ internal sealed class RegistryApi(
     private static readonly TimeSpan RequestTime = TimeSpan.FromSeconds(60);
 
     // Built for the first request.
-    private readonly Lazy<RegistryRouter> _router = new(() => new RegistryRouter(parts));
+    private readonly Lazy<RegistryRouter> _router = new(() => new RegistryRouter(registry.Value));
 
     public int MaxConnections => parts.MaxConnections;
 

@@ -78,6 +78,8 @@ internal sealed record Candidate(StoredSchema Schema, string? Flaw, bool IsNorma
         return new Candidate(schema, parsed.Flaw, normalize);
     }
 
+    public static ComparisonOptions OptionsOf(RegistrySettings settings) => new(Matches, settings.IsLenient);
+
     /// <summary>The newest of a subject's versions that has this schema; null if none has. It does not parse.</summary>
     public SchemaVersion? VersionIn(SchemaImage image, string subject, bool includesDeleted) =>
         image
@@ -109,11 +111,7 @@ internal sealed record Candidate(StoredSchema Schema, string? Flaw, bool IsNorma
                 cancellation.ThrowIfCancellationRequested();
                 return (version.Number, SchemaWork.Parse(settings.Image, settings.Image.Schemas[version.Id]));
             });
-        return settings.Level.ProblemsOf(
-            SchemaWork.Parse(settings.Image, Schema),
-            older,
-            new ComparisonOptions(Matches, settings.IsLenient)
-        );
+        return settings.Level.ProblemsOf(SchemaWork.Parse(settings.Image, Schema), older, OptionsOf(settings));
     }
 
     /// <summary>Null if qualified names make it too long.</summary>

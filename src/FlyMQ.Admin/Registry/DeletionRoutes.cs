@@ -1,131 +1,32 @@
-using System.Collections.Immutable;
-using System.Globalization;
 using FlyMQ.Metadata.Acls;
-using FlyMQ.Metadata.Schemas;
-using FlyMQ.Security.Audit;
 
 namespace FlyMQ.Admin.Registry;
 
-/// <summary>The routes that delete a subject or a version. Only what is soft-deleted can be deleted permanently.</summary>
-internal sealed class DeletionRoutes(RegistryStore store)
+/// <summary>The routes that delete a subject or a version.</summary>
+internal sealed class DeletionRoutes(Deletions deletions)
 {
     public IEnumerable<RegistryRoute> All =>
         [
-            new("DELETE", "/subjects/{subject}", async call =>
-                await call
-                    .Answer.ListAsync(await DeleteAsync(call, OfSubject).ConfigureAwait(false))
-                    .ConfigureAwait(false)
-            ),
+            new("DELETE", "/subjects/{subject}", DeleteSubjectAsync),
             new("DELETE", "/subjects/{subject}/versions/{version}", DeleteVersionAsync),
         ];
 
-    private static IEnumerable<SchemaVersion> OfSubject(
-        RegistrySettings settings,
-        SubjectImage subject,
-        bool isPermanent
-    ) =>
-        (isPermanent, subject.Live.Any()) switch
-        {
-            (true, true) => throw new RegistryError(
-                RegistryError.SubjectNotSoftDeleted,
-                $"{settings} was not deleted first before being permanently deleted."
-            ),
-            (false, false) => throw new RegistryError(
-                RegistryError.SubjectSoftDeleted,
-                $"{settings} was soft deleted. Set permanent=true to delete permanently."
-            ),
-            _ => isPermanent ? subject.Versions.Values : subject.Live,
-        };
-
-    private static SchemaVersion OfVersion(
-        RegistrySettings settings,
-        SubjectImage subject,
-        int? number,
-        bool isPermanent
-    )
+    private async Task DeleteSubjectAsync(RegistryCall call)
     {
-        var version = number is null
-            ? subject.Live.LastOrDefault() ?? subject.Versions.Values.Last()
-            : subject.Versions.GetValueOrDefault(number.Value) ?? throw RegistryError.NoVersion(number);
-        return (isPermanent, version.IsDeleted) switch
-        {
-            (true, false) => throw new RegistryError(
-                RegistryError.VersionNotSoftDeleted,
-                $"{settings} version {version.Number} was not deleted first before being permanently deleted."
-            ),
-            (false, true) => throw new RegistryError(
-                RegistryError.VersionSoftDeleted,
-                $"{settings} version {version.Number} was soft deleted. Set permanent=true to delete permanently."
-            ),
-            _ => version,
-        };
+        call.Rights.Require(AclOperation.Delete, call.Subject);
+        var deleted = await deletions
+            .DeleteSubjectAsync(call.Caller, call.Subject, call.Flag("permanent"))
+            .ConfigureAwait(false);
+        await call.Answer.ListAsync(deleted).ConfigureAwait(false);
     }
 
     private async Task DeleteVersionAsync(RegistryCall call)
     {
         var number = call.Version;
-        var deleted = await DeleteAsync(call, (settings, subject, isPermanent) =>
-                [OfVersion(settings, subject, number, isPermanent)]
-            )
+        call.Rights.Require(AclOperation.Delete, call.Subject);
+        var deleted = await deletions
+            .DeleteVersionAsync(call.Caller, call.Subject, number, call.Flag("permanent"))
             .ConfigureAwait(false);
-        await call.Answer.ValueAsync(json => json.WriteNumberValue(deleted[0])).ConfigureAwait(false);
-    }
-
-    private async Task<ImmutableArray<int>> DeleteAsync(
-        RegistryCall call,
-        Func<RegistrySettings, SubjectImage, bool, IEnumerable<SchemaVersion>> choose
-    )
-    {
-        var (name, isPermanent) = (call.Subject, call.Flag("permanent"));
-        call.Rights.Require(AclOperation.Delete, name);
-        await store.CurrentAsync(call.Cancellation).ConfigureAwait(false);
-        return await store.ChangeAsync(image => Task.FromResult(Judge(image)), call.Cancellation).ConfigureAwait(false);
-
-        RegistryChange<ImmutableArray<int>> Judge(SchemaImage image)
-        {
-            var (settings, subject) = (new RegistrySettings(image, name), image.SubjectOf(name));
-            ImmutableArray<int> numbers = subject.Versions.IsEmpty
-                ? throw RegistryError.NoSubject(name)
-                : [.. choose(settings, subject, isPermanent).Select(version => version.Number)];
-            settings.RequireWritable();
-            if (image.ObstacleToDeleting(name, numbers, isPermanent) is var (referrer, version))
-            {
-                var id = image.VersionOrNull(referrer)!.Id;
-                throw new RegistryError(
-                    RegistryError.Referenced,
-                    $"{settings} version {version} is still referenced, by the schema with the id {id}. Delete that first."
-                );
-            }
-
-            // The line of an event has a bound, and a subject may have thousands of versions.
-            var versions =
-                numbers.Length <= 20
-                    ? string.Join(',', numbers)
-                    : string.Create(
-                        CultureInfo.InvariantCulture,
-                        $"{numbers.Length} from {numbers[0]} to {numbers[^1]}"
-                    );
-            var happened = new AuditEvent(
-                AuditType.SchemaDelete,
-                call.Rights.Origin,
-                $"Subject:{name}",
-                isPermanent ? "DeletePermanently" : "Delete"
-            )
-            {
-                Changes = [new("versions", versions, null)],
-            };
-            return new(
-                (
-                    new DeleteSchemas(
-                        Guid.NewGuid(),
-                        SchemaBasis.Of(image, name, store.MaxBytes),
-                        numbers,
-                        isPermanent
-                    ),
-                    happened
-                ),
-                _ => numbers
-            );
-        }
+        await call.Answer.ValueAsync(json => json.WriteNumberValue(deleted)).ConfigureAwait(false);
     }
 }

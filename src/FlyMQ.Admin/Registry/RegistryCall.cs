@@ -30,6 +30,8 @@ internal sealed class RegistryCall(
 
     public CancellationToken Cancellation => cancellation;
 
+    public RegistryCaller Caller => field ??= new(rights, cancellation) { Normalizes = Flag("normalize") };
+
     public RegistryAnswer Answer { get; } = new(context.Response, turn, cancellation);
 
     /// <summary>The first open part of the path, as it is.</summary>

@@ -10,17 +10,17 @@ internal sealed class RegistryRouter
     private readonly SemaphoreSlim _largeTurns = new(LargeTurn.AtOnce);
     private readonly RegistryRoute[] _routes;
 
-    public RegistryRouter(RegistryParts parts)
+    public RegistryRouter(RegistryServices registry)
     {
-        var (store, work) = (new RegistryStore(parts), new SchemaWork(parts.Guard));
+        var (store, work) = (registry.Store, registry.Work);
         var answers = new SchemaAnswers(work);
         _routes =
         [
             .. new IdRoutes(store, answers).All,
             .. new SubjectRoutes(store, answers, work).All,
-            .. new RegistrationRoutes(store, answers, work).All,
-            .. new DeletionRoutes(store).All,
-            .. new SettingRoutes(store).All,
+            .. new RegistrationRoutes(store, answers, registry.Registrations).All,
+            .. new DeletionRoutes(registry.Deletions).All,
+            .. new SettingRoutes(store, registry.Settings).All,
             new("GET", "/contexts", call => call.Answer.ListAsync(["."])),
             new("GET", "/", call => call.Answer.ObjectAsync(_ => { })),
         ];

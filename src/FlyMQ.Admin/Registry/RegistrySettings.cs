@@ -23,7 +23,10 @@ internal readonly record struct RegistrySettings(SchemaImage Image, string? Subj
     public ImmutableSortedDictionary<string, string> Own =>
         Subject is null ? Image.Settings : Image.SubjectOf(Subject).Settings;
 
-    public string Mode => this[ModeKey] ?? ReadWrite;
+    /// <inheritdoc cref="RegistryCaller.IsImporting"/>
+    public bool IsImporting { get; init; }
+
+    public string Mode => IsImporting && this[ModeKey] != ReadOnly ? Import : this[ModeKey] ?? ReadWrite;
 
     public CompatibilityLevel Level => CompatibilityLevel.Parse(this[LevelKey] ?? "") ?? CompatibilityLevel.Default;
 
@@ -41,6 +44,20 @@ internal readonly record struct RegistrySettings(SchemaImage Image, string? Subj
             throw new RegistryError(RegistryError.NotPermitted, $"{this} is in read-only mode.");
         }
     }
+
+    /// <summary>The own settings with a mode.</summary>
+    /// <param name="isForced">Import mode is entered beside schemas too.</param>
+    /// <exception cref="RegistryError">That is needed, and not given.</exception>
+    public ImmutableSortedDictionary<string, string> OwnWithMode(string mode, bool isForced) =>
+        mode == Import
+        && Mode != Import
+        && !isForced
+        && (Subject is null ? Image.Subjects.Values : [Image.SubjectOf(Subject)]).Any(subject => subject.Live.Any())
+            ? throw new RegistryError(
+                RegistryError.NotPermitted,
+                $"{this} has schemas. Set force=true to import beside them."
+            )
+            : Own.SetItem(ModeKey, mode);
 
     public override string ToString() => Subject is null ? "The registry" : $"Subject {SchemaException.Quote(Subject)}";
 }

@@ -51,10 +51,12 @@ internal sealed class RegistryStore(RegistryParts parts)
     /// <summary>Judges a change and commits it. If another node's change comes first, it is judged again. Call it after <see cref="CurrentAsync"/>.</summary>
     /// <param name="judge">Decides by an image. It throws to refuse.</param>
     /// <param name="cancellation">Abandons the wait, never a command that is proposed.</param>
+    /// <param name="isDryRun">No command is proposed.</param>
     /// <exception cref="RegistryError">The change is refused, or its outcome is not known.</exception>
     public async Task<T> ChangeAsync<T>(
         Func<SchemaImage, Task<RegistryChange<T>>> judge,
-        CancellationToken cancellation
+        CancellationToken cancellation,
+        bool isDryRun = false
     )
     {
         await _changing.WaitAsync(cancellation).ConfigureAwait(false);
@@ -70,10 +72,12 @@ internal sealed class RegistryStore(RegistryParts parts)
                 }
 
                 RequireUpgraded();
-                var result = await _changes
-                    .ProposeAsync(command, [happened], cancellation)
-                    .AsTask()
-                    .ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+                var result = isDryRun
+                    ? CommandResult.Ok
+                    : await _changes
+                        .ProposeAsync(command, [happened], cancellation)
+                        .AsTask()
+                        .ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
                 if (result.Error != SchemaCommand.Outdated)
                 {
                     return result.IsOk ? change.Answer(result) : throw ErrorOf(result);

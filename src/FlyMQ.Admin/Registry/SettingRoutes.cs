@@ -2,15 +2,13 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using FlyMQ.Metadata.Acls;
-using FlyMQ.Metadata.Schemas;
 using FlyMQ.Schemas;
-using FlyMQ.Security.Audit;
 using static FlyMQ.Admin.Registry.RegistrySettings;
 
 namespace FlyMQ.Admin.Registry;
 
 /// <summary>The routes of the compatibility level and the mode, for one subject or for all.</summary>
-internal sealed class SettingRoutes(RegistryStore store)
+internal sealed class SettingRoutes(RegistryStore store, SettingChanges changes)
 {
     private static readonly string[] ConfigKeys = [LevelKey, PolicyKey, NormalizeKey];
 
@@ -162,22 +160,8 @@ internal sealed class SettingRoutes(RegistryStore store)
                 RegistryError.InvalidMode,
                 $"The request needs the field \"{ModeKey}\"; accepted: {ReadWrite}, {ReadOnly}, {Import}."
             );
-        await ChangeAsync(call, settings =>
-                mode == Import
-                && settings.Mode != Import
-                && !call.Flag("force")
-                && Scope(settings).Any(subject => subject.Live.Any())
-                    ? throw new RegistryError(
-                        RegistryError.NotPermitted,
-                        $"{settings} has schemas. Set force=true to import beside them."
-                    )
-                    : settings.Own.SetItem(ModeKey, mode)
-            )
-            .ConfigureAwait(false);
+        await ChangeAsync(call, settings => settings.OwnWithMode(mode, call.Flag("force"))).ConfigureAwait(false);
         await AnswerModeAsync(call, mode).ConfigureAwait(false);
-
-        static IEnumerable<SubjectImage> Scope(RegistrySettings settings) =>
-            settings.Subject is { } subject ? [settings.Image.SubjectOf(subject)] : settings.Image.Subjects.Values;
     }
 
     private async Task DeleteConfigAsync(RegistryCall call)
@@ -216,47 +200,8 @@ internal sealed class SettingRoutes(RegistryStore store)
         return new(await store.CurrentAsync(call.Cancellation).ConfigureAwait(false), call.SubjectOrGlobal);
     }
 
-    /// <param name="change">Gives the own settings that are wanted. It throws to refuse.</param>
-    /// <returns>The settings from before.</returns>
-    private async Task<RegistrySettings> ChangeAsync(
+    private Task<RegistrySettings> ChangeAsync(
         RegistryCall call,
         Func<RegistrySettings, ImmutableSortedDictionary<string, string>> change
-    )
-    {
-        var subject = call.SubjectOrGlobal;
-        await store.CurrentAsync(call.Cancellation).ConfigureAwait(false);
-        return await store
-            .ChangeAsync(image => Task.FromResult(Judge(new(image, subject))), call.Cancellation)
-            .ConfigureAwait(false);
-
-        RegistryChange<RegistrySettings> Judge(RegistrySettings settings)
-        {
-            var (before, after) = (settings.Own, change(settings));
-            var happened = new AuditEvent(
-                AuditType.SchemaConfig,
-                call.Rights.Origin,
-                subject is null ? "Cluster:kafka-cluster" : $"Subject:{subject}",
-                "AlterConfigs"
-            )
-            {
-                Changes =
-                [
-                    .. before
-                        .Keys.Union(after.Keys)
-                        .Select(key => new AuditChange(
-                            key,
-                            before.GetValueOrDefault(key),
-                            after.GetValueOrDefault(key)
-                        ))
-                        .Where(one => one.Old != one.New),
-                ],
-            };
-            var command = new SetSchemaSettings(
-                Guid.NewGuid(),
-                SchemaBasis.Of(settings.Image, subject, store.MaxBytes),
-                after
-            );
-            return new(happened.Changes.Count == 0 ? null : (command, happened), _ => settings);
-        }
-    }
+    ) => changes.ChangeAsync(call.Caller, call.SubjectOrGlobal, change);
 }

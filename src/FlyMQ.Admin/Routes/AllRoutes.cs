@@ -20,6 +20,9 @@ internal static class AllRoutes
         ConfigRoutes.Map(Area("Configurations"));
         LogLevelRoutes.Map(Area("Configurations"));
         RecordRoutes.Map(Area("Records"));
+        SchemaRoutes.Map(Area("Schemas"));
+        SchemaChangeRoutes.Map(Area("Schemas"));
+        SchemaSettingRoutes.Map(Area("Schemas"));
         GroupRoutes.Map(Area("Groups"));
         TransactionRoutes.Map(Area("Transactions"));
         UserRoutes.Map(Area("Users"));

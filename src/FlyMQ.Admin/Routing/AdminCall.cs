@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text;
 using FlyMQ.Admin.Http;
 using FlyMQ.Admin.Nodes;
+using FlyMQ.Admin.Registry;
 using FlyMQ.Broker;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Requests.Authorization;
@@ -21,7 +22,8 @@ internal sealed class AdminCall(
     HttpContext http,
     AdminConnection connection,
     AdminCluster cluster,
-    IReadOnlyList<IAdminEndpoint> audit
+    IReadOnlyList<IAdminEndpoint> audit,
+    Lazy<RegistryServices> registry
 )
 {
     public HttpContext Http => http;
@@ -39,6 +41,14 @@ internal sealed class AdminCall(
     public CancellationToken Aborted => http.RequestAborted;
 
     public KafkaRequests Kafka => field ??= new KafkaRequests(cluster, Caller, Aborted);
+
+    public RegistryServices Registry => registry.Value;
+
+    public RegistryCaller RegistryCaller =>
+        new(new RegistryRights(connection.Client, Route), Aborted) { IsDryRun = DryRun };
+
+    /// <summary>The subject in the path.</summary>
+    public string Subject => SubjectNames.Require(Name("subject"));
 
     /// <summary>Method and pattern, for the audit trail.</summary>
     public string Route { get; set; } = "";
@@ -128,7 +138,9 @@ internal sealed class AdminCall(
         {
             Require(
                 operation,
-                right.PathName is null ? Resource.Cluster : new Resource(right.Type, Name(right.PathName))
+                right.PathName is null ? Resource.Cluster
+                    : right.IsOfSubject ? SubjectNames.ResourceOf(Subject)
+                    : new Resource(right.Type, Name(right.PathName))
             );
         }
     }

@@ -3,8 +3,10 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using FlyMQ.Admin.Http;
 using FlyMQ.Admin.Nodes;
+using FlyMQ.Admin.Registry;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Client.Admin;
+using FlyMQ.Schemas;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -28,6 +30,7 @@ internal sealed class AdminRouter : IDisposable
 
     private readonly AdminCluster _cluster;
     private readonly IReadOnlyList<IAdminEndpoint> _audit;
+    private readonly Lazy<RegistryServices> _registry;
     private readonly ServiceProvider _services;
     private readonly RequestDelegate _pipeline;
 
@@ -36,10 +39,12 @@ internal sealed class AdminRouter : IDisposable
         Action<IEndpointRouteBuilder> map,
         AdminCluster cluster,
         IReadOnlyList<IAdminEndpoint> audit,
+        Lazy<RegistryServices> registry,
         ILoggerFactory loggers
     )
     {
         (_cluster, _audit) = (cluster, audit);
+        _registry = registry;
         var services = new ServiceCollection()
             .AddOptions()
             .AddSingleton(loggers)
@@ -78,7 +83,7 @@ internal sealed class AdminRouter : IDisposable
         // The JSON reader can fail in the middle of a read. On Kestrel's own pipe that would break the connection.
         context.Features.Set<IRequestBodyPipeFeature>(new RequestBodyPipeFeature(context));
         context.RequestServices = _services;
-        context.Features.Set(new AdminCall(context, connection, _cluster, _audit));
+        context.Features.Set(new AdminCall(context, connection, _cluster, _audit, _registry));
         try
         {
             await _pipeline(context);
@@ -86,6 +91,14 @@ internal sealed class AdminRouter : IDisposable
         catch (ApiException refused)
         {
             return refused.Problem;
+        }
+        catch (RegistryError refused)
+        {
+            return ApiException.Of(refused).Problem;
+        }
+        catch (SchemaException invalid)
+        {
+            return ApiException.Of(RegistryError.Of(invalid)).Problem;
         }
         catch (BadHttpRequestException error)
         {

@@ -1,4 +1,5 @@
 using FlyMQ.Admin.Http;
+using FlyMQ.Admin.Registry;
 using FlyMQ.Protocol;
 using static Microsoft.AspNetCore.Http.StatusCodes;
 
@@ -19,7 +20,34 @@ internal sealed class ApiException(HttpProblem problem) : Exception(problem.Deta
     public static ApiException Of(ErrorCode error, string about, string? message = null) =>
         new(new HttpProblem(StatusOf(error), Explain(error, about, message)) { Error = error.KafkaName() });
 
-    /// <inheritdoc cref="Of"/>
+    /// <summary>A refusal of the schema registry, with the statuses of this API.</summary>
+    public static ApiException Of(RegistryError error) =>
+        new(
+            new HttpProblem(
+                error.Code switch
+                {
+                    RegistryError.SubjectSoftDeleted
+                    or RegistryError.SubjectNotSoftDeleted
+                    or RegistryError.VersionSoftDeleted
+                    or RegistryError.VersionNotSoftDeleted
+                    or RegistryError.NotPermitted
+                    or RegistryError.Referenced => Status409Conflict,
+                    RegistryError.TooLarge => Status413PayloadTooLarge,
+                    RegistryError.Timeout or RegistryError.NoLeader => Status503ServiceUnavailable,
+                    _ => error.Status == Status422UnprocessableEntity ? Status400BadRequest : error.Status,
+                },
+                error.Message
+            )
+            {
+                // It tells a missing subject from a missing route.
+                Error =
+                    error.Status == Status404NotFound && error.Code <= RegistryError.SchemaNotFound
+                        ? ErrorCode.ResourceNotFound.KafkaName()
+                        : null,
+            }
+        );
+
+    /// <inheritdoc cref="Of(ErrorCode, string, string?)"/>
     public static void ThrowIf(ErrorCode error, string about, string? message = null)
     {
         if (error != ErrorCode.None)

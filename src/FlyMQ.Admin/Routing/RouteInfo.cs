@@ -26,9 +26,15 @@ internal sealed record RouteRight(AclOperation? Operation, AclResourceType Type,
     /// <summary>The same operation on the cluster is enough.</summary>
     public bool OrOnCluster { get; init; }
 
+    /// <summary>The path names a subject of the schema registry, which takes the rights of a topic.</summary>
+    public bool IsOfSubject { get; private init; }
+
     public static RouteRight Cluster(AclOperation operation) => new(operation, AclResourceType.Cluster);
 
     public static RouteRight Topic(AclOperation operation) => new(operation, AclResourceType.Topic, "topic");
+
+    public static RouteRight Subject(AclOperation operation) =>
+        new(operation, AclResourceType.Topic, "subject") { IsOfSubject = true };
 
     public static RouteRight Group(AclOperation operation) => new(operation, AclResourceType.Group, "group");
 

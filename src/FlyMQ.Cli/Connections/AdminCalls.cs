@@ -177,6 +177,8 @@ internal sealed class AdminCalls(ApiClient client, CancellationToken cancellatio
                 ". The broker is older than this program, and lacks what an option needs.",
             (404, null) when problem.Detail.StartsWith("There is nothing at", StringComparison.Ordinal) =>
                 " The broker may be older than this program, and lack this command.",
+            (404, _) when path.Text.StartsWith("subjects/", StringComparison.Ordinal) =>
+                " See: flymq-cli schemas list --deleted",
             (404, _) when path.Text.StartsWith("users/", StringComparison.Ordinal) => " See: flymq-cli users list",
             _ => "",
         };

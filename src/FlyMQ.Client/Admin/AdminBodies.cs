@@ -10,6 +10,15 @@ namespace FlyMQ.Client.Admin;
     RespectNullableAnnotations = true,
     RespectRequiredConstructorParameters = true
 )]
+[JsonSerializable(typeof(Page<SubjectInfo>))]
+[JsonSerializable(typeof(Page<SchemaVersionInfo>))]
+[JsonSerializable(typeof(SchemaDetail))]
+[JsonSerializable(typeof(NewSchema))]
+[JsonSerializable(typeof(ImportSchema))]
+[JsonSerializable(typeof(RegisteredSchema))]
+[JsonSerializable(typeof(SchemaCheck))]
+[JsonSerializable(typeof(SchemaComparison))]
+[JsonSerializable(typeof(ChangeSchemaSettings))]
 [JsonSerializable(typeof(HoldElection))]
 [JsonSerializable(typeof(ElectionResult))]
 [JsonSerializable(typeof(Page<LogLevelInfo>))]

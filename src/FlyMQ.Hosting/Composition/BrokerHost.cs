@@ -297,8 +297,10 @@ internal sealed class BrokerHost : IRunningBroker
         });
         _page = new MetricsPage(_broker, _metadata, Sections(options, ofStart, time, exports), options.Metrics.MaxSeries, options.Metrics.MaxBytes);
         // It listens before clients of Kafka's protocol are served, so that whoever waits for the broker finds the API, too.
-        _admin = AdminOf(options, watch, time, loggers);
-        _registry = options.Schemas.Enabled ? RegistryOf(options, handles, time, loggers) : null;
+        var registryParts = RegistryPartsOf(options, handles, time);
+        var registry = new Lazy<RegistryServices>(() => new(registryParts));
+        _admin = AdminOf(options, watch, registry, time, loggers);
+        _registry = options.Schemas.Enabled ? RegistryOf(options, registryParts, registry, loggers) : null;
         await _broker.StartAsync(cancellation);
         _admin?.Open();
         _registry?.Open();
@@ -334,7 +336,7 @@ internal sealed class BrokerHost : IRunningBroker
         }
     }
 
-    private AdminListener? AdminOf(BrokerOptions options, BrokerWatch watch, TimeProvider time, ILoggerFactory loggers)
+    private AdminListener? AdminOf(BrokerOptions options, BrokerWatch watch, Lazy<RegistryServices> registry, TimeProvider time, ILoggerFactory loggers)
     {
         var (folder, readers) = (options.Audit.Enabled ? options.Audit.Folder : null, new TrailReaders(_audit));
         var events = new AdminEvents(loggers.CreateLogger("FlyMQ.Admin"));
@@ -348,17 +350,17 @@ internal sealed class BrokerHost : IRunningBroker
         // A node of a cluster answers the admin APIs of the others, even without one of its own.
         var trail = _audit is null ? null : new TrailChecker(_files, folder!, _audit, readers);
         _adminCluster = options.Admin.Enabled || options.Cluster.IsCluster ? new AdminCluster(_broker.NewAdminBackend(), watch, trail, ThrottleSweeper.Start, events) : null;
-        var router = new Lazy<AdminRouter>(() => _adminRouter = new AdminRouter(AllRoutes.Map, _adminCluster!, endpoints, loggers));
+        var router = new Lazy<AdminRouter>(() => _adminRouter = new AdminRouter(AllRoutes.Map, _adminCluster!, endpoints, registry, loggers));
         var api = new AdminApi(remote => _broker.NewAdminClient(AdminKeys.Section.Name, remote), router, _adminCounts, time, loggers) { Proxies = new(options.Admin.TrustedProxies, loggers) };
         var listener = options.Admin.Enabled ? new AdminListener(options.Admin.Listen, api, options.Admin.Tls ? _broker.UseAdminTls : null, loggers) : null;
         AdminAddress.Announce(_files, options, listener?.Bound, isPartOfTrail: cluster is not null, events);
         return listener;
     }
 
-    private AdminListener RegistryOf(BrokerOptions options, HandleShares handles, TimeProvider time, ILoggerFactory loggers)
+    private RegistryParts RegistryPartsOf(BrokerOptions options, HandleShares handles, TimeProvider time)
     {
         var schemas = options.Schemas;
-        var parts = new RegistryParts
+        return new RegistryParts
         {
             Metadata = _metadata,
             Audit = _audit ?? (IAuditTrail)NoAuditTrail.Instance,
@@ -371,8 +373,13 @@ internal sealed class BrokerHost : IRunningBroker
             IsLoopback = schemas.Listen.IsLoopback,
             Host = schemas.Listen.Host,
         };
+    }
+
+    private AdminListener RegistryOf(BrokerOptions options, RegistryParts parts, Lazy<RegistryServices> registry, ILoggerFactory loggers)
+    {
+        var schemas = options.Schemas;
         var api = new RegistryApi(
-            parts, remote => _broker.NewAdminClient(SchemaKeys.Section.Name, remote), new(options.Admin.TrustedProxies, loggers), new(loggers.CreateLogger("FlyMQ.Schemas"), schemas.IsAskedFor));
+            parts, registry, remote => _broker.NewAdminClient(SchemaKeys.Section.Name, remote), new(options.Admin.TrustedProxies, loggers), new(loggers.CreateLogger("FlyMQ.Schemas"), schemas.IsAskedFor));
         return new AdminListener(schemas.Listen, api, schemas.Tls ? _broker.UseAdminTls : null, loggers);
     }
 

@@ -22,7 +22,7 @@ internal static class SchemaKeys
         "enabled",
         OptionTypes.Boolean,
         true,
-        "Whether this node serves the registry. It keeps its copy of the schemas either way."
+        "Whether this node opens the port of the registry. It keeps the schemas either way, and its admin API serves them."
     );
 
     public static readonly OptionKey<ListenAddress> Listen = Section.Key(

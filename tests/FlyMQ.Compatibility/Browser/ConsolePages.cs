@@ -1,4 +1,5 @@
 using Deque.AxeCore.Playwright;
+using FlyMQ.Compatibility.Schemas;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 
@@ -20,6 +21,9 @@ public sealed class ConsolePages
         ("topics/nothing", "Not found"),
         ("groups", "billing"),
         ("groups/billing", "orders"),
+        ("schemas", "orders-value"),
+        ("schemas/orders-value", "\"total\""),
+        ("schemas/orders-value?from=1", "Version 2 can read"),
         ("cluster/nodes", "free of"),
         ("cluster/clients", "rdkafka"),
         ("cluster/transactions", "No transactions"),
@@ -49,6 +53,9 @@ public sealed class ConsolePages
         await kafka.CreateAsync("orders", partitions: 3);
         await kafka.ProduceAsync("orders", "first order", "second order");
         await kafka.CommitAsync("billing", "orders", 1);
+        using var registry = new RegistryClient($"http://127.0.0.1:{broker.SchemaPort}");
+        await registry.RegisterAsync("orders-value", RegistryClient.RecordOf("Order", "id", "price"));
+        await registry.RegisterAsync("orders-value", RegistryClient.RecordOf("Order", "id", "total"));
         await using var tab = await ConsoleTab.OpenAsync(broker);
         await tab.Page.EmulateMediaAsync(new() { ColorScheme = theme });
         await tab.Page.SetViewportSizeAsync(width, 860);

@@ -78,7 +78,7 @@ public sealed class DocumentedCommands
         // A comment that begins with an arrow has what its block prints.
         static string Checked(string block) =>
             $"{{\n{block}\n}} > \"$TMPDIR/printed\"\ndiff \"$TMPDIR/printed\" - << 'PRINTED'\n"
-            + string.Concat(block.Split('\n').Where(line => line.StartsWith("# → ", StringComparison.Ordinal)).Select(line => $"{line[4..]}\n")) + "PRINTED";
+            + string.Concat(block.Split('\n').Where(line => line.StartsWith("# →", StringComparison.Ordinal)).Select(line => $"{line[Math.Min(4, line.Length)..]}\n")) + "PRINTED";
         await RunAsync([$"{OwnTerminal}\nflymq --data_dir data", "until curl --silent --fail localhost:9095/ready; do kill -0 $! && sleep 0.1; done", .. blocks.Select(Checked)]);
     }
 

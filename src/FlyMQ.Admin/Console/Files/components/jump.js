@@ -6,14 +6,14 @@ import { offeredSections } from '../sections.js';
 import { input } from './controls.js';
 import { openDialog } from './dialog.js';
 
-/** A dialog that finds a page, topic or group by a part of its name. */
+/** A dialog that finds a page, topic, group or subject by a part of its name. */
 export function openJump() {
   const list = h('div', { role: 'listbox', id: 'places', 'aria-label': 'Places' });
   const remark = h('p.muted', { hidden: true });
   const box = input('place', {
     role: 'combobox',
-    placeholder: 'Page, topic or group',
-    'aria-label': 'Page, topic or group',
+    placeholder: 'Page, topic, group or subject',
+    'aria-label': 'Page, topic, group or subject',
     'aria-controls': 'places',
     'aria-expanded': 'true',
     oninput: () => (searched = search()),
@@ -68,10 +68,11 @@ async function findPlaces(q) {
     .filter(({ label }) => label.toLowerCase().includes(q.toLowerCase()))
     .map(({ symbol, label, name }) => ({ symbol, label, parts: [name] }));
   if (!q) return pages;
-  const [topics, groups] = await Promise.all(['topics', 'groups'].map((list) => get(list, { q, limit: 6 })));
+  const [topics, groups, subjects] = await Promise.all(['topics', 'groups', 'subjects'].map((list) => get(list, { q, limit: 6 })));
   return [
     ...pages,
     ...topics.items.map(({ name }) => ({ symbol: 'layer-group', label: name, kind: 'Topic', parts: ['topics', name] })),
     ...groups.items.map(({ id }) => ({ symbol: 'diagram-project', label: id, kind: 'Group', parts: ['groups', id] })),
+    ...subjects.items.map(({ name }) => ({ symbol: 'file-code', label: name, kind: 'Subject', parts: ['schemas', name] })),
   ];
 }

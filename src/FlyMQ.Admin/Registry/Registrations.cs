@@ -1,0 +1,159 @@
+using System.Globalization;
+using FlyMQ.Metadata.Schemas;
+using FlyMQ.Schemas;
+using FlyMQ.Security.Audit;
+
+namespace FlyMQ.Admin.Registry;
+
+/// <summary>Registers schemas, looks them up and checks them. The caller has demanded the right on the subject.</summary>
+internal sealed class Registrations(RegistryStore store, SchemaWork work)
+{
+    /// <param name="settings">Those of the subject, in an image from <see cref="RegistryStore.CurrentAsync"/>.</param>
+    /// <exception cref="RegistryError">The registration is refused.</exception>
+    /// <exception cref="SchemaException">The schema is not valid.</exception>
+    public async Task<Registration> RegisterAsync(
+        RegistryCaller caller,
+        SchemaRequest request,
+        RegistrySettings settings
+    )
+    {
+        settings = settings with { IsImporting = caller.IsImporting };
+        var candidate = await CandidateAsync(caller, request, settings).ConfigureAwait(false);
+        // Producers register their schema at each start. That takes no turn, and writes nothing.
+        return RegistrationRules.Existing(settings, request, candidate) is { } existing
+            ? new(settings.Image, existing, IsNew: false)
+            : await store
+                .ChangeAsync(
+                    now => JudgeAsync(caller, request, settings with { Image = now }),
+                    caller.Cancellation,
+                    caller.IsDryRun
+                )
+                .ConfigureAwait(false);
+    }
+
+    /// <summary>The reasons why a schema may not follow some versions of the subject; empty if it may.</summary>
+    /// <param name="older">The oldest first.</param>
+    /// <exception cref="SchemaException">The schema is not valid.</exception>
+    public Task<IReadOnlyList<string>> CheckAsync(
+        RegistryCaller caller,
+        Candidate candidate,
+        RegistrySettings settings,
+        IEnumerable<SchemaVersion> older
+    ) =>
+        candidate.Flaw is { } flaw
+        && candidate.VersionIn(settings.Image, settings.Subject!, includesDeleted: false) is null
+            ? throw new SchemaException(flaw)
+            : ProblemsAsync(caller, candidate, settings, older);
+
+    /// <summary>Parses the schema of a request.</summary>
+    /// <exception cref="RegistryError">A reference is missing, or hidden from the caller.</exception>
+    /// <exception cref="SchemaException">The schema is not valid.</exception>
+    public Task<Candidate> CandidateAsync(RegistryCaller caller, SchemaRequest request, RegistrySettings settings)
+    {
+        // Whoever may read a schema may read its references. So nobody may refer to what is hidden from him.
+        foreach (var (_, subject, version) in request.References)
+        {
+            caller.Rights.RequireVersion(settings.Image, new(subject, version ?? -1));
+        }
+
+        var (references, isImport) = (
+            Candidate.ReferencesOf(settings.Image, request),
+            RegistrationRules.IsImport(settings, request)
+        );
+        var normalize = !isImport && (caller.Normalizes || settings.Normalizes);
+        return work.RunAsync(
+            request.Text.Length
+                + StoredTexts.Closure(settings.Image, references).Sum(reference => (long)reference.TextBytes),
+            () => Candidate.Of(settings.Image, request, references, normalize, isImport),
+            caller.Cancellation
+        );
+    }
+
+    private static AuditEvent EventOf(RegistryCaller caller, RegisterSchema command) =>
+        new(
+            AuditType.SchemaRegister,
+            caller.Rights.Origin,
+            $"Subject:{command.Basis.Subject}",
+            command.ImportedId is null ? "Register" : "Import"
+        )
+        {
+            Changes =
+            [
+                new("version", null, command.Number.ToString(CultureInfo.InvariantCulture)),
+                new("schemaType", null, SchemaFormats.NameOf((SchemaFormat)command.Schema.Format)),
+                new("guid", null, command.Schema.Guid.ToString()),
+                .. command.ImportedId is { } id
+                    ? [new("id", null, id.ToString(CultureInfo.InvariantCulture))]
+                    : Array.Empty<AuditChange>(),
+            ],
+        };
+
+    private async Task<RegistryChange<Registration>> JudgeAsync(
+        RegistryCaller caller,
+        SchemaRequest request,
+        RegistrySettings settings
+    )
+    {
+        // Settings and references may have changed while the request waited.
+        var (image, candidate) = (
+            settings.Image,
+            await CandidateAsync(caller, request, settings).ConfigureAwait(false)
+        );
+        if (RegistrationRules.Existing(settings, request, candidate) is { } existing)
+        {
+            return new(Write: null, _ => new(image, existing, IsNew: false));
+        }
+
+        var command = RegistrationRules.CommandFor(Guid.NewGuid(), settings, request, candidate, store.MaxBytes);
+        if (command.ImportedId is not null)
+        {
+            caller.Rights.RequireAlterOnCluster();
+        }
+
+        var older = command.ImportedId is null ? image.SubjectOf(settings.Subject!).Live : [];
+        if (await ProblemsAsync(caller, candidate, settings, older).ConfigureAwait(false) is [_, ..] problems)
+        {
+            throw new RegistryError(
+                RegistryError.Incompatible,
+                $"Schema being registered is incompatible with an earlier schema for subject {SchemaException.Quote(settings.Subject!)}, "
+                    + $"whose level is {settings.Level.Name}. {string.Join(". ", problems)}."
+            );
+        }
+
+        return new((command, EventOf(caller, command)), result =>
+        {
+            // Another node may have deleted the version already. The answer still tells what was registered.
+            var (id, now) = ((int)result.Value, store.Image);
+            return new(
+                now.Schemas.ContainsKey(id) ? now
+                    : image.Schemas.ContainsKey(id) ? image
+                    : image.With(id, command.Schema),
+                new SchemaVersion(command.Number, id, false),
+                IsNew: true
+            );
+        });
+    }
+
+    private Task<IReadOnlyList<string>> ProblemsAsync(
+        RegistryCaller caller,
+        Candidate candidate,
+        RegistrySettings settings,
+        IEnumerable<SchemaVersion> older
+    )
+    {
+        var image = settings.Image;
+        var largest = (settings.Level.IsTransitive ? older : older.TakeLast(1)).Max(version =>
+            (long?)SchemaWork.TextBytesOf(image, image.Schemas[version.Id])
+        );
+        return work.RunAsync(
+            SchemaWork.TextBytesOf(image, candidate.Schema) + (largest ?? 0),
+            () => candidate.ProblemsAfter(settings, older, caller.Cancellation),
+            caller.Cancellation
+        );
+    }
+}
+
+/// <param name="Image">It has the version's schema.</param>
+/// <param name="Version">In a dry run, a new one has no id.</param>
+/// <param name="IsNew">False if the subject had it already.</param>
+internal sealed record Registration(SchemaImage Image, SchemaVersion Version, bool IsNew);

@@ -1,0 +1,200 @@
+using System.Text.Json.Nodes;
+using FlyMQ.Admin.Registry;
+using FlyMQ.Admin.Routing;
+using FlyMQ.Client.Admin;
+using FlyMQ.Metadata.Acls;
+using FlyMQ.Metadata.Schemas;
+using FlyMQ.Schemas;
+using FlyMQ.Schemas.Reading;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Routing;
+
+namespace FlyMQ.Admin.Routes;
+
+/// <summary>Checks, registers, imports and deletes schemas, by the rules of the registry's own port.</summary>
+internal static class SchemaChangeRoutes
+{
+    private const int MaxAttachedTokens = 10_000;
+
+    private static readonly QueryParameter Normalize =
+            new("normalize", "Ignores the order of keys and fields.", "boolean"),
+        Permanent =
+            new("permanent", "Removes what is soft-deleted, so that its id cannot be read any more.", "boolean");
+
+    public static void Map(IEndpointRouteBuilder api)
+    {
+        static RouteInfo WithSchema(AclOperation operation, params QueryParameter[] parameters) =>
+            new(RouteRight.Subject(operation), parameters) { TakesLargeBody = true };
+
+        var delete = RouteRight.Subject(AclOperation.Delete);
+        api.MapPost("/subjects/{subject}/check", CheckAsync)
+            .Declare(
+                "Checks whether a schema may become a subject's next version",
+                WithSchema(AclOperation.Describe, Normalize)
+            );
+        api.MapPost("/subjects/{subject}/versions", RegisterAsync)
+            .Declare("Registers a schema", WithSchema(AclOperation.Write, Normalize));
+        api.MapPost("/subjects/{subject}/import", ImportAsync)
+            .Declare(
+                "Adds a version with the number and id that it has in another registry",
+                WithSchema(AclOperation.Write)
+            );
+        api.MapDelete("/subjects/{subject}", DeleteAsync)
+            .Declare("Deletes all versions of a subject", delete, Permanent);
+        api.MapDelete("/subjects/{subject}/versions/{version}", DeleteVersionAsync)
+            .Declare("Deletes a version", delete, Permanent);
+    }
+
+    internal static async Task<SchemaCheck> CheckAsync(AdminCall call, NewSchema body)
+    {
+        var (caller, settings) = (CallerOf(call), await SettingsAsync(call));
+        var (image, subject, registrations) = (settings.Image, call.Subject, call.Registry.Registrations);
+        var candidate = await registrations.CandidateAsync(caller, await RequestAsync(call, settings, body), settings);
+        var existing = candidate.VersionIn(image, subject, includesDeleted: false);
+        var problems = existing is null
+            ? await registrations.CheckAsync(caller, candidate, settings, image.SubjectOf(subject).Live)
+            : [];
+        var latest = LatestOf(settings);
+        var summary =
+            existing is not null ? $"The subject {subject} has this schema already, as version {existing.Number}."
+            : latest is null
+                ? $"The schema is valid {SchemaFormats.NameOf((SchemaFormat)candidate.Schema.Format)}. The subject {subject} has no version to compare it with."
+            : $"The schema {(problems.Count == 0 ? "fits" : "does not fit")} the subject {subject}, whose level is {settings.Level.Name}.";
+        var diff = await call.Registry.Work.RunAsync(
+            candidate.Schema.TextBytes + (latest?.TextBytes ?? 0),
+            () => SchemaDiffs.Of(latest, candidate.Schema),
+            call.Aborted
+        );
+        return new SchemaCheck(problems.Count == 0, summary, problems, diff);
+    }
+
+    internal static async Task<RegisteredSchema> RegisterAsync(AdminCall call, NewSchema body)
+    {
+        var settings = await SettingsAsync(call);
+        var request = await RequestAsync(call, settings, body);
+        return AnswerOf(call, await call.Registry.Registrations.RegisterAsync(CallerOf(call), request, settings));
+    }
+
+    internal static async Task<RegisteredSchema> ImportAsync(AdminCall call, ImportSchema body)
+    {
+        call.Require(RouteRight.Cluster(AclOperation.Alter));
+        if (body.Version < 1 || body.Id < 0)
+        {
+            throw ApiException.Bad("An import needs a version above 0, and an id that is not negative.");
+        }
+
+        var fields = FieldsOf(new(body.Schema, body.Type, body.References, body.Metadata, body.RuleSet));
+        fields["guid"] = body.Guid;
+        var request = SchemaRequest.Read(fields) with { Id = body.Id, Version = body.Version };
+        var caller = call.RegistryCaller with { IsImporting = true };
+        return AnswerOf(
+            call,
+            await call.Registry.Registrations.RegisterAsync(caller, request, await SettingsAsync(call))
+        );
+    }
+
+    internal static async Task<ChangeResult> DeleteAsync(AdminCall call)
+    {
+        var numbers = await call.Registry.Deletions.DeleteSubjectAsync(
+            call.RegistryCaller,
+            call.Subject,
+            call.Flag(Permanent.Name)
+        );
+        return Deleted(
+            call,
+            $"The subject {call.Subject} with {numbers.Length} version{(numbers.Length == 1 ? "" : "s")}"
+        );
+    }
+
+    internal static async Task<ChangeResult> DeleteVersionAsync(AdminCall call)
+    {
+        var number = await call.Registry.Deletions.DeleteVersionAsync(
+            call.RegistryCaller,
+            call.Subject,
+            SchemaRoutes.NumberOf(call),
+            call.Flag(Permanent.Name)
+        );
+        return Deleted(call, $"Version {number} of {call.Subject}");
+    }
+
+    private static ChangeResult Deleted(AdminCall call, string what) =>
+        call.Changed(
+            what,
+            call.Flag(Permanent.Name)
+                ? "deleted permanently. Without their schema, records cannot be read"
+                : "soft-deleted. Its records stay readable"
+        );
+
+    private static RegistryCaller CallerOf(AdminCall call) =>
+        call.RegistryCaller with
+        {
+            Normalizes = call.Flag(Normalize.Name),
+        };
+
+    private static async Task<RegistrySettings> SettingsAsync(AdminCall call) =>
+        new(await call.Registry.Store.CurrentAsync(call.Aborted), call.Subject);
+
+    private static StoredSchema? LatestOf(RegistrySettings settings) =>
+        settings.Image.SubjectOf(settings.Subject!).Live.LastOrDefault() is { } latest
+            ? settings.Image.Schemas[latest.Id]
+            : null;
+
+    private static async Task<SchemaRequest> RequestAsync(AdminCall call, RegistrySettings settings, NewSchema body)
+    {
+        var (request, latest) = (SchemaRequest.Read(FieldsOf(body)), LatestOf(settings));
+        SchemaLimits.RequireBytes(body.Schema.Length);
+        // It also refuses what is no schema of the format that is named.
+        var detected = await call.Registry.Work.RunAsync(
+            body.Schema.Length,
+            () => FormatDetection.Of(body.Schema),
+            call.Aborted
+        );
+        var format = !string.IsNullOrEmpty(body.Type)
+            ? request.Format
+            : detected
+                ?? (SchemaFormat?)latest?.Format
+                ?? throw ApiException.Bad("This text can be Avro or JSON Schema. Name its type: AVRO or JSON.");
+        // A file has no place for these two, and a new version must not silently lose a rule that encrypts.
+        return request with
+        {
+            Format = format,
+            Metadata = body.Metadata is null ? latest?.Metadata : request.Metadata,
+            RuleSet = body.RuleSet is null ? latest?.RuleSet : request.RuleSet,
+        };
+    }
+
+    /// <summary>The body as the registry's port gets it, so that one reader judges both.</summary>
+    private static JsonObject FieldsOf(NewSchema body) =>
+        new()
+        {
+            ["schemaType"] = body.Type,
+            ["schema"] = body.Schema,
+            ["references"] = new JsonArray([
+                .. (body.References ?? []).Select(reference =>
+                    reference is null
+                        ? null
+                        : new JsonObject
+                        {
+                            ["name"] = reference.Name,
+                            ["subject"] = reference.Subject,
+                            ["version"] = reference.Version ?? -1,
+                        }
+                ),
+            ]),
+            ["metadata"] = NodeOf(body.Metadata),
+            ["ruleSet"] = NodeOf(body.RuleSet),
+        };
+
+    private static JsonNode? NodeOf(string? json) =>
+        json is null ? null : JsonText.Parse(json, Budget.ToParse(MaxAttachedTokens));
+
+    private static RegisteredSchema AnswerOf(AdminCall call, Registration registration)
+    {
+        var (_, (number, id, isDeleted), isNew) = registration;
+        var isPlanned = isNew && call.DryRun;
+        var summary = isPlanned
+            ? $"The schema would be version {number} of {call.Subject}."
+            : $"The schema is {(isNew ? "now" : "already")} version {number} of {call.Subject}, with the id {id}.";
+        return new RegisteredSchema(call.DryRun, summary, number, isPlanned ? null : id, isNew, isDeleted);
+    }
+}
