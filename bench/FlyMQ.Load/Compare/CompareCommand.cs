@@ -19,6 +19,7 @@ internal static class CompareCommand
         var pattern = new Option<string>("--cells") { Description = "Measures only the cells whose name has a match of this regular expression; --list names them" };
         var rounds = new Option<int?>("--rounds") { Description = "How often each cell is measured (5)" };
         var seconds = new Option<double?>("--seconds") { Description = "The length of a run (10)" };
+        var minute = new Option<string>("--minute") { Description = "In the cells whose name has a match of this regular expression, the load lasts a minute" };
         var quick = new Option<bool>("--quick") { Description = "The cells that tell most, 2 rounds of 4 s, without kafka-flush; 10 minutes at most" };
         var check = new Option<bool>("--check") { Description = "Shows that every cell works with FlyMQ: 1 round of 0.5 s, and each topic is read back" };
         var cold = new Option<bool>("--cold") { Description = "Touches no memory before a run. On a virtual machine the disk then pauses less, and Kafka's page cache is slower" };
@@ -27,7 +28,7 @@ internal static class CompareCommand
         var list = new Option<bool>("--list") { Description = "Names the cells and measures nothing" };
         var cluster = new Option<bool>("--cluster") { Description = "The cells with three nodes of each broker, 3 rounds of 3 s. Writes a chart beside the JSON" };
         var limit = new Option<int?>("--limit-seconds") { Description = "Leaves out the runs that do not fit this time" };
-        var command = new Command("compare", "Measures brokers side by side and prints a table in Markdown") { binaries, peer, brokers, pattern, rounds, seconds, quick, check, cold, retention, json, list, cluster, limit };
+        var command = new Command("compare", "Measures brokers side by side and prints a table in Markdown") { binaries, peer, brokers, pattern, rounds, seconds, minute, quick, check, cold, retention, json, list, cluster, limit };
         command.SetAction(parsed =>
         {
             var isCluster = parsed.GetValue(cluster);
@@ -79,7 +80,10 @@ internal static class CompareCommand
                 compared, against, cells,
                 parsed.GetValue(rounds) ?? (isCheck ? 1 : isQuick ? 2 : isCluster ? 3 : 5), parsed.GetValue(seconds) ?? (isCheck ? 0.5 : isQuick ? 4 : isCluster ? 3 : 10),
                 parsed.GetValue(limit) is { } most ? TimeSpan.FromSeconds(most) : isQuick ? QuickLimit : null,
-                isCheck, leftOut, file, parsed.GetValue(cold), retentionBytes) { IsCluster = isCluster };
+                isCheck, leftOut, file, parsed.GetValue(cold), retentionBytes)
+            {
+                IsCluster = isCluster, MinuteCells = parsed.GetValue(minute) is { } longer ? cells.FindAll(c => Regex.IsMatch(c.Name, longer)) : [],
+            };
             return new Comparison(plan).Run() ? 0 : 1;
         });
         return command;

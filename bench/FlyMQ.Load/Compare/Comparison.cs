@@ -51,7 +51,7 @@ internal sealed class Comparison(Plan plan)
         Console.WriteLine();
         Console.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"{plan.Rounds} round{(plan.Rounds == 1 ? "" : "s")} of {plan.Seconds} s{(plan.Rounds == 1 ? "" : ": medians (ranges)")}.{(plan.IsCold ? " Cold memory." : "")}{(plan.RetentionBytes is { } kept ? $" Topics keep {kept / 1_000_000} MB." : "")}{(_leftOut.Count == 0 ? "" : $" Left out: {string.Join("; ", _leftOut)}.")}"));
+            $"{plan.Rounds} round{(plan.Rounds == 1 ? "" : "s")} of {plan.Seconds} s{(plan.Rounds == 1 ? "" : ": medians (ranges)")}.{(plan.MinuteCells.Count == 0 ? "" : $" A minute: {string.Join(", ", plan.MinuteCells.Select(c => c.Name))}.")}{(plan.IsCold ? " Cold memory." : "")}{(plan.RetentionBytes is { } kept ? $" Topics keep {kept / 1_000_000} MB." : "")}{(_leftOut.Count == 0 ? "" : $" Left out: {string.Join("; ", _leftOut)}.")}"));
         if (_runs.Where(r => r.Figures.LoadShare > BusyShare).Select(r => $"{r.Cell} with {r.Broker}").Distinct().ToList() is { Count: > 0 } busy)
         {
             Console.WriteLine($"The load had no time left, so that the broker may be quicker than this: {string.Join("; ", busy)}.");
@@ -98,7 +98,8 @@ internal sealed class Comparison(Plan plan)
         var began = Stopwatch.GetTimestamp();
         try
         {
-            Keep(new Run(DateTimeOffset.UtcNow, cell.Name, contestant.Name, round, plan.Seconds, cell.Measure(contestant)));
+            contestant.Plan = plan.For(cell);
+            Keep(new Run(DateTimeOffset.UtcNow, cell.Name, contestant.Name, round, contestant.Plan.Seconds, cell.Measure(contestant)));
             return true;
         }
         catch (Exception e) when (!interrupted.IsCancellationRequested && e is not OutOfMemoryException)

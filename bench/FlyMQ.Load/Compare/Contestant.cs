@@ -21,7 +21,8 @@ internal sealed class Contestant(BrokerKind kind, Plan plan, string work, WarmCl
 
     public WarmClusters Clusters => clusters;
 
-    public Plan Plan => plan;
+    /// <summary>The plan of the cell that is measured.</summary>
+    public Plan Plan { get; set; } = plan;
 
     /// <summary>The folder of all brokers' data.</summary>
     public string Work => work;
@@ -36,8 +37,8 @@ internal sealed class Contestant(BrokerKind kind, Plan plan, string work, WarmCl
     /// <summary>The settings for a topic of their own on a broker.</summary>
     public Settings On(BrokerProcess broker, Settings load) => load with
     {
-        Bootstrap = broker.Bootstrap, Topic = string.Create(CultureInfo.InvariantCulture, $"load-{++_topics}"), Seconds = plan.Seconds, WarmupSeconds = plan.Seconds / 5,
-        RetentionBytes = plan.RetentionBytes,
+        Bootstrap = broker.Bootstrap, Topic = string.Create(CultureInfo.InvariantCulture, $"load-{++_topics}"), Seconds = Plan.Seconds, WarmupSeconds = Plan.Seconds / 5,
+        RetentionBytes = Plan.RetentionBytes,
     };
 
     /// <summary>Ends the process. The next cell begins with a new one.</summary>
@@ -51,7 +52,7 @@ internal sealed class Contestant(BrokerKind kind, Plan plan, string work, WarmCl
     private BrokerProcess StartWarm()
     {
         _running = Another(LoadedCore);
-        var seconds = Math.Min(plan.Seconds, MaxLapSeconds);
+        var seconds = Math.Min(Plan.Seconds, MaxLapSeconds);
         var first = On(_running, Cells.Sustained);
         _running.StartUntilReady(first, create: true);
         new Topic(first).Delete();
@@ -60,7 +61,7 @@ internal sealed class Contestant(BrokerKind kind, Plan plan, string work, WarmCl
             var settings = On(_running, Cells.Sustained with { Partitions = 10 }) with { Seconds = seconds, WarmupSeconds = 0 };
             new Topic(settings).Create();
             new Produce(settings).Run();
-            if (plan.RetentionBytes is null)
+            if (Plan.RetentionBytes is null)
             {
                 // The consumer begins at offset 0, which retention may have deleted.
                 new Consume(settings with { Seconds = seconds / 2 }).Run();

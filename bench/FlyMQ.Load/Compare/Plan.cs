@@ -15,4 +15,9 @@ internal sealed record Plan(
 {
     /// <summary>True if the cells are those with three nodes of each broker.</summary>
     public bool IsCluster { get; init; }
+
+    /// <summary>The cells whose load lasts a minute with its warm-up, so that no buffer hides the disk.</summary>
+    public IReadOnlyList<Cell> MinuteCells { get; init; } = [];
+
+    public Plan For(Cell cell) => MinuteCells.Contains(cell) ? this with { Seconds = IsCluster ? 45 : 50 } : this;
 }
