@@ -51,6 +51,9 @@ public interface IFiles
     /// <summary>True if files on the file system of <paramref name="path"/> have holes that take no room, and <see cref="IFile.TryFreeRanges"/> works there.</summary>
     bool CanFreeRanges(string path) => false;
 
+    /// <summary>True if <see cref="IFile.TryFreeRanges"/> spares the bytes that <see cref="IFile.SendTo"/> has left in a socket.</summary>
+    internal bool SparesSentBytes => false;
+
     /// <summary>Bytes that may still be written to the file system that holds <paramref name="path"/>.</summary>
     long FreeBytes(string path);
 

@@ -41,6 +41,8 @@ public sealed class OsFiles : IFiles
 
     public bool CanFreeRanges(string path) => Platform.Files.CanFreeRanges(path);
 
+    bool IFiles.SparesSentBytes => Platform.Files.SparesSentBytes;
+
     public long FreeBytes(string path) => Platform.Files.FreeBytes(path);
 
     public long FreeInodes(string path) => Platform.Files.FreeInodes(path);

@@ -193,6 +193,60 @@ public sealed class RecordsToSocketTests : IDisposable
         Assert.Equal(0, records.SendTo(socket, 100, 100));
     }
 
+    [Fact]
+    [Trait("needs", "linux")]
+    public async Task Kept_batches_in_a_socket_outlive_their_topic_and_are_freed_once_the_client_has_them()
+    {
+        Assert.SkipUnless(OsFiles.Instance.CanFreeRanges(_folder) && ((IFiles)OsFiles.Instance).SparesSentBytes, "Kept batches are not sent from their files here.");
+        var options = new LogStoreOptions
+        {
+            DataDir = _folder, Threads = false, MinFreeBytes = 0, JournalFileBytes = 8 << 20, HasKeptFormat = () => true, Keeping = new() { MinBytesPerSecond = 0, KeepsFirstFile = true },
+        };
+        await using var store = LogStore.Open(OsFiles.Instance, options, _ => LogConfig.Default, TimeProvider.System, NullLogger.Instance);
+        var (log, other) = (await store.CreateAsync(Orders, "orders", LogConfig.Default), await store.CreateAsync(new(Guid.NewGuid(), 0), "other", LogConfig.Default));
+        for (var round = 0; round < 250; round++)
+        {
+            other.Append(TestBatches.Batch(1, valueBytes: round == 0 ? 10 : 40_000, fill: (byte)'B'), new LeaderEpoch(3));
+            Settle(store, log, valueBytes: round % 3 == 0 ? 100 : 40_000);
+        }
+
+        store.CheckpointOnce();
+        var first = Directory.GetFiles(_folder, "*.kept", SearchOption.AllDirectories).Order(StringComparer.Ordinal).First();
+        // A reader of the whole file gets large folios, where the kernel has them.
+        var before = File.ReadAllBytes(first).AsSpan().Count((byte)'A');
+        var (server, client) = Connected();
+        using (server)
+        using (client)
+        {
+            var expected = new ArrayBufferWriter<byte>();
+            int sent;
+            using (var records = log.Read(new Offset(100), log.EndOffset, 1 << 20, atLeastOneBatch: true).Records!)
+            {
+                records.CopyTo(expected);
+                sent = records.SendTo(server.SafeHandle, 7, 200_000);
+            }
+
+            await store.DeleteAsync(Orders);
+            store.CollectOnce();
+            var received = new byte[sent];
+            client.Blocking = true;
+            new NetworkStream(client).ReadExactly(received);
+
+            Assert.InRange(sent, 90_000, 200_000);
+            Assert.Equal(expected.WrittenSpan.Slice(7, sent), received);
+        }
+
+        // The kernel may free a packet a moment after it is read.
+        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        for (var isSpared = true; isSpared; await Task.Delay(10, patience.Token))
+        {
+            store.CollectOnce();
+            isSpared = File.ReadAllBytes(first).AsSpan().IndexOf(Enumerable.Repeat((byte)'A', 30_000).ToArray()) >= 0;
+        }
+
+        Assert.InRange(before, 2 << 20, 8 << 20);
+    }
+
     private static void Settle(LogStore store, IPartitionLog log, int valueBytes)
     {
         log.Append(TestBatches.Batch(1, valueBytes: valueBytes, fill: (byte)'A'), new LeaderEpoch(3));

@@ -57,6 +57,9 @@ internal static partial class LibC
     [LibraryImport("libc", EntryPoint = "munmap")]
     public static partial int Unmap(nint address, nuint length);
 
+    [LibraryImport("libc", EntryPoint = "mincore", SetLastError = true)]
+    public static partial int PagesInCache(nint address, nuint length, Span<byte> states);
+
     [LibraryImport("libc", EntryPoint = "madvise")]
     public static partial int AdviseMemory(nint address, nuint length, int advice);
 

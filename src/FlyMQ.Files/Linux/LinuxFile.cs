@@ -154,16 +154,22 @@ internal sealed class LinuxFile(string path, SafeFileHandle handle) : IFile
             return false;
         }
 
-        foreach (var (position, length) in ranges)
+        using var cached = CachedPages.AreVisible && Length > 0 ? new CachedPages(handle, path, Length) : null;
+        var isWhole = true;
+        // A hole that is there already costs no write. After the last data there may be room that was only reserved.
+        foreach (var (position, length) in ranges.Where(range => LibC.Seek(handle, range.Position, LibC.SeekData) < range.Position + range.Length))
         {
-            // A hole that is there already costs no write. After the last data there may be room that was only reserved.
-            if (LibC.Seek(handle, position, LibC.SeekData) < position + length && LibC.Fallocate(handle, LibC.PunchHole | LibC.KeepSize, position, length) != 0)
+            if (cached?.TryDrop(position, length) == false)
+            {
+                isWhole = false;
+            }
+            else if (LibC.Fallocate(handle, LibC.PunchHole | LibC.KeepSize, position, length) != 0)
             {
                 return LibC.LastError is LibC.NoSpace or LibC.QuotaExceeded ? false : throw LibC.Failure("fallocate", path);
             }
         }
 
-        return true;
+        return isWhole;
     }
 
     public void Preallocate(long length)

@@ -53,6 +53,8 @@ internal sealed class LinuxFiles : ISystemFiles
         }
     }
 
+    bool IFiles.SparesSentBytes => CachedPages.AreVisible;
+
     public bool FileExists(string path) => File.Exists(path);
 
     public bool FolderExists(string path) => Directory.Exists(path);

@@ -101,13 +101,53 @@ internal sealed class SegmentFile : IFile
     public int? TryReadDirect(Span<byte> pages, long position) =>
         HasPlaces ? null : _log.TryReadDirect(pages, position);
 
-    // Kept bytes are copied. A socket would refer to their pages, which may be zeroed once the segment is deleted.
     public int SendTo(SafeHandle socket, long position, int count)
     {
         var entries = Volatile.Read(ref _count);
-        var index = IndexBehind(position, entries);
-        var before = index < entries ? (int)Math.Min(count, EntryAt(index).Position - position) : count;
-        return before > 0 ? _log.SendTo(socket, position, before) : 0;
+        var (at, end) = (position, position + count);
+        (long Generation, IFile? File) open = default;
+        try
+        {
+            for (var index = IndexBehind(position, entries); at < end && index < entries; index++)
+            {
+                var entry = EntryAt(_lastRead = index);
+                if (!TrySend(_log, at, entry.Position) || at == end)
+                {
+                    return Sent();
+                }
+
+                if (open.Generation != entry.Place.Generation)
+                {
+                    open.File?.Dispose();
+                    open = (entry.Place.Generation, _kept.TryOpenToSend(entry.Place.Generation));
+                }
+
+                if (open.File is null || !TrySend(open.File, entry.Place.Position + at - entry.Position, entry.End))
+                {
+                    return Sent();
+                }
+            }
+
+            _ = TrySend(_log, at, end);
+            return Sent();
+        }
+        finally
+        {
+            open.File?.Dispose();
+        }
+
+        bool TrySend(IFile file, long positionInFile, long upTo)
+        {
+            upTo = Math.Min(upTo, end);
+            at += at < upTo ? file.SendTo(socket, positionInFile, (int)(upTo - at)) : 0;
+            return at >= upTo;
+        }
+
+        int Sent()
+        {
+            ReadAhead(position, at, entries);
+            return (int)(at - position);
+        }
     }
 
     public void Write(ReadOnlySpan<byte> source, long position) => _log.Write(source, position);

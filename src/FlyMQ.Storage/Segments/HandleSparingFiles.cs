@@ -59,6 +59,8 @@ internal sealed class HandleSparingFiles(IFiles files, Func<bool> closeOne) : IF
 
     public bool CanFreeRanges(string path) => files.CanFreeRanges(path);
 
+    bool IFiles.SparesSentBytes => files.SparesSentBytes;
+
     public long FreeBytes(string path) => files.FreeBytes(path);
 
     public long FreeInodes(string path) => files.FreeInodes(path);

@@ -682,6 +682,26 @@ internal sealed class Segment : IKeptBytes
 
     void IKeptBytes.ReadAhead(IEnumerable<PlaceEntry> entries) => _files.Kept!.ReadAhead(entries);
 
+    IFile? IKeptBytes.TryOpenToSend(long generation)
+    {
+        try
+        {
+            var kept = _files.Files.SparesSentBytes ? _files.Files.Open(_files.Kept!.PathOf(generation), FileOpenMode.Read) : null;
+            // After the open, for nothing is freed in a file that is open.
+            if (!IsUnlinked)
+            {
+                return kept;
+            }
+
+            kept?.Dispose();
+            return null;
+        }
+        catch (IOException)
+        {
+            return null;
+        }
+    }
+
     bool IKeptBytes.TryRead(Span<byte> destination, KeptPlace place)
     {
         var path = _files.Kept!.PathOf(place.Generation);
