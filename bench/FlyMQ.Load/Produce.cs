@@ -64,7 +64,7 @@ internal sealed class Produce(Settings settings)
             var answer = connection.Receive();
             var now = Stopwatch.GetTimestamp();
             // All answers are alike; decoding each would cost the machine more than the broker's work.
-            if (answers++ < turns)
+            if (answers++ < turns || answers % 256 == 0)
             {
                 Check(answer);
             }
