@@ -188,11 +188,14 @@ internal sealed class JournalFiles(IFiles files, string folder, LogStoreOptions 
 
         foreach (var file in surplus)
         {
-            file.Dispose();
-            if (!file.IsKept)
+            if (file.IsKept)
             {
-                files.Delete(file.Path);
+                Finish(file);
+                continue;
             }
+
+            file.Dispose();
+            files.Delete(file.Path);
         }
     }
 
@@ -243,6 +246,22 @@ internal sealed class JournalFiles(IFiles files, string folder, LogStoreOptions 
 
         _used.Clear();
         _free.Clear();
+    }
+
+    // rsync skips a file with the length and the second of its copy, which it may have made while this one was half full. So a finished one ends with a hole.
+    private static void Finish(JournalFile kept)
+    {
+        using (kept)
+        {
+            try
+            {
+                kept.File.Truncate(kept.File.Length + ChunkPool.PageSize);
+            }
+            catch (StorageFullException)
+            {
+                // No reader needs the hole.
+            }
+        }
     }
 
     private void RaiseLimit()
