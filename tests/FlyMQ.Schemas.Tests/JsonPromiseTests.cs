@@ -26,7 +26,7 @@ public sealed class JsonPromiseTests
         "'abc'",
     ];
 
-    private static readonly JsonElement[] Values =
+    internal static readonly JsonElement[] Values =
     [
         .. Scalars
             .Concat([
@@ -39,6 +39,9 @@ public sealed class JsonPromiseTests
                 "{'a':1,'b':'a'}",
                 "{'a':{'a':1},'b':[1]}",
                 "{'b':2,'x1':'ab'}",
+                "{'a':'a','b':1}",
+                "{'a':2,'b':2}",
+                "{'a':1,'b':1,'x1':1}",
             ])
             .Concat(
                 Scalars.SelectMany(value =>
@@ -50,19 +53,57 @@ public sealed class JsonPromiseTests
 
     [Fact]
     [Trait("scaled", "schemas")]
-    public void A_compatible_reader_accepts_all_that_the_writer_allows()
+    public void A_compatible_reader_accepts_all_that_the_writer_allows() => RequirePromise(RootOf);
+
+    [Fact]
+    [Trait("scaled", "schemas")]
+    public void A_compatible_reader_evaluates_all_that_the_writer_does() => RequirePromise(UnevaluatedOf);
+
+    /// <summary>A schema whose branches and conditions decide which properties or items it allows.</summary>
+    internal static string UnevaluatedOf(Choices choices)
+    {
+        var isOfItems = choices.Next("items", 4) == 0;
+        var rest = isOfItems ? "'unevaluatedItems'" : "'unevaluatedProperties'";
+        return $"{{'$schema':'https://json-schema.org/draft/2020-12/schema',{Applying("s", depth: 0)},{rest}:false}}";
+
+        string Applying(string place, int depth)
+        {
+            string Inner(string name) => $"{{{Applying($"{place}/{name}", depth + 1)}}}";
+            var type = choices.OneOf($"{place} type", "true", "{'type':'integer'}", "{'type':'string'}");
+            var name = choices.OneOf($"{place} name", "a", "b");
+            var listed = isOfItems
+                ? choices.OneOf(
+                    $"{place} list",
+                    $"'prefixItems':[{type}]",
+                    $"'prefixItems':[true,{type}]",
+                    $"'contains':{type}"
+                )
+                : $"'properties':{{'{name}':{type}}}";
+            return choices.Next(
+                $"{place} keyword",
+                depth == 0 ? 4
+                    : depth == 1 ? 14
+                    : 1
+            ) switch
+            {
+                _ when depth == 2 => listed,
+                0 or 1 => $"'anyOf':[{Inner("any1")},{Inner("any2")}]",
+                2 => $"'if':{Inner("if")},'then':{Inner("then")},'else':{Inner("else")}",
+                3 => $"'allOf':[{Inner("all")}],'dependentSchemas':{{'{name}':{Inner("d")}}}",
+                4 => $"'not':{{'not':{Inner("not")}}}",
+                5 => $"'allOf':[{Inner("all")}],{rest}:{type}",
+                _ => listed,
+            };
+        }
+    }
+
+    private static void RequirePromise(Func<Choices, string> make)
     {
         var checkedValues = 0;
         foreach (
-            var (reader, writer, seed) in Choices.CompatiblePairs(SchemaFormat.Json, TestSize.Of(300, 30_000), RootOf)
+            var (reader, writer, seed) in Choices.CompatiblePairs(SchemaFormat.Json, TestSize.Of(300, 30_000), make)
         )
         {
-            // The comparison does not follow which branch evaluates a property (docs/schemas.md).
-            if (((string[])["unevaluated", "anyOf"]).All(word => reader.Contains(word, StringComparison.Ordinal)))
-            {
-                continue;
-            }
-
             var (reading, writing) = (ValidatorOf(reader), ValidatorOf(writer));
             foreach (var value in Values.Where(value => writing.Evaluate(value).IsValid))
             {
@@ -74,10 +115,10 @@ public sealed class JsonPromiseTests
         Assert.InRange(checkedValues, 1000, int.MaxValue);
     }
 
-    private static Validator ValidatorOf(string text) =>
+    internal static Validator ValidatorOf(string text) =>
         Validator.FromText(text, new BuildOptions { SchemaRegistry = new SchemaRegistry() });
 
-    private static string RootOf(Choices choices) =>
+    internal static string RootOf(Choices choices) =>
         $"{{'$schema':'https://json-schema.org/draft/2020-12/schema','allOf':[{SchemaOf(choices, "s", depth: 0)}]}}";
 
     private static string SchemaOf(Choices choices, string place, int depth)

@@ -173,6 +173,20 @@ public sealed class JsonSchemaTests
     }
 
     [Theory]
+    [InlineData("'anyOf':[{'properties':{'a':{'type':'integer'}}},true]", "UNEVALUATED_NARROWED /")]
+    [InlineData("'anyOf':[true],'dependentSchemas':{'b':{'properties':{'a':true}}}", "UNEVALUATED_NARROWED /")]
+    [InlineData("'anyOf':[{'properties':{'a':{'type':'number'}}},true]", "")]
+    [InlineData("'anyOf':[true,{'properties':{'b':true}},{'properties':{'a':true}}]", "")]
+    [InlineData("'anyOf':[true],'allOf':[{'properties':{'a':true}}]", "")]
+    public void A_property_has_to_be_evaluated_for_the_same_values(string reader, string problem)
+    {
+        static ParsedSchema Closing(string keywords) => Json($"{{{Modern},{keywords},'unevaluatedProperties':false}}");
+        var writer = Closing("'anyOf':[{'properties':{'a':{'type':'number'}}},true]");
+
+        Assert.Equal(problem, Some.Problems(Closing(reader), writer));
+    }
+
+    [Theory]
     [InlineData("", "")]
     [InlineData(Modern + ",", "BOUND_NARROWED /")]
     public void Only_later_drafts_heed_what_stands_beside_a_ref(string draft, string problem) =>

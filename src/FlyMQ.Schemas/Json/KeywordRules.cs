@@ -252,7 +252,6 @@ internal sealed class KeywordRules(JsonInclusion inclusion, ComparisonOptions op
         return schemas;
     }
 
-    /// <summary>The reader's keyword may apply to no more than the writer's, so the reader has to evaluate all that the writer does.</summary>
     private IEnumerable<Incompatibility?> OfUnevaluated(
         Subschema reader,
         Subschema writer,
@@ -262,62 +261,27 @@ internal sealed class KeywordRules(JsonInclusion inclusion, ComparisonOptions op
     {
         if (types.HasFlag(JsonTypes.Object) && reader.Own!.UnevaluatedProperties is { } properties)
         {
-            yield return Compare("unevaluatedProperties", properties, writer.Own?.UnevaluatedProperties, keywords =>
-                keywords
-                    .Properties.Keys.Select(name => $"the property {name}")
-                    .Concat(keywords.PatternProperties.Keys.Select(pattern => $"the pattern {pattern}"))
-                    .Concat(keywords.AdditionalProperties is null ? [] : ["additional properties"])
-            );
+            yield return Compare("unevaluatedProperties", properties, writer.Own?.UnevaluatedProperties, false);
         }
 
         if (types.HasFlag(JsonTypes.Array) && reader.Own!.UnevaluatedItems is { } items)
         {
-            yield return Compare("unevaluatedItems", items, writer.Own?.UnevaluatedItems, keywords =>
-                keywords
-                    .PrefixItems.Select((_, i) => $"item {i}")
-                    .Concat(keywords.Items is null ? [] : ["further items"])
-                    .Concat(keywords.Contains is null ? [] : ["contained items"])
-            );
+            yield return Compare("unevaluatedItems", items, writer.Own?.UnevaluatedItems, isOfItems: true);
         }
 
-        Incompatibility? Compare(
-            string keyword,
-            Subschema own,
-            Subschema? written,
-            Func<Keywords, IEnumerable<string>> evaluated
-        ) =>
+        Incompatibility? Compare(string keyword, Subschema own, Subschema? written, bool isOfItems) =>
             Inner(own, written, path.Then(keyword))
             ?? (
-                AllOf(writer)
-                    .SelectMany(evaluated)
-                    .Select(budget.Spend)
-                    .Except(AllOf(reader).SelectMany(evaluated).Select(budget.Spend))
-                    .FirstOrDefault()
-                    is { } lacking
-                && Inner(own, null, path) is not null
+                Inner(own, null, path) is not null
+                && new EvaluatedRules(inclusion, budget, path, isOfItems).LackingIn(reader, writer) is { } lacking
                     ? new Incompatibility(
                         "UNEVALUATED_NARROWED",
                         path,
-                        $"the reader has {keyword}, and lacks {Quote(lacking)}"
+                        $"the reader has {keyword}, and cannot be shown to evaluate {Quote(lacking)} whenever the writer does. "
+                            + "List it in the reader outside of branches and conditions, or keep the branch that has it"
                     )
                     : null
             );
-    }
-
-    private List<Keywords> AllOf(Subschema schema)
-    {
-        var (all, waiting) = (new List<Keywords>(), new Stack<Subschema>([schema]));
-        while (waiting.TryPop(out var next))
-        {
-            budget.Spend();
-            all.Add(next.Own ?? Keywords.None);
-            foreach (var inner in next.OnSameValue)
-            {
-                waiting.Push(inner);
-            }
-        }
-
-        return all;
     }
 
     private static bool HasDefault(Subschema? property) =>
