@@ -87,6 +87,9 @@ public ref struct RecordWalker : IDisposable
     /// <summary>Bytes; −1 for a null value.</summary>
     public int ValueLength { get; private set; }
 
+    /// <summary>Gets the ids of each record's schemas. Null if nobody needs them.</summary>
+    internal SchemaIdReader? Ids { get; init; }
+
     /// <summary>True if any record so far has a header.</summary>
     public readonly bool HasHeaders => _headers > 0;
 
@@ -143,8 +146,15 @@ public ref struct RecordWalker : IDisposable
         // Past the attributes.
         at++;
         if (!Varint.TryReadShort(piece, ref at, out var timestampDelta) || !Varint.TryReadShort(piece, ref at, out var offsetDelta)
-            || !TrySkipBytes(piece, ref at, out var keyLength) || !TrySkipBytes(piece, ref at, out var valueLength)
-            || !Varint.TryReadShort(piece, ref at, out var headers) || headers < 0)
+            || !TrySkipBytes(piece, ref at, out var keyLength))
+        {
+            return false;
+        }
+
+        var keyEnd = at;
+        var isSkipped = TrySkipBytes(piece, ref at, out var valueLength);
+        var valueEnd = at;
+        if (!isSkipped || !Varint.TryReadShort(piece, ref at, out var headers) || headers < 0)
         {
             return false;
         }
@@ -164,6 +174,7 @@ public ref struct RecordWalker : IDisposable
 
         _headers += headers;
         (TimestampDelta, OffsetDelta, KeyLength, ValueLength, _position) = (timestampDelta, offsetDelta, keyLength, valueLength, end);
+        Ids?.Add(piece, keyEnd, keyLength, valueEnd, valueLength);
         return true;
 
         [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -187,8 +198,8 @@ public ref struct RecordWalker : IDisposable
         if (!TrySkip(1, end)
             || !TryReadLong(out var timestampDelta)
             || !TryReadInt(out var offsetDelta)
-            || !TryReadInt(out var keyLength) || keyLength < -1 || !TrySkip(keyLength, end)
-            || !TryReadInt(out var valueLength) || valueLength < -1 || !TrySkip(valueLength, end)
+            || !TryReadInt(out var keyLength) || keyLength < -1 || !TrySkip(keyLength, end, RecordPart.Key)
+            || !TryReadInt(out var valueLength) || valueLength < -1 || !TrySkip(valueLength, end, RecordPart.Value)
             || !TryReadInt(out var headers) || headers < 0)
         {
             return false;
@@ -196,8 +207,8 @@ public ref struct RecordWalker : IDisposable
 
         for (var i = 0; i < headers; i++, _headers++)
         {
-            if (!TryReadInt(out var headerKeyLength) || headerKeyLength < 0 || !TrySkip(headerKeyLength, end)
-                || !TryReadInt(out var headerValueLength) || headerValueLength < -1 || !TrySkip(headerValueLength, end))
+            if (!TryReadInt(out var headerKeyLength) || headerKeyLength < 0 || !TrySkip(headerKeyLength, end, RecordPart.HeaderName)
+                || !TryReadInt(out var headerValueLength) || headerValueLength < -1 || !TrySkip(headerValueLength, end, RecordPart.HeaderValue))
             {
                 return false;
             }
@@ -208,6 +219,32 @@ public ref struct RecordWalker : IDisposable
         KeyLength = keyLength;
         ValueLength = valueLength;
         return Consumed == end;
+    }
+
+    private bool TrySkip(int length, long end, RecordPart part) => Ids is null ? TrySkip(length, end) : TrySkipAfterHead(length, end, part);
+
+    /// <summary>Shows the first bytes of a part to <see cref="Ids"/>. They may lie in several pieces.</summary>
+    private bool TrySkipAfterHead(int length, long end, RecordPart part)
+    {
+        if (length > end - Consumed)
+        {
+            return false;
+        }
+
+        Span<byte> head = stackalloc byte[SchemaIdReader.HeadBytes];
+        head = head[..Math.Clamp(length, 0, head.Length)];
+        for (var i = 0; i < head.Length; i++)
+        {
+            if (_position == _piece.Length && !TryNextPiece())
+            {
+                return false;
+            }
+
+            head[i] = _piece[_position++];
+        }
+
+        Ids!.Add(part, head, isNull: length < 0);
+        return TrySkip(length - head.Length, end);
     }
 
     /// <summary>A null's −1 skips nothing.</summary>

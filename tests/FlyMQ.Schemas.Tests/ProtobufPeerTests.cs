@@ -16,6 +16,10 @@ public sealed class ProtobufPeerTests
             .Select(name => $"google/{name[Prefix.Length..^".proto".Length].Replace('.', '/')}.proto"),
     ];
 
+    private static readonly Lazy<Values.ValueCodec> Descriptors = new(() =>
+        Codecs.Of(SchemaFormat.Protobuf, TextOf("google/protobuf/descriptor.proto"))
+    );
+
     public static TheoryData<string> Files => [.. Paths];
 
     // Of descriptor.proto only the options are built in.
@@ -25,6 +29,28 @@ public sealed class ProtobufPeerTests
                 BuiltInImports.TextOf(path) is not null && !path.EndsWith("descriptor.proto", StringComparison.Ordinal)
             ),
         ];
+
+    [Theory]
+    [MemberData(nameof(Files))]
+    public void A_descriptor_that_the_other_library_has_written_is_decoded_and_encoded_again(string path)
+    {
+        var codec = Descriptors.Value;
+        var theirs = Parse(path);
+        using var written = new MemoryStream();
+        FileDescriptorSet.Serializer.Serialize(written, theirs);
+
+        var json = codec.Decode([0, .. written.ToArray()]);
+        var again = FileDescriptorSet.Serializer.Deserialize<FileDescriptorSet>(codec.Encode(json).AsSpan(1));
+
+        Assert.Contains(
+            $$"""{"name":"{{path}}","package":"{{theirs.Files[0].Package}}",""",
+            json,
+            StringComparison.Ordinal
+        );
+        using var rewritten = new MemoryStream();
+        FileDescriptorSet.Serializer.Serialize(rewritten, again);
+        Assert.Equal(written.ToArray(), rewritten.ToArray());
+    }
 
     [Theory]
     [MemberData(nameof(Files))]

@@ -21,9 +21,11 @@ public sealed class ProtobufPromiseTests
         )
         {
             var (reading, writing, random) = (FirstMessageOf(reader), FirstMessageOf(writer), new Random(seed));
+            var codec = Codecs.Of(SchemaFormat.Protobuf, reader);
             for (var i = 0; i < 10; i++)
             {
-                var problem = ProblemOf(Encode(writing, random, depth: 0), reading);
+                var bytes = Encode(writing, random, depth: 0);
+                var problem = ProblemOf(bytes, reading) ?? Codecs.RefusalOf(() => codec.Decode([0, .. bytes.Span]));
 
                 Assert.True(problem is null, $"Seed {seed}: {problem}\nreader {reader}\nwriter {writer}");
             }

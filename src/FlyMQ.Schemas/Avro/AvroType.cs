@@ -36,7 +36,14 @@ internal sealed class AvroType(AvroKind kind)
     public string? Doc { get; init; }
 
     /// <summary>What the specification leaves to users, such as <c>logicalType</c>.</summary>
-    public IReadOnlyList<KeyValuePair<string, JsonNode?>> Properties { get; init; } = [];
+    public IReadOnlyList<KeyValuePair<string, JsonNode?>> Properties
+    {
+        get;
+        init => (field, Logical) = (value, AvroLogicalType.Of(kind, value));
+    } = [];
+
+    /// <summary>Null unless its values are shown in another form than that of its kind.</summary>
+    public AvroLogicalType? Logical { get; private init; }
 
     /// <summary>The type comes from a reference, so the schema only names it.</summary>
     public bool IsForeign { get; init; }
@@ -61,6 +68,19 @@ internal sealed class AvroType(AvroKind kind)
 
     /// <summary>What tells the type from the others in a union. A record may be called "map".</summary>
     public string Key => Name?.Full ?? field ?? (field = $"<{Keyword}>");
+
+    /// <summary>What Avro's JSON calls it as the branch of a union.</summary>
+    public string BranchName => Name?.Full ?? Keyword;
+
+    /// <summary>A union's only type besides null; null if it has more or none.</summary>
+    public AvroType? SoleBranch =>
+        Branches.Count switch
+        {
+            1 => Branches.GetAt(0).Value,
+            2 when Branches.GetAt(0).Value.Kind == AvroKind.Null => Branches.GetAt(1).Value,
+            2 when Branches.GetAt(1).Value.Kind == AvroKind.Null => Branches.GetAt(0).Value,
+            _ => null,
+        };
 
     public override string ToString() => Name is null ? Keyword : $"{Keyword} {SchemaException.Quote(Name.Full)}";
 }

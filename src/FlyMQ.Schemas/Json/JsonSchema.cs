@@ -6,7 +6,6 @@ namespace FlyMQ.Schemas.Json;
 internal sealed class JsonSchema : ParsedSchema
 {
     private readonly JsonNode _document;
-    private readonly Subschema _root;
 
     /// <param name="sources">The schema comes last, after all that it refers to.</param>
     public JsonSchema(IReadOnlyList<SchemaSource> sources, Budget budget)
@@ -14,12 +13,20 @@ internal sealed class JsonSchema : ParsedSchema
         var documents = new JsonDocuments(sources, budget);
         var builder = new SubschemaBuilder(documents, budget);
         _document = documents.Root;
-        _root = builder.Build(_document);
+        Root = builder.Build(_document);
+        All = builder.All;
         Flaw = builder.Flaw;
         ValueLimits.Check(builder.All, budget);
     }
 
     public override SchemaFormat Format => SchemaFormat.Json;
+
+    public Subschema Root { get; }
+
+    /// <summary>Every schema that a value can meet.</summary>
+    public IReadOnlyCollection<Subschema> All { get; }
+
+    public string? Title => JsonText.StringOf((_document as JsonObject)?["title"]);
 
     public override string Print(bool normalize) => JsonText.Print(_document, sortsKeys: normalize);
 
@@ -31,7 +38,7 @@ internal sealed class JsonSchema : ParsedSchema
     )
     {
         if (
-            new JsonInclusion(options, budget).ProblemOf(_root, ((JsonSchema)writer)._root, SchemaPath.Root) is
+            new JsonInclusion(options, budget).ProblemOf(Root, ((JsonSchema)writer).Root, SchemaPath.Root) is
             { } problem
         )
         {

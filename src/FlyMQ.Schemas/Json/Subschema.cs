@@ -117,6 +117,9 @@ internal sealed record Bound(JsonTypes Of, string Measure, bool IsUpper, JsonNum
         && Limit.CompareTo(other.Limit) * (IsUpper ? 1 : -1) is var room
         && (room > 0 || (room == 0 && (!IsExclusive || other.IsExclusive)));
 
+    public bool Admits(JsonNumber number) =>
+        Limit.CompareTo(number) * (IsUpper ? 1 : -1) is var room && (room > 0 || (room == 0 && !IsExclusive));
+
     public override string ToString() =>
         $"{(IsExclusive ? "exclusiveM" : "m")}{(IsUpper ? "ax" : "in")}{Measure} {Limit}";
 }

@@ -33,13 +33,16 @@ internal sealed class ProtobufSchema : ParsedSchema
             }
         }
 
-        File = files[0];
+        Files = files;
         Flaw = new ProtoLinker(budget).Link(files);
     }
 
     public override SchemaFormat Format => SchemaFormat.Protobuf;
 
-    public ProtoFile File { get; }
+    public ProtoFile File => Files[0];
+
+    /// <summary>The file, and all that it imports.</summary>
+    public IReadOnlyList<ProtoFile> Files { get; }
 
     /// <summary>No text of Protobuf that declares anything is base64.</summary>
     public static bool IsDescriptor(string text) => Base64.IsValid(text);
