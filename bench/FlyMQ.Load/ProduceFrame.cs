@@ -68,6 +68,12 @@ internal sealed class ProduceFrame
         for (var i = 0; i < settings.BatchRecords; i++)
         {
             random.NextBytes(value.AsSpan(0, randomBytes));
+            if (settings.SchemaId is { } id)
+            {
+                value[0] = 0;
+                BinaryPrimitives.WriteInt32BigEndian(value.AsSpan(1), id);
+            }
+
             builder.Append(nowMs, null, value);
         }
 

@@ -20,11 +20,12 @@ Settings Read(ParseResult parsed) => new(
     parsed.GetValue(acks), parsed.GetValue(batchRecords), parsed.GetValue(recordBytes), parsed.GetValue(seconds), parsed.GetValue(warmup));
 
 var idempotent = new Option<bool>("--idempotent") { Description = "Each connection has a producer id, and numbers its batches" };
+var schemaId = new Option<int?>("--schema-id") { Description = "Each value begins with this id of a schema" };
 var produce = new Command("produce", "Sends batches that were made once, as fast as the broker answers")
-    { bootstrap, topic, partitions, perRequest, connections, inFlight, acks, batchRecords, recordBytes, seconds, warmup, idempotent };
+    { bootstrap, topic, partitions, perRequest, connections, inFlight, acks, batchRecords, recordBytes, seconds, warmup, idempotent, schemaId };
 produce.SetAction(parsed =>
 {
-    var settings = Read(parsed) with { IsIdempotent = parsed.GetValue(idempotent) };
+    var settings = Read(parsed) with { IsIdempotent = parsed.GetValue(idempotent), SchemaId = parsed.GetValue(schemaId) };
     new Topic(settings).Create();
     new Produce(settings).Run().Print(settings);
 });

@@ -17,6 +17,9 @@ internal sealed record Settings(
     /// <summary>Each connection is an <see cref="IdempotentProducer"/>.</summary>
     public bool IsIdempotent { get; init; }
 
+    /// <summary>Each value begins with this id of a schema, as a serializer writes it.</summary>
+    public int? SchemaId { get; init; }
+
     /// <summary>What the topic keeps over all of its partitions. Null for everything.</summary>
     public long? RetentionBytes { get; init; }
 }

@@ -118,6 +118,9 @@ public sealed record BrokerParts
     /// <summary>Wraps the handler of clients' produces; null for the handler as it is.</summary>
     internal ProduceDecorator? AroundProduce { get; init; }
 
+    /// <summary>Checks the records of topics that ask for it; null in a broker without a schema registry.</summary>
+    internal NewSchemaCheck? SchemaChecks { get; init; }
+
     public required TimeProvider Time { get; init; }
 
     public required ILoggerFactory Loggers { get; init; }

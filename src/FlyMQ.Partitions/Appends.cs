@@ -36,6 +36,9 @@ public readonly record struct AppendOptions(
     /// <summary>Null for a writer that may not append transactional batches.</summary>
     public TransactionGuard? Transaction { get; init; }
 
+    /// <summary>Null unless the topic has its records checked against the schema registry.</summary>
+    internal Leader.ISchemaCheck? Schemas { get; init; }
+
     /// <summary>Whether the disk was full when the request last looked. Null lets the log look for itself.</summary>
     public bool? DiskWasFull { get; init; }
 

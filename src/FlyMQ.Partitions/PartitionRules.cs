@@ -27,6 +27,9 @@ public sealed record PartitionRules
     /// <summary><c>unclean.leader.election.enable</c>: a follower cuts whatever its leader lacks.</summary>
     internal bool AcceptsLoss { get; init; }
 
+    /// <summary>Null unless clients' records are checked against the schema registry (<see cref="AppendOptions.Schemas"/>).</summary>
+    internal SchemaValidation? Schemas { get; init; }
+
     /// <summary>Records need keys (<c>cleanup.policy</c> with <c>compact</c>).</summary>
     public bool Compact { get; init; }
 

@@ -158,6 +158,45 @@ public sealed class RightsTests
         Assert.Equal("40101", await nobody.AskAsync("GET /subjects"));
     }
 
+    [Fact]
+    public async Task Decoding_encoding_and_refusals_show_no_schema_that_the_user_may_not_read()
+    {
+        using var adminPort = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        adminPort.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        await using var broker = await FlyMQBroker.StartAsync(
+            SharedRegistry.OptionsOf([
+                .. Logins,
+                "listeners=clients=127.0.0.1:0,login=127.0.0.1:0",
+                "authorization.enabled=true",
+                "admin.enabled=true",
+                $"admin.listen={adminPort.LocalEndPoint}",
+            ])
+        );
+        await AddAliceAsync(broker, (AclOperation.All, "own"), (AclOperation.All, "named"));
+        using var admin = new RegistryClient(broker.SchemaRegistryUrl, Admin);
+        using var alice = new RecordsClient($"{adminPort.LocalEndPoint}", "alice:alice-secret");
+        var own = (await admin.RegisterAsync("own-value", RecordOf("Own", "a"))).Id;
+        var hidden = (await admin.RegisterAsync("Salary", RecordOf("Salary", "bonus"))).Id;
+        const string byName =
+            "confluent.value.subject.name.strategy=io.confluent.kafka.serializers.subject.RecordNameStrategy";
+        await alice.CreateAsync("own");
+        await alice.CreateAsync("named", 1, RecordsClient.ChecksPayloads, byName);
+        await alice.WriteAsync("own", RecordsClient.Framed(own, 2), RecordsClient.Framed(hidden, 2));
+
+        Assert.Equal(
+            [
+                """{"a":1}""",
+                $"It has the schema {hidden}. User:alice lacks the right Describe on a subject that has this schema.",
+            ],
+            (await alice.ReadAsync("own")).Select(record => $"{record["value_json"]}{record["value_error"]}")
+        );
+        Assert.Empty(await alice.ReadAsync("own", "field=bonus"));
+        Assert.Equal(403, (int?)(await alice.PostAsync("own", "encode?value_subject=Salary"))["status"]);
+        Assert.Equal(403, (int?)(await alice.PostAsync("own", "encode?value_subject=Unknown"))["status"]);
+        var refusal = await alice.PostAsync("named", "records", RecordsClient.RecordOf(RecordsClient.Framed(hidden)));
+        Assert.Equal($"The value does not fit the schema {hidden}.", (string?)refusal["detail"]);
+    }
+
     private static async Task AddAliceAsync(FlyMQBroker broker, params (AclOperation Operation, string Topic)[] rights)
     {
         Librdkafka.EnsureLoaded();

@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using FlyMQ.Compatibility.Schemas;
 using FlyMQ.Registry.Tests;
 using FlyMQ.Testing;
@@ -9,9 +11,14 @@ namespace FlyMQ.Registry.Tests;
 /// <summary>One broker for all tests that keep to subjects and topics of their own.</summary>
 public sealed class SharedRegistry : IAsyncLifetime
 {
+    // A socket that is only bound keeps its port from others, and lets the broker listen.
+    private readonly Socket _adminPort = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+
     public FlyMQBroker Broker { get; private set; } = null!;
 
     internal RegistryClient Client { get; private set; } = null!;
+
+    internal RecordsClient Records { get; private set; } = null!;
 
     /// <summary>A name that no other test has.</summary>
     public static string NewName() => $"s{Guid.NewGuid():N}";
@@ -30,13 +37,23 @@ public sealed class SharedRegistry : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        Broker = await FlyMQBroker.StartAsync(OptionsOf());
+        _adminPort.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        Broker = await FlyMQBroker.StartAsync(
+            OptionsOf(
+                "admin.enabled=true",
+                $"admin.listen={_adminPort.LocalEndPoint}",
+                "security.admin_password=a-secret"
+            )
+        );
+        Records = new RecordsClient($"{_adminPort.LocalEndPoint}", "admin:a-secret");
         Client = new RegistryClient(Broker.SchemaRegistryUrl);
     }
 
     public async ValueTask DisposeAsync()
     {
         Client.Dispose();
+        Records.Dispose();
         await Broker.DisposeAsync();
+        _adminPort.Dispose();
     }
 }

@@ -84,6 +84,7 @@ internal sealed class BatchProducer
         await _call.Kafka.OffsetsAsync(_topic, AskedPartitions.Of(_topic, queues.Keys), ListOffsetsTimestamp.Earliest);
         if (_call.DryRun)
         {
+            await (_rules.Schemas is null ? Task.CompletedTask : _call.CatchUpAsync());
             foreach (var queue in queues.Values)
             {
                 await JudgeAllAsync(queue);
@@ -139,13 +140,16 @@ internal sealed class BatchProducer
         {
             MaxRewrittenBytes = work.RewrittenBytes,
             MaxOpenedBytes = work.OpenedBytes,
+            Schemas = _rules.Schemas is { } asked ? parts.SchemaChecks?.Invoke(_topic.Name, asked) : null,
         };
+        options.Schemas?.IsCurrent = true;
         while (queue.TryPeek(out var index))
         {
             var (partition, batch) = (_batches[index].Partition, new ReadOnlySequence<byte>(_batches[index].Bytes));
             var state = _topic.Partitions[partition];
             using var place =
-                _rules.Compression is not null || RecordBatchValidator.IsCompressed(batch)
+                _rules is { Compression: not null } or { Schemas.OpensRecords: true }
+                || RecordBatchValidator.IsCompressed(batch)
                     ? await _call.Cluster.Backend.Heavy.WaitToDecompressAsync(
                         _call.Caller.Network,
                         batch.Length,

@@ -115,16 +115,18 @@ internal sealed class PartitionScan(OffsetRange range, long end, RecordQuery que
     {
         using var opened = OpenedBatch.Open(batch.Bytes, batch.Header, budget.MaxBatchBytes);
         budget.ScannedBytes += opened.RecordBytes.Length;
-        List<(long Offset, int Bytes)> matches = [];
+        List<(long Offset, int Position)> matches = [];
         var checkTime = budget.BeginBatch();
-        foreach (var record in opened.Records)
+        var records = opened.Records;
+        for (var position = 0; records.MoveNext(); position = records.Position)
         {
+            var record = records.Current;
             if (record.Offset.Value >= _low && record.Offset.Value < Limit)
             {
                 budget.ScannedRecords++;
                 if (Matches(record, checkTime))
                 {
-                    matches.Add((record.Offset.Value, SizeOf(record)));
+                    matches.Add((record.Offset.Value, position));
                 }
             }
         }
@@ -134,13 +136,14 @@ internal sealed class PartitionScan(OffsetRange range, long end, RecordQuery que
             matches.Reverse();
         }
 
+        // Decoding takes time too, so it ends with the budget.
         var count = 0;
         for (; count < matches.Count && wanted > 0 && wantedBytes > 0; wanted--)
         {
-            wantedBytes -= matches[count++].Bytes;
+            wantedBytes -= Keep(opened, matches[count++].Position);
+            wantedBytes = query.Decoder is not null && budget.IsLate ? 0 : wantedBytes;
         }
 
-        Keep(opened, matches[..count]);
         if (count < matches.Count)
         {
             MovePast(matches[count].Offset + 1, matches[count].Offset);
@@ -165,27 +168,23 @@ internal sealed class PartitionScan(OffsetRange range, long end, RecordQuery que
         }
     }
 
-    private void Keep(OpenedBatch opened, List<(long Offset, int Bytes)> matches)
+    /// <param name="position">That of a record in the batch's bytes.</param>
+    /// <returns>The memory that the record takes.</returns>
+    private int Keep(OpenedBatch opened, int position)
     {
-        if (matches.Count == 0)
-        {
-            return;
-        }
-
-        var records = matches.ToDictionary(m => m.Offset, _ => (RecordInfo?)null);
-        foreach (var record in opened.Records)
-        {
-            if (records.ContainsKey(record.Offset.Value))
-            {
-                records[record.Offset.Value] = RecordInfos.Of(Partition, record, query.MaxValueBytes);
-            }
-        }
-
-        foreach (var (offset, bytes) in matches)
-        {
-            _found.Enqueue((records[offset]!, bytes));
-            budget.BufferedBytes += bytes;
-        }
+        var reader = new RecordReader(opened.Header, opened.RecordBytes.Span[position..]);
+        reader.MoveNext();
+        var record = reader.Current;
+        var info = RecordInfos.Of(Partition, record, query.MaxValueBytes);
+        info = query.Decoder?.AddTo(info, record, query.MaxValueBytes) ?? info;
+        var bytes =
+            SizeOf(record)
+            + $"{info.KeyError}{info.ValueError}".Length
+            + (info.KeyJson?.Length ?? 0)
+            + (info.ValueJson?.Length ?? 0);
+        _found.Enqueue((info, bytes));
+        budget.BufferedBytes += bytes;
+        return bytes;
     }
 
     /// <summary>A descending read has seen all from the first offset on, an ascending one all before the second.</summary>

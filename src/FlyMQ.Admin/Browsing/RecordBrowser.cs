@@ -237,6 +237,9 @@ internal sealed class RecordBrowser(AdminCall call, TopicImage topic, RecordQuer
             _budget.RestartClock();
         }
 
+        // Another node may just have registered the schema of these records.
+        await (query.Decoder is null ? Task.CompletedTask : call.CatchUpAsync());
+
         var hasMoved = starts.Count > 0;
         foreach (var (partition, start) in starts)
         {
@@ -245,7 +248,7 @@ internal sealed class RecordBrowser(AdminCall call, TopicImage topic, RecordQuer
 
         using var place = await call.Cluster.Backend.Heavy.WaitToSearchAsync(
             call.Caller.Network,
-            4 * ScanBudget.PageBytes,
+            (4 * ScanBudget.PageBytes) + (query.Decoder is null ? 0 : RecordDecoder.WorkBytes),
             call.Aborted
         );
         foreach (var data in fetched.TakeWhile(_ => !hasMoved || !_budget.IsSpent))

@@ -1,3 +1,5 @@
+using System.Text;
+using System.Text.Json;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Client.Admin;
 using FlyMQ.Metadata.Patterns;
@@ -15,9 +17,12 @@ internal sealed class RecordFilter
         _value;
     private readonly (TextFilter Name, TextFilter Value)[] _headers;
     private readonly JsonField[] _fields;
+    private readonly RecordDecoder? _decoder;
 
-    public RecordFilter(AdminCall call)
+    /// <param name="decoder">Null to search keys and values as their bytes are.</param>
+    public RecordFilter(AdminCall call, RecordDecoder? decoder)
     {
+        _decoder = decoder;
         var ignoresCase = call.Flag("ignore_case");
         // An empty key is a key, so this parameter counts without a value too.
         var wholeKey = (string?)call.Http.Request.Query["key_equals"];
@@ -89,7 +94,9 @@ internal sealed class RecordFilter
     /// <inheritdoc cref="TextFilter.Matches"/>
     public bool Matches(in Record record, Action checkTime)
     {
-        if (!_key.Matches(record.Key, record.IsKeyNull, checkTime))
+        var isDecoded = false;
+        var key = _key.IsEmpty ? [] : TextOf(record, isKey: true, checkTime, out isDecoded);
+        if (!MatchesText(_key, key, isDecoded, record.IsKeyNull, checkTime))
         {
             return false;
         }
@@ -102,16 +109,53 @@ internal sealed class RecordFilter
             }
         }
 
+        if (_value.IsEmpty && _fields.Length == 0)
+        {
+            return true;
+        }
+
+        var text = TextOf(record, isKey: false, checkTime, out isDecoded);
         foreach (var field in _fields)
         {
             checkTime();
-            if (!field.Matches(record.Value))
+            if (!field.Matches(text))
             {
                 return false;
             }
         }
 
-        return _value.Matches(record.Value, record.IsValueNull, checkTime);
+        return MatchesText(_value, text, isDecoded, record.IsValueNull, checkTime);
+    }
+
+    /// <summary>A string that was decoded is searched without its quotes.</summary>
+    private static bool MatchesText(
+        TextFilter filter,
+        ReadOnlySpan<byte> text,
+        bool isDecoded,
+        bool isNull,
+        Action checkTime
+    )
+    {
+        if (isDecoded && text is [(byte)'"', ..])
+        {
+            var reader = new Utf8JsonReader(text);
+            reader.Read();
+            text = reader.ValueIsEscaped ? Encoding.UTF8.GetBytes(reader.GetString()!) : reader.ValueSpan;
+        }
+
+        return filter.Matches(text, isNull, checkTime);
+    }
+
+    private ReadOnlySpan<byte> TextOf(in Record record, bool isKey, Action checkTime, scoped out bool isDecoded)
+    {
+        isDecoded = false;
+        if (_decoder is null)
+        {
+            return isKey ? record.Key : record.Value;
+        }
+
+        checkTime();
+        return _decoder.TextOf(record, isKey, out isDecoded);
     }
 
     private static bool HasHeader(in Record record, TextFilter name, TextFilter value, Action checkTime)

@@ -65,7 +65,8 @@ internal sealed class RecordProducer(AdminCall call, TopicImage topic, IReadOnly
         return packer.Take();
     }
 
-    private static void Check(NewRecord? record)
+    /// <exception cref="FormatException">The record cannot be produced.</exception>
+    internal static void Check(NewRecord? record)
     {
         if (record is { Truncated: true })
         {

@@ -25,7 +25,8 @@ internal sealed class RecordQuery
         Limit = call.Number("limit", 1, Paging.MaxLimit) ?? Paging.DefaultLimit;
         MaxValueBytes = call.Number("max_value_bytes", 0, int.MaxValue) ?? int.MaxValue;
         Wait = TimeSpan.FromMilliseconds(call.Number("wait_ms", 0, MaxWaitMs) ?? 0);
-        Filter = new RecordFilter(call) is { IsEmpty: false } filter ? filter : null;
+        Decoder = call.Flag(RecordDecoder.Parameter.Name) ? new RecordDecoder(call) : null;
+        Filter = new RecordFilter(call, Decoder) is { IsEmpty: false } filter ? filter : null;
     }
 
     // Every record that the other query's reader may see, the newest first and without its value.
@@ -46,6 +47,7 @@ internal sealed class RecordQuery
         new("from", "earliest, latest, an offset, -10 for the last ten of each partition, or a time."),
         new("until", "The offset or time before which the records end, or latest."),
         .. RecordFilter.Parameters,
+        RecordDecoder.Parameter,
         new("isolation", "read_committed or read_uncommitted."),
         new(
             "limit",
@@ -74,6 +76,9 @@ internal sealed class RecordQuery
     public int MaxValueBytes { get; }
 
     public TimeSpan Wait { get; }
+
+    /// <summary>Null unless keys and values are decoded.</summary>
+    public RecordDecoder? Decoder { get; }
 
     /// <summary>Null if all records are wanted.</summary>
     public RecordFilter? Filter { get; }

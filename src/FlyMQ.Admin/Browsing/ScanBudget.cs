@@ -24,8 +24,9 @@ internal sealed class ScanBudget(TimeProvider time, int maxBatchBytes, bool isSe
     /// <summary>The size of the records that match and are not in the page yet.</summary>
     public long BufferedBytes { get; set; }
 
-    public bool IsSpent =>
-        ScannedBytes >= MaxScannedBytes || BufferedBytes >= 2 * PageBytes || time.GetElapsedTime(_began) >= _maxTime;
+    public bool IsSpent => ScannedBytes >= MaxScannedBytes || BufferedBytes >= 2 * PageBytes || IsLate;
+
+    public bool IsLate => time.GetElapsedTime(_began) >= _maxTime;
 
     /// <summary>A page cannot end within a batch, so a search that needs too long for one has to fail.</summary>
     /// <returns>Throws an <see cref="InvalidDataException"/> once that time is over.</returns>

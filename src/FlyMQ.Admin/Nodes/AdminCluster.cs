@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using System.Text.Json;
 using FlyMQ.Admin.Http;
+using FlyMQ.Admin.Registry;
 using FlyMQ.Broker;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Metadata.Nodes;
@@ -49,6 +50,8 @@ internal sealed class AdminCluster : IAsyncDisposable
             nodes.Serve(NodeApi.AdminReport, HandleReportAsync);
         }
     }
+
+    public required CodecCache Codecs { get; init; }
 
     public AdminBackend Backend { get; }
 

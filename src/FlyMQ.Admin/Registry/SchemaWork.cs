@@ -7,7 +7,7 @@ using FlyMQ.Schemas;
 namespace FlyMQ.Admin.Registry;
 
 /// <summary>
-/// Runs all parsing and comparing of a node, one job at a time and outside the thread pool. No parsed schema outlasts
+/// Runs the parsing and comparing for the registry's routes, one job at a time and outside the thread pool. No parsed schema outlasts
 /// its job. Each connection has at most one job waiting. Safe to call from any thread.
 /// </summary>
 internal sealed class SchemaWork(MemoryGuard guard)
@@ -24,6 +24,9 @@ internal sealed class SchemaWork(MemoryGuard guard)
     public static long TextBytesOf(SchemaImage image, StoredSchema schema) =>
         schema.TextBytes + StoredTexts.Closure(image, schema.References).Sum(reference => (long)reference.TextBytes);
 
+    /// <summary>The memory that a job may take which has parsed so many bytes at once.</summary>
+    public static long BytesFor(long textBytes) => Math.Min(MostBytes, textBytes * BytesPerTextByte);
+
     /// <summary>Cancellation abandons only a job that has not begun.</summary>
     /// <param name="textBytes">The texts that the job has parsed at once, at most.</param>
     /// <exception cref="NoMemoryException">The node has no memory for it now.</exception>
@@ -32,9 +35,7 @@ internal sealed class SchemaWork(MemoryGuard guard)
         await _turn.WaitAsync(cancellation).ConfigureAwait(false);
         try
         {
-            using var claim = await guard
-                .ClaimAsync(Math.Min(MostBytes, textBytes * BytesPerTextByte), cancellation)
-                .ConfigureAwait(false);
+            using var claim = await guard.ClaimAsync(BytesFor(textBytes), cancellation).ConfigureAwait(false);
             T result = default!;
             await OwnThread
                 .Start(() => result = job(), TaskScheduler.Default, TaskCreationOptions.RunContinuationsAsynchronously)

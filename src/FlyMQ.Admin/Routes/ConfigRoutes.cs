@@ -3,6 +3,7 @@ using FlyMQ.Client.Admin;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Configs;
+using FlyMQ.Protocol.Messages.Configs;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 
@@ -104,7 +105,19 @@ internal static class ConfigRoutes
             resource.Type == ConfigResourceType.Topic ? source == ConfigSource.Topic
             : node is null ? source == ConfigSource.DynamicDefaultBroker
             : source is ConfigSource.DynamicBroker or ConfigSource.StaticBroker;
-        return call.PageOf(await call.DescribeConfigsAsync(resource, node), c => c.Name)
+        var described = await call.DescribeConfigsAsync(resource, node);
+        // Kafka's request leaves these out until they are set, and the console sets only what is listed.
+        var unset =
+            from key in resource.Type == ConfigResourceType.Topic ? SchemaConfigs.Keys : []
+            where !described.Exists(c => c.Name == key.Name)
+            select new DescribeConfigsResponse.DescribeConfigsResourceResult
+            {
+                Name = key.Name,
+                Value = key.Default,
+                ConfigSource = (sbyte)ConfigSource.Default,
+                Documentation = key.Documentation,
+            };
+        return call.PageOf([.. described, .. unset], c => c.Name)
             .Map(c => new ConfigInfo(
                 c.Name,
                 c.Value,

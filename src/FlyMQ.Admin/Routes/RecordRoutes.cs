@@ -23,7 +23,12 @@ internal static class RecordRoutes
         api.MapPost("/topics/{topic}/records", ProduceAsync)
             .Declare(
                 "Produces records",
-                new RouteInfo(RouteRight.Topic(AclOperation.Write), []) { TakesLargeBody = true }
+                new RouteInfo(RouteRight.Topic(AclOperation.Write), RecordEncoder.Parameters) { TakesLargeBody = true }
+            );
+        api.MapPost("/topics/{topic}/encode", EncodeAsync)
+            .Declare(
+                "Encodes records with a schema, and produces none",
+                new RouteInfo(RouteRight.Topic(AclOperation.Write), RecordEncoder.Parameters) { TakesLargeBody = true }
             );
         api.MapGet("/topics/{topic}/batches", ReadBatchesAsync)
             .Produces<Stream>(contentType: AdminPaths.BatchesType)
@@ -56,8 +61,17 @@ internal static class RecordRoutes
         return await new RecordBrowser(call, topic, new RecordQuery(call, topic)).ReadAsync();
     }
 
-    internal static async Task<ProduceResult> ProduceAsync(AdminCall call, ProduceRecords body) =>
-        await new RecordProducer(call, await call.TopicAsync(), body.Records).ProduceAsync();
+    internal static async Task<ProduceResult> ProduceAsync(AdminCall call, ProduceRecords body)
+    {
+        var topic = await call.TopicAsync();
+        var records = RecordEncoder.IsAskedFor(call)
+            ? await new RecordEncoder(call).EncodeAllAsync(body.Records)
+            : body.Records;
+        return await new RecordProducer(call, topic, records).ProduceAsync();
+    }
+
+    internal static Task<EncodedRecords> EncodeAsync(AdminCall call, ProduceRecords body) =>
+        new RecordEncoder(call).EncodeAsync(body.Records);
 
     internal static async Task ReadBatchesAsync(AdminCall call)
     {

@@ -6,6 +6,7 @@ using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Tracing;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Partitions;
+using FlyMQ.Partitions.Leader;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Data;
@@ -75,6 +76,9 @@ internal sealed partial class ProduceRound(ProduceServices services, ProduceRequ
     private readonly ProduceResponse _response = new() { Responses = new List<ProduceResponse.TopicProduceResponse>(request.TopicData.Count) };
     private readonly BatchTracing? _tracing = services.Tracing is { } tracing ? new BatchTracing(tracing, context) : null;
     private List<Wait>? _waits;
+    private RoundChecks? _checks;
+    // The check of the batch that is being appended; null if its topic asks for none.
+    private ISchemaCheck? _check;
     private KeptPlace? _place;
     private MemoryGuard.Claim? _claim;
     private long _unclaimedBytes;
@@ -140,6 +144,7 @@ internal sealed partial class ProduceRound(ProduceServices services, ProduceRequ
         {
             _claim?.Dispose();
             _place?.Dispose();
+            (_checks, _check) = (null, null);
         }
     }
 
@@ -224,7 +229,12 @@ internal sealed partial class ProduceRound(ProduceServices services, ProduceRequ
         try
         {
             await ClaimMemoryAsync(partition is null ? 0 : batch.Length).ConfigureAwait(false);
+            _check = partition?.Rules.Schemas is { } asked && services.SchemaChecks is { } newCheck ? (_checks ??= new(newCheck, services.Barrier)).For(partition.Topic, asked) : null;
             answer = partition is null ? Failed(data.Index, error, message) : RefusalOfCoordinator(partition, batch) ?? TryAppendPlain(partition, batch) ?? await AppendWithCodecAsync(partition, batch).ConfigureAwait(false);
+            if (_check is { IsInDoubt: true } && answer.ErrorCode == ErrorCode.RequestTimedOut && await TryCatchUpAsync(_check).ConfigureAwait(false))
+            {
+                answer = TryAppendPlain(partition!, batch) ?? await AppendWithCodecAsync(partition!, batch).ConfigureAwait(false);
+            }
         }
         catch (NoMemoryException e)
         {
@@ -242,10 +252,19 @@ internal sealed partial class ProduceRound(ProduceServices services, ProduceRequ
         return answer;
     }
 
-    /// <returns>Null when the batch needs a codec. The topic may get one between the look at its rules and the append.</returns>
+    /// <summary>Waits until this node knows the schemas that another one has just registered. The connection's next request waits too, so batches keep their order.</summary>
+    private ValueTask<bool> TryCatchUpAsync(ISchemaCheck check)
+    {
+        _place?.Dispose();
+        // Gives up the request's turn and room if it can, so that other clients do not wait with it.
+        _ = HoldsUpOthers();
+        return _checks!.TryCatchUpAsync(check, CancellationOf(request, context));
+    }
+
+    /// <returns>Null when the batch needs a codec, or its records are decoded. The topic may get one between the look at its rules and the append.</returns>
     private PartitionProduceResponse? TryAppendPlain(Partition partition, in ReadOnlySequence<byte> batch)
     {
-        if (partition.Rules.Compression is not null || RecordBatchValidator.IsCompressed(batch))
+        if (partition.Rules.Compression is not null || RecordBatchValidator.IsCompressed(batch) || _check is { OpensRecords: true })
         {
             return null;
         }
@@ -298,7 +317,8 @@ internal sealed partial class ProduceRound(ProduceServices services, ProduceRequ
 
     /// <returns>Null when the tails are full at the batch's turn. The topic's codec may make 64 times as many bytes of it, so one look for the whole request is not enough.</returns>
     private ValueTask<PartitionProduceResponse?> TryAppendWithCodecAsync(Partition partition, ReadOnlySequence<byte> batch, int attempt) => services.Codecs.RunAsync(
-        batch.Length, (Round: this, partition, batch, attempt), static work => work.Round.NetworkToWaitIn(),
+        // A batch whose records are decoded counts as large, because it may have to parse a schema.
+        _check is { OpensRecords: true } ? long.MaxValue : batch.Length, (Round: this, partition, batch, attempt), static work => work.Round.NetworkToWaitIn(),
         static work => work.Round.MayAppend(work.attempt) ? work.Round.AppendWithoutPlace(work.partition, work.batch) : null,
         CancellationOf(request, context));
 
@@ -401,12 +421,13 @@ internal sealed partial class ProduceRound(ProduceServices services, ProduceRequ
             Connection = context.Client.ConnectionId,
             DiskWasFull = DiskWasFull(),
             Transaction = GuardOf(partition),
+            Schemas = _check,
             MaxRewrittenBytes = services.Limits.RewrittenBytes,
             MaxOpenedBytes = services.Limits.OpenedBytes,
         };
         var outcome = partition.Append(batch, options, _tracing);
         NoteOrder(partition, outcome);
-        _wasPutOff = outcome is { Error: ErrorCode.RequestTimedOut, IsOutOfSequence: false };
+        _wasPutOff = outcome is { Error: ErrorCode.RequestTimedOut, IsOutOfSequence: false } && _check?.IsInDoubt != true;
         (sparesWork ? ref _sparedExcessBytes : ref _excessBytes) += outcome.ExcessBytes;
         _tracing?.Appended(partition, outcome);
         var answer = new PartitionProduceResponse

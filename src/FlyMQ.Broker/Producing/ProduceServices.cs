@@ -15,6 +15,12 @@ internal sealed record ProduceServices(PartitionLookup Lookup, ILogStore Logs, H
     /// <summary>Null where no transaction can begin.</summary>
     public TransactionVerifier? Transactions { get; init; }
 
+    /// <summary>Null in a broker without a schema registry.</summary>
+    public NewSchemaCheck? SchemaChecks { get; init; }
+
+    /// <summary>A batch with an unknown schema waits here.</summary>
+    public SharedBarrier Barrier { get; init; } = new(Lookup.Metadata.ReadBarrierAsync, Time);
+
     public CodecWork Codecs { get; init; } = new(Time, WorkLimits.Plenty);
 
     public WorkLimits Limits { get; init; } = WorkLimits.Plenty;

@@ -76,6 +76,7 @@ public static class TopicConfigMapping
         TimestampAfterMaxMs = config.TimestampAfterMaxMs,
         MinInSyncReplicas = config.MinInsyncReplicas,
         AcceptsLoss = config.UncleanLeaderElection,
+        Schemas = config.Schemas,
         Compact = config.Compact,
         Delete = config.Delete,
     };

@@ -127,6 +127,7 @@ internal static class ConsumeCommand
 
         progress.Clear();
         output.Flush();
+        output.Notes.TellCount();
         // The newest records are those that a transaction holds back.
         if (open.Count > 0 && (output.Count < limit || run.Get(NewestFirst)))
         {

@@ -21,7 +21,7 @@ internal sealed class JsonPages(AdminCalls api, ApiPath path, string? key) : IRe
                 .With("wait_ms", waits ? IRecordPages.WaitMs : null)
         );
         (_cursor, Scanned, Remaining) = (page.Next, Scanned + page.ScannedRecords, page.Remaining);
-        foreach (var record in page.Records.Where(record => key != "" || record.Key == ""))
+        foreach (var record in page.Records.Where(record => key != "" || record.Key == "" || record.KeyJson == "\"\""))
         {
             output.Write(record);
         }

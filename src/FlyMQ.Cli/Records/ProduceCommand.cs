@@ -21,7 +21,7 @@ internal static class ProduceCommand
         new ApiCommand(
             "produce",
             "Writes records to a topic.",
-            [Names.Topic, Files, .. ProduceOptions.All, Inputs.DryRun],
+            [Names.Topic, Files, .. ProduceOptions.All, .. EncodingOptions.All, Inputs.DryRun],
             RunAsync
         );
 
@@ -29,9 +29,12 @@ internal static class ProduceCommand
     {
         var (options, files) = (new ProduceOptions(run), FilesOf(run));
         var (topic, isDryRun) = (run.Get(Names.Topic), run.Get(Inputs.DryRun));
-        using var outbox = (IOutbox?)
+        var encoding = EncodingOptions.AddTo(TopicCommands.PathOf(run, "encode"), run);
+        using var plain = (IOutbox?)
             await BatchOutbox.OpenAsync(run.Api, TopicCommands.PathOf(run, "batches").With("dry_run", isDryRun))
             ?? new JsonOutbox(run.Api, TopicCommands.PathOf(run, "records").With("dry_run", isDryRun));
+        using var encoder = encoding is null ? null : await EncodingOutbox.OpenAsync(run.Api, encoding, plain);
+        var outbox = encoder ?? plain;
         var isTyped = run.Terminal.IsInputTerminal && files.Contains(StandardInput);
         if (isTyped)
         {

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Text;
 using System.Text.Json;
 using FlyMQ.Cli.Output;
 using FlyMQ.Cli.Terminals;
@@ -20,6 +21,9 @@ internal sealed class RecordOutput(
 {
     public const string ValueFormat = "value";
 
+    /// <summary>Marks a cell that is decoded, so that <c>produce</c> does not take it for the record's bytes.</summary>
+    private const string JsonEncoding = "decoded";
+
     /// <summary>A table aligns the columns of so many rows, or of so many characters.</summary>
     private const int TableRows = 10_000,
         TableChars = 4 << 20;
@@ -33,6 +37,8 @@ internal sealed class RecordOutput(
     private bool _hasHeaders;
 
     public long Count { get; private set; }
+
+    public DecodingNotes Notes { get; } = new(terminal);
 
     public void Write(int partition, in Record record)
     {
@@ -51,8 +57,13 @@ internal sealed class RecordOutput(
     {
         Count++;
         progress.Clear();
-        record = Viewed(record);
-        if (_writesBytes)
+        Notes.Add(record);
+        record = Viewed(format == Answer.JsonFormat ? record : Decoded(record));
+        if (format == ValueFormat && record.ValueJson is { } decoded)
+        {
+            Json.WriteLine(terminal, Encoding.UTF8.GetBytes(decoded));
+        }
+        else if (_writesBytes && record.ValueError is null)
         {
             WriteBytes(RecordBytes.FromText(record.Value, record.ValueEncoding));
         }
@@ -64,7 +75,7 @@ internal sealed class RecordOutput(
         {
             _line.ResetWrittenCount();
             _json.Reset(_line);
-            JsonSerializer.Serialize(_json, record, AdminJson.Default.RecordInfo);
+            WriteJson(record);
             Json.WriteLine(terminal, _line.WrittenSpan);
         }
         else
@@ -100,12 +111,65 @@ internal sealed class RecordOutput(
 
     /// <summary>A text names its encoding, unless that is the one which the user has asked for.</summary>
     private static string? Shown(string? text, string? encoding, string view = RecordViews.Text) =>
-        encoding is null || encoding.StartsWith(view, StringComparison.Ordinal) ? text : $"{encoding}:{text}";
+        encoding is null or JsonEncoding || encoding.StartsWith(view, StringComparison.Ordinal)
+            ? text
+            : $"{encoding}:{text}";
 
     private static (string? Text, string? Encoding) Viewed(string? text, string? encoding, string view) =>
         text is null || view == RecordViews.Text
             ? (text, encoding)
             : RecordViews.Show(RecordBytes.FromText(text, encoding), view);
+
+    /// <summary>Puts the JSON in the place of the bytes. Bytes that should have been decoded are base64, because they are no text.</summary>
+    private static RecordInfo Decoded(RecordInfo record)
+    {
+        if ((record.KeyJson ?? record.KeyError ?? record.ValueJson ?? record.ValueError) is null)
+        {
+            return record;
+        }
+
+        var key = Of(record.Key, record.KeyEncoding, record.KeyJson, record.KeyError);
+        var value = Of(record.Value, record.ValueEncoding, record.ValueJson, record.ValueError);
+        return record with
+        {
+            Key = key.Text,
+            KeyEncoding = key.Encoding,
+            Value = value.Text,
+            ValueEncoding = value.Encoding,
+        };
+
+        static (string? Text, string? Encoding) Of(string? text, string? encoding, string? json, string? error) =>
+            json is not null ? (json, JsonEncoding)
+            : error is not null ? (Convert.ToBase64String(RecordBytes.FromText(text, encoding)!), RecordBytes.Base64)
+            : (text, encoding);
+    }
+
+    /// <summary>The API has decoded JSON as a string, so that browsers keep its long numbers. Here it is a part of the record.</summary>
+    private void WriteJson(RecordInfo record)
+    {
+        if ((record.KeyJson ?? record.ValueJson) is null)
+        {
+            JsonSerializer.Serialize(_json, record, AdminJson.Default.RecordInfo);
+            return;
+        }
+
+        _json.WriteStartObject();
+        foreach (var field in JsonSerializer.SerializeToElement(record, AdminJson.Default.RecordInfo).EnumerateObject())
+        {
+            if (field.Name is "key_json" or "value_json")
+            {
+                _json.WritePropertyName(field.Name == "key_json" ? "decoded_key" : "decoded_value");
+                _json.WriteRawValue(field.Value.GetString()!, skipInputValidation: true);
+            }
+            else
+            {
+                field.WriteTo(_json);
+            }
+        }
+
+        _json.WriteEndObject();
+        _json.Flush();
+    }
 
     private RecordInfo Viewed(RecordInfo record)
     {

@@ -16,6 +16,9 @@ internal static class SearchOptions
     public static Option<string> ValueAs { get; } =
         Inputs.Choice("--value-as", "The same for values.", RecordViews.Names);
 
+    public static Option<bool> Decode { get; } =
+        Inputs.Flag("--decode", "Shows and searches keys and values as JSON, if they name a schema of the registry.");
+
     private static readonly (string Parameter, Option<string?> Option)[] OfKey =
     [
         ("key_equals", Key),
@@ -52,9 +55,16 @@ internal static class SearchOptions
         .Or("-i");
 
     public static IEnumerable<Option> All =>
-        [.. OfKey.Concat(OfValue).Select(o => o.Option), .. Repeated.Select(o => o.Option), IgnoreCase, KeyAs, ValueAs];
+        [
+            .. OfKey.Concat(OfValue).Select(o => o.Option),
+            .. Repeated.Select(o => o.Option),
+            IgnoreCase,
+            KeyAs,
+            ValueAs,
+            Decode,
+        ];
 
-    /// <summary>Adds the search to a path. It stays the same if there is none.</summary>
+    /// <summary>Adds the search to a path. It stays the same if the broker has nothing to search or decode.</summary>
     /// <exception cref="IOException">An option could have no effect.</exception>
     public static ApiPath AddTo(ApiPath path, Invocation run)
     {
@@ -66,11 +76,14 @@ internal static class SearchOptions
                 : run.All(option).Aggregate(search, (before, text) => before.With(parameter, text));
         }
 
-        return run.Get(IgnoreCase) && search == path
+        var isSearch =
+            Repeated.Any(o => run.All(o.Option) is not [])
+            || OfKey.Concat(OfValue).Any(o => run.Get(o.Option) is not null);
+        return run.Get(IgnoreCase) && !isSearch
             ? throw new IOException("--ignore-case needs something to search for, such as --value-contains.")
-            : search.With("ignore_case", run.Get(IgnoreCase));
+            : search.With("ignore_case", run.Get(IgnoreCase)).With("decode", run.Get(Decode));
 
-        // An earlier broker refuses the parameter of a view, so only a search has it.
+        // An earlier broker refuses the parameter of a view, so only a search has it. A key or value with a view is not decoded.
         ApiPath Add(
             ApiPath before,
             (string Parameter, Option<string?> Option)[] options,
@@ -79,7 +92,9 @@ internal static class SearchOptions
         )
         {
             var after = options.Aggregate(before, (built, o) => built.With(o.Parameter, run.Get(o.Option)));
-            return after == before || run.Get(view) == RecordViews.Text ? after : after.With(parameter, run.Get(view));
+            return (after == before && !run.Get(Decode)) || run.Get(view) == RecordViews.Text
+                ? after
+                : after.With(parameter, run.Get(view));
         }
     }
 }

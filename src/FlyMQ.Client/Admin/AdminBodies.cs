@@ -25,6 +25,7 @@ namespace FlyMQ.Client.Admin;
 [JsonSerializable(typeof(ChangeLogLevels))]
 [JsonSerializable(typeof(BatchIndex))]
 [JsonSerializable(typeof(ProducedBatches))]
+[JsonSerializable(typeof(EncodedRecords))]
 [JsonSerializable(typeof(Page<OpenTransactionInfo>))]
 [JsonSerializable(typeof(GroupDiagnosis))]
 internal sealed partial class AdminBodies : JsonSerializerContext

@@ -15,17 +15,7 @@ internal static class RecordInfos
             headers.Add(new HeaderInfo(name.Text, text.Text, name.Encoding, text.Encoding));
         }
 
-        // A cut within a character would turn text into base64.
-        var length = Math.Min(record.Value.Length, maxValueBytes);
-        for (
-            var back = 0;
-            back < 3 && length > 0 && length < record.Value.Length && (record.Value[length] & 0xC0) == 0x80;
-            back++
-        )
-        {
-            length--;
-        }
-
+        var length = CutLength(record.Value, maxValueBytes);
         var (key, value) = (TextOf(record.Key, record.IsKeyNull), TextOf(record.Value[..length], record.IsValueNull));
         return new RecordInfo(
             partition,
@@ -39,6 +29,18 @@ internal static class RecordInfos
             value.Encoding,
             length < record.Value.Length
         );
+    }
+
+    /// <summary>The length of a value that is cut. A cut within a character would turn text into base64.</summary>
+    public static int CutLength(ReadOnlySpan<byte> value, int maxBytes)
+    {
+        var length = Math.Min(value.Length, maxBytes);
+        for (var back = 0; back < 3 && length > 0 && length < value.Length && (value[length] & 0xC0) == 0x80; back++)
+        {
+            length--;
+        }
+
+        return length;
     }
 
     private static (string? Text, string? Encoding) TextOf(ReadOnlySpan<byte> bytes, bool isNull) =>

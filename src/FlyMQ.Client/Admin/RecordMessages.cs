@@ -20,7 +20,32 @@ public sealed record RecordInfo(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? KeyEncoding = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? ValueEncoding = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Truncated = false
-);
+)
+{
+    /// <summary>With <c>decode</c>: the key as a text of JSON, if it names a schema and fits it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? KeyJson { get; init; }
+
+    /// <summary>With <c>decode</c>: the id of that schema, if the registry has it and the user may read it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? KeySchemaId { get; init; }
+
+    /// <summary>With <c>decode</c>: the reason why a key that names a schema is not decoded.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? KeyError { get; init; }
+
+    /// <summary>Like <see cref="KeyJson"/>. It is cut by <c>max_value_bytes</c> too.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ValueJson { get; init; }
+
+    /// <summary>Like <see cref="KeySchemaId"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? ValueSchemaId { get; init; }
+
+    /// <summary>Like <see cref="KeyError"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ValueError { get; init; }
+}
 
 public sealed record HeaderInfo(
     string Key,
@@ -68,6 +93,14 @@ public sealed record NewRecord(
 
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record ProduceRecords(IReadOnlyList<NewRecord> Records);
+
+/// <param name="Records">The first records of the request, ready to be produced. Without an error, send the others again.</param>
+internal sealed record EncodedRecords(IReadOnlyList<NewRecord> Records)
+{
+    /// <summary>The reason why the next record does not fit its schema.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Error { get; init; }
+}
 
 /// <param name="Failed">The records that have an error. If all have one, the answer is an error instead.</param>
 /// <param name="Records">One for each record of the request, in its order.</param>

@@ -290,8 +290,10 @@ internal sealed class BrokerHost : IRunningBroker
         var replicas = generation is null ? null : new ReplicaStore(_nodeId, _metadata, _files, options.DataDir, time, loggers.CreateLogger("FlyMQ.Replication"));
         Guid? incarnation = replicas is null ? null : await replicas.CountStartAsync(generation!, _metadata.HasOldFolder, cancellation);
         _logs = replicas is null ? Open(TopicOf) : await replicas.OpenAsync(Open, cancellation);
+        var codecs = new CodecCache(_guard, options.State.SchemaBytes);
         _broker = new KafkaBroker(PartsOf(options, configs, handles, time, loggers, levels) with
         {
+            SchemaChecks = (topic, asked) => new TopicCheck(topic, asked, _metadata, codecs, hidesNames: options.Authorization is not null),
             IncarnationId = incarnation, AdvanceGeneration = generation is null ? null : generation.Advance,
             HasCrashed = hasCrashed, MayHaveLostRecords = hasCrashed && storage.Sync != SyncMode.Commit, ProbeMs = () => watch.Probe?.Facts.PendingMs ?? 0,
         });
@@ -299,7 +301,7 @@ internal sealed class BrokerHost : IRunningBroker
         // It listens before clients of Kafka's protocol are served, so that whoever waits for the broker finds the API, too.
         var registryParts = RegistryPartsOf(options, handles, time);
         var registry = new Lazy<RegistryServices>(() => new(registryParts));
-        _admin = AdminOf(options, watch, registry, time, loggers);
+        _admin = AdminOf(options, watch, registry, codecs, time, loggers);
         _registry = options.Schemas.Enabled ? RegistryOf(options, registryParts, registry, loggers) : null;
         await _broker.StartAsync(cancellation);
         _admin?.Open();
@@ -336,7 +338,7 @@ internal sealed class BrokerHost : IRunningBroker
         }
     }
 
-    private AdminListener? AdminOf(BrokerOptions options, BrokerWatch watch, Lazy<RegistryServices> registry, TimeProvider time, ILoggerFactory loggers)
+    private AdminListener? AdminOf(BrokerOptions options, BrokerWatch watch, Lazy<RegistryServices> registry, CodecCache codecs, TimeProvider time, ILoggerFactory loggers)
     {
         var (folder, readers) = (options.Audit.Enabled ? options.Audit.Folder : null, new TrailReaders(_audit));
         var events = new AdminEvents(loggers.CreateLogger("FlyMQ.Admin"));
@@ -349,7 +351,7 @@ internal sealed class BrokerHost : IRunningBroker
         ];
         // A node of a cluster answers the admin APIs of the others, even without one of its own.
         var trail = _audit is null ? null : new TrailChecker(_files, folder!, _audit, readers);
-        _adminCluster = options.Admin.Enabled || options.Cluster.IsCluster ? new AdminCluster(_broker.NewAdminBackend(), watch, trail, ThrottleSweeper.Start, events) : null;
+        _adminCluster = options.Admin.Enabled || options.Cluster.IsCluster ? new AdminCluster(_broker.NewAdminBackend(), watch, trail, ThrottleSweeper.Start, events) { Codecs = codecs } : null;
         var router = new Lazy<AdminRouter>(() => _adminRouter = new AdminRouter(AllRoutes.Map, _adminCluster!, endpoints, registry, loggers));
         var api = new AdminApi(remote => _broker.NewAdminClient(AdminKeys.Section.Name, remote), router, _adminCounts, time, loggers) { Proxies = new(options.Admin.TrustedProxies, loggers) };
         var listener = options.Admin.Enabled ? new AdminListener(options.Admin.Listen, api, options.Admin.Tls ? _broker.UseAdminTls : null, loggers) : null;

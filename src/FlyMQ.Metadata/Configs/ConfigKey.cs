@@ -13,6 +13,9 @@ public sealed record ConfigKey(string Name, ConfigType Type, string? Default, Co
     /// <summary>Steers a part of Kafka that FlyMQ does not have: accepted, kept, shown and checked, so that scripts written for Kafka go on.</summary>
     public bool NoEffect { get; init; }
 
+    /// <summary>Kafka has no such key. Tools that copy a description to Kafka get it only from a topic that sets it.</summary>
+    internal bool IsListedOnlyIfSet { get; init; }
+
     public bool Sensitive { get; init; }
 
     /// <summary>Broker keys: cannot be changed while the broker runs. Topic, group and client-metrics keys always can.</summary>

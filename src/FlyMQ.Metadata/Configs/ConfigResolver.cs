@@ -42,7 +42,7 @@ public sealed class ConfigResolver(int nodeId, IReadOnlyDictionary<string, strin
 
     /// <summary>Every key of a topic with these overrides.</summary>
     public IEnumerable<ConfigEntry> DescribeTopic(ClusterImage image, IReadOnlyDictionary<string, string> overrides) =>
-        TopicConfigs.Table.Keys.Select(key => Entry(key, Synonyms(image, key, overrides, ConfigSource.Topic)));
+        TopicConfigs.Table.Keys.Where(key => !key.IsListedOnlyIfSet || overrides.ContainsKey(key.Name)).Select(key => Entry(key, Synonyms(image, key, overrides, ConfigSource.Topic)));
 
     /// <summary>Every key of this broker.</summary>
     public IEnumerable<ConfigEntry> DescribeBroker(ClusterImage image) => BrokerConfigs.Table.Keys.Select(key =>
@@ -200,6 +200,7 @@ public sealed class ConfigResolver(int nodeId, IReadOnlyDictionary<string, strin
             MinCompactionLagMs = Number("min.compaction.lag.ms"),
             MaxCompactionLagMs = Number("max.compaction.lag.ms"),
             DeleteRetentionMs = Number("delete.retention.ms"),
+            Schemas = SchemaConfigs.Read(Text),
         };
     }
 }

@@ -57,6 +57,9 @@ public sealed record TopicConfig
 
     public long DeleteRetentionMs { get; init; } = 86_400_000;
 
+    /// <summary>Null unless records are checked against the schema registry.</summary>
+    internal SchemaValidation? Schemas { get; init; }
+
     public ThrottledPartitions ThrottledAsLeader { get; init; } = ThrottledPartitions.None;
 
     public ThrottledPartitions ThrottledAsFollower { get; init; } = ThrottledPartitions.None;

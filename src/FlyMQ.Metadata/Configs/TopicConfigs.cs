@@ -4,13 +4,15 @@ using static FlyMQ.Metadata.Configs.ConfigType;
 
 namespace FlyMQ.Metadata.Configs;
 
-/// <summary>The configuration keys of a topic: Kafka 4.4's names, types, defaults and ranges. docs/topic-configs.md is made from this table.</summary>
+/// <summary>The configuration keys of a topic: Kafka 4.4's names, types, defaults and ranges, and those of <see cref="SchemaConfigs"/>. docs/topic-configs.md is made from this table.</summary>
 public static class TopicConfigs
 {
     private const long HourMs = 3_600_000;
 
     public static readonly ConfigTable Table = new(
         "topic",
+        [
+        .. SchemaConfigs.Keys,
         new ConfigKey("cleanup.policy", List, "delete", ListOf("compact", "delete"),
             "How old records are removed: 'delete' drops whole segments by age and size; 'compact' keeps the last record of every key "
             + "(records without a key are refused).")
@@ -112,7 +114,8 @@ public static class TopicConfigs
             { BrokerSynonyms = [new("log.roll.ms"), new("log.roll.hours", HourMs)] },
         new ConfigKey("unclean.leader.election.enable", ConfigType.Boolean, "false", Any,
             "Whether a replica that is not in sync may become leader when no other is left, which loses records.")
-            { BrokerSynonyms = [new("unclean.leader.election.enable")] });
+            { BrokerSynonyms = [new("unclean.leader.election.enable")] },
+        ]);
 
     // Kafka refuses 0 here too. An operator who takes it for "no limit" would delete the records of all topics.
     private static ConfigRule RetentionOfAllTopics => Form(

@@ -30,6 +30,9 @@ public sealed class TextPattern
 
     private TextPattern(PatternPart pattern) => _first = Add(pattern, Matched);
 
+    /// <summary>The most steps that a character costs.</summary>
+    internal int Steps => _steps;
+
     /// <summary>Null if the pattern is wrong or too large, or has something that is not supported.</summary>
     public static TextPattern? Of(string pattern) => Of(pattern, isRe2: false);
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using FlyMQ.Records;
 
 namespace FlyMQ.Metadata.Schemas;
 
@@ -66,6 +67,18 @@ internal sealed record SchemaImage
 
     /// <summary>The versions that have a schema, the soft-deleted ones too.</summary>
     public IEnumerable<SubjectVersion> UsesOf(int id) => Uses.Of(id);
+
+    /// <summary>The ids that a record may mean.</summary>
+    public IEnumerable<int> IdsOf(SchemaId named) =>
+        named.Kind == SchemaIdKind.Guid ? IdsOfGuid(named.Guid)
+        : named.IsNamed && Schemas.ContainsKey(named.Number) ? [named.Number]
+        : [];
+
+    /// <summary>Whether a subject has a schema as a version that is not deleted.</summary>
+    public bool IsLiveIn(int id, string subject) =>
+        Uses.Of(id, after: new(subject, int.MinValue))
+            .TakeWhile(use => use.Subject == subject)
+            .Any(use => !VersionOrNull(use)!.IsDeleted);
 
     /// <summary>The ids of the schemas that refer to a version.</summary>
     public IEnumerable<int> ReferrersOf(SubjectVersion version) => Referrers.Of(version);

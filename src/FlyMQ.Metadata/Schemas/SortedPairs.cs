@@ -19,10 +19,11 @@ internal sealed class SortedPairs<TKey, TValue>
     public SortedPairs<TKey, TValue> Without(TKey key, TValue value) => new(_pairs.Remove(new Pair(key, value)));
 
     /// <summary>A key's values in their order.</summary>
-    public IEnumerable<TValue> Of(TKey key)
+    /// <param name="after">Only those after this one, which the table may not have.</param>
+    public IEnumerable<TValue> Of(TKey key, TValue? after = null)
     {
         for (
-            var i = ~_pairs.IndexOf(new Pair(key, value: null));
+            var i = ~_pairs.IndexOf(new Pair(key, after));
             i < _pairs.Count && _pairs[i] is var pair && pair.Key.CompareTo(key) == 0;
             i++
         )

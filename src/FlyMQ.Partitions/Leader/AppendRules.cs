@@ -65,13 +65,20 @@ internal static class AppendRules
             return AppendVerdict.PutOff();
         }
 
-        if (RecordRules.Check(batch, header, rules, maxOpened, mayOpen, boundsMemory: options.MaxExcessBytes != long.MaxValue, nowMs, out var refused, out var maxTimestampMs, out var opened))
+        var mayBeHeavy = options.MaxExcessBytes == long.MaxValue;
+        var ids = options.Schemas is { OpensRecords: false } ? options.Schemas : null;
+        if (RecordRules.Check(batch, header, rules, maxOpened, mayOpen, boundsMemory: !mayBeHeavy, nowMs, out var refused, out var maxTimestampMs, out var opened, ids))
         {
             // It was not compressed.
             return refused with { ExcessBytes = Math.Max(0, opened.WorkBytes - ordinary.Bytes) };
         }
 
         var recordBytes = plainBytes + opened.Bytes;
+        if (options.Schemas is { OpensRecords: true } check && SchemaRules.Check(batch, header, recordBytes, check, mayBeHeavy) is { } unfit)
+        {
+            return unfit with { ExcessBytes = Math.Max(0, opened.WorkBytes - ordinary.Bytes) };
+        }
+
         return Form(batch, header, recordBytes, rules, options, segmentBytes, nowMs, maxTimestampMs, time)
             with { ExcessBytes = ordinary.ExcessOf(plainBytes + opened.WorkBytes), HasHeaders = opened.HasHeaders };
     }

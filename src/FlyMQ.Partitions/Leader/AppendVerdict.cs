@@ -36,7 +36,7 @@ internal readonly struct AppendVerdict : IDisposable
     /// <summary>True if a record of an accepted batch has a header.</summary>
     public bool HasHeaders { get; init; }
 
-    /// <summary>True for the refusal of a valid batch that the broker may accept under another load. So the log may have that batch already.</summary>
+    /// <summary>True for the refusal of a valid batch that the broker may accept under another load, or with other schemas. So the log may have that batch already.</summary>
     public bool DependsOnLoad { get; init; }
 
     /// <summary>The header of <see cref="Batch"/>, or that of the refused batch if the refusal <see cref="DependsOnLoad"/>.</summary>

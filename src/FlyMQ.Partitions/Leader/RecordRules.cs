@@ -19,21 +19,24 @@ internal static class RecordRules
     /// <param name="boundsMemory">True if a batch whose codec needs much memory is refused for the time being.</param>
     /// <param name="maxTimestampMs">The greatest timestamp of the records, −1 when none has one.</param>
     /// <param name="opened">The amount that was decompressed, also for a refused batch.</param>
+    /// <param name="schemas">Checks the ids of each record's schemas; null if the topic does not ask for that.</param>
     /// <returns>True when <paramref name="refusal"/> has a reason.</returns>
     public static bool Check(
         in ReadOnlySequence<byte> batch, in RecordBatchHeader header, PartitionRules rules, long maxOpened, long mayOpen, bool boundsMemory, long nowMs,
-        out AppendVerdict refusal, out long maxTimestampMs, out Opened opened)
+        out AppendVerdict refusal, out long maxTimestampMs, out Opened opened, ISchemaCheck? schemas = null)
     {
         var bounds = Bounds.Of(rules, nowMs);
         var compact = rules.Compact && !header.IsControl;
-        List<RecordError>? errors = null;
+        List<RecordError>? errors = null, unfit = null;
+        var ids = schemas is null ? null : new SchemaIdReader();
         string? untimely = null;
         var error = ErrorCode.InvalidRecord;
         maxTimestampMs = NoTimestamp;
         var mayPutOff = mayOpen < maxOpened;
         // Honest batches can have millions of headers. They wait for a place, but are not refused.
         using var walker = new RecordWalker(
-            batch, header, Math.Min(mayOpen, maxOpened), boundsWork: true, maxStepBytes: mayPutOff ? mayOpen : long.MaxValue, maxCodecBytes: boundsMemory ? RecordWalker.OrdinaryCodecBytes : long.MaxValue);
+            batch, header, Math.Min(mayOpen, maxOpened), boundsWork: true, maxStepBytes: mayPutOff ? mayOpen : long.MaxValue, maxCodecBytes: boundsMemory ? RecordWalker.OrdinaryCodecBytes : long.MaxValue)
+        { Ids = ids };
         while (walker.MoveNext())
         {
             if (walker.OffsetDelta != walker.Index)
@@ -54,13 +57,17 @@ internal static class RecordRules
                 error = ErrorCode.InvalidTimestamp;
                 Add(ref errors, walker.Index, untimely ??= bounds.Describe());
             }
+            else if (ids is not null && unfit?.Count != MaxRecordErrors && schemas!.ProblemOf(ids.Key, ids.Value) is { } problem)
+            {
+                Add(ref unfit, walker.Index, problem);
+            }
         }
 
         opened = new Opened(walker.DecompressedBytes, walker.WorkBytes, walker.HasHeaders);
         refusal = walker.Fault == RecordBatchFault.DecompressionLimitExceeded && (mayPutOff || (boundsMemory && walker.WorkBytes <= maxOpened))
                 ? AppendVerdict.PutOff()
             : walker.Fault != RecordBatchFault.None ? AppendVerdict.Refuse(walker.Fault)
-            : errors is null ? default
+            : errors is null ? (unfit is null ? default : SchemaRules.Refusal(header, schemas!, unfit))
             : AppendVerdict.Refuse(
                 error,
                 error == ErrorCode.InvalidTimestamp ? "One or more records have been rejected due to invalid timestamp." : "One or more records have been rejected.",

@@ -23,7 +23,7 @@ public sealed class DescriptionSizeTests
     {
         await CreateAsync();
         var results = await DescribeAsync(0);
-        Assert.All(results, r => Assert.Equal((ErrorCode.None, TopicConfigs.Table.Keys.Count), (r.ErrorCode, r.Configs.Count)));
+        Assert.All(results, r => Assert.Equal((ErrorCode.None, TopicConfigs.Table.Keys.Count(key => !key.IsListedOnlyIfSet)), (r.ErrorCode, r.Configs.Count)));
     }
 
     [Fact]
@@ -51,7 +51,7 @@ public sealed class DescriptionSizeTests
         var results = await DescribeAsync(0);
 
         Assert.Equal(Enumerable.Range(1000, Topics).Select(ms => $"{ms}"), results.Select(r => r.Configs.Single(c => c.Name == "retention.ms").Value));
-        Assert.Equal(Topics + TopicConfigs.Table.Keys.Count - 1, results.SelectMany(r => r.Configs).Distinct(ReferenceEqualityComparer.Instance).Count());
+        Assert.Equal(Topics + TopicConfigs.Table.Keys.Count(key => !key.IsListedOnlyIfSet) - 1, results.SelectMany(r => r.Configs).Distinct(ReferenceEqualityComparer.Instance).Count());
     }
 
     private async Task CreateAsync(Func<int, int>? retentionMsOf = null)

@@ -137,19 +137,38 @@ public sealed class RegistryProcess
 
         var run = await ProgramRun.OfAsync(
             "node",
-            ["evolve.js", library, format, broker.Address, $"http://127.0.0.1:{broker.SchemaPort}"],
+            [
+                "evolve.js",
+                library,
+                format,
+                broker.Address,
+                $"http://127.0.0.1:{broker.SchemaPort}",
+                $"http://127.0.0.1:{broker.AdminPort}/api/v1",
+                ValuesOfProcess.Login,
+            ],
             folder: folder,
             limit: TimeSpan.FromMinutes(5)
         );
 
-        Assert.Equal(["refused 409", "read 1 Oslo -", "read 2 Rome gift"], run.Succeeded().Lines);
+        Assert.Equal(
+            [
+                "refused 409",
+                """{"id":1,"to":{"city":"Oslo"}}""",
+                """{"id":2,"to":{"city":"Rome"},"note":"gift"}""",
+                """{"id":-4,"to":{"city":"Köln"},"note":"ours"}""",
+                "read 1 Oslo -",
+                "read 2 Rome gift",
+                "read -4 Köln ours",
+            ],
+            run.Succeeded().Lines
+        );
         Assert.Equal("[1,2]", await registry.AskAsync("GET /subjects/orders-value/versions"));
     }
 
     private static Task<BrokerProcess> StartAsync()
     {
         SuiteEnvironment.OnlyFlyMQ();
-        return BrokerProcess.StartAsync();
+        return BrokerProcess.StartAsync(new BrokerSettings { FlyMQ = Browser.ConsoleTab.Flags });
     }
 
     private static RegistryClient ClientOf(BrokerProcess broker) => new($"http://127.0.0.1:{broker.SchemaPort}");

@@ -19,7 +19,8 @@ internal static class TopicConfigDocs
             where it comes from: the topic itself, this broker, all brokers, the broker's configuration file, or the default.
 
             A value out of range is refused with the key, the value and what is accepted. A key without effect yet is accepted, kept
-            and shown, and setting it is logged as a warning.
+            and shown, and setting it is logged as a warning. Kafka lacks the keys of [schema checks](schemas.md#checks-by-the-broker), which
+            begin with `confluent` or `flymq`. `DescribeConfigs` shows one of them only where it is set.
 
             <!-- Made from src/FlyMQ.Metadata/Configs/TopicConfigs.cs by TopicConfigTests (FLYMQ_WRITE_DOCS=1 writes it). -->
 

@@ -1,8 +1,9 @@
-// node evolve.js LIBRARY FORMAT BROKER REGISTRY
+// node evolve.js LIBRARY FORMAT BROKER REGISTRY ADMIN_API LOGIN
 // Writes an order with each of three schemas, and reads what was stored with a new client. The third schema does not fit.
+// The admin API encodes a further order, and decodes all. The topic checks each.
 const { Kafka, Partitioners, logLevel } = require('kafkajs');
 
-const [library, format, broker, url] = process.argv.slice(2);
+const [library, format, broker, url, api, login] = process.argv.slice(2);
 const topic = 'orders';
 const subject = `${topic}-value`;
 
@@ -131,7 +132,24 @@ function ofConfluent() {
   };
 }
 
+/**
+ * @param {string} path
+ * @param {object} [body]
+ * @returns {Promise<any>}
+ */
+async function ask(path, body) {
+  const headers = { Authorization: `Basic ${btoa(login)}`, 'Content-Type': 'application/json' };
+  const response = await fetch(`${api}/${path}`, {
+    method: body ? 'POST' : 'GET',
+    headers,
+    body: JSON.stringify(body),
+  });
+  if (!response.ok) throw new Error(await response.text());
+  return response.json();
+}
+
 async function main() {
+  await ask('topics', { name: topic, partitions: 1, configs: { 'flymq.schema.validation.payload': 'true' } });
   const serializer = library === 'kafkajs' ? ofKafkajs() : ofConfluent();
   const kafka = new Kafka({ brokers: [broker], logLevel: logLevel.NOTHING, connectionTimeout: 60_000 });
   const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });
@@ -142,6 +160,9 @@ async function main() {
 
   await producer.disconnect();
   await serializer.write(2).catch((error) => console.log(`refused ${error.status}`));
+  const value = JSON.stringify({ id: -4, to: { city: 'Köln' }, note: 'ours' });
+  await ask(`topics/${topic}/records?value_subject=${subject}`, { records: [{ value }] });
+  for (const record of (await ask(`topics/${topic}/records?decode=true`)).records) console.log(record.value_json);
 
   const consumer = kafka.consumer({ groupId: 'readers', maxWaitTimeInMs: 100 });
   await consumer.connect();
@@ -149,7 +170,7 @@ async function main() {
   /** @type {Buffer[]} */
   const values = [];
   await new Promise((resolve, reject) =>
-    consumer.run({ eachMessage: async ({ message }) => values.push(message.value) === 2 && resolve() }).catch(reject),
+    consumer.run({ eachMessage: async ({ message }) => values.push(message.value) === 3 && resolve() }).catch(reject),
   );
   await consumer.disconnect();
   for (const value of values) {

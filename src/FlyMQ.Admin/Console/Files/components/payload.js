@@ -4,6 +4,7 @@ import { visible } from '../lib/format.js';
 import { integerOf, isBinary, uuidOf, VIEWS } from '../lib/views.js';
 import { copyButton, segments } from './controls.js';
 import { badge, muted } from './layout.js';
+import { notice } from './notice.js';
 
 const PREVIEW_CHARS = 240;
 
@@ -24,13 +25,36 @@ export function preview(text, encoding, view) {
   return typed ? h('code', typed) : [view !== 'hex' && [badge('plain', 'binary'), ' '], h('code', hex(bytes))];
 }
 
-/** A whole key or value as JSON, text or hex, and as an integer or a UUID if it has their length. */
-export function payload(title, text, encoding, view) {
-  if (text === null || text === '') return h('section.payload', h('div.row', h('h3', title), preview(text)));
+/**
+ * The beginning of a record's key or value, as its schema has decoded it if there is one.
+ * @param {Record<string, any>} record
+ * @param {'key'|'value'} part
+ * @param {string} [view]
+ */
+export function previewOf(record, part, view) {
+  const [json, error] = [record[`${part}_json`], record[`${part}_error`]];
+  if (json) return preview(json);
+  const bytes = preview(record[part], record[`${part}_encoding`], view);
+  return error ? [h('span', { title: error }, badge('warn', 'not decoded')), ' ', bytes] : bytes;
+}
+
+/**
+ * A record's whole key or value: decoded, as JSON, text or hex, and as an integer or a UUID if it has their length.
+ * @param {Record<string, any>} record
+ * @param {'key'|'value'} part
+ * @param {string} [view]
+ */
+export function payload(record, part, view) {
+  const title = part === 'key' ? 'Key' : 'Value';
+  const [text, encoding, json, error, id] = ['', '_encoding', '_json', '_error', '_schema_id'].map(
+    (suffix) => record[part + suffix],
+  );
+  if (text === null || (text === '' && !json && !error)) return h('section.payload', h('div.row', h('h3', title), preview(text)));
   const box = h('pre', { tabindex: 0 });
   const bytes = bytesOf(text, encoding);
   const [integer, uuid] = [integerOf(bytes), uuidOf(bytes)];
   const views = {
+    Decoded: json && (() => indented(json)),
     JSON: !encoding && isJson(text) && (() => indented(text)),
     Text: () => visible(encoding ? new TextDecoder().decode(bytes).replaceAll('\ufffd', '·') : text),
     Integer: integer && (() => integer),
@@ -39,10 +63,10 @@ export function payload(title, text, encoding, view) {
   };
   const names = Object.keys(views).filter((name) => views[name]);
   const asked = view && VIEWS.find(([value]) => value === view)?.[1];
-  const first = views[asked] ? asked : asked || isBinary(text, encoding) ? 'Hex' : names[0];
+  const first = views[asked] ? asked : asked || (!json && isBinary(text, encoding)) ? 'Hex' : names[0];
 
   function show(name) {
-    box.className = name.toLowerCase();
+    box.className = name === 'Decoded' ? 'json' : name.toLowerCase();
     fill(box, views[name]());
   }
 
@@ -53,8 +77,9 @@ export function payload(title, text, encoding, view) {
     first,
     show,
   );
-  const copy = copyButton(`Copy the ${title.toLowerCase()}${encoding ? ' as base64' : ''}`, text);
-  return h('section.payload', h('div.row', h('h3', title), h('div.row.push', choice, copy)), box);
+  const copy = copyButton(`Copy the ${part}${json ? ' as JSON' : encoding ? ' as base64' : ''}`, json ?? text);
+  const head = h('div.row', h('h3', title), id && muted(`Schema ${id}`), h('div.row.push', choice, copy));
+  return h('section.payload', head, error && notice('warn', `Not decoded. ${visible(error)}`), box);
 }
 
 const hexOf = (bytes) =>

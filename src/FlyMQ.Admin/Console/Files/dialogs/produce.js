@@ -5,6 +5,7 @@ import { path, send } from '../lib/api.js';
 import { toBase64, utf8 } from '../lib/bytes.js';
 import { h } from '../lib/dom.js';
 import { count, visible } from '../lib/format.js';
+import { schemaChoice } from './schema-choice.js';
 
 const lineOf = (header) => visible(`${header.key}=${header.value ?? ''}`);
 
@@ -19,8 +20,8 @@ export function openProduce(topic, original = { key: null, value: '', headers: [
   original = { ...original, ...forField('key', original), ...forField('value', original) };
   const area = (rows, text, placeholder) => h('textarea', { rows, placeholder, spellcheck: 'false' }, text);
   const target = input('topic', { value: topic.name, required: true });
-  const key = input('key', { value: original.key, placeholder: 'none' });
-  const value = area(8, original.value, '{"hello": "world"}');
+  const key = input('key', { value: original.key_json ?? original.key, placeholder: 'none' });
+  const value = area(8, original.value_json ?? original.value, '{"hello": "world"}');
   const headers = area(2, original.headers.map(lineOf).join('\n'), 'name=value');
   const partitions = [['', 'By key'], ...Array.from({ length: topic.partitions }, (_, i) => [i, i])];
   const partition = select('partition', partitions, original.partition ?? '');
@@ -36,18 +37,30 @@ export function openProduce(topic, original = { key: null, value: '', headers: [
   const isEdited = (control) => control.value !== shown.get(control);
   const labelOf = (name, encoding) => (encoding ? `${name} (${encoding})` : name);
 
+  // A part that was decoded is shown as JSON. It keeps its bytes while neither it nor its schema is changed.
+  const schemas = {
+    key: schemaChoice('key', topic.name, Boolean(original.key_json)),
+    value: schemaChoice('value', topic.name, Boolean(original.value_json)),
+  };
+  const encodingOf = (part) => (original[`${part}_json`] ? undefined : original[`${part}_encoding`]);
+  const isNew = (part, control) => isEdited(control) || schemas[part].isChanged();
+
   async function onSubmit() {
     const record = {
-      key: isEdited(key) ? key.value || null : original.key,
-      key_encoding: original.key_encoding,
-      value: value.disabled ? null : isEdited(value) ? value.value : (original.value ?? ''),
-      value_encoding: original.value_encoding,
+      key: isNew('key', key) ? key.value || null : original.key,
+      key_encoding: isNew('key', key) ? encodingOf('key') : original.key_encoding,
+      value: value.disabled ? null : isNew('value', value) ? value.value : (original.value ?? ''),
+      value_encoding: isNew('value', value) ? encodingOf('value') : original.value_encoding,
       headers: isEdited(headers) ? headers.value.split('\n').filter(Boolean).map(headerOf) : original.headers,
       partition: partition.value === '' ? null : Number(partition.value),
     };
+    const query = {
+      ...(isNew('key', key) && schemas.key.read()),
+      ...(isNew('value', value) && schemas.value.read()),
+    };
     const {
       records: [written],
-    } = await send('POST', path`topics/${target.value}/records`, { body: { records: [record] } });
+    } = await send('POST', path`topics/${target.value}/records`, { query, body: { records: [record] } });
     toast(`Produced to partition ${written.partition} at offset ${count(written.offset)}`);
     dispatchEvent(new Event('produced'));
   }
@@ -68,11 +81,13 @@ export function openProduce(topic, original = { key: null, value: '', headers: [
       h(
         'div.fields',
         field('Topic', target),
-        field(labelOf('Key', original.key_encoding), key),
+        field(labelOf('Key', encodingOf('key')), key),
         field('Partition', partition),
       ),
-      field(labelOf('Value', original.value_encoding), value),
+      field(labelOf('Value', encodingOf('value')), value),
       tombstone,
+      schemas.value.element,
+      schemas.key.element,
       field('Headers', headers, 'One on each line.'),
     ],
     submit: 'Produce',

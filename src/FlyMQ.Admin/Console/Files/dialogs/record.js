@@ -23,7 +23,7 @@ export function openRecord(topic, record, loadWhole, { key_as, value_as, isolati
   const value = slot();
   const whole = loadWhole();
   whole.then(
-    (found) => fill(value, payload('Value', found.value, found.value_encoding, value_as)),
+    (found) => fill(value, payload(found, 'value', value_as)),
     (error) => fill(value, notice('bad', error.message)),
   );
 
@@ -41,7 +41,7 @@ export function openRecord(topic, record, loadWhole, { key_as, value_as, isolati
         ['Time', timestamp >= 0 && `${dateTime(timestamp)} (${timestamp})`],
         ['Size', bytes(record.value_bytes)],
       ]),
-      payload('Key', record.key, record.key_encoding, key_as),
+      payload(record, 'key', key_as),
       value,
       headers.length > 0 &&
         h('section.payload', h('h3', 'Headers'), h('div.framed.wrapping', table(HEADER_COLUMNS, headers))),

@@ -11,6 +11,12 @@ const EXPORT_CHARS = 100_000_000;
 /** A search goes on by itself for this many requests, each of at most 2 seconds. */
 const REQUESTS_IN_A_ROW = 5;
 
+/**
+ * An export has the bytes alone, so that it can be produced again.
+ * @type {(name: string, value: unknown) => unknown}
+ */
+const withoutDecoded = (name, value) => (/_(json|schema_id|error)$/.test(name) ? undefined : value);
+
 /** The records of a topic that match what the page's address asks for, as far as they have been read. */
 export class RecordSearch {
   records = [];
@@ -28,7 +34,7 @@ export class RecordSearch {
   constructor(topic, query) {
     const names = [...SEARCHES, 'partition', 'from', 'ignore_case', 'isolation', 'key_as', 'value_as'];
     this.#address = path`topics/${topic}/records`;
-    this.#query = Object.fromEntries(names.map((name) => [name, query[name]]));
+    this.#query = { ...Object.fromEntries(names.map((name) => [name, query[name]])), decode: true };
     this.isNewestFirst = !query.from;
     this.isFiltered = SEARCHES.some((name) => query[name]);
   }
@@ -68,7 +74,8 @@ export class RecordSearch {
   /** The record with its whole value, where the list has only the beginning. */
   async whole(record, signal) {
     if (!record.truncated) return record;
-    const query = { partition: record.partition, from: record.offset, limit: 1, isolation: this.#query.isolation };
+    const { isolation, decode, key_as, value_as } = this.#query;
+    const query = { partition: record.partition, from: record.offset, limit: 1, isolation, decode, key_as, value_as };
     const [found] = (await get(this.#address, query, signal)).records;
     if (found?.offset !== record.offset) throw new Error('The record has been deleted meanwhile.');
     return found;
@@ -79,8 +86,9 @@ export class RecordSearch {
     const parts = [];
     let [page, records, chars] = [null, 0, 0];
     do {
-      page = await get(this.#address, { ...this.#query, until: 'latest', limit: 10_000, cursor: page?.next }, signal);
-      parts.push(page.records.map((record) => `${JSON.stringify(record)}\n`).join(''));
+      const query = { ...this.#query, decode: this.isFiltered, until: 'latest', limit: 10_000, cursor: page?.next };
+      page = await get(this.#address, query, signal);
+      parts.push(page.records.map((record) => `${JSON.stringify(record, withoutDecoded)}\n`).join(''));
       records += page.records.length;
       chars += parts.at(-1).length;
       if (chars > EXPORT_CHARS)

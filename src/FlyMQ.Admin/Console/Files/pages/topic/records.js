@@ -1,7 +1,7 @@
 import { button } from '../../components/controls.js';
 import { card, command, empty, muted, slot } from '../../components/layout.js';
 import { toast } from '../../components/notice.js';
-import { preview } from '../../components/payload.js';
+import { previewOf } from '../../components/payload.js';
 import { opener, table } from '../../components/table.js';
 import { openRecord } from '../../dialogs/record.js';
 import { get, path } from '../../lib/api.js';
@@ -131,8 +131,8 @@ const columns = (open, { key_as, value_as }) => [
   { title: 'Time', kind: 'tight', cell: (record) => opener(timeOf(record), () => open(record)) },
   { title: 'Partition', kind: 'number tight', isOptional: true, cell: (record) => record.partition },
   { title: 'Offset', kind: 'number tight', isOptional: true, cell: (record) => count(record.offset) },
-  { title: 'Key', kind: 'key', isOptional: true, cell: (record) => preview(record.key, record.key_encoding, key_as) },
-  { title: 'Value', kind: 'grow', cell: (record) => preview(record.value, record.value_encoding, value_as) },
+  { title: 'Key', kind: 'key', isOptional: true, cell: (record) => previewOf(record, 'key', key_as) },
+  { title: 'Value', kind: 'grow', cell: (record) => previewOf(record, 'value', value_as) },
   {
     title: 'Size',
     kind: 'number tight',
