@@ -138,6 +138,9 @@ internal sealed partial class PartitionLog : IPartitionLog
     /// <summary>True after <see cref="Freeze"/>. The log is read as far as it goes.</summary>
     internal bool IsFrozen { get; private set; }
 
+    /// <summary>The line of the checkpoint that the start found the files not to fit. It may name a segment that the log lacks.</summary>
+    internal LogCheckpoint? FrozenAt { get; set; }
+
     /// <summary>Why the log stays out of service after a restart too; null when the next start judges it anew.</summary>
     internal string? LastingFence { get; set; }
 
@@ -457,6 +460,7 @@ internal sealed partial class PartitionLog : IPartitionLog
             State.IsDeleted = true;
         }
 
+        Files.NoteLeaving();
         _handle.Cut();
         Interlocked.CompareExchange(ref _reasonBesidesLoss, reason, null);
         if (Interlocked.CompareExchange(ref _fenceReason, reason, null) is null)

@@ -1,52 +1,14 @@
 using System.Buffers;
-using System.Collections.Concurrent;
-using System.Security.Cryptography;
-using FlyMQ.Files;
 using FlyMQ.Records;
 using FlyMQ.Storage.Backup;
 using FlyMQ.Storage.Kept;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Storage.Tests;
 
 /// <summary>Large batches that stay in the journal's files, on the machine's own file system.</summary>
 [Trait("needs", "linux")]
-public sealed class KeptBatchesTests : IDisposable
+public sealed class KeptBatchesTests : KeptStoreTests
 {
-    private const int BatchBytes = 64_000;
-
-    private static readonly TopicIdPartition Orders = new(Guid.NewGuid(), 0),
-        Clicks = new(Guid.NewGuid(), 0);
-
-    private readonly string _root = Directory.CreateTempSubdirectory("flymq-kept-").FullName;
-    private readonly ConcurrentDictionary<TopicIdPartition, List<string>> _appended = [];
-    private int _segmentBytes = 1 << 30;
-
-    private string Folder => Path.Combine(_root, "data");
-
-    private string OrdersLog => Path.Combine(Folder, "topics", "orders-0", "00000000000000000000.log");
-
-    private string[] KeptFiles =>
-        [.. Directory.GetFiles(Folder, "*.kept", SearchOption.AllDirectories).Order(StringComparer.Ordinal)];
-
-    // The size of the batches of clicks in all kept files. Holes read as zeros.
-    private int BytesOfClicks => KeptFiles.Sum(path => File.ReadAllBytes(path).AsSpan().Count(FillOf(Clicks)));
-
-    private LogConfig Config => LogConfig.Default with { RetentionMs = -1, SegmentBytes = _segmentBytes };
-
-    private LogStoreOptions Options =>
-        new()
-        {
-            DataDir = Folder,
-            Threads = false,
-            MinFreeBytes = 0,
-            JournalFileBytes = 1 << 20,
-            HasKeptFormat = () => true,
-            Keeping = new KeepingRules { MinBytesPerSecond = 0, KeepsFirstFile = true },
-        };
-
-    public void Dispose() => Directory.Delete(_root, recursive: true);
-
     [Theory]
     [InlineData(32, 64, 1, true)]
     [InlineData(31, 64, 1, false)]
@@ -178,7 +140,7 @@ public sealed class KeptBatchesTests : IDisposable
     {
         await using var store = Open(Options);
         await WriteBothAsync(store);
-        var (folder, away) = (Path.GetDirectoryName(OrdersLog)!, Path.Combine(_root, "away"));
+        var (folder, away) = (Path.GetDirectoryName(OrdersLog)!, Path.Combine(Root, "away"));
 
         Directory.Move(folder, away);
         store.CollectOnce();
@@ -237,7 +199,7 @@ public sealed class KeptBatchesTests : IDisposable
             await store.CloseCleanlyAsync(CancellationToken.None);
         }
 
-        var (path, away) = (KeptFiles[0], Path.Combine(_root, "away"));
+        var (path, away) = (KeptFiles[0], Path.Combine(Root, "away"));
         File.Move(path, away);
         await using (var store = Open(Options))
         {
@@ -261,7 +223,7 @@ public sealed class KeptBatchesTests : IDisposable
         bool stopsCleanly
     )
     {
-        _segmentBytes = isOfOlderSegment ? 1 << 20 : _segmentBytes;
+        SegmentBytes = isOfOlderSegment ? 1 << 20 : SegmentBytes;
         await using (var store = Open(Options))
         {
             await WriteBothAsync(store);
@@ -310,7 +272,7 @@ public sealed class KeptBatchesTests : IDisposable
             File.WriteAllBytes(path, intact);
         }
 
-        _appended.TryRemove(Clicks, out _);
+        Appended.TryRemove(Clicks, out _);
         await AssertWholeAfterStartAsync(Options);
     }
 
@@ -323,7 +285,7 @@ public sealed class KeptBatchesTests : IDisposable
             await store.CloseCleanlyAsync(CancellationToken.None);
         }
 
-        var (kept, away) = (Path.GetDirectoryName(KeptFiles[0])!, Path.Combine(_root, "away"));
+        var (kept, away) = (Path.GetDirectoryName(KeptFiles[0])!, Path.Combine(Root, "away"));
         Directory.Move(kept, away);
         await using (var store = Open(Options with { WriteOnce = false }))
         {
@@ -344,7 +306,7 @@ public sealed class KeptBatchesTests : IDisposable
             await store.CloseCleanlyAsync(CancellationToken.None);
         }
 
-        var restored = Options with { DataDir = Directory.CreateDirectory(Path.Combine(_root, "backup")).FullName };
+        var restored = Options with { DataDir = Directory.CreateDirectory(Path.Combine(Root, "backup")).FullName };
         FolderSnapshot.Copy(new Disk(), Folder, restored.DataDir, keptFreeBytes: 0);
         await using (var store = Open(restored))
         {
@@ -362,7 +324,7 @@ public sealed class KeptBatchesTests : IDisposable
     [Fact]
     public async Task A_backup_has_whole_segments_although_their_records_are_deleted_meanwhile()
     {
-        var target = Directory.CreateDirectory(Path.Combine(_root, "backup")).FullName;
+        var target = Directory.CreateDirectory(Path.Combine(Root, "backup")).FullName;
         await using (var store = Open(Options))
         {
             await WriteBothAsync(store);
@@ -424,117 +386,7 @@ public sealed class KeptBatchesTests : IDisposable
             }
         }
 
-        _appended.TryRemove(Clicks, out _);
+        Appended.TryRemove(Clicks, out _);
         await AssertWholeAfterStartAsync(options);
-    }
-
-    private static byte FillOf(TopicIdPartition id) => id == Clicks ? (byte)0xC1 : (byte)0x0D;
-
-    private static byte[] LosePlaces(string path, int entriesLeft)
-    {
-        var intact = File.ReadAllBytes(path);
-        File.Delete(path);
-        if (entriesLeft > 0)
-        {
-            File.WriteAllBytes(path, intact[..(entriesLeft * PlaceEntry.Size)]);
-        }
-
-        return intact;
-    }
-
-    // The store stamps the offset and the epoch before these bytes.
-    private static string HashOf(byte[] batch) => Convert.ToHexString(SHA256.HashData(batch.AsSpan(16)));
-
-    private LogStore Open(LogStoreOptions options, IFiles? files = null)
-    {
-        Assert.SkipUnless(OsFiles.Instance.CanFreeRanges(_root), "Batches are kept only on ext4 and XFS.");
-        return LogStore.Open(files ?? OsFiles.Instance, options, _ => Config, TimeProvider.System, NullLogger.Instance);
-    }
-
-    // No batch is kept before the settler has seen the log.
-    private async Task<IPartitionLog> BeginAsync(LogStore store, TopicIdPartition id)
-    {
-        var log = await store.CreateAsync(id, id == Clicks ? "clicks" : "orders", Config);
-        Append(log, 10);
-        await store.Journal.WhenFlushedAsync(store.Journal.AppendedSequence, waitsForRoom: true);
-        await store.OnSettlerAsync(() => store.SettleOnce());
-        return log;
-    }
-
-    private void Append(IPartitionLog log, int valueBytes)
-    {
-        var appended = _appended.GetOrAdd(log.Id, _ => []);
-        var batch = TestBatches.Batch(1, 1000 + appended.Count, valueBytes, fill: FillOf(log.Id));
-        appended.Add(HashOf(batch));
-        Assert.Equal(LogFault.None, log.Append(batch, new LeaderEpoch(1)).Fault);
-    }
-
-    private void Write(LogStore store, IPartitionLog log, int valueBytes = BatchBytes)
-    {
-        Append(log, valueBytes);
-        store.FlushOnce();
-        store.SettleOnce();
-    }
-
-    // Five full files in which the two logs take turns, and the beginning of a sixth.
-    private async Task WriteBothAsync(LogStore store)
-    {
-        var (orders, clicks) = (await BeginAsync(store, Orders), await BeginAsync(store, Clicks));
-        for (var round = 0; round < 42; round++)
-        {
-            Append(orders, BatchBytes);
-            Write(store, clicks);
-        }
-
-        store.CheckpointOnce();
-        Assert.InRange(store.Metrics.KeptBytes, 84 * BatchBytes, 85 * BatchBytes);
-    }
-
-    private void AssertWhole(IPartitionLog log)
-    {
-        Assert.Null(log.FenceReason);
-        Assert.Equal(_appended[log.Id], log.ReadAll(Offset.Zero).Select(batch => HashOf(batch.Bytes)));
-    }
-
-    // The second start follows a pass of the collector, and a clean stop.
-    private async Task AssertWholeAfterStartAsync(LogStoreOptions options)
-    {
-        for (var start = 0; start < 2; start++)
-        {
-            await using var store = Open(options with { Threads = false });
-            Assert.All(_appended.Keys, id => AssertWhole(store.Find(id)!));
-            store.CollectOnce();
-            await store.CloseCleanlyAsync(CancellationToken.None);
-        }
-    }
-
-    private sealed class Disk : ForwardedFiles, IFiles
-    {
-        public long? FreeBytesLeft { get; init; }
-
-        public bool RefusesWrites { get; set; }
-
-        public Action<string>? BeforeOpen { get; set; }
-
-        public bool CanFreeRanges(string path) => OsFiles.Instance.CanFreeRanges(path);
-
-        public override long FreeBytes(string path) => FreeBytesLeft ?? base.FreeBytes(path);
-
-        public override IFile Open(string path, FileOpenMode mode, FileAccessHint hint = FileAccessHint.Buffered)
-        {
-            BeforeOpen?.Invoke(path);
-            return new DiskFile(this, base.Open(path, mode, hint));
-        }
-
-        private sealed class DiskFile(Disk disk, IFile file) : ForwardedFile(file), IFile
-        {
-            public bool TryFreeRanges(IEnumerable<(long Position, long Length)> ranges) => Inner.TryFreeRanges(ranges);
-
-            public override void Write(ReadOnlySpan<byte> source, long position)
-            {
-                Assert.False(disk.RefusesWrites);
-                base.Write(source, position);
-            }
-        }
     }
 }

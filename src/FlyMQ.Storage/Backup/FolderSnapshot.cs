@@ -26,12 +26,14 @@ public sealed class FolderSnapshot
     /// <exception cref="InvalidDataException">The checkpoint is damaged.</exception>
     public static void Copy(IFiles files, string source, string target, long keptFreeBytes)
     {
+        // For all attempts: opening the files of days may take longer than the broker needs for its next checkpoint.
+        using var kept = new PinnedKept(files, Path.Combine(source, JournalFolder));
         for (var attempt = 1; ; attempt++)
         {
             var snapshot = new FolderSnapshot(files, source);
             try
             {
-                snapshot.CopyTo(target, keptFreeBytes);
+                snapshot.CopyTo(target, kept, keptFreeBytes);
                 return;
             }
             catch (OvertakenException error)
@@ -53,10 +55,9 @@ public sealed class FolderSnapshot
         }
     }
 
-    private void CopyTo(string target, long keptFreeBytes)
+    private void CopyTo(string target, PinnedKept kept, long keptFreeBytes)
     {
         using var top = PinTop();
-        using var kept = new PinnedKept(_files, Path.Combine(_source, JournalFolder));
         using (var journal = new PinnedJournal(_files, StoreCheckpoint.Read(_files, _source)))
         {
             PinAll(top, kept, journal);

@@ -10,12 +10,12 @@ internal sealed class PinnedKept(IFiles files, string journalFolder) : IKeptByte
     private readonly Dictionary<long, IFile> _open = [];
     private long _newest;
 
-    /// <summary>Called after the checkpoint is read, and before any log is pinned.</summary>
+    /// <summary>Called after the checkpoint is read, and before any log is pinned. A further call opens only the new files.</summary>
     public void Pin()
     {
-        foreach (var generation in _folder.List())
+        foreach (var generation in _folder.List().Where(generation => !_open.ContainsKey(generation)))
         {
-            _newest = generation;
+            _newest = Math.Max(_newest, generation);
             try
             {
                 _open[generation] = files.Open(_folder.PathOf(generation), FileOpenMode.Read);

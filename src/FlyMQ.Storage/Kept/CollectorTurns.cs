@@ -11,10 +11,14 @@ internal sealed class CollectorTurns
     /// <summary>New files have little to free: small batches, which are in their segments by now.</summary>
     private static readonly TimeSpan NewFilesInterval = TimeSpan.FromSeconds(15);
 
+    /// <summary>Strays are deleted by hand, and nobody tells the store.</summary>
+    private static readonly TimeSpan StraysInterval = TimeSpan.FromMinutes(1);
+
     private static readonly TimeSpan MaxRest = TimeSpan.FromSeconds(30),
         RetryInterval = TimeSpan.FromSeconds(2);
 
     private readonly LogStore _store;
+    private readonly StrayLogs _strays;
     private readonly KeptCollector _collector;
     private readonly Func<bool> _needsRoom;
     private Task _pass = Task.CompletedTask;
@@ -24,12 +28,13 @@ internal sealed class CollectorTurns
     private volatile bool _isStopping;
     private bool _hasFailed;
     private long _collectedBelow;
+    private long _lookedAtAllAt;
     private (long At, TimeSpan Pause, bool IsDone) _last = (0, TimeSpan.Zero, true);
 
     /// <param name="needsRoom">True while the disk is nearly full. Nothing rests then.</param>
     public CollectorTurns(LogStore store, StrayLogs strays, Func<bool> needsRoom)
     {
-        (_store, _needsRoom) = (store, needsRoom);
+        (_store, _strays, _needsRoom) = (store, strays, needsRoom);
         _collector = new KeptCollector(store, strays, () => _isStopping || needsRoom(), () => _isStopping);
     }
 
@@ -50,7 +55,17 @@ internal sealed class CollectorTurns
     /// <param name="covered">The generation that the checkpoint on disk names.</param>
     public void TakeTurn(long covered)
     {
-        if (_pass.IsCompleted && !_isStopping && IsDue(covered) && _store.Files.FolderExists(_store.Kept.Folder))
+        if (!_pass.IsCompleted || _isStopping)
+        {
+            return;
+        }
+
+        if (_strays.Count > 0 && _store.Time.GetElapsedTime(_lookedAtAllAt) >= StraysInterval)
+        {
+            Volatile.Write(ref _isDeleted, true);
+        }
+
+        if (IsDue(covered) && _store.Files.FolderExists(_store.Kept.Folder))
         {
             _pass.GetAwaiter().GetResult();
             _pass = _store.OnOwnThreadAsync(() => CollectOnce(covered));
@@ -62,9 +77,10 @@ internal sealed class CollectorTurns
     public void CollectOnce(long covered)
     {
         var (began, isDone) = (_store.Time.GetTimestamp(), false);
+        var looksAtAll = Interlocked.Exchange(ref _isDeleted, false);
         try
         {
-            isDone = _collector.Collect(Interlocked.Exchange(ref _isDeleted, false) ? 0 : _collectedBelow, covered);
+            isDone = _collector.Collect(looksAtAll ? 0 : _collectedBelow, covered);
             _hasFailed = false;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or OutOfMemoryException)
@@ -82,6 +98,7 @@ internal sealed class CollectorTurns
             Volatile.Write(ref _isDeleted, true);
         }
 
+        _lookedAtAllAt = looksAtAll ? _store.Time.GetTimestamp() : _lookedAtAllAt;
         var rest = RestFactor * _store.Time.GetElapsedTime(began);
         (_collectedBelow, _last) = (covered, (_store.Time.GetTimestamp(), rest < MaxRest ? rest : MaxRest, isDone));
     }

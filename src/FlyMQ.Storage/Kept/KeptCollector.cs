@@ -27,6 +27,9 @@ internal sealed class KeptCollector(LogStore store, StrayLogs strays, Func<bool>
     private readonly Dictionary<long, int> _livePages = [];
     private long _sweeps;
 
+    // The first error that the pass has gone on after. One bad file must not keep the room of all others.
+    private Exception? _error;
+
     /// <summary>Rises before bytes are freed. The reader of a deleted segment is safe as long as it stays.</summary>
     public long Sweeps => Interlocked.Read(ref _sweeps);
 
@@ -43,12 +46,14 @@ internal sealed class KeptCollector(LogStore store, StrayLogs strays, Func<bool>
         }
 
         var renames = strays.RenamesEnded;
-        var places = LogFolderNames.In(store.Files, store.TopicsPath).SelectMany(PlacesIn).ToList();
+        var folders = LogFolderNames.In(store.Files, store.TopicsPath).ToList();
+        var places = folders.SelectMany(PlacesIn).ToList();
         var isDone = true;
+        _error = null;
         foreach (var files in generations.Chunk(FilesAtOnce))
         {
             var live = new LivePages(files);
-            var unseen = SummariesByPath();
+            var unseen = NotedIn(folders);
             foreach (var path in places.TakeWhile(_ => !isStopping()))
             {
                 Mark(live, path, unseen);
@@ -70,25 +75,47 @@ internal sealed class KeptCollector(LogStore store, StrayLogs strays, Func<bool>
             Interlocked.Increment(ref _sweeps);
             for (var file = 0; file < files.Length; file++)
             {
-                isDone &= !isStopping() && TryFree(files[file], live, file);
+                try
+                {
+                    isDone &= !isStopping() && TryFree(files[file], live, file);
+                }
+                catch (Exception e) when (IsOfDisk(e))
+                {
+                    _error ??= e;
+                }
             }
         }
 
-        return isDone;
+        return _error is null ? isDone : throw new IOException(_error.Message, _error);
     }
 
-    private Dictionary<string, KeptSummary> SummariesByPath()
+    private static bool IsOfDisk(Exception e) => e is IOException or UnauthorizedAccessException;
+
+    private NotedPlaces NotedIn(List<string> folders)
     {
-        Dictionary<string, KeptSummary> summaries = [];
-        foreach (var segment in store.Logs.Cast<PartitionLog>().SelectMany(log => log.State.Segments))
+        NotedPlaces noted = [];
+        foreach (var log in store.Logs.Cast<PartitionLog>())
         {
-            if (segment.Kept is { } kept)
+            noted.Add(log);
+        }
+
+        foreach (var folder in folders.Where(f => f.EndsWith(LogFileNames.StraySuffix, StringComparison.Ordinal)))
+        {
+            try
             {
-                summaries[segment.PlacesPath] = kept;
+                foreach (var line in StoreCheckpoint.Read(store.Files, folder).Logs.Values)
+                {
+                    noted.Add(folder, line);
+                }
+            }
+            catch (Exception e) when (IsOfDisk(e) || e is InvalidDataException)
+            {
+                // Its places still count.
+                _error ??= e;
             }
         }
 
-        return summaries;
+        return noted;
     }
 
     // A folder that somebody has moved away, or whose disk is not mounted, may come back with its places.
@@ -131,7 +158,7 @@ internal sealed class KeptCollector(LogStore store, StrayLogs strays, Func<bool>
         }
     }
 
-    private void Mark(LivePages live, string path, Dictionary<string, KeptSummary> unseen)
+    private void Mark(LivePages live, string path, NotedPlaces unseen)
     {
         try
         {
@@ -145,6 +172,11 @@ internal sealed class KeptCollector(LogStore store, StrayLogs strays, Func<bool>
         catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
             // The segment was deleted after the listing.
+        }
+        catch (Exception e) when (IsOfDisk(e) && unseen.ContainsKey(path))
+        {
+            // It counts as lost.
+            _error ??= e;
         }
     }
 

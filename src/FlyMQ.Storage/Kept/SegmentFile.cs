@@ -20,6 +20,9 @@ internal sealed class SegmentFile : IFile
     private Action? _closed;
     private int _count;
 
+    // No entry ends behind this.
+    private long _end;
+
     // Only a guess, so readers may overwrite each other's.
     private int _lastRead;
 
@@ -37,11 +40,12 @@ internal sealed class SegmentFile : IFile
     /// <summary>Takes over the <c>.places</c> file, also if this throws.</summary>
     /// <param name="places">The file.</param>
     /// <param name="size">The bytes of the segment that count. A crash or a full disk may have left entries behind them.</param>
+    /// <param name="count">The entries of those bytes, if known. Otherwise a damaged last one passes for a torn one.</param>
     /// <param name="closed">Called when the file is closed.</param>
-    public void Attach(IFile places, long size, Action? closed = null)
+    public void Attach(IFile places, long size, int? count = null, Action? closed = null)
     {
-        (_places, _closed) = (places, closed);
-        Volatile.Write(ref _count, CountBelow(size, (int)(places.Length / PlaceEntry.Size)));
+        (_places, _end, _closed) = (places, size, closed);
+        Volatile.Write(ref _count, count ?? CountBelow(size, (int)(places.Length / PlaceEntry.Size)));
     }
 
     /// <summary>Appends kept batches, once the file <see cref="HasPlaces"/>. After an exception it can be repeated.</summary>
@@ -55,7 +59,7 @@ internal sealed class SegmentFile : IFile
         }
 
         _places!.Write(bytes, (long)_count * PlaceEntry.Size);
-        _log.Truncate(entries[^1].End);
+        _log.Truncate(_end = entries[^1].End);
         Volatile.Write(ref _count, _count + entries.Length);
         return _count;
     }
@@ -193,7 +197,7 @@ internal sealed class SegmentFile : IFile
     {
         if (_places is not null)
         {
-            Volatile.Write(ref _count, CountBelow(length, _count));
+            Volatile.Write(ref _count, length >= _end ? _count : CountBelow(length, _count));
             _places.Truncate((long)_count * PlaceEntry.Size);
         }
 

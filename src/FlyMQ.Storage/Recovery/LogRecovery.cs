@@ -108,6 +108,7 @@ internal static class LogRecovery
         paths.HasChanged = true;
         if (damage is not null)
         {
+            log.FrozenAt = checkpoint;
             log.Freeze(damage);
         }
         else if (lost is [var (first, next), ..])
@@ -206,6 +207,7 @@ internal static class LogRecovery
         segments.RemoveAll(s => s.BaseOffset > checkpoint.SegmentBase);
         if (files.Exists(f => f.Base == checkpoint.SegmentBase))
         {
+            segments[^1].Kept = checkpoint.Notes.Where(n => n.Base == checkpoint.SegmentBase).Select(n => n.Kept).FirstOrDefault();
             segments[^1].Inherit(files.Find(f => f.Base == checkpoint.SegmentBase).Length, buffers, hasPlaces);
         }
     }

@@ -46,6 +46,7 @@ internal sealed class StoreRecovery
     private bool _comparesUncovered;
     private bool _replaysKept;
     private bool _holdsTooMuch;
+    private bool _hasCollected;
     private long _replayed;
 
     /// <param name="store">The store.</param>
@@ -401,6 +402,14 @@ internal sealed class StoreRecovery
     private void SettleOrFail()
     {
         _queue.SettleOnce();
+        if (_queue.LacksRoom && !_hasCollected)
+        {
+            // The kept batches of deleted records may fill the disk, and nobody can delete those by hand.
+            _hasCollected = true;
+            _store.CollectOnce();
+            _queue.SettleOnce();
+        }
+
         if (_store.Failure is not null)
         {
             throw NotSettled();

@@ -25,6 +25,7 @@ internal sealed class Segment : IKeptBytes
     private long? _lostBytes;
     private long _sweepsWhenUnlinked;
     private volatile KeptSummary? _kept;
+    private volatile bool _hasFailedRead;
 
     /// <summary>A segment that is there.</summary>
     /// <param name="files">Its folder.</param>
@@ -193,6 +194,11 @@ internal sealed class Segment : IKeptBytes
         }
 
         _files.DeletePlaces(BaseOffset, afterLog: true);
+        if (_kept is not null)
+        {
+            // Also if the places were lost, and the collector has waited for them.
+            _files.Collector?.NoteDeletion();
+        }
     }
 
     /// <summary>Settler. Appends batches to the log file, in one write, and indexes them in memory. If they are kept, which all or none are, only their places are written. Checkpoints write the index files.</summary>
@@ -461,7 +467,8 @@ internal sealed class Segment : IKeptBytes
         using var use = _log.Use();
         // A batch that an index entry names is a boundary: only the rest after it has to be walked.
         // One at the limit itself may belong to a batch that the settler has added since the size was read.
-        var position = Math.Max(start, _indexes.FloorOfPosition(use.File, limit - 1));
+        // A kept file may be missing in between. Unless the walk finds that, each answer would break off and cost the client its connection.
+        var position = _hasFailedRead ? start : Math.Max(start, _indexes.FloorOfPosition(use.File, limit - 1));
         var headers = new HeaderReader(this, use.File, size);
         try
         {
@@ -535,7 +542,15 @@ internal sealed class Segment : IKeptBytes
     public int Read(Span<byte> destination, long position)
     {
         using var use = _log.Use();
-        return use.File.Read(destination, position);
+        try
+        {
+            return use.File.Read(destination, position);
+        }
+        catch (IOException e) when (e is not (StorageShortageException or RecordsGoneException))
+        {
+            _hasFailedRead = true;
+            throw;
+        }
     }
 
     /// <summary>Like <see cref="IFile.SendTo"/>, but stops before bytes that the caller has to copy (<see cref="CrashCut"/>).</summary>
@@ -547,7 +562,15 @@ internal sealed class Segment : IKeptBytes
         }
 
         using var use = _log.Use();
-        return use.File.SendTo(socket, position, safe);
+        try
+        {
+            return use.File.SendTo(socket, position, safe);
+        }
+        catch (DamagedLogException)
+        {
+            _hasFailedRead = true;
+            throw;
+        }
     }
 
     public void CloseFiles() => _log.Close();
@@ -626,7 +649,7 @@ internal sealed class Segment : IKeptBytes
             if (kept is not null || _files.Files.FileExists(PlacesPath))
             {
                 var places = _files.Files.Open(PlacesPath, mode);
-                AttachPlaces(file, places);
+                AttachPlaces(file, places, kept?.Count);
                 // New entries would hide the loss. A truncation may have come in between.
                 if (places.Length < kept?.PlacesBytes && kept == _kept && !IsUnlinked)
                 {
@@ -649,10 +672,10 @@ internal sealed class Segment : IKeptBytes
         }
     }
 
-    private void AttachPlaces(SegmentFile file, IFile places)
+    private void AttachPlaces(SegmentFile file, IFile places, int? count = null)
     {
         _files.LogFiles.CountAnother();
-        file.Attach(places, Size, _files.LogFiles.Unreserve);
+        file.Attach(places, Size, count, _files.LogFiles.Unreserve);
     }
 
     private void Keep(SegmentFile file, ReadOnlySpan<SettledBatch> batches)
@@ -717,7 +740,7 @@ internal sealed class Segment : IKeptBytes
         }
 
         // After the read, which may have got zeros.
-        if (IsUnlinked && _files.Collector!.Sweeps != _sweepsWhenUnlinked)
+        if ((IsUnlinked && _files.Collector!.Sweeps != _sweepsWhenUnlinked) || _files.IsSweptSinceLeaving)
         {
             throw new RecordsGoneException($"{LogPath} was deleted or cut off.");
         }

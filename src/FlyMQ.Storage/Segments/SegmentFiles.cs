@@ -11,6 +11,7 @@ internal sealed class SegmentFiles(IFiles files, string folder, OpenLogFiles log
     // Held while a segment's file is deleted: the folder's name may belong to another log at once after it is renamed, and that log may have files of the same names.
     private readonly Lock _naming = new();
     private volatile bool _hasChanged;
+    private long _sweepsWhenLeft = long.MaxValue;
 
     public IFiles Files => files;
 
@@ -28,6 +29,9 @@ internal sealed class SegmentFiles(IFiles files, string folder, OpenLogFiles log
 
     /// <summary>Frees the kept batches of segments that are gone.</summary>
     public CollectorTurns? Collector { get; init; }
+
+    /// <summary>True if the log has left the store, and the collector may have freed its kept batches since.</summary>
+    public bool IsSweptSinceLeaving => Collector?.Sweeps > Interlocked.Read(ref _sweepsWhenLeft);
 
     public LogStoreMetrics Metrics => metrics;
 
@@ -50,6 +54,9 @@ internal sealed class SegmentFiles(IFiles files, string folder, OpenLogFiles log
     public Func<bool> HasRoomForIndexes { get; init; } = () => true;
 
     public string PathOf(Offset baseOffset, string kind) => Path.Combine(Folder, LogFileNames.Of(baseOffset, kind));
+
+    /// <summary>Called before the folder of a deleted log is renamed. Readers may still have segments that the log has dropped.</summary>
+    public void NoteLeaving() => Interlocked.Exchange(ref _sweepsWhenLeft, Collector?.Sweeps ?? 0);
 
     /// <summary>Opens a file, or creates it.</summary>
     public IFile OpenOrCreate(string path)
