@@ -206,6 +206,7 @@ public sealed class KeptBatchesTests : KeptStoreTests
             var log = store.Find(Orders)!;
             Assert.Equal(LogFault.Fenced, log.Read(new Offset(2), log.EndOffset, 1, atLeastOneBatch: true).Fault);
             Assert.Contains($"{path} cannot be read", log.FenceReason, StringComparison.Ordinal);
+            Assert.Contains($"had batches of {OrdersLog}", log.FenceReason, StringComparison.Ordinal);
         }
 
         File.Move(away, path);
@@ -274,6 +275,19 @@ public sealed class KeptBatchesTests : KeptStoreTests
 
         Appended.TryRemove(Clicks, out _);
         await AssertWholeAfterStartAsync(Options);
+    }
+
+    [Fact]
+    public async Task A_file_that_was_copied_half_full_has_another_length_after_a_stop()
+    {
+        await using var store = Open(Options);
+        await WriteBothAsync(store);
+        var copied = new FileInfo(KeptFiles[^1]).Length;
+
+        Write(store, store.Find(Orders)!);
+        await store.CloseCleanlyAsync(CancellationToken.None);
+
+        Assert.All(KeptFiles, path => Assert.NotEqual(copied, new FileInfo(path).Length));
     }
 
     [Fact]

@@ -199,7 +199,8 @@ internal sealed class InSyncReplicas
         bool mayJoin,
         ReadView view,
         int minInSync,
-        long nowMs
+        long nowMs,
+        bool isEarly = false
     )
     {
         // A slow follower would slow every acknowledgement. That is still better than none.
@@ -214,7 +215,9 @@ internal sealed class InSyncReplicas
         (follower.CleanUpTo, follower.CleanGoal) = (position.CleanUpTo, position.CleanGoal);
         follower.IsPlain = position.IsPlain;
         // Under load the high watermark is always a flush ahead of an outside follower, unless it waits for it.
-        var isNear = follower.Flushed >= follower.EndAtLastFetch || HasCaughtUp(follower, view);
+        // An early fetch comes before the flush of the last answer.
+        var isNear =
+            (isEarly ? position.End : follower.Flushed) >= follower.EndAtLastFetch || HasCaughtUp(follower, view);
         follower.EndAtLastFetch = view.EndOffset;
         if (!mayJoin || position.State != FollowerState.Fetching)
         {

@@ -241,7 +241,7 @@ internal sealed class LeaderRole(Partition partition, LeaderEpoch firstEpoch)
             var hasCleaned =
                 (follower.CleanUpTo, follower.CleanGoal, follower.IsPlain)
                 != (position.CleanUpTo, position.CleanGoal, position.IsPlain);
-            isr.Note(follower, position, mayJoin, partition.View, MinInSync, partition.MonotonicMs());
+            isr.Note(follower, position, mayJoin, partition.View, MinInSync, partition.MonotonicMs(), fetch.IsEarly);
             isInSync = follower.IsInSync;
             // The other followers have to hear how far all have cleaned.
             advanced = PublishIfCommitted() || hasCleaned;

@@ -711,7 +711,7 @@ internal sealed class Segment : IKeptBytes
         {
             var kept = _files.Files.SparesSentBytes ? _files.Files.Open(_files.Kept!.PathOf(generation), FileOpenMode.Read) : null;
             // After the open, for nothing is freed in a file that is open.
-            if (!IsUnlinked)
+            if (!IsUnlinked && !_files.HasLeft)
             {
                 return kept;
             }
@@ -746,7 +746,7 @@ internal sealed class Segment : IKeptBytes
         }
 
         // Not for good: somebody may bring the file back.
-        return read == destination.Length ? true : throw new DamagedLogException(path, place.Position + read, isUnread: true);
+        return read == destination.Length ? true : throw new DamagedLogException(path, place.Position + read, isUnread: true, $" It is missing or too short, and had batches of {LogPath}.");
     }
 
     private void LoadIndexesAsSettler()

@@ -30,6 +30,8 @@ internal sealed class SegmentFiles(IFiles files, string folder, OpenLogFiles log
     /// <summary>Frees the kept batches of segments that are gone.</summary>
     public CollectorTurns? Collector { get; init; }
 
+    public bool HasLeft => Interlocked.Read(ref _sweepsWhenLeft) != long.MaxValue;
+
     /// <summary>True if the log has left the store, and the collector may have freed its kept batches since.</summary>
     public bool IsSweptSinceLeaving => Collector?.Sweeps > Interlocked.Read(ref _sweepsWhenLeft);
 

@@ -96,7 +96,7 @@ internal sealed class Replica
 
     /// <summary>Appends one answer, and does not flush it.</summary>
     /// <returns>True if the leader would send that answer without waiting.</returns>
-    public bool FetchOnce(Replica leader)
+    public bool FetchOnce(Replica leader, bool mayJoin = false, Action? meanwhile = null)
     {
         if (_connection?.Leader != leader)
         {
@@ -108,7 +108,8 @@ internal sealed class Replica
         var (request, answer) = (new ArrayBufferWriter<byte>(), new ArrayBufferWriter<byte>());
         _fetcher.WriteFetch(request, _brokerEpoch);
         var session = _connection.Value.Session;
-        var isDue = !session.Begin(request.WrittenSpan, answer) || session.Collect(answer, mayJoin: false);
+        var isDue = !session.Begin(request.WrittenSpan, answer) || session.Collect(answer, mayJoin);
+        meanwhile?.Invoke();
         HasMetPlainFlag |=
             (
                 request.WrittenCount > ReplicaFetchHead.Size
