@@ -535,6 +535,7 @@ public sealed class LogStore : ILogStore
         if (TryCheckpoint(withIndexes: true) && _checkpoints.Write(_checkpointer.CoveredSequence, Journal.NextGeneration(_options.NewSecret())))
         {
             AtomicFile.Write(Files, Path.Combine(_options.DataDir, StoreCheckpoint.CleanShutdown), [(byte)'1', (byte)'\n']);
+            Journal.FinishKept();
         }
     }
 

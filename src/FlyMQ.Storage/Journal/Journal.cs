@@ -421,6 +421,9 @@ internal sealed class Journal : IDisposable
         }
     }
 
+    /// <inheritdoc cref="JournalFiles.FinishKept"/>
+    public void FinishKept() => _files.FinishKept();
+
     /// <inheritdoc cref="JournalFiles.PrepareSpare"/>
     public void PrepareSpare()
     {

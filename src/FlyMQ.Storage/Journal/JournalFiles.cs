@@ -237,6 +237,19 @@ internal sealed class JournalFiles(IFiles files, string folder, LogStoreOptions 
         }
     }
 
+    /// <summary>Called at a clean stop, when nothing writes any more.</summary>
+    public void FinishKept()
+    {
+        List<JournalFile> kept;
+        lock (journalLock)
+        {
+            kept = _used.FindAll(file => file.IsKept);
+            _used.RemoveAll(file => file.IsKept);
+        }
+
+        kept.ForEach(Finish);
+    }
+
     public void Dispose()
     {
         foreach (var file in _used.Concat(_free))
