@@ -21,5 +21,5 @@ internal interface ISchemaCheck
     string? ProblemOf(in SchemaId key, in SchemaId value);
 
     /// <summary>For a check that does. Null if the record may be appended.</summary>
-    string? ProblemOf(in Record record);
+    string? ProblemOf(in Records.Record record);
 }

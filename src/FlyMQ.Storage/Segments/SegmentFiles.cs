@@ -30,10 +30,10 @@ internal sealed class SegmentFiles(IFiles files, string folder, OpenLogFiles log
     /// <summary>Frees the kept batches of segments that are gone.</summary>
     public CollectorTurns? Collector { get; init; }
 
-    public bool HasLeft => Interlocked.Read(ref _sweepsWhenLeft) != long.MaxValue;
+    public bool HasLeft => Volatile.Read(ref _sweepsWhenLeft) != long.MaxValue;
 
     /// <summary>True if the log has left the store, and the collector may have freed its kept batches since.</summary>
-    public bool IsSweptSinceLeaving => Collector?.Sweeps > Interlocked.Read(ref _sweepsWhenLeft);
+    public bool IsSweptSinceLeaving => Collector?.Sweeps > Volatile.Read(ref _sweepsWhenLeft);
 
     public LogStoreMetrics Metrics => metrics;
 
@@ -58,7 +58,7 @@ internal sealed class SegmentFiles(IFiles files, string folder, OpenLogFiles log
     public string PathOf(Offset baseOffset, string kind) => Path.Combine(Folder, LogFileNames.Of(baseOffset, kind));
 
     /// <summary>Called before the folder of a deleted log is renamed. Readers may still have segments that the log has dropped.</summary>
-    public void NoteLeaving() => Interlocked.Exchange(ref _sweepsWhenLeft, Collector?.Sweeps ?? 0);
+    public void NoteLeaving() => Volatile.Write(ref _sweepsWhenLeft, Collector?.Sweeps ?? 0);
 
     /// <summary>Opens a file, or creates it.</summary>
     public IFile OpenOrCreate(string path)
