@@ -148,6 +148,16 @@ groups:
           description: "At the limit new transactional ids, or new transactions, have to wait. Runbook: raise transactions.memory_bytes, or lower transactions.id_expiration_ms so that idle ids are forgotten sooner."
           runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqtransactionmemoryhigh"
 
+      - alert: FlyMQDeadLettersNotWritten
+        expr: flymq_share_records{job="flymq", state="dying"} > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Dead letters of share group {{ $labels.group }} wait at {{ $labels.instance }}"
+          description: "Their records stay unfinished until then. Runbook: the broker's log has the reason. Create the dead-letter topic, and give it errors.deadletterqueue.group.enable=true."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqdeadlettersnotwritten"
+
       - alert: FlyMQConnectionsLeap
         expr: |
           flymq_server_connections_active{job="flymq"} > 100

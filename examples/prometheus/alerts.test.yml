@@ -339,6 +339,26 @@ tests:
               description: "At the limit new transactional ids, or new transactions, have to wait. Runbook: raise transactions.memory_bytes, or lower transactions.id_expiration_ms so that idle ids are forgotten sooner."
               runbook_url: "/user/runbooks.md#flymqtransactionmemoryhigh"
 
+  # FlyMQDeadLettersNotWritten: one group's letters stay; another's are caught on their way now and then.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_share_records{job="flymq", instance="a:9094", group="mails", state="dying"}'
+        values: '0 3x10'
+      - series: 'flymq_share_records{job="flymq", instance="a:9094", group="images", state="dying"}'
+        values: '1 0 2 1 0 0 5 1 0 1 0'
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: FlyMQDeadLettersNotWritten
+        exp_alerts: []
+      - eval_time: 7m
+        alertname: FlyMQDeadLettersNotWritten
+        exp_alerts:
+          - exp_labels: { severity: warning, job: flymq, instance: "a:9094", group: mails, state: dying }
+            exp_annotations:
+              summary: "Dead letters of share group mails wait at a:9094"
+              description: "Their records stay unfinished until then. Runbook: the broker's log has the reason. Create the dead-letter topic, and give it errors.deadletterqueue.group.enable=true."
+              runbook_url: "/user/runbooks.md#flymqdeadlettersnotwritten"
+
   # FlyMQConnectionsLeap: 200 connections where there were 50; another broker always has 200.
   - interval: 1m
     input_series:

@@ -6,6 +6,7 @@ using FlyMQ.Broker.Apis.Configs;
 using FlyMQ.Broker.Apis.Data;
 using FlyMQ.Broker.Apis.Groups;
 using FlyMQ.Broker.Apis.Security;
+using FlyMQ.Broker.Apis.ShareGroups;
 using FlyMQ.Broker.Apis.Telemetry;
 using FlyMQ.Broker.Apis.Topics;
 using FlyMQ.Broker.Apis.Transactions;
@@ -25,6 +26,7 @@ using FlyMQ.Broker.Quotas;
 using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Broker.Requests.Quotas;
+using FlyMQ.Broker.Sharing;
 using FlyMQ.Broker.Telemetry;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Broker.Tracing;
@@ -79,6 +81,7 @@ public sealed class KafkaBroker : IAsyncDisposable
     private readonly ProduceServices _producing;
     private readonly FetchServices _fetching;
     private readonly FetchSessions _sessions;
+    private readonly ShareServices _sharing;
     private readonly Canary? _canary;
     private volatile IReadOnlyList<GroupFigures>? _groupsAtStop;
     private bool _stopped;
@@ -113,6 +116,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         };
         _fetching = new FetchServices(lookup, _readers.Owners, parts.Fetch, new WaitingPartitions(_memory), parts.Time) { Racks = parts.Nodes is null ? null : new RackReplicas(parts.NodeId, parts.Metadata) };
         _sessions = new FetchSessions(parts.Fetch.MaxSessions, parts.Time, Random.Shared) { MaxPartitions = parts.Work.SessionPartitions };
+        _sharing = NewSharing(parts);
         _apis = Apis(parts);
         SlowRequests = new SlowRequests(parts.Time);
         Quotas = new ClientQuotas(() => parts.Metadata.Image, parts.Quotas, parts.Time);
@@ -147,6 +151,8 @@ public sealed class KafkaBroker : IAsyncDisposable
     public int FailedTransactionShards => _transactions.Coordinator.FailedShards;
 
     public TransactionCounts Transactions => _transactions.Coordinator.Counts;
+
+    internal ShareServices Sharing => _sharing;
 
     internal TransactionMemory TransactionMemory => _transactions.Coordinator.Memory;
 
@@ -308,6 +314,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         var canaryEnded = EndCanaryAsync();
         var drained = _listeners.DrainAsync(cancellation);
         await KeepGroupsAsync().ConfigureAwait(false);
+        _sharing.Dispose();
         await _transactions.DisposeAsync().ConfigureAwait(false);
         // Members that wait for a rebalance could wait for minutes, and fetches as long as they ask to. Both are answered now.
         await _groups.DisposeAsync().ConfigureAwait(false);
@@ -331,6 +338,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         await _lags.DisposeAsync().ConfigureAwait(false);
         if (!_stopped)
         {
+            _sharing.Dispose();
             await _transactions.DisposeAsync().ConfigureAwait(false);
             await _groups.DisposeAsync().ConfigureAwait(false);
             await _arrivals.DisposeAsync().ConfigureAwait(false);
@@ -340,6 +348,17 @@ public sealed class KafkaBroker : IAsyncDisposable
         await _listeners.DisposeAsync().ConfigureAwait(false);
         _producing.Codecs.End();
         _memory.Threads.End();
+    }
+
+    private ShareServices NewSharing(BrokerParts parts)
+    {
+        var shared = new ShareParts
+        {
+            NodeId = parts.NodeId, Nodes = parts.Nodes, Metadata = parts.Metadata, Configs = parts.Configs, Options = parts.Groups.Groups.Share, Partitions = _partitions,
+            Memory = new GroupMemory(parts.Groups.ShareWindowBytes), Work = parts.Work, FileReaders = _memory.Threads.FileReaders, Time = parts.Time,
+            Events = new ShareEvents(parts.Loggers.CreateLogger("FlyMQ.Groups")),
+        };
+        return new ShareServices(shared, _groups, _fetching, parts.Logs, _readers.Measured.LabelOf);
     }
 
     private Task EndCanaryAsync() => _canary?.DisposeAsync().AsTask() ?? Task.CompletedTask;
@@ -402,6 +421,13 @@ public sealed class KafkaBroker : IAsyncDisposable
             .Add(new HeartbeatHandler(_groups))
             .Add(Assigning(new ConsumerGroupHeartbeatHandler(_groups, parts.Metadata), static answer => answer.Assignment is { TopicPartitions.Count: > 0 }))
             .Add(new ConsumerGroupDescribeHandler(_groups))
+            .Add(new ShareGroupHeartbeatHandler(_groups, parts.Metadata))
+            .Add(new ShareGroupDescribeHandler(_groups))
+            .Add(new ShareFetchHandler(_sharing))
+            .Add(new ShareAcknowledgeHandler(_sharing))
+            .Add(new DescribeShareGroupOffsetsHandler(_groups, _sharing.Leaders))
+            .Add(new AlterShareGroupOffsetsHandler(_groups, parts.Metadata))
+            .Add(new DeleteShareGroupOffsetsHandler(_groups))
             .Add(new LeaveGroupHandler(_groups))
             .Add(new OffsetCommitHandler(_groups, parts.Metadata, parts.Tracing))
             .Add(new OffsetFetchHandler(_groups, parts.Metadata, parts.NodeId))

@@ -26,9 +26,9 @@ public interface ITopicLookup
     /// <summary>The number of partitions of the topic that has this name now; 0 when there is none.</summary>
     int PartitionsOf(string topic);
 
-    /// <summary>The name of the topic with this id; null when there is none. Only consumer groups ask for it.</summary>
+    /// <summary>The name of the topic with this id; null when there is none. Classic groups do not ask for it.</summary>
     string? NameOf(Guid id) => null;
 
-    /// <summary>Changes whenever a topic is created, deleted or gets more partitions. Only consumer groups ask for it.</summary>
+    /// <summary>Changes whenever a topic is created, deleted or gets more partitions. Classic groups do not ask for it.</summary>
     long Version => 0;
 }

@@ -20,6 +20,9 @@ public static class MetadataVersions
     /// <summary>The records of consumer groups (KIP-848) in <c>__consumer_offsets</c>.</summary>
     internal const short ConsumerGroups = ComparedLogs;
 
+    /// <summary>The records of share groups (KIP-932), and the calls between their leaders and coordinators.</summary>
+    internal const short ShareGroups = ComparedLogs;
+
     public const short Oldest = FixedNodes;
     public const short Latest = ComparedLogs;
 

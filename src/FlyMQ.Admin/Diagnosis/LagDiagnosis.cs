@@ -67,6 +67,16 @@ internal static class LagDiagnosis
         return new GroupDiagnosis(group, Late, finding.Summary, [finding], [], []);
     }
 
+    public static GroupDiagnosis OfShareGroup(string group) =>
+        new(
+            group,
+            Unclear,
+            "This is a share group. The causes of its lag are not examined: see the metric flymq_share_records.",
+            [],
+            [],
+            []
+        );
+
     private static (string Status, string Summary) WithoutCause(GroupFacts facts)
     {
         if (facts.Partitions.Count == 0)

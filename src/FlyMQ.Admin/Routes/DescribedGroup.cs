@@ -1,6 +1,7 @@
 using FlyMQ.Client.Admin;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Groups;
+using FlyMQ.Protocol.Messages.ShareGroups;
 using FlyMQ.Protocol.Wire;
 
 namespace FlyMQ.Admin.Routes;
@@ -11,7 +12,8 @@ namespace FlyMQ.Admin.Routes;
 internal sealed record DescribedGroup(string Type, string State, string Assignor, List<MemberInfo> Members)
 {
     public const string Classic = "classic",
-        Consumer = "consumer";
+        Consumer = "consumer",
+        Share = "share";
 
     private const sbyte ClassicMember = 0;
 
@@ -45,6 +47,20 @@ internal sealed record DescribedGroup(string Type, string State, string Assignor
                 Target = AssignmentOf(m.TargetAssignment),
                 Protocol = m.MemberType == ClassicMember ? Classic : Consumer,
             })
+        );
+
+    public static DescribedGroup Of(ShareGroupDescribeResponse.DescribedGroup group) =>
+        new(
+            Share,
+            group.GroupState,
+            group.Members.Count == 0 ? "" : group.AssignorName,
+            group.Members.ConvertAll(m => new MemberInfo(
+                m.MemberId,
+                InstanceId: null,
+                m.ClientId,
+                m.ClientHost.TrimStart('/'),
+                m.Assignment.TopicPartitions.ConvertAll(t => new TopicPartitions(t.TopicName, t.Partitions))
+            ))
         );
 
     private static List<TopicPartitions> AssignmentOf(ConsumerGroupDescribeResponse.Assignment assignment) =>

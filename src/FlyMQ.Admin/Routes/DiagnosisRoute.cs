@@ -38,7 +38,7 @@ internal static class DiagnosisRoute
             return WithoutCoordinator();
         }
 
-        return await LookCloserAsync(call, facts);
+        return facts.IsShareGroup ? LagDiagnosis.OfShareGroup(id) : await LookCloserAsync(call, facts);
 
         GroupDiagnosis WithoutCoordinator() =>
             LagDiagnosis.WithoutCoordinator(id, OfflineOf(call.Image, TopicNames.ConsumerOffsets, shard.Value));
@@ -147,6 +147,7 @@ internal static class DiagnosisRoute
         )
         {
             IsConsumerGroup = group.Type == DescribedGroup.Consumer,
+            IsShareGroup = group.Type == DescribedGroup.Share,
             HasHiddenTopics = topics.Contains(false),
             ShowsQuotas = call.May(AclOperation.DescribeConfigs, Resource.Cluster),
             MissingNodes = missing,

@@ -6,6 +6,7 @@ using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Groups;
+using FlyMQ.Protocol.Messages.ShareGroups;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 
@@ -42,6 +43,8 @@ internal static class GroupRoutes
             .Declare("Says why a group is late", describe);
         api.MapPost("/groups/{group}/reset", OffsetReset.ResetAsync)
             .Declare("Moves the offsets of a group that has no members", RouteRight.Group(AclOperation.Read));
+        api.MapPost("/groups/{group}/redrive", Redrive.RedriveAsync)
+            .Declare("Gives a share group's dead records another try", RouteRight.Group(AclOperation.Read));
     }
 
     /// <returns>The group is null if it does not exist.</returns>
@@ -52,7 +55,9 @@ internal static class GroupRoutes
             if (group is null && MetadataVersions.Of(call.Image) >= MetadataVersions.ConsumerGroups)
             {
                 // The group may convert back between the two questions.
-                group = await ConsumerAsync(call, id, node) ?? await ClassicAsync(call, id, node);
+                group = await ConsumerAsync(call, id, node)
+                    ?? await ShareAsync(call, id, node)
+                    ?? await ClassicAsync(call, id, node);
             }
 
             return (node, group);
@@ -127,7 +132,8 @@ internal static class GroupRoutes
     internal static async Task<Page<GroupOffset>> ListOffsetsAsync(AdminCall call)
     {
         var (id, _, group) = await FindAsync(call);
-        var committed = await CommittedAsync(call, id);
+        var isShared = group.Type == DescribedGroup.Share;
+        var committed = await (isShared ? ShareOffsets.StartsAsync(call, id) : CommittedAsync(call, id));
         var (reports, missing) = await call.ReportsAsync(new ReportRequest(ReportKind.Groups, Group: id));
         var lags = reports
             .SelectMany(r => r.Groups!)
@@ -160,7 +166,7 @@ internal static class GroupRoutes
             measured.EndOf(p),
             // A leader leaves out a partition that has neither an offset nor records to read.
             lags[p].FirstOrDefault() ?? (measured.EndOf(p) is null || committed.ContainsKey(p) ? null : Lags.None),
-            readers[p].FirstOrDefault()
+            isShared ? null : readers[p].FirstOrDefault()
         ));
         return ListOrders.Offsets.PageOf(
             call,
@@ -212,6 +218,12 @@ internal static class GroupRoutes
     private static async Task<DescribedGroup?> ConsumerAsync(AdminCall call, string id, int node)
     {
         var group = (await call.Kafka.AskAsync(new ConsumerGroupDescribeRequest { GroupIds = [id] }, node)).Groups[0];
+        return IsFound(id, group.ErrorCode, group.ErrorMessage) ? DescribedGroup.Of(group) : null;
+    }
+
+    private static async Task<DescribedGroup?> ShareAsync(AdminCall call, string id, int node)
+    {
+        var group = (await call.Kafka.AskAsync(new ShareGroupDescribeRequest { GroupIds = [id] }, node)).Groups[0];
         return IsFound(id, group.ErrorCode, group.ErrorMessage) ? DescribedGroup.Of(group) : null;
     }
 

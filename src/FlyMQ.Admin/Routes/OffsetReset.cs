@@ -13,9 +13,6 @@ namespace FlyMQ.Admin.Routes;
 /// <summary>Works out a group's new offsets, commits them, and records that in the audit trail.</summary>
 internal static class OffsetReset
 {
-    /// <summary>An event names this many partitions. A group may have more than the trail has room for.</summary>
-    private const int MaxAuditedPartitions = 1000;
-
     internal static async Task<ResetResult> ResetAsync(AdminCall call, ResetOffsets body)
     {
         Check(body);
@@ -30,7 +27,8 @@ internal static class OffsetReset
             group is { Members.Count: > 0 } ? ErrorCode.NonEmptyGroup : ErrorCode.None,
             $"The group {id}"
         );
-        var committed = await GroupRoutes.CommittedAsync(call, id);
+        var isShared = group?.Type == DescribedGroup.Share;
+        var committed = await (isShared ? ShareOffsets.StartsAsync(call, id) : GroupRoutes.CommittedAsync(call, id));
         var asked = body.Topics
             ??
             [
@@ -58,7 +56,7 @@ internal static class OffsetReset
 
         if (!call.DryRun)
         {
-            await CommitAndRecordAsync(call, id, moves);
+            await CommitAndRecordAsync(call, id, moves, isShared);
         }
 
         return new ResetResult(call.DryRun, moves)
@@ -121,56 +119,18 @@ internal static class OffsetReset
         });
     }
 
-    private static async Task CommitAndRecordAsync(AdminCall call, string id, List<OffsetMove> moves)
+    private static async Task CommitAndRecordAsync(AdminCall call, string id, List<OffsetMove> moves, bool isShared)
     {
-        var changes = moves
-            .Take(MaxAuditedPartitions)
-            .Select(m => new AuditChange($"{m.Topic}-{m.Partition}", m.OldOffset?.ToString(), $"{m.NewOffset}"))
-            .ToList();
-        if (moves.Count > changes.Count)
-        {
-            changes.Add(new AuditChange($"and {moves.Count - changes.Count} more", null, null));
-        }
-
-        var origin = call.Caller.Origin(call.Caller.ClientId) with { Api = call.Route };
-        var reset = new AuditEvent(
-            AuditType.GroupReset,
-            origin,
-            Resource.Group(id).ToString(),
-            nameof(AclOperation.Alter)
-        )
-        {
-            Changes = changes,
-        };
-        var audit = call.Parts.Audit;
-        ApiException.ThrowIf(
-            audit.Refusal is null ? ErrorCode.None : ErrorCode.PolicyViolation,
-            "The reset",
-            audit.Refusal
+        var changes = moves.ConvertAll(m => new AuditChange(
+            $"{m.Topic}-{m.Partition}",
+            m.OldOffset?.ToString(),
+            $"{m.NewOffset}"
+        ));
+        await GroupAudit.ChangeAsync(call, AuditType.GroupReset, id, changes, () =>
+            isShared
+                ? ShareOffsets.ResetAsync(call, id, moves)
+                : call.Kafka.AskCoordinatorAsync(KafkaRequests.GroupKey, id, node => CommitAsync(call, id, moves, node))
         );
-        using var room = audit.TakeRoom([reset])
-            ?? throw ApiException.Of(
-                ErrorCode.RequestTimedOut,
-                "",
-                "The audit trail has no room. Nothing was changed; try again later."
-            );
-        try
-        {
-            await call.Kafka.AskCoordinatorAsync(KafkaRequests.GroupKey, id, node =>
-                CommitAsync(call, id, moves, node)
-            );
-        }
-        catch (Exception error)
-        {
-            // Some offsets may have moved.
-            await room.RecordOnDiskAsync([reset with { Result = AuditResult.Failure, Error = error.Message }]);
-            throw;
-        }
-
-        if (await room.RecordOnDiskAsync([reset]) is { } unwritten)
-        {
-            throw ApiException.Of(ErrorCode.PolicyViolation, "", unwritten);
-        }
     }
 
     private static async Task<OffsetCommitResponse> CommitAsync(

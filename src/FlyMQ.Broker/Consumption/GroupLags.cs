@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using FlyMQ.Broker.Lag;
 using FlyMQ.Coordination.Groups;
+using FlyMQ.Coordination.Groups.Share;
 using FlyMQ.Metadata;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
@@ -143,12 +144,16 @@ internal sealed class GroupLags : IAsyncDisposable
                         continue;
                     }
 
+                    // A share group's oldest record may lie anywhere. If all its records were delayed, only their due times count.
+                    var oldest = group.Oldest?.TryGetValue(partition.Id, out var ofShare) == true ? ofShare : (OldestRecords?)null;
+                    var paced = next;
+                    next = oldest is null ? next : Look(partition, oldest.Value.Offset).Next;
                     if (behind is not null)
                     {
-                        var position = records == 0 ? null : PositionOf(group.GroupId, partition, next, unknown);
-                        position?.Pace.Look(seconds, place.Offset, next.Value, next.Value + records, group.Members);
+                        var position = records == 0 || next >= partition.View.HighWatermark ? null : PositionOf(group.GroupId, partition, next, unknown);
+                        position?.Pace.Look(seconds, place.Offset, paced.Value, paced.Value + records, group.Members);
                         behind.Add(new Behind(
-                            partition, records - beyondEnd, next, position, place.IsCommitted ? place.Offset : null, position?.Pace.Trend, position?.Pace.KeepsUpSeconds));
+                            partition, records - beyondEnd, next, position, place.IsCommitted ? place.Offset : null, position?.Pace.Trend, position?.Pace.KeepsUpSeconds, oldest?.DueSinceMs ?? long.MaxValue));
                         continue;
                     }
 
@@ -303,11 +308,18 @@ internal sealed class GroupLags : IAsyncDisposable
     {
         var nowMs = _time.GetUtcNow().ToUnixTimeMilliseconds();
         var partitions = new List<PartitionLag>(behind.Count);
-        foreach (var (partition, records, next, position, committed, trend, keepsUpSeconds) in behind)
+        foreach (var (partition, records, next, position, committed, trend, keepsUpSeconds, dueSinceMs) in behind)
         {
             if (records <= 0)
             {
                 partitions.Add(new PartitionLag(partition, records, committed, seconds: 0, arrivalSeconds: 0, headroomSeconds: null, trend: 0, keepsUp: true));
+                continue;
+            }
+
+            var dueSeconds = dueSinceMs == long.MaxValue ? 0 : Math.Max(0, nowMs - dueSinceMs) / 1000.0;
+            if (dueSinceMs != long.MaxValue && next >= partition.View.HighWatermark)
+            {
+                partitions.Add(new PartitionLag(partition, records, committed, dueSeconds, dueSeconds, headroomSeconds: null, trend, keepsUp: dueSeconds <= ReadingPace.TwoCommitsSeconds));
                 continue;
             }
 
@@ -316,11 +328,12 @@ internal sealed class GroupLags : IAsyncDisposable
             // The last answer is about an older record, so the lag is at most too large. For a group that went back it would be too small.
             place = place?.BaseOffset <= next ? place : null;
             var arrivalSeconds = _arrivals.AgeOf(partition.Id, next);
+            arrivalSeconds = arrivalSeconds < dueSeconds ? dueSeconds : arrivalSeconds;
             partitions.Add(new PartitionLag(
                 partition,
                 records,
                 committed,
-                place?.TimestampMs >= 0 ? Math.Max(0, nowMs - place.TimestampMs) / 1000.0 : null,
+                place?.TimestampMs >= 0 ? Math.Max(dueSeconds, (nowMs - place.TimestampMs) / 1000.0) : null,
                 arrivalSeconds,
                 place is null ? null : partition.Log.RetentionHeadroomSeconds(next, place),
                 trend,
@@ -331,7 +344,7 @@ internal sealed class GroupLags : IAsyncDisposable
     }
 
     /// <param name="Records">Negative where the committed offset lies beyond the end, by so many records.</param>
-    private readonly record struct Behind(Partition Partition, long Records, Offset Next, Position? Position, long? Committed = null, double? Trend = null, double? KeepsUpSeconds = null);
+    private readonly record struct Behind(Partition Partition, long Records, Offset Next, Position? Position, long? Committed = null, double? Trend = null, double? KeepsUpSeconds = null, long DueSinceMs = long.MaxValue);
 
     /// <summary>A group's position in a partition that it lags behind in. Written under the lock, except for the place, which the thread that reads files writes as well.</summary>
     private sealed class Position

@@ -31,6 +31,9 @@ public sealed record CoordinatorOptions
     /// <summary>The memory that the committed offsets of all groups may take.</summary>
     public long OffsetMemoryBytes { get; init; } = 1L << 30;
 
+    /// <summary>The memory for the unfinished records of share groups, in the partitions that this node leads.</summary>
+    internal long ShareWindowBytes => OffsetMemoryBytes / 4;
+
     public TransactionOptions Transactions { get; init; } = new();
 
     public int CommitTimeoutMs { get; init; } = 5000;
@@ -176,6 +179,21 @@ internal sealed partial class GroupCoordinator : IAsyncDisposable
     /// <summary>The same for a request that appends nothing. It waits for no room. A heartbeat counts even if its client has gone, any other such request is for the answer alone.</summary>
     public ValueTask<T> ReadAsync<T>(string groupId, Func<GroupShard, ShardContext, T> read, Func<ErrorCode, T> failed, RequestContext request, bool isForAnswer = true, string member = "")
         => AskAsync(groupId, (shard, _, context) => read(shard, context), failed, new Terms(request, MayAppend: false, isForAnswer ? 0 : request.MemoryBytes, isForAnswer) { Member = member });
+
+    /// <summary>Lets a group's shard decide for a partition's leader, and answers when the decision is committed.</summary>
+    /// <param name="bytes">The memory that the decision keeps while it waits.</param>
+    public async ValueTask<T> AskForNodeAsync<T>(string groupId, Func<GroupShard, Effects, ShardContext, T> decide, Func<ErrorCode, T> failed, long bytes, CancellationToken abandoned)
+    {
+        if (PartitionOf(groupId) is not { } index || _shards.Find(index) is not { } shard)
+        {
+            return failed(ErrorCode.NotCoordinator);
+        }
+
+        var question = new Question<T>((state, effects, context, asked) => asked.ReplyWhenCommitted(decide(state, effects, context), effects), failed);
+        var work = new ShardWork<GroupShard>(groupId, question.Decide, question.Fail, Bytes: WorkBytes + bytes, Abandoned: abandoned, IsForAnswer: true) { Member = "" };
+        await shard.PostAsync(work, abandoned).ConfigureAwait(false);
+        return await question.Answer.WaitAsync(abandoned).ConfigureAwait(false);
+    }
 
     private ValueTask<T> AskAsync<T>(string groupId, Question<T> question, Terms terms) =>
         PartitionOf(groupId) is { } index && _shards.Find(index) is { } shard ? PostAsync(shard, groupId, question, terms) : question.Refuse(ErrorCode.NotCoordinator);
@@ -342,6 +360,7 @@ internal sealed partial class GroupCoordinator : IAsyncDisposable
     private GroupShard NewShard() => new(_options.Groups.ForOneOf(_topics.PartitionsOf(TopicNames.ConsumerOffsets)), Guid.NewGuid, _members, Metrics, _offsets, _assignments)
     {
         ConsumerOptionsOf = groupId => ConsumerGroupConfigs.Of(groupId, ConsumerOptions, _metadata.Image, NodeId),
+            ShareOptionsOf = groupId => ShareGroupConfigs.OptionsOf(groupId, _options.Groups.Share, _metadata.Image),
     };
 
     private void AskForUpkeep()

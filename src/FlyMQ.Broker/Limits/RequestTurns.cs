@@ -42,7 +42,7 @@ internal sealed class RequestTurns(long requestMemoryBytes)
     ];
 
     /// <summary>Requests to these wait for other clients, so they must not keep a turn. Their handlers count what they keep.</summary>
-    private static readonly ApiKey[] WaitingForClients = [ApiKey.Fetch, ApiKey.JoinGroup, ApiKey.SyncGroup];
+    private static readonly ApiKey[] WaitingForClients = [ApiKey.Fetch, ApiKey.ShareFetch, ApiKey.JoinGroup, ApiKey.SyncGroup];
 
     // Each API has its own, so that clients who need metadata do not wait behind those who describe everything.
     private readonly Dictionary<ApiKey, (Turns Tiny, Turns Small, Turns Quick)> _ofApi = Enum.GetValues<ApiKey>().ToDictionary(api => api, _ => (new Turns(), new Turns(), new Turns()));
@@ -88,7 +88,7 @@ internal sealed class RequestTurns(long requestMemoryBytes)
         return requestBytes switch
         {
             _ when requestBytes <= BytesWithoutTurn(api) => null,
-            <= TinyBytes when api == ApiKey.OffsetCommit => null,
+            <= TinyBytes when api is ApiKey.OffsetCommit or ApiKey.ShareAcknowledge => null,
             <= TinyBytes => new Line(turns.Tiny, EndsWithClient: Listings.Contains(api)) { WaitingHandlers = handlers, Uncounted = tiny, FreeBytes = FreeBytesOfTiny },
             <= BlockPool.BlockBytes => new Line(turns.Small, EndsWithClient: api == ApiKey.Fetch || Listings.Contains(api)) { WaitingHandlers = handlers, Uncounted = small },
             <= QuickBytes => new Line(turns.Quick, EndsWithClient: api != ApiKey.OffsetCommit) { WaitingHandlers = handlers, Uncounted = quick, Frames = handlers is null ? null : _ofQuickLines },
@@ -108,7 +108,7 @@ internal sealed class RequestTurns(long requestMemoryBytes)
     private static int BytesWithoutTurn(ApiKey api) => api switch
     {
         ApiKey.Heartbeat or ApiKey.ApiVersions or ApiKey.SaslHandshake => BlockPool.BlockBytes,
-        ApiKey.Fetch => NarrowFetchBytes,
+        ApiKey.Fetch or ApiKey.ShareFetch => NarrowFetchBytes,
         ApiKey.SaslAuthenticate => SmallLoginBytes,
         _ => -1,
     };

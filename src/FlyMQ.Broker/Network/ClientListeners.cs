@@ -387,6 +387,7 @@ internal sealed class ClientListeners : IAsyncDisposable
             _services.Gate?.Leave(client);
             client.Access.Forget();
             client.Fetching.Leave();
+            client.Ended?.Invoke();
             _events.Disconnected(client.ConnectionId, client.Remote);
         }
     }

@@ -7,6 +7,7 @@ using FlyMQ.Broker.Requests;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Data;
+using FlyMQ.Protocol.Messages.ShareGroups;
 using FlyMQ.Records;
 
 namespace FlyMQ.Broker.Network;
@@ -255,6 +256,11 @@ internal sealed class ResponseWriter(PipeWriter pipe, ClientInfo client, Connect
             {
                 partition.Records = null;
             }
+        }
+
+        if (response is ShareFetchResponse shared)
+        {
+            shared.Responses = [];
         }
 
         response.Dispose();

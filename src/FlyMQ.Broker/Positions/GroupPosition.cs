@@ -1,4 +1,6 @@
 using FlyMQ.Coordination.Groups;
+using FlyMQ.Coordination.Groups.Share;
+using FlyMQ.Records;
 
 namespace FlyMQ.Broker.Positions;
 
@@ -22,6 +24,8 @@ internal sealed record GroupPosition(
         AssignedBytes = 200,
         TextBytes = 24;
 
+    public IReadOnlyDictionary<TopicIdPartition, OldestRecords>? Oldest { get; init; }
+
     public static GroupPosition Of(GroupFigures group, IReadOnlyList<AssignedPartition> assigned) =>
         new(
             group.GroupId,
@@ -32,7 +36,10 @@ internal sealed record GroupPosition(
             group.Committed,
             group.Uncommitted,
             assigned
-        );
+        )
+        {
+            Oldest = group.Oldest,
+        };
 
     /// <summary>The names of topics, clients and hosts, each once.</summary>
     public IEnumerable<string> Names() =>
@@ -45,7 +52,7 @@ internal sealed record GroupPosition(
     /// <summary>About the memory that a node needs to keep it.</summary>
     public long Bytes() =>
         GroupBytes
-        + ((long)OffsetBytes * (Committed.Count + Uncommitted.Count))
+        + ((long)OffsetBytes * (Committed.Count + Uncommitted.Count + (2 * Oldest?.Count ?? 0)))
         + ((long)AssignedBytes * Assigned.Count)
         + Names().Append(GroupId).Sum(name => TextBytes + (sizeof(char) * (long)name.Length));
 }

@@ -101,6 +101,7 @@ internal sealed class KnownGroups(PartitionSet partitions, GroupMetrics metrics,
             LastCommitMs = group.LastCommitMs,
             FirstExpiryMs = group.FirstExpiryMs,
             Committed = group.Committed,
+            Oldest = group.Oldest,
             Uncommitted =
             [
                 .. group.Uncommitted.Where(one =>

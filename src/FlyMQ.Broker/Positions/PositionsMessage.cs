@@ -1,4 +1,5 @@
 using FlyMQ.Coordination.Groups;
+using FlyMQ.Coordination.Groups.Share;
 using FlyMQ.Records;
 
 namespace FlyMQ.Broker.Positions;
@@ -36,6 +37,13 @@ internal sealed record PositionsMessage(
         writer.Write(EndsAll);
         Write(writer, Gone, writer.Write);
         Write(writer, Groups, group => Write(writer, group));
+
+        // After the fields that earlier releases know.
+        if (Groups.Any(group => group.Oldest is not null))
+        {
+            Write(writer, Groups, group => WriteOldest(writer, group));
+        }
+
         return bytes.ToArray();
     }
 
@@ -47,11 +55,17 @@ internal sealed record PositionsMessage(
         var (epoch, sequence) = (new LeaderEpoch(reader.ReadInt32()), reader.ReadInt64());
         var (begins, ends) = (reader.ReadBoolean(), reader.ReadBoolean());
         var gone = Read(reader, reader.ReadString);
-        return new PositionsMessage(shard, epoch, sequence, Read(reader, () => ReadGroup(reader)), gone)
+        var groups = Read(reader, () => ReadGroup(reader));
+        if (reader.BaseStream.Position < bytes.Length)
         {
-            BeginsAll = begins,
-            EndsAll = ends,
-        };
+            var oldest = Read(reader, () => ReadOldest(reader));
+            groups =
+            [
+                .. groups.Zip(oldest, (group, records) => records.Count == 0 ? group : group with { Oldest = records }),
+            ];
+        }
+
+        return new PositionsMessage(shard, epoch, sequence, groups, gone) { BeginsAll = begins, EndsAll = ends };
     }
 
     private static void Write(BinaryWriter writer, GroupPosition group)
@@ -105,6 +119,24 @@ internal sealed record PositionsMessage(
             Read(reader, () => new AssignedPartition(Name(), Number(), Name(), Name()))
         );
     }
+
+    private static void WriteOldest(BinaryWriter writer, GroupPosition group) =>
+        Write(writer, group.Oldest?.ToList() ?? [], one =>
+        {
+            Write(writer, one.Key.TopicId);
+            writer.Write7BitEncodedInt(one.Key.Partition);
+            writer.Write7BitEncodedInt64(one.Value.Offset);
+            writer.Write(one.Value.DueSinceMs);
+        });
+
+    private static Dictionary<TopicIdPartition, OldestRecords> ReadOldest(BinaryReader reader) =>
+        Read(reader, () =>
+                (
+                    new TopicIdPartition(ReadGuid(reader), reader.Read7BitEncodedInt()),
+                    new OldestRecords(reader.Read7BitEncodedInt64(), reader.ReadInt64())
+                )
+            )
+            .ToDictionary();
 
     private static void Write<T>(BinaryWriter writer, IReadOnlyList<T> items, Action<T> write)
     {

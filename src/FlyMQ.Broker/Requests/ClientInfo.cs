@@ -82,6 +82,9 @@ public sealed class ClientInfo(long connectionId, string listener, IPEndPoint re
     /// <summary>The group that the client fetches for.</summary>
     internal FetchingClient Fetching { get; } = new();
 
+    /// <summary>Is called when the connection has ended, after its last request.</summary>
+    internal Action? Ended { get; set; }
+
     internal TraceShares Traces { get; } = new();
 
     /// <summary>Null until the client writes to a replicated partition with acks=all.</summary>

@@ -33,7 +33,7 @@ internal sealed class MarkerSender : IDisposable
     )
     {
         (_nodeId, _local, _metadata, _time, _events) = (nodeId, local, metadata, time, events);
-        _calls = new NodeCalls(nodes, NodeApi.WriteMarkers, time, events);
+        _calls = new NodeCalls(nodes, NodeApi.WriteMarkers, time, events.NoAnswer);
         nodes?.Serve(NodeApi.WriteMarkers, HandleAsync);
     }
 

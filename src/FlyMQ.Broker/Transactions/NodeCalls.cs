@@ -5,16 +5,17 @@ namespace FlyMQ.Broker.Transactions;
 
 /// <summary>Sends one kind of request to other nodes, over connections that serve nothing else. Any thread.</summary>
 /// <param name="nodes">Null on a single node.</param>
-internal sealed class NodeCalls(INodeNetwork? nodes, NodeApi api, TimeProvider time, TransactionEvents events)
+/// <param name="noAnswer">Hears of a node that did not answer, and the reason.</param>
+internal sealed class NodeCalls(INodeNetwork? nodes, NodeApi api, TimeProvider time, Action<int, string> noAnswer)
     : IDisposable
 {
     /// <summary>Until calls are multiplexed. A node accepts 128 connections of a peer, for all purposes.</summary>
     private const int ConnectionsToNode = 24;
 
-    /// <summary>About the time in which the cluster gives up a node that hangs.</summary>
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
-
     private readonly ConcurrentDictionary<int, NodeConnectionPool> _pools = new();
+
+    /// <summary>By default about the time in which the cluster gives up a node that hangs.</summary>
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(3);
 
     /// <returns>Null if the node did not answer. It may have acted on the request.</returns>
     public async ValueTask<byte[]?> AskAsync(int node, byte[] request, CancellationToken abandoned)
@@ -34,7 +35,7 @@ internal sealed class NodeCalls(INodeNetwork? nodes, NodeApi api, TimeProvider t
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
             abandoned.ThrowIfCancellationRequested();
-            events.NoAnswer(node, e.Message);
+            noAnswer(node, e.Message);
             return null;
         }
     }

@@ -30,7 +30,7 @@ internal sealed class TransactionVerifier : IDisposable
     )
     {
         (_nodeId, _coordinator, _metadata) = (nodeId, coordinator, metadata);
-        _calls = new NodeCalls(nodes, NodeApi.VerifyTransaction, time, events);
+        _calls = new NodeCalls(nodes, NodeApi.VerifyTransaction, time, events.NoAnswer);
         nodes?.Serve(NodeApi.VerifyTransaction, HandleAsync);
     }
 

@@ -31,6 +31,7 @@ internal static class GroupCommands
             Lag(),
             WhyCommand.Create(),
             Reset(),
+            RedriveCommand.Create(),
             Delete(),
         };
 

@@ -28,6 +28,8 @@ namespace FlyMQ.Client.Admin;
 [JsonSerializable(typeof(EncodedRecords))]
 [JsonSerializable(typeof(Page<OpenTransactionInfo>))]
 [JsonSerializable(typeof(GroupDiagnosis))]
+[JsonSerializable(typeof(RedriveLetters))]
+[JsonSerializable(typeof(RedriveResult))]
 internal sealed partial class AdminBodies : JsonSerializerContext
 {
     /// <summary>Knows the public bodies too.</summary>

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace FlyMQ.Client.Admin;
 
 /// <param name="State">Kafka's name, such as <c>Stable</c> or <c>Empty</c>.</param>
-/// <param name="Type"><c>classic</c> or <c>consumer</c>.</param>
+/// <param name="Type"><c>classic</c>, <c>consumer</c> or <c>share</c>.</param>
 /// <param name="Topics">The topics in which it has offsets or assignments.</param>
 /// <param name="Operations">What the user may do with it. A reset needs <c>Read</c>.</param>
 public sealed record GroupInfo(
@@ -57,7 +57,7 @@ public sealed record MemberInfo(
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record TopicPartitions(string Topic, IReadOnlyList<int>? Partitions = null);
 
-/// <param name="Committed">Null if the group has no offset there.</param>
+/// <param name="Committed">Null if the group has no offset there. Of a share group, the lowest unfinished offset.</param>
 /// <param name="EndOffset">Null if the leader did not answer, as is <paramref name="Lag"/>.</param>
 /// <param name="Member">The id of the member that reads it.</param>
 public sealed record GroupOffset(

@@ -54,6 +54,9 @@ internal abstract class Group(string id, Func<string, GroupCounters> countersOf,
     /// <summary>The commits of consumers that assign their partitions themselves.</summary>
     public ref CommitTimes CommitsWithoutMember => ref _commitsWithoutMember;
 
+    /// <summary>After a failed append, a group that is not classic gets no tick before this time.</summary>
+    public long PausedUntilMs { get; set; }
+
     public bool IsEmpty => State == GroupState.Empty;
 
     /// <summary>True if the group has no members, and expects none.</summary>
@@ -134,7 +137,7 @@ internal abstract class Group(string id, Func<string, GroupCounters> countersOf,
             lastCommitMs = Math.Max(lastCommitMs ?? 0, value.CommitTimestamp);
         }
 
-        return new GroupFigures
+        var figures = new GroupFigures
         {
             GroupId = id,
             State = State,
@@ -146,6 +149,7 @@ internal abstract class Group(string id, Func<string, GroupCounters> countersOf,
             Committed = committed,
             Uncommitted = [.. Assignments.Partitions.Where(p => !offsets.ContainsKey(p))],
         };
+        return WithPositions(figures);
     }
 
     public GroupActivity Activity(
@@ -174,6 +178,9 @@ internal abstract class Group(string id, Func<string, GroupCounters> countersOf,
             ]
         );
     }
+
+    /// <summary>Adds the positions that the group has in place of committed offsets.</summary>
+    protected virtual GroupFigures WithPositions(GroupFigures figures) => figures;
 
     protected abstract IEnumerable<MemberActivity> MemberActivities(long nowMs);
 

@@ -12,6 +12,9 @@ internal sealed class GroupCharges(GroupMemory memory)
     /// <summary>The charges of all groups together.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>The groups that are charged anything.</summary>
+    public IReadOnlyCollection<string> Groups => _ofGroup.Keys;
+
     /// <summary>Replaces a group's charge. Allocates nothing for 0 bytes.</summary>
     public void Set(string groupId, long bytes, string payer)
     {

@@ -1,4 +1,6 @@
 using FlyMQ.Coordination.Groups;
+using FlyMQ.Coordination.Groups.Share;
+using FlyMQ.Records;
 
 namespace FlyMQ.Coordination.Groups;
 
@@ -29,6 +31,9 @@ public sealed record GroupFigures
 
     /// <summary>Partitions that its members read and of which it has no offset.</summary>
     public required IReadOnlyList<(string Topic, int Partition)> Uncommitted { get; init; }
+
+    /// <summary>Null unless it is a share group. Such a group finishes records in any order, so its offsets do not tell their age.</summary>
+    internal IReadOnlyDictionary<TopicIdPartition, OldestRecords>? Oldest { get; init; }
 
     public long Rebalances => Counters.Rebalances;
 }

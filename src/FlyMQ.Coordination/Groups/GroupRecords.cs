@@ -1,4 +1,5 @@
 using FlyMQ.Coordination.Groups.Consumer.Records;
+using FlyMQ.Coordination.Groups.Share;
 using FlyMQ.Coordination.Offsets;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Coordinator;
@@ -21,7 +22,7 @@ public static class GroupRecords
                 var group = VersionPrefixed.Decode<GroupMetadataKey>(key);
                 return new GroupRecord(group.Group, value is { } g ? VersionPrefixed.Decode<GroupMetadataValue>(g) : null);
             default:
-                return ConsumerGroupRecord.Decode(key, value);
+                return (CoordinatorRecord?)ConsumerGroupRecord.Decode(key, value) ?? ShareRecord.Decode(key, value);
         }
     }
 

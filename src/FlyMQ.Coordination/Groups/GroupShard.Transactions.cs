@@ -1,3 +1,4 @@
+using FlyMQ.Coordination.Groups.Share;
 using FlyMQ.Coordination.Offsets;
 using FlyMQ.Coordination.Transactions;
 using FlyMQ.Protocol;
@@ -32,8 +33,8 @@ public sealed partial class GroupShard
         // Producers before KIP-447 name no member. Unlike a consumer, a producer may commit during a rebalance.
         var namesMember = generation >= 0 || memberId.Length > 0 || instanceId is not null;
         var problem =
-            group is null || namesMember
-                ? CommitProblem(groupId, group, generation, memberId, instanceId, offsets, default)
+            group is null or ShareGroup || namesMember
+                ? Admission.CommitProblem(groupId, group, generation, memberId, instanceId, offsets, default)
                 : ErrorCode.None;
         if (problem is not (ErrorCode.None or ErrorCode.RebalanceInProgress))
         {

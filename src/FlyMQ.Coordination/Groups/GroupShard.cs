@@ -1,6 +1,7 @@
 using FlyMQ.Coordination.Groups.Classic;
 using FlyMQ.Coordination.Groups.Consumer;
 using FlyMQ.Coordination.Groups.Consumer.Records;
+using FlyMQ.Coordination.Groups.Share;
 using FlyMQ.Coordination.Offsets;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Coordinator;
@@ -16,10 +17,7 @@ public sealed partial class GroupShard : ICoordinatorShard
     /// <summary>The most unused groups that are dropped in one turn. Requests come in between.</summary>
     private const int DroppedTogether = 100;
 
-    /// <summary>The most characters of a new group's id. The shard keeps the id as long as the group, and each record has it. Groups that the log has already may have longer ones.</summary>
-    private const int LongestNewId = 255;
-
-    /// <summary>The time without ticks for a consumer group whose records were refused. What was due stays due.</summary>
+    /// <summary>The time without ticks for a consumer group or share group whose records were refused. What was due stays due.</summary>
     private const int FailurePauseMs = 1000;
 
     private readonly GroupOptions _options;
@@ -36,6 +34,7 @@ public sealed partial class GroupShard : ICoordinatorShard
     /// <summary>Groups that have neither members nor offsets. They stay until their next upkeep, which comes early when there are too many.</summary>
     private readonly UnusedGroups _unused;
 
+    private readonly Admission _admission;
     private readonly ClassicProtocol _classic;
     private readonly ClassicMembers _classicMembers;
 
@@ -56,22 +55,30 @@ public sealed partial class GroupShard : ICoordinatorShard
         _members = new GroupCharges(memory ?? new GroupMemory(long.MaxValue));
         _assignments = new GroupCharges(assignmentMemory ?? new GroupMemory(long.MaxValue));
         _listener = listener ?? new NoGroupListener();
-        _offsets = new CommittedOffsets(options, new MemoryAccount(offsetMemory ?? new GroupMemory(long.MaxValue)));
+        _offsets = new CommittedOffsets(options, new MemoryAccount(offsetMemory ??= new GroupMemory(long.MaxValue)));
+        _admission = new Admission(options, _offsets);
         _unused = new UnusedGroups(options.UnusedBytes);
         _classic = new ClassicProtocol(options, _members.Account, newId);
         _classicMembers = new ClassicMembers(newId);
         _newId = newId;
         ConsumerOptionsOf = _ => options.Consumer;
+        ShareOptionsOf = _ => options.Share;
+        Shares = new ShareGroups(_groups, new ShareHeartbeats(_members.Account, _classic.Changes), offsetMemory, NewShareGroup, id => _changed.Add(id), newId);
     }
 
     public IReadOnlyCollection<string> Entries => _groups.Keys;
 
     public long RecordBytes => _groupRecordBytes + _offsets.RecordBytes;
 
-    public long MemoryBytes => _members.Bytes + _assignments.Bytes + _offsets.MemoryBytes + _offsets.Pending.MemoryBytes;
+    public long MemoryBytes => _members.Bytes + _assignments.Bytes + _offsets.MemoryBytes + _offsets.Pending.MemoryBytes + Shares.Charges.Bytes;
 
     /// <summary>Gives the settings that hold for a consumer group now.</summary>
     internal Func<string, ConsumerGroupOptions> ConsumerOptionsOf { get; init; }
+
+    /// <summary>The same for a share group.</summary>
+    internal Func<string, ShareGroupOptions> ShareOptionsOf { get; init; }
+
+    internal ShareGroups Shares { get; }
 
     /// <summary>The classic groups.</summary>
     internal IReadOnlyCollection<ClassicGroup> Groups => [.. _groups.Values.OfType<ClassicGroup>()];
@@ -80,7 +87,7 @@ public sealed partial class GroupShard : ICoordinatorShard
 
     public void Join(JoinRequest request, Action<JoinGroupResponse> reply, Effects effects, ShardContext context)
     {
-        if (JoinProblem(request) is var error and not ErrorCode.None)
+        if (_admission.JoinProblem(request, _groups.GetValueOrDefault(request.GroupId)) is var error and not ErrorCode.None)
         {
             effects.Answer(reply, MemberAnswers.Refused(request.MemberId, error));
             return;
@@ -107,7 +114,7 @@ public sealed partial class GroupShard : ICoordinatorShard
         string groupId, int generation, string memberId, string? instanceId, string? protocolType, string? protocolName, IReadOnlyDictionary<string, byte[]> assignments,
         Action<SyncGroupResponse> reply, Effects effects, ShardContext context)
     {
-        if (!_groups.TryGetValue(groupId, out var group))
+        if (!_groups.TryGetValue(groupId, out var group) || group is ShareGroup)
         {
             effects.Answer(reply, new SyncGroupResponse { ErrorCode = ErrorCode.UnknownMemberId });
             return;
@@ -155,12 +162,12 @@ public sealed partial class GroupShard : ICoordinatorShard
         if (group is not ConsumerGroup && !beat.IsJoin)
         {
             // A member that was removed before its group became classic joins again. The other error would be fatal to it.
-            return MemberHeartbeat.Refused(group is null ? ErrorCode.GroupIdNotFound : ErrorCode.UnknownMemberId, "There is no consumer group of this name.");
+            return MemberHeartbeat.Refused(group is null or ShareGroup ? ErrorCode.GroupIdNotFound : ErrorCode.UnknownMemberId, "There is no consumer group of this name.");
         }
 
-        if (beat.IsJoin && FirstJoinProblem(groupId, group, isConsumer: true, beat.ClientHost) is var error and not ErrorCode.None)
+        if (beat.IsJoin && _admission.FirstJoinProblem(groupId, group, isConsumer: true, beat.ClientHost) is var error and not ErrorCode.None)
         {
-            return MemberHeartbeat.Refused(error, error == ErrorCode.InvalidGroupId ? $"A group id has at most {LongestNewId} characters." : null);
+            return MemberHeartbeat.Refused(error, error == ErrorCode.InvalidGroupId ? GroupIds.TooLong : null);
         }
 
         if (group is ConsumerGroup)
@@ -180,7 +187,7 @@ public sealed partial class GroupShard : ICoordinatorShard
     /// <summary>The same with the reason that the client has given (KIP-800).</summary>
     internal ErrorCode[] Leave(string groupId, IReadOnlyList<(string MemberId, string? InstanceId)> leaving, string? reason, Effects effects, ShardContext context)
     {
-        if (!_groups.TryGetValue(groupId, out var group))
+        if (!_groups.TryGetValue(groupId, out var group) || group is ShareGroup)
         {
             return [.. Enumerable.Repeat(ErrorCode.UnknownMemberId, leaving.Count)];
         }
@@ -204,7 +211,7 @@ public sealed partial class GroupShard : ICoordinatorShard
         string clientHost = "", CommitSender sender = default)
     {
         var group = _groups.GetValueOrDefault(groupId);
-        if (CommitProblem(groupId, group, generation, memberId, instanceId, offsets, sender) is var error and not ErrorCode.None)
+        if (Admission.CommitProblem(groupId, group, generation, memberId, instanceId, offsets, sender) is var error and not ErrorCode.None)
         {
             return error;
         }
@@ -220,7 +227,7 @@ public sealed partial class GroupShard : ICoordinatorShard
     }
 
     /// <summary>The number of offsets and members that a group has: a decision about all of them takes that long.</summary>
-    public int SizeOf(string groupId) => _offsets.Of(groupId).Count + (_groups.GetValueOrDefault(groupId)?.MemberCount ?? 0);
+    public int SizeOf(string groupId) => _offsets.Of(groupId).Count + (_groups.GetValueOrDefault(groupId)?.MemberCount ?? 0) + (Shares.Find(groupId)?.Positions.Partitions.Count ?? 0);
 
     public bool HasMember(string entry, string member) => _groups.GetValueOrDefault(entry)?.HasMember(member) == true;
 
@@ -240,7 +247,7 @@ public sealed partial class GroupShard : ICoordinatorShard
     /// <summary>KIP-496. Offsets of topics that the group still reads stay.</summary>
     public ErrorCode DeleteOffsets(string groupId, IReadOnlyList<(string Topic, int Partition)> offsets, ErrorCode[] problems, Effects effects, ShardContext context)
     {
-        if (!_groups.TryGetValue(groupId, out var group))
+        if (!_groups.TryGetValue(groupId, out var group) || group is ShareGroup)
         {
             return ErrorCode.GroupIdNotFound;
         }
@@ -312,23 +319,7 @@ public sealed partial class GroupShard : ICoordinatorShard
         _groups.GetValueOrDefault(groupId) is ConsumerGroup group ? Descriptions.Of(group, context.Topics) : null;
 
     /// <returns>Null when there is no such classic group.</returns>
-    public DescribeGroupsResponse.DescribedGroup? Describe(string groupId)
-    {
-        if (_groups.GetValueOrDefault(groupId) is not ClassicGroup group)
-        {
-            return null;
-        }
-
-        var stable = group.State == GroupState.Stable;
-        return new DescribeGroupsResponse.DescribedGroup
-        {
-            GroupId = groupId,
-            GroupState = group.State.ToString(),
-            ProtocolType = group.ProtocolType ?? "",
-            ProtocolData = stable ? group.Protocol ?? "" : "",
-            Members = group.Described,
-        };
-    }
+    public DescribeGroupsResponse.DescribedGroup? Describe(string groupId) => _groups.GetValueOrDefault(groupId) is ClassicGroup group ? ClassicDescription.Of(group) : null;
 
     public IEnumerable<CoordinatorRecord> RecordsOf(string entry)
     {
@@ -347,6 +338,7 @@ public sealed partial class GroupShard : ICoordinatorShard
     {
         GroupRecord group => ReferenceEquals(group.Value, (_groups.GetValueOrDefault(group.Group) as ClassicGroup)?.Recorded),
         ConsumerGroupRecord part => ReferenceEquals(part, (_groups.GetValueOrDefault(part.Group) as ConsumerGroup)?.Stored.Find(part)),
+        ShareRecord share => ReferenceEquals(share, Shares.Find(share.Group)?.Find(share)),
         OffsetRecord offset => ReferenceEquals(offset.Value, _offsets.Of(offset.Group).GetValueOrDefault((offset.Topic, offset.Partition))),
         _ => false,
     };
@@ -363,6 +355,9 @@ public sealed partial class GroupShard : ICoordinatorShard
                 ChargeLoaded(id);
                 break;
             case ConsumerGroupRecord { Group: var id }:
+                ChargeLoaded(id);
+                break;
+            case ShareRecord { Group: var id }:
                 ChargeLoaded(id);
                 break;
             case OffsetRecord { Value: null, Group: var id } when _groups.GetValueOrDefault(id) is { IsRecorded: false } && _offsets.HasNone(id):
@@ -391,6 +386,9 @@ public sealed partial class GroupShard : ICoordinatorShard
                 AfterApply(id, record, effects, context);
                 break;
             case ConsumerGroupRecord { Group: var id }:
+                AfterApply(id, record, effects, context);
+                break;
+            case ShareRecord { Group: var id }:
                 AfterApply(id, record, effects, context);
                 break;
             case GroupRecord { Group: var id }:
@@ -487,7 +485,14 @@ public sealed partial class GroupShard : ICoordinatorShard
             return;
         }
 
-        _classic.Tick((ClassicGroup)group, effects, context);
+        if (group is ClassicGroup classic)
+        {
+            _classic.Tick(classic, effects, context);
+        }
+        else if (Shares.Tick((ShareGroup)group, effects, context))
+        {
+            _listener.Touched(entry);
+        }
     }
 
     public long NextDeadlineMs()
@@ -496,7 +501,7 @@ public sealed partial class GroupShard : ICoordinatorShard
         return _unused.HasSurplus ? 0 : _deadlines.Next;
     }
 
-    public IReadOnlyCollection<string> Orphaned(ShardContext context) => _offsets.GroupsWithOrphans(context.Topics);
+    public IReadOnlyCollection<string> Orphaned(ShardContext context) => [.. _offsets.GroupsWithOrphans(context.Topics), .. Shares.Orphaned(context.Topics)];
 
     /// <summary>
     /// KIP-211: offsets expire some time after their group became empty; those of a consumer that assigns itself after their commit; those of topics that a
@@ -506,6 +511,12 @@ public sealed partial class GroupShard : ICoordinatorShard
     {
         if (!_groups.TryGetValue(entry, out var group))
         {
+            return;
+        }
+
+        if (group is ShareGroup share)
+        {
+            ShareGroups.Upkeep(share, effects, context);
             return;
         }
 
@@ -529,14 +540,13 @@ public sealed partial class GroupShard : ICoordinatorShard
         }
 
         _changed.Add(entry);
-        if (group is ConsumerGroup consumer)
+        if (group is not ClassicGroup failed)
         {
             // Its members never run ahead of its records.
-            consumer.PausedUntilMs = context.NowMs + FailurePauseMs;
+            group.PausedUntilMs = context.NowMs + FailurePauseMs;
             return;
         }
 
-        var failed = (ClassicGroup)group;
         if (_classic.TryRebalanceAfterFailedSync(failed, error, effects, context))
         {
             return;
@@ -596,10 +606,10 @@ public sealed partial class GroupShard : ICoordinatorShard
                 _groupRecordBytes += group.RecordBytes;
                 return reassigned;
             // A conversion ends with the tombstones of the old kind. They leave the new group and the offsets alone.
-            case GroupRecord { Group: var id } when _groups.GetValueOrDefault(id) is not ConsumerGroup:
+            case GroupRecord { Group: var id } when _groups.GetValueOrDefault(id) is null or ClassicGroup:
                 Forget(id);
                 return false;
-            case EpochRecord { Value: null, Group: var id } when _groups.GetValueOrDefault(id) is not ClassicGroup { IsRecorded: true }:
+            case EpochRecord { Value: null, Group: var id } when _groups.GetValueOrDefault(id) is not (ClassicGroup { IsRecorded: true } or ShareGroup):
                 Forget(id);
                 return false;
             case ConsumerGroupRecord part when !part.IsTombstone || _groups.GetValueOrDefault(part.Group) is ConsumerGroup:
@@ -607,6 +617,15 @@ public sealed partial class GroupShard : ICoordinatorShard
                 _groupRecordBytes -= consumer.RecordBytes;
                 consumer.Apply(part, context);
                 _groupRecordBytes += consumer.RecordBytes;
+                return false;
+            case ShareEpochRecord { Value: null, Group: var id } when Shares.Find(id) is not null:
+                Forget(id);
+                return false;
+            case ShareRecord part when !part.IsTombstone || Shares.Find(part.Group) is not null:
+                var share = Shares.Find(part.Group) ?? Install(NewShareGroup(part.Group, context));
+                _groupRecordBytes -= share.RecordBytes;
+                share.Apply(part, context);
+                _groupRecordBytes += share.RecordBytes;
                 return false;
             case OffsetRecord offset:
                 _offsets.Apply(offset);
@@ -632,7 +651,7 @@ public sealed partial class GroupShard : ICoordinatorShard
         _offsets.Forget(groupId);
     }
 
-    /// <summary>Follows a tombstone of a classic group, or any record of a consumer group.</summary>
+    /// <summary>Follows a tombstone of a classic group, or any record of the other kinds.</summary>
     private void AfterApply(string groupId, CoordinatorRecord record, Effects effects, ShardContext context)
     {
         _changed.Add(groupId);
@@ -725,6 +744,7 @@ public sealed partial class GroupShard : ICoordinatorShard
         _members.FreeUnused();
         _assignments.FreeUnused();
         _offsets.FreeUnused();
+        Shares.Charges.FreeUnused();
         _groups.ShrinkIfSparse();
     }
 
@@ -752,62 +772,7 @@ public sealed partial class GroupShard : ICoordinatorShard
     {
         _members.Set(groupId, group?.Bytes ?? 0, group?.Payer ?? "");
         _assignments.Set(groupId, group?.AssignedBytes ?? 0, group?.Payer ?? "");
-    }
-
-    private ErrorCode JoinProblem(JoinRequest request)
-    {
-        var group = _groups.GetValueOrDefault(request.GroupId);
-        if (request.SessionTimeoutMs < _options.MinSessionTimeoutMs || request.SessionTimeoutMs > _options.MaxSessionTimeoutMs)
-        {
-            return ErrorCode.InvalidSessionTimeout;
-        }
-
-        if (group is null && request is { MemberId.Length: > 0, GroupId.Length: <= LongestNewId })
-        {
-            return ErrorCode.UnknownMemberId;
-        }
-
-        return FirstJoinProblem(request.GroupId, group, request.ProtocolType == Group.ConsumerProtocol, request.ClientHost);
-    }
-
-    private ErrorCode FirstJoinProblem(string groupId, Group? group, bool isConsumer, string clientHost)
-    {
-        if (group is null && groupId.Length > LongestNewId)
-        {
-            return ErrorCode.InvalidGroupId;
-        }
-
-        // A first consumer waits until it can commit. Otherwise it would read, begin at the end of the log after a restart, and skip the records in between.
-        var isFirstConsumer = isConsumer && group is not { IsEmpty: false };
-        var claim = group is { IsRecorded: true } ? MemoryClaim.Admitted : MemoryClaim.New;
-        return isFirstConsumer && !_offsets.TryReserveFirst(groupId, claim, clientHost) ? ErrorCode.CoordinatorNotAvailable : ErrorCode.None;
-    }
-
-    private static ErrorCode CommitProblem(string groupId, Group? found, int generation, string memberId, string? instanceId, IReadOnlyList<OffsetToCommit> offsets, CommitSender sender)
-    {
-        if (found is ConsumerGroup consumer)
-        {
-            return MemberIdentity.CommitProblem(consumer.Stored, memberId, generation, !sender.KnowsOnlyGenerations, offsets);
-        }
-
-        if (found is not ClassicGroup group)
-        {
-            return groupId.Length > LongestNewId ? ErrorCode.InvalidGroupId : generation < 0 ? ErrorCode.None : ErrorCode.GroupIdNotFound;
-        }
-
-        if (generation < 0 && group.IsEmpty)
-        {
-            return ErrorCode.None;
-        }
-
-        if (ClassicProtocol.IdentityProblem(group, memberId, instanceId) is var problem and not ErrorCode.None)
-        {
-            return problem;
-        }
-
-        return generation != group.Generation ? ErrorCode.IllegalGeneration
-            : group.State == GroupState.CompletingRebalance ? ErrorCode.RebalanceInProgress
-            : ErrorCode.None;
+        Shares.Charges.Set(groupId, (group as ShareGroup)?.Positions.Bytes ?? 0, group?.Payer ?? "");
     }
 
     /// <summary>Offsets need a group. Without members it is a classic one, as in Kafka.</summary>
@@ -824,6 +789,9 @@ public sealed partial class GroupShard : ICoordinatorShard
 
     private ConsumerGroup NewConsumerGroup(string id, ShardContext context) =>
         new(id, ConsumerOptionsOf, context.Topics, _listener.CountersOf, _assignments.Account) { ProtocolType = Group.ConsumerProtocol, StateSinceMs = context.UnixMs };
+
+    private ShareGroup NewShareGroup(string id, ShardContext context) =>
+        new(id, ShareOptionsOf, context.Topics, _listener.CountersOf, _assignments.Account) { ProtocolType = ShareGroup.Name, StateSinceMs = context.UnixMs };
 
     /// <summary>Adds a group, in place of one of another kind if there is one.</summary>
     private TGroup Install<TGroup>(TGroup group)

@@ -484,6 +484,7 @@ internal sealed class BrokerHost : IRunningBroker
         new SecuritySection(_broker),
         new QuotasSection(_broker),
         new TransactionsSection(_broker),
+        new ShareGroupsSection(_broker),
         new MessagesSection(),
         new TopicsSection(_nodeId),
         new UnattributedSection(),

@@ -40,6 +40,7 @@ internal static class GroupKeys
             MaxSessionTimeoutMs = values.Get(MaxSessionTimeoutMs),
             MaxSize = values.Get(MaxSize),
             Consumer = ConsumerGroupKeys.Read(values),
+            Share = ShareGroupKeys.Read(values),
             OffsetMetadataMaxBytes = values.Get(OffsetKeys.MetadataMaxBytes),
             ExpirationDelayMs = values.Get(OffsetKeys.RetentionCheckIntervalMs),
             OffsetsRetentionMs = values.Get(OffsetKeys.RetentionMinutes) * OffsetKeys.MsPerMinute,

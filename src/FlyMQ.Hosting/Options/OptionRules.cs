@@ -195,12 +195,13 @@ internal static class OptionRules
         Min(NetworkKeys.RequestMemoryBytes, values.Get(NetworkKeys.SocketRequestMaxBytes), NetworkKeys.SocketRequestMaxBytes.Name);
         Min(StorageKeys.JournalBytes, 2L * values.Get(StorageKeys.JournalFileBytes), $"two files of {StorageKeys.JournalFileBytes.Name}");
         Min(GroupKeys.MaxSessionTimeoutMs, values.Get(GroupKeys.MinSessionTimeoutMs), GroupKeys.MinSessionTimeoutMs.Name);
-        foreach (var (min, key, max) in ConsumerGroupKeys.Limited)
+        foreach (var (min, key, max) in ConsumerGroupKeys.Limited.Concat(ShareGroupKeys.Limited))
         {
             Min(key, values.Get(min), min.Name);
             Min(max, values.Get(key), key.Name);
         }
 
         Min(ConsumerGroupKeys.SessionTimeoutMs, int.CreateSaturating(values.Get(ConsumerGroupKeys.HeartbeatIntervalMs) + 1L), $"more than {ConsumerGroupKeys.HeartbeatIntervalMs.Name}");
+        Min(ShareGroupKeys.SessionTimeoutMs.Key, int.CreateSaturating(values.Get(ShareGroupKeys.HeartbeatIntervalMs.Key) + 1L), $"more than {ShareGroupKeys.HeartbeatIntervalMs.Key.Name}");
     }
 }

@@ -35,7 +35,6 @@ internal static class ForeignBrokerConfigs
         Never("sasl.login.refresh.window.jitter", ConfigType.Double, "0.05", Any, $"The random share in the time of that renewal. {Logins}"),
         Never("sasl.mechanism.inter.broker.protocol", ConfigType.String, "GSSAPI", Any, $"The mechanism by which brokers log in to each other. {Logins}"),
         NotYet("errors.deadletterqueue.auto.create.topics.enable", ConfigType.Boolean, "false", Any, "Whether dead-letter topics of share groups are created when needed."),
-        NotYet("errors.deadletterqueue.topic.name.prefix", ConfigType.String, "dlq.", Any, "How the names of dead-letter topics that are created begin."),
         NotYet("follower.fetch.last.tiered.offset.enable", ConfigType.Boolean, "false", Any, "Whether a new replica begins after the records that are in tiered storage."),
         Never("log.cleaner.io.buffer.load.factor", ConfigType.Double, "0.9", Any, "How full compaction's map of keys may get. FlyMQ fills it to 0.8."),
         Never("log.cleaner.io.buffer.size", Int, "524288", AtLeast(0), $"Memory for what compaction reads and writes, in bytes. {Buffers}"),

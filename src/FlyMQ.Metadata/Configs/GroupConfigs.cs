@@ -5,38 +5,26 @@ using static FlyMQ.Metadata.Configs.ConfigType;
 namespace FlyMQ.Metadata.Configs;
 
 /// <summary>
-/// The keys of a group (KIP-848, KIP-932, KIP-1071). Classic groups take their timeouts from their members. The keys of share groups and streams groups
+/// The keys of a group (KIP-848, KIP-932, KIP-1071). Classic groups take their timeouts from their members. The keys of streams groups
 /// are kept and checked, so that tools find them, without effect. Their ranges are those of a broker of Kafka's at its defaults.
 /// </summary>
 public static class GroupConfigs
 {
     internal const string AssignmentInterval = "consumer.assignment.interval.ms", HeartbeatInterval = "consumer.heartbeat.interval.ms", SessionTimeout = "consumer.session.timeout.ms";
 
-    /// <summary>The keys that have an effect. Each has two broker keys that limit it.</summary>
-    private static readonly string[] Limited = [AssignmentInterval, HeartbeatInterval, SessionTimeout];
-
-    /// <summary>Keys without a broker key that gives them their default.</summary>
-    private static readonly string[] OwnDefault =
-        ["errors.deadletterqueue.copy.record.enable", "errors.deadletterqueue.topic.name", "share.auto.offset.reset", "share.isolation.level", "share.renew.acknowledge.enable", "streams.assignor.name"];
+    /// <summary>The keys that two broker keys limit.</summary>
+    private static readonly string[] Limited = [AssignmentInterval, HeartbeatInterval, SessionTimeout, .. ShareConfigs.Limited];
 
     public static readonly ConfigTable Table = new(
         "group",
+        [
+        .. ShareConfigs.Keys,
         Of(AssignmentInterval, Int, "1000", AtLeast(0), "The least time between two assignments of a consumer group, in milliseconds."),
         Of("consumer.assignor.offload.enable", ConfigType.Boolean, "true", Any, "Whether a consumer group's assignment is computed beside the coordinator's work."),
         Of(HeartbeatInterval, Int, "5000", AtLeast(1), "How often members of a consumer group send heartbeats, in milliseconds."),
         Of(SessionTimeout, Int, "45000", AtLeast(1), "A member of a consumer group that is silent for so long is removed, in milliseconds."),
-        Of("errors.deadletterqueue.copy.record.enable", ConfigType.Boolean, "false", Any, "Whether a share group copies the record itself to its dead-letter queue."),
-        Of("errors.deadletterqueue.topic.name", ConfigType.String, "", Any, "The topic a share group puts records into that it gave up."),
         Of("share.assignment.interval.ms", Int, "1000", Within(AtLeast(0), 0, 15_000), "The least time between two assignments of a share group, in milliseconds."),
         Of("share.assignor.offload.enable", ConfigType.Boolean, "true", Any, "Whether a share group's assignment is computed beside the coordinator's work."),
-        Of("share.auto.offset.reset", ConfigType.String, "latest", Form("[latest, earliest, by_duration:PnDTnHnMn.nS]", IsReset), "The position at which a share group begins that has none."),
-        Of("share.delivery.count.limit", Int, "5", Within(AtLeast(2), 2, 10), "How often a record is delivered to a share group before it is given up."),
-        Of("share.heartbeat.interval.ms", Int, "5000", Within(AtLeast(1), 5_000, 15_000), "How often members of a share group send heartbeats, in milliseconds."),
-        Of("share.isolation.level", ConfigType.String, "read_uncommitted", OneOf("read_committed", "read_uncommitted"), "Whether a share group reads records of open transactions."),
-        Of("share.partition.max.record.locks", Int, "2000", Within(AtLeast(100), 100, 4_000), "How many records of a partition may be with members of a share group at one time."),
-        Of("share.record.lock.duration.ms", Int, "30000", Within(AtLeast(1000), 15_000, 60_000), "How long a member of a share group has a record before it goes to another, in milliseconds."),
-        Of("share.renew.acknowledge.enable", ConfigType.Boolean, "true", Any, "Whether a member of a share group may prolong its time with a record."),
-        Of("share.session.timeout.ms", Int, "45000", Within(AtLeast(1), 45_000, 60_000), "A member of a share group that is silent for so long is removed, in milliseconds."),
         Of("streams.acceptable.recovery.lag", Long, "10000", AtLeast(0), "How many records a streams task's state may be behind for its owner to count as caught up."),
         Of("streams.assignment.interval.ms", Int, "1000", Within(AtLeast(0), 0, 15_000), "The least time between two assignments of a streams group, in milliseconds."),
         Of("streams.assignor.name", ConfigType.String, null, OneOf("sticky"), "The assignor of a streams group; none for the broker's first."),
@@ -47,9 +35,10 @@ public static class GroupConfigs
         Of("streams.num.warmup.replicas", Int, "2", Within(AtLeast(0), 0, 20), "How many tasks of a streams group may warm up on another member at one time."),
         Of("streams.rack.aware.assignment.tags", List, "", Any, "The client tags that tell apart where members of a streams group run."),
         Of("streams.session.timeout.ms", Int, "45000", Within(AtLeast(1), 45_000, 60_000), "A member of a streams group that is silent for so long is removed, in milliseconds."),
-        Of("streams.task.offset.interval.ms", Int, "60000", Within(AtLeast(1), 15_000, int.MaxValue), "How often members of a streams group report how far their tasks are, in milliseconds."));
+        Of("streams.task.offset.interval.ms", Int, "60000", Within(AtLeast(1), 15_000, int.MaxValue), "How often members of a streams group report how far their tasks are, in milliseconds."),
+        ]);
 
-    /// <summary>The reason why well-formed values for consumer groups are beyond the broker's limits; null if they are not.</summary>
+    /// <summary>The reason why well-formed values for consumer groups and share groups are beyond the broker's limits; null if they are not.</summary>
     /// <param name="type">The kind of resource that gets the values.</param>
     /// <param name="settings">All of its values after a change.</param>
     /// <param name="changed">The keys that the change names.</param>
@@ -61,33 +50,20 @@ public static class GroupConfigs
 
         foreach (var key in Limited.Where(key => changed.Contains(prefix + key) && settings.ContainsKey(prefix + key)))
         {
-            var (min, max) = ($"group.consumer.min.{key["consumer.".Length..]}", $"group.consumer.max.{key["consumer.".Length..]}");
+            var name = key.IndexOf('.', StringComparison.Ordinal);
+            var (min, max) = ($"group.{key.Insert(name, ".min")}", $"group.{key.Insert(name, ".max")}");
             if (ValueOf(key) < brokerValue(min) || ValueOf(key) > brokerValue(max))
             {
                 return $"Invalid value {ValueOf(key)} for configuration {prefix}{key}: Value must be between {brokerValue(min)} ({min}) and {brokerValue(max)} ({max})";
             }
         }
 
-        return (changed.Contains(HeartbeatInterval) || changed.Contains(SessionTimeout)) && type == ConfigResourceType.Group && ValueOf(SessionTimeout) <= ValueOf(HeartbeatInterval)
-            ? $"{SessionTimeout} must be greater than {HeartbeatInterval}."
-            : null;
+        string? OrderProblem(string interval, string timeout) =>
+            (changed.Contains(interval) || changed.Contains(timeout)) && type == ConfigResourceType.Group && ValueOf(timeout) <= ValueOf(interval) ? $"{timeout} must be greater than {interval}." : null;
+
+        return OrderProblem(HeartbeatInterval, SessionTimeout) ?? OrderProblem(ShareConfigs.HeartbeatInterval, ShareConfigs.SessionTimeout);
     }
 
     private static ConfigKey Of(string name, ConfigType type, string? @default, ConfigRule rule, string about) =>
-        new(name, type, @default, rule, about) { NoEffectYet = !Limited.Contains(name), BrokerSynonyms = OwnDefault.Contains(name) ? [] : [new BrokerSynonym($"group.{name}")] };
-
-    private static bool IsReset(string value) =>
-        value is "latest" or "earliest" || (value.StartsWith("by_duration:P", StringComparison.Ordinal) && IsDuration(value["by_duration:".Length..]));
-
-    private static bool IsDuration(string value)
-    {
-        try
-        {
-            return System.Xml.XmlConvert.ToTimeSpan(value) >= TimeSpan.Zero;
-        }
-        catch (Exception error) when (error is FormatException or OverflowException)
-        {
-            return false;
-        }
-    }
+        new(name, type, @default, rule, about) { NoEffectYet = !Limited.Contains(name), BrokerSynonyms = name == "streams.assignor.name" ? [] : [new BrokerSynonym($"group.{name}")] };
 }

@@ -30,7 +30,7 @@ public static class TopicConfigs
             "How long a compacted topic keeps a tombstone after every replica has cleaned past it, in milliseconds.")
             { BrokerSynonyms = [new("log.cleaner.delete.retention.ms")] },
         new ConfigKey("errors.deadletterqueue.group.enable", ConfigType.Boolean, "false", Any,
-            "Whether share groups may use this topic as their dead-letter queue.") { NoEffectYet = true },
+            "Whether share groups may use this topic as their dead-letter queue."),
         new ConfigKey("file.delete.delay.ms", Long, "60000", AtLeast(0),
             "How long the files of a deleted segment stay on disk after they left the log, in milliseconds.")
             { NoEffectYet = true, BrokerSynonyms = [new("log.segment.delete.delay.ms")] },

@@ -69,4 +69,19 @@ public enum NodeApi : short
 
     /// <summary>A node asks another for figures that its admin API shows.</summary>
     AdminReport = 61,
+
+    /// <summary>A partition's leader asks a coordinator for a share group's state, and fences earlier leaders.</summary>
+    LoadShare = 80,
+
+    /// <summary>A partition's leader has a coordinator store a share group's state.</summary>
+    StoreShare = 81,
+
+    /// <summary>A node has the leader of a dead-letter topic's partition append a batch.</summary>
+    WriteDeadLetters = 82,
+
+    /// <summary>A coordinator asks a leader where the logs of some partitions start and end.</summary>
+    LogBounds = 83,
+
+    /// <summary>A node has a partition's leader deliver finished records to a share group again.</summary>
+    RedriveShare = 84,
 }

@@ -24,6 +24,9 @@ public sealed class AuditType
     /// <summary>The admin API has moved a group's offsets. Over Kafka's protocol a reset looks like any commit.</summary>
     public static readonly AuditType GroupReset = new("group.reset");
 
+    /// <summary>The admin API has given dead records of a share group another try.</summary>
+    internal static readonly AuditType GroupRedrive = new("group.redrive");
+
     /// <summary>Changes of the schema registry: a new version, deleted versions, and a level or mode.</summary>
     public static readonly AuditType SchemaRegister = new("schema.register"), SchemaDelete = new("schema.delete"), SchemaConfig = new("schema.config");
 
@@ -42,7 +45,7 @@ public sealed class AuditType
     public static IReadOnlyList<AuditType> All { get; } =
     [
         AuthSuccess, AuthFailure, AuthLogout, AccessGranted, AccessDenied, TopicCreate, TopicDelete, TopicModify, UserCreate, UserDelete, UserModify, AclChange, ClusterJoin,
-        ClusterLeave, ConfigChange, GroupReset, SchemaRegister, SchemaDelete, SchemaConfig, TrailRepair, TrailRetention, TrailCheckpoint,
+        ClusterLeave, ConfigChange, GroupReset, GroupRedrive, SchemaRegister, SchemaDelete, SchemaConfig, TrailRepair, TrailRetention, TrailCheckpoint,
     ];
 
     public string Name { get; }

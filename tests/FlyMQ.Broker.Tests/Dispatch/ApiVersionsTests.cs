@@ -46,7 +46,8 @@ public sealed class ApiVersionsTests(TestBroker broker) : IClassFixture<TestBrok
                 ApiKey.IncrementalAlterConfigs, ApiKey.AlterPartitionReassignments, ApiKey.ListPartitionReassignments, ApiKey.OffsetDelete, ApiKey.DescribeClientQuotas, ApiKey.AlterClientQuotas,
                 ApiKey.DescribeUserScramCredentials, ApiKey.AlterUserScramCredentials, ApiKey.DescribeQuorum, ApiKey.UpdateFeatures, ApiKey.DescribeCluster, ApiKey.DescribeProducers, ApiKey.UnregisterBroker,
                 ApiKey.DescribeTransactions, ApiKey.ListTransactions, ApiKey.ConsumerGroupHeartbeat, ApiKey.ConsumerGroupDescribe, ApiKey.GetTelemetrySubscriptions,
-                ApiKey.PushTelemetry, ApiKey.ListConfigResources, ApiKey.DescribeTopicPartitions, ApiKey.AddRaftVoter, ApiKey.RemoveRaftVoter,
+                ApiKey.PushTelemetry, ApiKey.ListConfigResources, ApiKey.DescribeTopicPartitions, ApiKey.ShareGroupHeartbeat, ApiKey.ShareGroupDescribe, ApiKey.ShareFetch, ApiKey.ShareAcknowledge,
+                ApiKey.AddRaftVoter, ApiKey.RemoveRaftVoter, ApiKey.DescribeShareGroupOffsets, ApiKey.AlterShareGroupOffsets, ApiKey.DeleteShareGroupOffsets,
             ],
             advertised.Select(a => a.ApiKey));
         Assert.All(advertised, a => Assert.Equal(ApiTable.Find(a.ApiKey)!.StableVersions, new VersionRange(a.MinVersion, a.MaxVersion)));
@@ -78,8 +79,8 @@ public sealed class ApiVersionsTests(TestBroker broker) : IClassFixture<TestBrok
     {
         await using var client = await broker.ConnectAsync();
         var response = await client.AskAsync(new ApiVersionsRequest { ClientSoftwareName = "a", ClientSoftwareVersion = "1" });
-        Assert.Equal([("group.version", 1, 1), ("metadata.version", 35, 35), ("transaction.version", 2, 2)], response.FinalizedFeatures.Select(f => (f.Name, (int)f.MinVersionLevel, (int)f.MaxVersionLevel)));
-        Assert.Equal([("group.version", 0, 1), ("metadata.version", 33, 35), ("transaction.version", 2, 2)], response.SupportedFeatures.Select(f => (f.Name, (int)f.MinVersion, (int)f.MaxVersion)));
+        Assert.Equal([("group.version", 1, 1), ("metadata.version", 35, 35), ("share.version", 2, 2), ("transaction.version", 2, 2)], response.FinalizedFeatures.Select(f => (f.Name, (int)f.MinVersionLevel, (int)f.MaxVersionLevel)));
+        Assert.Equal([("group.version", 0, 1), ("metadata.version", 33, 35), ("share.version", 0, 2), ("transaction.version", 2, 2)], response.SupportedFeatures.Select(f => (f.Name, (int)f.MinVersion, (int)f.MaxVersion)));
     }
 
     [Theory]

@@ -11,6 +11,7 @@ using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Protocol.Messages.Groups;
 using FlyMQ.Protocol.Messages.Quotas;
 using FlyMQ.Protocol.Messages.Security;
+using FlyMQ.Protocol.Messages.ShareGroups;
 using FlyMQ.Protocol.Messages.Telemetry;
 using FlyMQ.Protocol.Messages.Topics;
 using FlyMQ.Protocol.Messages.Transactions;
@@ -336,6 +337,21 @@ internal static class Samples
             (_, _) => new ConsumerGroupHeartbeatRequest { GroupId = "newer", MemberId = "m", MemberEpoch = -3 }, (response, _, _) => Assert.Equal(ErrorCode.InvalidRequest, response.ErrorCode)),
         [ApiKey.ConsumerGroupDescribe] = Of<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse>(
             (_, _) => new ConsumerGroupDescribeRequest { GroupIds = ["newer"] }, (response, _, _) => Assert.Equal(ErrorCode.GroupIdNotFound, Assert.Single(response.Groups).ErrorCode)),
+        [ApiKey.ShareGroupHeartbeat] = Of<ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse>(
+            (_, _) => new ShareGroupHeartbeatRequest { GroupId = "queue", MemberId = "m", MemberEpoch = -2 }, (response, _, _) => Assert.Equal(ErrorCode.InvalidRequest, response.ErrorCode)),
+        [ApiKey.ShareGroupDescribe] = Of<ShareGroupDescribeRequest, ShareGroupDescribeResponse>(
+            (_, _) => new ShareGroupDescribeRequest { GroupIds = ["queue"] }, (response, _, _) => Assert.Equal(ErrorCode.GroupIdNotFound, Assert.Single(response.Groups).ErrorCode)),
+        [ApiKey.ShareFetch] = Of<ShareFetchRequest, ShareFetchResponse>(
+            (_, _) => new ShareFetchRequest { GroupId = "queue", MemberId = "m", ShareSessionEpoch = 1 }, (response, _, _) => Assert.Equal(ErrorCode.ShareSessionNotFound, response.ErrorCode)),
+        [ApiKey.ShareAcknowledge] = Of<ShareAcknowledgeRequest, ShareAcknowledgeResponse>(
+            (_, _) => new ShareAcknowledgeRequest { GroupId = "queue", MemberId = "m" }, (response, _, _) => Assert.Equal(ErrorCode.InvalidShareSessionEpoch, response.ErrorCode)),
+        [ApiKey.DescribeShareGroupOffsets] = Of<DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse>(
+            (_, _) => new DescribeShareGroupOffsetsRequest { Groups = [new() { GroupId = "queue" }] }, (response, _, _) => Assert.Equal(ErrorCode.None, Assert.Single(response.Groups).ErrorCode)),
+        [ApiKey.AlterShareGroupOffsets] = Of<AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse>(
+            (_, _) => new AlterShareGroupOffsetsRequest { GroupId = "queue", Topics = [new() { TopicName = "no-such-topic", Partitions = [new()] }] },
+            (response, _, _) => Assert.Equal(ErrorCode.UnknownTopicOrPartition, response.Responses[0].Partitions[0].ErrorCode)),
+        [ApiKey.DeleteShareGroupOffsets] = Of<DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse>(
+            (_, _) => new DeleteShareGroupOffsetsRequest { GroupId = "queue" }, (response, _, _) => Assert.Equal(ErrorCode.GroupIdNotFound, response.ErrorCode)),
         [ApiKey.CreateDelegationToken] = Of<CreateDelegationTokenRequest, CreateDelegationTokenResponse>(
             (_, _) => new CreateDelegationTokenRequest(), (response, _, _) => Assert.Equal(ErrorCode.DelegationTokenRequestNotAllowed, response.ErrorCode)),
         [ApiKey.RenewDelegationToken] = Of<RenewDelegationTokenRequest, RenewDelegationTokenResponse>(

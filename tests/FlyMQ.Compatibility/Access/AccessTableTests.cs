@@ -25,7 +25,20 @@ public sealed class AccessTableTests
             ["Metadata that creates version 10, needed rights", "Metadata that creates version 10, all rights", "Metadata that creates version 10, CREATE CLUSTER denied", "Metadata that creates version 10, CREATE CLUSTER but hidden"],
             "*errorCode 0; name new.*",
             "A topic that is created by a request is in its answer.", "Clients need not ask again."),
+        new(
+            ["AlterShareGroupOffsets version 0, needed rights", "AlterShareGroupOffsets version 0, without READ TOPIC orders", "AlterShareGroupOffsets version 0, READ TOPIC orders denied", "AlterShareGroupOffsets version 0, * but hidden"],
+            "*topicId none; (errorCode 29)*",
+            "A topic that the client may not read has no id in the answer.", "The id would tell that the topic exists."),
+        new(
+            ["ShareAcknowledge version 2, needed rights", "ShareAcknowledge version 2, without READ TOPIC orders", "ShareAcknowledge version 2, READ TOPIC orders denied", "ShareAcknowledge version 2, * but hidden"],
+            "*(errorCode 29; *",
+            "A malformed acknowledgement for a topic that the client may not read is refused for the missing right.", "Rights are checked before the content."),
     ];
+
+    /// <summary>Kafka's answer varies from run to run, so this difference need not occur.</summary>
+    private static readonly KnownDifference Occasional = new(
+        ["ShareFetch version 2, needed rights", "ShareFetch version 2, all rights"], "errorCode 0; (topicId some; (errorCode 0; *",
+        "The first answer of a share session lists every partition.", "Kafka sometimes leaves out one that has no records. Clients take both.");
 
     [Fact]
     public async Task Every_API_asks_for_the_rights_that_Apache_Kafka_asks_for_and_refuses_as_it_does()
@@ -37,7 +50,7 @@ public sealed class AccessTableTests
         Assert.Equal("[]", flyMQ[WithoutRow]);
 
         var differences = Transcript.Compare(kafka, flyMQ).Where(d => d.Question != WithoutRow).ToList();
-        var unlisted = differences.Where(d => !Known.Any(k => k.Questions.Any(q => k.Covers(q, d))));
+        var unlisted = differences.Where(d => !Known.Append(Occasional).Any(k => k.Questions.Any(q => k.Covers(q, d))));
         var gone = Known.SelectMany(k => k.Questions.Where(q => !differences.Any(d => k.Covers(q, d))));
         Assert.True(
             !unlisted.Any() && !gone.Any(), $"Differences that are not listed:\n{string.Join('\n', unlisted)}\n\nListed, and no difference any more:\n{string.Join('\n', gone)}");

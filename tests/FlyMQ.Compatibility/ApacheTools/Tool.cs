@@ -9,6 +9,8 @@ internal static class Tool
     public const string ConsoleConsumer = "org.apache.kafka.tools.consumer.ConsoleConsumer";
     public const string ClientMetrics = "org.apache.kafka.tools.ClientMetricsCommand";
     public const string ConsumerGroups = "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand";
+    public const string ShareGroups = "org.apache.kafka.tools.consumer.group.ShareGroupCommand";
+    public const string ConsoleShareConsumer = "org.apache.kafka.tools.consumer.ConsoleShareConsumer";
     public const string Groups = "org.apache.kafka.tools.GroupsCommand";
     public const string GetOffsets = "org.apache.kafka.tools.GetOffsetShell";
     public const string DeleteRecords = "org.apache.kafka.tools.DeleteRecordsCommand";

@@ -37,7 +37,7 @@ public sealed partial class DashboardQueries
         // A quorum of one, and partitions that are all there.
         "flymq_raft_term", "flymq_raft_elections_total", "flymq_partitions_offline", "flymq_storage_stray_logs", "flymq_partitions_under_replicated", "flymq_partitions_under_min_isr",
         // Nothing is wrong.
-        "flymq_health_problem", "resets(", "ALERTS", "flymq_transactions_timed_out_total", "flymq_cleaner_uncleanable_partitions",
+        "flymq_health_problem", "resets(", "ALERTS", "flymq_transactions_timed_out_total", "flymq_share_", "flymq_cleaner_uncleanable_partitions",
         // The cleaner keeps up.
         "flymq_cleaner_dirty_ratio",
         // Nobody asks the admin API.

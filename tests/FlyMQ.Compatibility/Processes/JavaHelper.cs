@@ -15,10 +15,13 @@ internal static class JavaHelper
         Assert.SkipWhen(Compiled.Value.Problem is not null, Compiled.Value.Problem ?? "");
     }
 
-    public static HelperProcess Start()
+    public static HelperProcess Start() => Start("flymq.compat.Helper");
+
+    /// <summary>Starts a program of ours that runs until it is killed.</summary>
+    public static HelperProcess Start(string type, params string[] arguments)
     {
         var scratch = NewScratch();
-        return new HelperProcess("java", Arguments("flymq.compat.Helper", scratch), scratch: scratch);
+        return new HelperProcess("java", [.. Arguments(type, scratch), .. arguments], scratch: scratch);
     }
 
     /// <summary>Runs a program of ours to its end.</summary>

@@ -28,12 +28,22 @@ internal static class KnownDifferences
             "The id of a new group has at most 255 characters.",
             "The broker keeps the id in memory and in every record of the group. Kafka takes any length."),
         new(
-            [
-                "describeShareGroups:*", "listShareGroupOffsets:*", "alterShareGroupOffsets:", "deleteShareGroupOffsets:", "describeStreamsGroups:*",
-            ],
+            ["describeStreamsGroups:*"],
             "*",
-            "Share groups (KIP-932) and streams groups (KIP-1071) are refused.",
+            "Streams groups (KIP-1071) are refused.",
             "Not there yet."),
+        new(
+            [
+                "describeConfigs of GROUP: [share.delay.max.ms]", "describeConfigs of GROUP: [share.order]", "describeConfigs of GROUP: [share.partition.max.waiting.records]",
+                "describeConfigs of GROUP: [share.record.ttl.ms]", "describeConfigs of GROUP: [share.retry.backoff.*]",
+            ],
+            "*DEFAULT_CONFIG*",
+            "Groups have keys for back-off, delays, expiry and order by key.",
+            "Kafka's share groups lack these."),
+        new(
+            ["share group: acknowledge, a record that was not read:"], "[0, 121]",
+            "Acknowledging a record that the leader has not read gets INVALID_RECORD_STATE, not INVALID_REQUEST.",
+            "After a change of leader a correct client does that."),
         new(
             ["alterReplicaLogDirs*", "unregisterController*"], Missing,
             "Replicas cannot be moved to another folder, and controllers cannot be unregistered.",
@@ -52,7 +62,7 @@ internal static class KnownDifferences
             "It decides whether a listener may be open to other machines, which the broker checks when it starts."),
         new(
             ["describeFeatures*: finalizedFeatures[*", "describeFeatures*: supportedFeatures[*"], Absent,
-            "`kafka-features describe` shows only `group.version`, `metadata.version` and `transaction.version`.",
+            "`kafka-features describe` shows only `group.version`, `metadata.version`, `share.version` and `transaction.version`.",
             "A feature has a level here once FlyMQ has the feature."),
         new(
             ["describeFeatures*: supportedFeatures[metadata.version].minVersion"], "33",

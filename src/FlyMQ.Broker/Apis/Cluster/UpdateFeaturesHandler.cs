@@ -84,7 +84,7 @@ internal sealed class UpdateFeaturesHandler(
         if (
             Math.Max(raise?.MaxVersionLevel ?? 0, MetadataVersions.Of(image)) < MetadataVersions.ConsumerGroups
             && request.FeatureUpdates.Find(update =>
-                update is { Feature: ClusterFeatures.Groups, MaxVersionLevel: > 0 }
+                update is { Feature: ClusterFeatures.Groups or ClusterFeatures.Shares, MaxVersionLevel: > 0 }
             )
                 is { } early
         )

@@ -15,7 +15,7 @@ namespace FlyMQ.Broker.Apis.Groups;
 /// <summary>
 /// Handles FindCoordinator. A group's id hashes to a partition of <c>__consumer_offsets</c>, and that partition's leader is the coordinator.
 /// Since version 4 a request may name several groups (KIP-699). A transactional id hashes to a partition of <c>__transaction_state</c>.
-/// FlyMQ has no share groups. Requests for their coordinators get an error that clients do not retry.
+/// A share group's state is kept by its group's coordinator, so there is no share coordinator, and no client asks for one.
 /// </summary>
 internal sealed class FindCoordinatorHandler(IMetadataQuorum metadata, GroupCoordinator groups, TransactionCoordinator transactions, TopicCreation creation, int nodeId)
     : IApiHandler<FindCoordinatorRequest, FindCoordinatorResponse>

@@ -47,9 +47,6 @@ internal sealed class ConsumerGroup(
     /// <summary>The time from which the group may try to become a classic group.</summary>
     public long ConvertsAtMs { get; set; }
 
-    /// <summary>After a failed append, the group gets no tick before this time.</summary>
-    public long PausedUntilMs { get; set; }
-
     /// <summary>True once the group can become a classic group whose record says what each member holds.</summary>
     public bool IsReadyForClassic =>
         Stored is { ClassicMembers: > 0, IsStable: true }

@@ -15,7 +15,8 @@ internal sealed record MessageSample(NodeApi Api, string Name, Func<byte[]> Writ
     public static readonly Guid A = new("00112233-4455-6677-8899-aabbccddeeff"),
         B = new("ffeeddcc-bbaa-9988-7766-554433221100");
 
-    public static IEnumerable<MessageSample> All => [.. QuorumSamples.All, .. BrokerSamples.All, .. AdminSamples.All];
+    public static IEnumerable<MessageSample> All =>
+        [.. QuorumSamples.All, .. BrokerSamples.All, .. AdminSamples.All, .. ShareSamples.All];
 
     /// <summary>Every release passes over bytes after the fields that it knows, so fields may be appended.</summary>
     public bool MayGrow { get; init; }

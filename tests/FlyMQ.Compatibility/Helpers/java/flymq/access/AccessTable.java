@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
@@ -23,6 +24,7 @@ import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
@@ -116,6 +118,16 @@ public final class AccessTable {
     /** Waits until the group has a coordinator that answers. */
     void coordinator() throws Exception {
         admin.listConsumerGroupOffsets(GROUP).partitionsToOffsetAndMetadata().get();
+    }
+
+    /** Makes a share group that reads both topics from their start. */
+    void shareGroup(String group) throws Exception {
+        admin.alterShareGroupOffsets(group, Map.of(new TopicPartition(TOPIC, 0), 0L, new TopicPartition(SECRET, 0), 0L)).all().get();
+    }
+
+    /** Sends a request that the next one needs, with the same rights. */
+    void prepare(ApiMessage request, int version) throws Exception {
+        client.ask(request, version);
     }
 
     /** Waits until the transactional id has a coordinator that knows it. */

@@ -101,6 +101,9 @@ final class Rows {
         cluster();
         configs();
         security();
+
+        // Last, because Kafka makes a topic for share groups, and because the two topics are empty by now.
+        new ShareRows(table, id, secretId).ask();
     }
 
     private void records() throws Exception {

@@ -63,6 +63,7 @@ public final class SideBySide {
             new WireTopicQuestions(transcript, clients, admin, wire).ask();
             new WireTransactionQuestions(transcript, clients, admin, wire).ask();
             new ConsumerGroupQuestions(transcript, clients, admin, wire).ask();
+            new ShareGroupQuestions(transcript, clients, admin, wire).ask();
         }
         transcript.unused(clients.admins.name(), clients.admins.neverCalled());
         transcript.unused(clients.producers.name(), clients.producers.neverCalled());

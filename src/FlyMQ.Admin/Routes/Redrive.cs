@@ -1,0 +1,208 @@
+using FlyMQ.Admin.Browsing;
+using FlyMQ.Admin.Routing;
+using FlyMQ.Broker.Requests.Authorization;
+using FlyMQ.Broker.Sharing;
+using FlyMQ.Client.Admin;
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Acls;
+using FlyMQ.Partitions;
+using FlyMQ.Partitions.Sharing;
+using FlyMQ.Protocol;
+using FlyMQ.Records;
+using FlyMQ.Security.Audit;
+
+namespace FlyMQ.Admin.Routes;
+
+/// <summary>
+/// Reads a share group's dead letters, and makes the records that they name available again, for that group alone. The
+/// letters stay, so a second redrive of the same ones delivers their records once more.
+/// </summary>
+internal static class Redrive
+{
+    /// <summary>The most that one request reads of the letters.</summary>
+    private const int MaxBytes = 2 << 20,
+        MaxLetters = 10_000;
+
+    internal static async Task<RedriveResult> RedriveAsync(AdminCall call, RedriveLetters body)
+    {
+        var id = call.Name("group");
+        var topic = await DeadLetterTopicAsync(call, id);
+        var ranges = await RangesAsync(call, topic, body);
+        var (letters, rest) = await ReadAsync(call, topic, id, ranges);
+        var positions = await ShareOffsets.StartsAsync(call, id);
+        var byPartition = letters
+            .Distinct()
+            .GroupBy(letter => (letter.Topic, letter.Partition), letter => letter.Offset)
+            .ToList();
+        foreach (var name in byPartition.Select(offsets => offsets.Key.Topic).Distinct())
+        {
+            call.Require(AclOperation.Read, Resource.Topic(name));
+        }
+
+        List<RedriveOutcome> outcomes = [];
+        if (!call.DryRun && letters.Count > 0)
+        {
+            var changes = byPartition.ConvertAll(offsets => new AuditChange(
+                $"{offsets.Key.Topic}-{offsets.Key.Partition}",
+                null,
+                $"{offsets.Count()} of the offsets {offsets.Min()} to {offsets.Max()}"
+            ));
+            await GroupAudit.ChangeAsync(call, AuditType.GroupRedrive, id, changes, async () =>
+            {
+                foreach (var offsets in byPartition)
+                {
+                    outcomes.AddRange(
+                        positions.ContainsKey(offsets.Key)
+                            ? await RedriveAsync(
+                                call,
+                                id,
+                                await call.TopicAsync(offsets.Key.Topic),
+                                offsets.Key.Partition,
+                                [.. offsets]
+                            )
+                            : offsets.Select(_ => RedriveOutcome.Deleted)
+                    );
+                }
+            });
+        }
+
+        int CountOf(RedriveOutcome wanted) => outcomes.Count(outcome => outcome == wanted);
+        return new RedriveResult(
+            call.DryRun,
+            topic.Name,
+            letters.Count,
+            CountOf(RedriveOutcome.Redriven),
+            CountOf(RedriveOutcome.Unfinished),
+            CountOf(RedriveOutcome.Deleted),
+            rest
+        );
+    }
+
+    private static async Task<TopicImage> DeadLetterTopicAsync(AdminCall call, string id)
+    {
+        var (_, group) = await GroupRoutes.DescribeAsync(call, id);
+        ApiException.ThrowIf(group is null ? ErrorCode.GroupIdNotFound : ErrorCode.None, $"The group {id}");
+        if (group!.Type != DescribedGroup.Share)
+        {
+            throw ApiException.Bad($"The group {id} is no share group, so it has no dead letters.");
+        }
+
+        await call.CatchUpAsync();
+        var name = call.Cluster.Backend.Broker.Sharing.Parts.RulesOf(id).DeadLetterTopic;
+        if (name.Length == 0)
+        {
+            throw ApiException.Bad(
+                $"The group {id} has no errors.deadletterqueue.topic.name, so it has no dead letters."
+            );
+        }
+
+        call.Require(AclOperation.Read, Resource.Topic(name));
+        return await call.TopicAsync(name);
+    }
+
+    private static async Task<List<LetterRange>> RangesAsync(AdminCall call, TopicImage topic, RedriveLetters body)
+    {
+        if (body.Rest is { } rest)
+        {
+            var isClear =
+                body.Since is null
+                && rest.All(range => range is { Start: >= 0 } && topic.PartitionOrNull(range.Partition) is not null)
+                && rest.DistinctBy(range => range.Partition).Count() == rest.Count;
+            return isClear
+                ? [.. rest.Where(range => range.Start < range.End)]
+                : throw ApiException.Bad("rest has to be that of the last answer, without since.");
+        }
+
+        var ends = await call.Kafka.OffsetsAsync(
+            topic,
+            Enumerable.Range(0, topic.Partitions.Length),
+            ListOffsetsTimestamp.Latest
+        );
+        var starts = body.Since is { } since
+            ? await call.Kafka.OffsetsAtAsync(topic, ends, since)
+            : await call.Kafka.OffsetsAsync(topic, ends.Keys, ListOffsetsTimestamp.Earliest);
+        return
+        [
+            .. ends.Select(end => new LetterRange(end.Key, starts[end.Key], end.Value))
+                .Where(range => range.Start < range.End)
+                .OrderBy(range => range.Partition),
+        ];
+    }
+
+    /// <summary>Reads on in the first range.</summary>
+    private static async Task<(List<LetterSource> Letters, List<LetterRange> Left)> ReadAsync(
+        AdminCall call,
+        TopicImage topic,
+        string group,
+        List<LetterRange> ranges
+    )
+    {
+        List<LetterSource> letters = [];
+        if (ranges is not [var (partition, start, end), ..])
+        {
+            return (letters, ranges);
+        }
+
+        var (fetched, starts) = await new TopicFetch(call, topic, readsCommitted: false).FetchAsync(
+            [(partition, start, MaxBytes)],
+            MaxBytes,
+            TimeSpan.Zero
+        );
+        var batches = fetched is [var data] ? FetchedBatches.Of(data, end) : null;
+        var reached = batches is null
+            ? starts[partition]
+            : batches.Reached ?? (start >= fetched[0].HighWatermark ? end : start);
+        foreach (var (bytes, header) in batches?.Visible ?? [])
+        {
+            if (letters.Count >= MaxLetters)
+            {
+                reached = header.BaseOffset.Value;
+                break;
+            }
+
+            using var opened = OpenedBatch.Open(bytes, header, call.Parts.Work.OpenedBytes);
+            foreach (var record in opened.Records)
+            {
+                if (
+                    record.Offset.Value >= start
+                    && record.Offset.Value < end
+                    && DeadLetters.SourceOf(record, group) is { } source
+                )
+                {
+                    letters.Add(source);
+                }
+            }
+        }
+
+        return (letters, reached < end ? [new LetterRange(partition, reached, end), .. ranges.Skip(1)] : ranges[1..]);
+    }
+
+    private static async Task<List<RedriveOutcome>> RedriveAsync(
+        AdminCall call,
+        string group,
+        TopicImage topic,
+        int partition,
+        List<long> offsets
+    )
+    {
+        List<RedriveOutcome> outcomes = [];
+        var about = KafkaRequests.About(topic, partition);
+        var key = new ShareKey(group, new TopicIdPartition(topic.Id, partition));
+        await call.Kafka.RetryAsync(async () =>
+        {
+            var answer = await call.Cluster.Backend.Broker.Sharing.Leaders.RedriveAsync(
+                new RedriveShare(key, offsets),
+                call.Aborted
+            );
+            ApiException.ThrowIf(answer.Error, about);
+            outcomes.AddRange(answer.Outcomes.Where(outcome => outcome != RedriveOutcome.Later));
+            offsets = [.. offsets.Where((_, i) => answer.Outcomes[i] == RedriveOutcome.Later)];
+            ApiException.ThrowIf(
+                offsets.Count > 0 ? ErrorCode.RequestTimedOut : ErrorCode.None,
+                about,
+                $"{about} has no room for more waiting records, and only some were redriven. Start workers, or raise share.partition.max.waiting.records."
+            );
+        });
+        return outcomes;
+    }
+}

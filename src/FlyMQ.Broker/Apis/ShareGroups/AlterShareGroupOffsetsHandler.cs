@@ -1,0 +1,94 @@
+using FlyMQ.Broker.Authorization;
+using FlyMQ.Broker.Coordinators;
+using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Requests.Authorization;
+using FlyMQ.Broker.Sharing;
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Acls;
+using FlyMQ.Protocol;
+using FlyMQ.Protocol.Messages.ShareGroups;
+using FlyMQ.Records;
+using static FlyMQ.Protocol.Messages.ShareGroups.AlterShareGroupOffsetsResponse;
+
+namespace FlyMQ.Broker.Apis.ShareGroups;
+
+/// <summary>
+/// Handles AlterShareGroupOffsets (KIP-932): has a share group without members begin anew at some offsets. The group
+/// forgets its unfinished records there, with their delivery counts.
+/// </summary>
+internal sealed class AlterShareGroupOffsetsHandler(GroupCoordinator groups, IMetadataQuorum metadata)
+    : IApiHandler<AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse>
+{
+    public RequiredAccess RequiredAccess { get; } =
+        RequiredAccess.Of((AclOperation.Read, AclResourceType.Group), (AclOperation.Read, AclResourceType.Topic));
+
+    public async ValueTask<AlterShareGroupOffsetsResponse> HandleAsync(
+        AlterShareGroupOffsetsRequest request,
+        RequestContext context
+    )
+    {
+        var (groupId, host) = (request.GroupId, context.Client.Host);
+        if (!context.IsAllowed(AclOperation.Read, Resource.Group(groupId)))
+        {
+            return new AlterShareGroupOffsetsResponse { ErrorCode = ErrorCode.GroupAuthorizationFailed };
+        }
+
+        if (ShareServices.Lacking(metadata.Image) is { } lacking)
+        {
+            return new AlterShareGroupOffsetsResponse
+            {
+                ErrorCode = ErrorCode.UnsupportedVersion,
+                ErrorMessage = lacking,
+            };
+        }
+
+        Dictionary<TopicIdPartition, long> starts = [];
+        var topics = request.Topics.ConvertAll(topic => Check(topic, starts, context));
+        var error =
+            groupId.Length == 0
+                ? ErrorCode.InvalidGroupId
+                : await groups
+                    .AskAsync(
+                        groupId,
+                        (shard, effects, now) =>
+                            shard.Shares.Reset(groupId, [.. starts.Select(s => (s.Key, s.Value))], host, effects, now),
+                        static error => error,
+                        context,
+                        isForAnswer: true
+                    )
+                    .ConfigureAwait(false);
+        return new AlterShareGroupOffsetsResponse
+        {
+            ErrorCode = error,
+            Responses = error == ErrorCode.None ? topics : [],
+        };
+    }
+
+    /// <param name="starts">Gets the offsets that are not refused.</param>
+    private Response Check(
+        AlterShareGroupOffsetsRequest.Topic asked,
+        Dictionary<TopicIdPartition, long> starts,
+        RequestContext context
+    )
+    {
+        var isAllowed = context.IsAllowed(AclOperation.Read, Resource.Topic(asked.TopicName)).IsGranted;
+        var topic = isAllowed ? metadata.Image.TopicOrNull(asked.TopicName) : null;
+        var answer = new Response { TopicName = asked.TopicName, TopicId = topic?.Id ?? Guid.Empty };
+        foreach (var partition in asked.Partitions)
+        {
+            // With −1 the group begins where its share.auto.offset.reset says.
+            var error =
+                !isAllowed ? ErrorCode.TopicAuthorizationFailed
+                : topic?.PartitionOrNull(partition.PartitionIndex) is null ? ErrorCode.UnknownTopicOrPartition
+                : partition.StartOffset < -1 ? ErrorCode.InvalidRequest
+                : ErrorCode.None;
+            answer.Partitions.Add(new Partition { PartitionIndex = partition.PartitionIndex, ErrorCode = error });
+            if (error == ErrorCode.None)
+            {
+                starts[new TopicIdPartition(answer.TopicId, partition.PartitionIndex)] = partition.StartOffset;
+            }
+        }
+
+        return answer;
+    }
+}

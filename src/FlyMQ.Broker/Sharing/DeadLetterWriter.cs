@@ -1,0 +1,129 @@
+using System.Buffers;
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Configs;
+using FlyMQ.Metadata.Nodes;
+using FlyMQ.Partitions;
+using FlyMQ.Partitions.Sharing;
+using FlyMQ.Protocol;
+using FlyMQ.Records;
+using FlyMQ.Storage;
+
+namespace FlyMQ.Broker.Sharing;
+
+/// <summary>Writes dead letters to their topic (KIP-1191), on this node or on another. Any thread.</summary>
+internal sealed class DeadLetterWriter : IDisposable
+{
+    /// <summary>A batch that is committed after this time is written twice.</summary>
+    private const int CommitTimeoutMs = 20_000;
+
+    private readonly ShareParts _parts;
+    private readonly ITailMemory _tails;
+    private readonly LeaderCalls<WriteLetters, WrittenLetters> _calls;
+
+    public DeadLetterWriter(ShareParts parts, ITailMemory tails)
+    {
+        _parts = parts;
+        _tails = tails;
+        _calls = new(parts, NodeApi.WriteDeadLetters, TimeSpan.FromMilliseconds(CommitTimeoutMs + 1000), AppendAsync);
+    }
+
+    /// <summary>Writes the letters of the first records, as many as fit a batch.</summary>
+    /// <returns>The number of letters that are committed, or the reason why there are none.</returns>
+    public async ValueTask<(int Written, string? Problem)> WriteAsync(
+        DeadLetters letters,
+        List<DyingRecord> dying,
+        ShareRules rules,
+        int sourcePartition,
+        CancellationToken abandoned
+    )
+    {
+        var (target, maxBytes, problem) = Find(rules.DeadLetterTopic, sourcePartition);
+        if (problem is not null)
+        {
+            return (0, problem);
+        }
+
+        // A topic may refuse less than its max.message.bytes, because of its segments or its codec.
+        for (; ; maxBytes /= 2)
+        {
+            await _parts.FileReaders.EnterAsync();
+            byte[] batch;
+            int count;
+            try
+            {
+                (batch, count) = letters.Make(
+                    dying,
+                    rules.CopiesDeadRecords,
+                    maxBytes,
+                    _parts.Time.GetUtcNow().ToUnixTimeMilliseconds()
+                );
+            }
+            catch (Exception e) when (e is IOException or CorruptRecordException)
+            {
+                return (0, e.Message);
+            }
+
+            var answer = await _calls
+                .AskAsync(_calls.LeaderOf(target), new WriteLetters(target, batch), abandoned)
+                .ConfigureAwait(false);
+            if (answer?.Error is not (ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge) || maxBytes == 0)
+            {
+                return answer is null ? (0, "Its leader does not answer.")
+                    : answer.Error != ErrorCode.None ? (0, $"Its leader answers {answer.Error}.")
+                    : (count, null);
+            }
+        }
+    }
+
+    public void Dispose() => _calls.Dispose();
+
+    // Whoever may configure a group must not be able to write to just any topic. So the topic has to agree.
+    private (TopicIdPartition Target, int MaxBytes, string? Problem) Find(string name, int sourcePartition)
+    {
+        var image = _parts.Metadata.Image;
+        var prefix = _parts.Configs.Broker(image, ShareConfigs.DeadLetterPrefix) ?? "";
+        return image.TopicOrNull(name) switch
+        {
+            _ when !name.StartsWith(prefix, StringComparison.Ordinal) => (
+                default,
+                0,
+                $"Its name has to begin with \"{prefix}\"."
+            ),
+            null or { IsInternal: true } => (default, 0, "There is no such topic."),
+            var topic when topic.Configs.GetValueOrDefault(ShareConfigs.TakesDeadLetters) != "true" => (
+                default,
+                0,
+                $"It needs {ShareConfigs.TakesDeadLetters}=true."
+            ),
+            var topic => (
+                new TopicIdPartition(topic.Id, sourcePartition % topic.Partitions.Length),
+                Math.Min(_parts.Configs.TopicConfig(image, topic).MaxMessageBytes, _parts.Work.RewrittenBytes),
+                null
+            ),
+        };
+    }
+
+    private async ValueTask<WrittenLetters> AppendAsync(WriteLetters letters, CancellationToken abandoned)
+    {
+        if (_parts.Partitions.Find(letters.Partition) is not { } partition)
+        {
+            return new WrittenLetters(ErrorCode.NotLeaderOrFollower);
+        }
+
+        if (_tails.TailsAreFull)
+        {
+            return new WrittenLetters(ErrorCode.RequestTimedOut);
+        }
+
+        // The topic may want the batch compressed.
+        await _parts.FileReaders.EnterAsync();
+        var outcome = partition.Append(new ReadOnlySequence<byte>(letters.Batch), new AppendOptions(RequiredAcks: -1));
+        return new WrittenLetters(
+            outcome.Error != ErrorCode.None
+                ? outcome.Error
+                : await partition
+                    .WaitForAsync(outcome.Required, outcome.LeaderEpoch, CommitTimeoutMs, abandoned)
+                    .ConfigureAwait(false)
+        );
+    }
+}

@@ -1,0 +1,66 @@
+using System.Collections.Concurrent;
+using FlyMQ.Partitions;
+using FlyMQ.Protocol;
+
+namespace FlyMQ.Broker.Sharing;
+
+/// <summary>The share groups that use this node's partitions now. Safe to use from any thread.</summary>
+internal sealed class LedShares(ShareParts parts, ShareJobs jobs)
+{
+    /// <summary>About the memory of an empty window with its timer and jobs.</summary>
+    private const int OwnBytes = 4096;
+
+    private readonly ConcurrentDictionary<ShareKey, LedShare> _shares = new();
+    private volatile bool _isStopping;
+
+    public IEnumerable<LedShare> All => _shares.Select(static entry => entry.Value);
+
+    public bool IsStopping => _isStopping;
+
+    public LedShare? Find(ShareKey key) => _shares.GetValueOrDefault(key);
+
+    /// <summary>Finds a group's share of a partition, or begins to load it.</summary>
+    /// <param name="share">Null after an error, and while the node has no memory for another one.</param>
+    public ErrorCode Open(string group, Partition partition, out LedShare? share)
+    {
+        var (key, view) = (new ShareKey(group, partition.Id), partition.View);
+        share = null;
+        if (!view.IsLeader || _isStopping)
+        {
+            return ErrorCode.NotLeaderOrFollower;
+        }
+
+        // Windows that read ahead stop at the limit, so they leave room for new ones.
+        if (_shares.TryGetValue(key, out share) || parts.Memory.Used > 2 * parts.Memory.Limit)
+        {
+            return ErrorCode.None;
+        }
+
+        var made = new LedShare(group, partition, view.LeaderEpoch, parts, jobs, Remove);
+        parts.Memory.Change(OwnBytes, payer: "");
+        share = _shares.GetOrAdd(key, made);
+        if (share != made || _isStopping)
+        {
+            made.End(ErrorCode.None);
+        }
+
+        made.Start();
+        return ErrorCode.None;
+    }
+
+    /// <summary>Ends all shares for good. Fetches that wait are answered.</summary>
+    public void Stop()
+    {
+        _isStopping = true;
+        foreach (var share in _shares.Values)
+        {
+            share.End(ErrorCode.NotLeaderOrFollower);
+        }
+    }
+
+    private void Remove(LedShare share)
+    {
+        _shares.TryRemove(KeyValuePair.Create(share.Key, share));
+        parts.Memory.Change(-OwnBytes, payer: "");
+    }
+}

@@ -1,0 +1,34 @@
+using Microsoft.Extensions.Logging;
+
+namespace FlyMQ.Broker.Sharing;
+
+/// <summary>Log lines of share groups (ids 6200–6299).</summary>
+internal sealed partial class ShareEvents(ILogger logger)
+{
+    [LoggerMessage(6200, LogLevel.Debug, "Node {Node} did not answer a request about a share group: {Reason}")]
+    public partial void NoAnswer(int node, string reason);
+
+    [LoggerMessage(
+        6201,
+        LogLevel.Warning,
+        "The dead letters of share group {Group} for {Topic}-{Partition} cannot be written to {DeadLetterTopic}: {Reason} "
+            + "Their records stay unfinished, and the broker keeps trying."
+    )]
+    public partial void LettersDelayed(
+        string group,
+        string topic,
+        int partition,
+        string deadLetterTopic,
+        string reason
+    );
+
+    [LoggerMessage(
+        6202,
+        LogLevel.Error,
+        "Share group {Group} has failed in {Topic}-{Partition}. Its state is loaded again."
+    )]
+    public partial void Failed(Exception exception, string group, string topic, int partition);
+
+    [LoggerMessage(6203, LogLevel.Warning, "Share group {Group} cannot read {Topic}-{Partition}: {Reason}")]
+    public partial void CannotRead(string group, string topic, int partition, string reason);
+}

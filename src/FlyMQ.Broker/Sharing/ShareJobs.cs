@@ -1,0 +1,154 @@
+using FlyMQ.Broker.Groups;
+using FlyMQ.Broker.Transactions;
+using FlyMQ.Metadata.Configs;
+using FlyMQ.Partitions.Sharing;
+using FlyMQ.Protocol;
+
+namespace FlyMQ.Broker.Sharing;
+
+/// <summary>
+/// Does the I/O of windows in the background: loads, stores and dead letters. Each window has at most one job of each
+/// kind, which tries again until it succeeds or its window ends.
+/// </summary>
+internal sealed class ShareJobs(ShareParts parts, ShareCoordinators coordinators, DeadLetterWriter writer)
+{
+    private const int FirstPauseMs = 10,
+        LongestPauseMs = 500;
+
+    private const int LettersTogether = 500;
+
+    /// <summary>The failures in a row after which the log tells of dead letters. A change of leader causes fewer.</summary>
+    private const int ToldAfterFailures = 12;
+
+    public void Load(LedShare share) => Run(share, LoadAsync);
+
+    public void Store(LedShare share) => Run(share, StoreAsync);
+
+    public void Bury(LedShare share) => Run(share, BuryAsync);
+
+    private void Run(LedShare share, Func<LedShare, Task> job) =>
+        _ = Task.Run(async () =>
+        {
+            try
+            {
+                await job(share).ConfigureAwait(false);
+            }
+            catch (Exception e)
+            {
+                // A window that has ended cancels its jobs, and a broker that stops closes their connections.
+                if (!share.HasEnded)
+                {
+                    parts.Events.Failed(
+                        e,
+                        TransactionEvents.Short(share.Key.Group),
+                        share.Partition.Topic,
+                        share.Key.Partition.Partition
+                    );
+                    share.End(ErrorCode.UnknownServerError);
+                }
+            }
+        });
+
+    private Task PauseAsync(LedShare share, int failures) =>
+        Task.Delay(
+            TimeSpan.FromMilliseconds(Math.Min(LongestPauseMs, FirstPauseMs << Math.Min(failures, 10))),
+            parts.Time,
+            share.Ending
+        );
+
+    private async Task LoadAsync(LedShare share)
+    {
+        for (var failures = 0; !await TryLoadAsync(share).ConfigureAwait(false); failures++)
+        {
+            await PauseAsync(share, failures).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<bool> TryLoadAsync(LedShare share)
+    {
+        var loaded = await coordinators
+            .LoadAsync(new LoadShare(share.Key, share.Epoch), share.Ending)
+            .ConfigureAwait(false);
+        if (loaded.Error is ErrorCode.FencedLeaderEpoch or ErrorCode.GroupIdNotFound)
+        {
+            // Clients know only these errors for a partition of a fetch.
+            share.End(
+                loaded.Error == ErrorCode.GroupIdNotFound
+                    ? ErrorCode.UnknownTopicOrPartition
+                    : ErrorCode.NotLeaderOrFollower
+            );
+            return true;
+        }
+
+        var start = loaded.State?.Head.NextOffset;
+        if (start < 0)
+        {
+            await parts.FileReaders.EnterAsync();
+            start = StartOffsets.Find(
+                share.Partition,
+                ShareGroupConfigs.ValueOf(share.Key.Group, ShareConfigs.Reset, parts.Metadata.Image),
+                parts.RulesOf(share.Key.Group).ReadsCommitted,
+                parts.Time.GetUtcNow()
+            );
+        }
+
+        if (start is not null)
+        {
+            share.Open(loaded, start.Value);
+        }
+
+        return start is not null;
+    }
+
+    private async Task StoreAsync(LedShare share)
+    {
+        for (var failures = 0; share.BeginStore() is { } change; )
+        {
+            var answer = await coordinators
+                .StoreAsync(new StoreShare(share.Key, change), share.Ending)
+                .ConfigureAwait(false);
+            if (answer.Error == ErrorCode.FencedStateEpoch)
+            {
+                share.End(ErrorCode.None);
+                return;
+            }
+
+            share.EndStore(answer);
+            failures = answer.Error == ErrorCode.None ? 0 : failures + 1;
+            if (failures > 0)
+            {
+                await PauseAsync(share, failures).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private async Task BuryAsync(LedShare share)
+    {
+        var (group, partition) = (share.Key.Group, share.Key.Partition.Partition);
+        var letters = new DeadLetters(group, share.Partition, share.Epoch, parts.Work.OpenedBytes);
+        for (var failures = 0; share.NextDying(LettersTogether) is var (dying, rules); )
+        {
+            var (written, problem) =
+                rules.DeadLetterTopic.Length == 0
+                    ? (dying.Count, null)
+                    : await writer.WriteAsync(letters, dying, rules, partition, share.Ending).ConfigureAwait(false);
+            share.Change(window => window.Bury(dying.Take(written)));
+            failures = problem is null ? 0 : failures + 1;
+            if (failures == ToldAfterFailures)
+            {
+                parts.Events.LettersDelayed(
+                    TransactionEvents.Short(group),
+                    share.Partition.Topic,
+                    partition,
+                    TransactionEvents.Short(rules.DeadLetterTopic),
+                    problem!
+                );
+            }
+
+            if (failures > 0)
+            {
+                await PauseAsync(share, failures).ConfigureAwait(false);
+            }
+        }
+    }
+}

@@ -1,0 +1,49 @@
+using FlyMQ.Broker.Groups;
+using FlyMQ.Broker.Limits;
+using FlyMQ.Coordination.Groups;
+using FlyMQ.Coordination.Groups.Share;
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Configs;
+using FlyMQ.Metadata.Nodes;
+using FlyMQ.Partitions;
+using FlyMQ.Partitions.Sharing;
+
+namespace FlyMQ.Broker.Sharing;
+
+/// <summary>The parts of the broker that all classes for share groups work with.</summary>
+internal sealed record ShareParts
+{
+    public required int NodeId { get; init; }
+
+    /// <summary>Null on a single node.</summary>
+    public required INodeNetwork? Nodes { get; init; }
+
+    public required IMetadataQuorum Metadata { get; init; }
+
+    public required ConfigResolver Configs { get; init; }
+
+    public required ShareGroupOptions Options { get; init; }
+
+    public required PartitionSet Partitions { get; init; }
+
+    /// <summary>Counts the windows of this node.</summary>
+    public required GroupMemory Memory { get; init; }
+
+    public required WorkLimits Work { get; init; }
+
+    public required WorkThreads FileReaders { get; init; }
+
+    public required TimeProvider Time { get; init; }
+
+    public required ShareEvents Events { get; init; }
+
+    public ShareCounters Counters { get; } = new();
+
+    /// <summary>Makes the hashes of keys unknown to clients.</summary>
+    public ulong KeySeed { get; } = (ulong)Random.Shared.NextInt64();
+
+    public ShareRules RulesOf(string group) => ShareGroupConfigs.RulesOf(group, Options, Metadata.Image);
+
+    public int LockMsOf(string group) =>
+        ShareGroupConfigs.OptionsOf(group, Options, Metadata.Image).LockDurationMs.Value;
+}

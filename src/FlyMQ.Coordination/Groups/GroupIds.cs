@@ -1,0 +1,13 @@
+namespace FlyMQ.Coordination.Groups;
+
+/// <summary>The limit on the ids of groups.</summary>
+internal static class GroupIds
+{
+    /// <summary>
+    /// The most characters of a new group's id. The shard keeps the id as long as the group, and each record has it.
+    /// Groups that the log has already may have longer ones.
+    /// </summary>
+    public const int LongestNew = 255;
+
+    public static string TooLong => $"A group id has at most {LongestNew} characters.";
+}

@@ -1,0 +1,155 @@
+using System.Buffers.Binary;
+using FlyMQ.Protocol;
+using FlyMQ.Protocol.Messages.Coordinator;
+using FlyMQ.Records;
+
+namespace FlyMQ.Coordination.Groups.Share;
+
+/// <summary>
+/// Decides on changes to the positions of share groups. A partition's leader decides what becomes of records, and this
+/// class only whether that leader may still store it.
+/// </summary>
+/// <param name="memory">Of offsets.</param>
+internal sealed class ShareStore(MemoryAccount memory, Func<Guid> newId)
+{
+    /// <summary>Gives a leader the state, and fences all that have loaded it before.</summary>
+    public LoadedShare Load(
+        ShareGroup group,
+        TopicIdPartition partition,
+        int leaderEpoch,
+        Effects effects,
+        ShardContext context
+    )
+    {
+        if (context.Topics.NameOf(partition.TopicId) is null)
+        {
+            return new LoadedShare(ErrorCode.UnknownTopicId);
+        }
+
+        var position = group.Positions.Partitions.GetValueOrDefault(partition);
+        var isAdded = partition.Partition >= group.Positions.TopicOrNull(partition.TopicId)?.Partitions;
+        var before = position?.Head ?? NewHead(isAdded ? 0 : -1, leaderEpoch);
+        if (leaderEpoch < before.LeaderEpoch)
+        {
+            return new LoadedShare(ErrorCode.FencedLeaderEpoch);
+        }
+
+        var head = new ShareHeadValue
+        {
+            StateEpoch = before.StateEpoch,
+            LeaderEpoch = leaderEpoch,
+            LoadEpoch = unchecked(before.LoadEpoch + 1),
+            NextOffset = before.NextOffset,
+        };
+        var record = new ShareHeadRecord(group.Id, partition, head);
+        if (
+            position?.Head is null
+            && !memory.TryReserve(SharePositions.BytesOf(record), MemoryClaim.Admitted, group.Payer)
+        )
+        {
+            return new LoadedShare(ErrorCode.CoordinatorNotAvailable);
+        }
+
+        effects.MaySplit = true;
+        effects.Records.Add(record);
+        effects.Records.AddRange(PageTombstones(position, page => page.StateEpoch != head.StateEpoch));
+        return new LoadedShare(ErrorCode.None, head, [.. position?.Pages ?? []]);
+    }
+
+    /// <summary>Replaces pages, and then the head. Lack of memory refuses nothing, because members wait for it.</summary>
+    /// <param name="pages">One without runs is deleted.</param>
+    /// <returns>FENCED_STATE_EPOCH after a reset, another load, or a later store.</returns>
+    public static ErrorCode Store(
+        ShareGroup group,
+        TopicIdPartition partition,
+        ShareHeadValue head,
+        IReadOnlyList<SharePageValue> pages,
+        Effects effects
+    )
+    {
+        if (
+            group.Positions.Partitions.GetValueOrDefault(partition) is not { Head: { } before } position
+            || (before.StateEpoch, before.LoadEpoch) != (head.StateEpoch, head.LoadEpoch)
+            || head.Sequence <= before.Sequence
+        )
+        {
+            return ErrorCode.FencedStateEpoch;
+        }
+
+        if (pages.Count == 0 && head.NextOffset == before.NextOffset)
+        {
+            return ErrorCode.None;
+        }
+
+        // The head comes last. Without it, the records that only the new pages list count as unread.
+        effects.MaySplit = true;
+        foreach (var page in pages.Where(page => page.Runs.Count > 0 || position.PageRecords.ContainsKey(page.Number)))
+        {
+            effects.Records.Add(
+                new SharePageRecord(group.Id, partition, page.Number, page.Runs.Count > 0 ? page : null)
+            );
+        }
+
+        effects.Records.Add(new ShareHeadRecord(group.Id, partition, head));
+        return ErrorCode.None;
+    }
+
+    /// <summary>Has a group without members begin anew at some offsets.</summary>
+    /// <returns>False if memory is short.</returns>
+    public bool TryReset(
+        ShareGroup group,
+        IReadOnlyList<(TopicIdPartition Partition, long Offset)> starts,
+        string payer,
+        Effects effects
+    )
+    {
+        List<ShareRecord> records = group.Epoch == 0 ? [new ShareEpochRecord(group.Id, new() { Epoch = 1 })] : [];
+        foreach (var (partition, offset) in starts)
+        {
+            var position = group.Positions.Partitions.GetValueOrDefault(partition);
+            records.Add(new ShareHeadRecord(group.Id, partition, NewHead(offset, position?.Head?.LeaderEpoch ?? 0)));
+            records.AddRange(PageTombstones(position, _ => true));
+        }
+
+        if (
+            !memory.TryReserve(
+                records.Where(r => group.Find(r) is null).Sum(SharePositions.BytesOf),
+                MemoryClaim.New,
+                payer
+            )
+        )
+        {
+            return false;
+        }
+
+        effects.MaySplit = true;
+        effects.Records.AddRange(records);
+        effects.WhenApplied = applied => applied.Payer = payer;
+        return true;
+    }
+
+    private static IEnumerable<ShareRecord> PageTombstones(
+        SharePosition? position,
+        Func<SharePageValue, bool> isDeleted
+    ) => position?.PageRecords.Values.Where(page => isDeleted(page.Value!)).Select(page => page.ToTombstone()) ?? [];
+
+    // The state epoch is random, because one that counts would begin again after a deletion.
+    private ShareHeadValue NewHead(long nextOffset, int leaderEpoch)
+    {
+        var id = newId().ToByteArray();
+        return new ShareHeadValue
+        {
+            StateEpoch =
+                BinaryPrimitives.ReadInt64LittleEndian(id) ^ BinaryPrimitives.ReadInt64LittleEndian(id.AsSpan(8)),
+            LeaderEpoch = leaderEpoch,
+            NextOffset = nextOffset,
+        };
+    }
+}
+
+/// <summary>The answer to a load. Head and pages are null after an error.</summary>
+internal readonly record struct LoadedShare(
+    ErrorCode Error,
+    ShareHeadValue? Head = null,
+    IReadOnlyList<SharePageValue>? Pages = null
+);

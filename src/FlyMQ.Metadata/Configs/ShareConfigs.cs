@@ -1,0 +1,162 @@
+using System.Xml;
+using static FlyMQ.Metadata.Configs.ConfigRule;
+
+namespace FlyMQ.Metadata.Configs;
+
+/// <summary>The keys of a share group: Kafka's (KIP-932, KIP-1191, KIP-1240), and FlyMQ's own.</summary>
+internal static class ShareConfigs
+{
+    public const string HeartbeatInterval = "share.heartbeat.interval.ms",
+        SessionTimeout = "share.session.timeout.ms",
+        LockDuration = "share.record.lock.duration.ms",
+        DeliveryLimit = "share.delivery.count.limit",
+        MaxLocks = "share.partition.max.record.locks",
+        Reset = "share.auto.offset.reset",
+        Isolation = "share.isolation.level",
+        Renew = "share.renew.acknowledge.enable",
+        DeadLetterTopic = "errors.deadletterqueue.topic.name",
+        CopiesDeadRecords = "errors.deadletterqueue.copy.record.enable",
+        MaxWaiting = "share.partition.max.waiting.records",
+        Backoff = "share.retry.backoff.ms",
+        MaxBackoff = "share.retry.backoff.max.ms",
+        MaxDelay = "share.delay.max.ms",
+        Ttl = "share.record.ttl.ms",
+        Order = "share.order";
+
+    /// <summary>A key of the broker.</summary>
+    public const string DeadLetterPrefix = "errors.deadletterqueue.topic.name.prefix";
+
+    /// <summary>A key of the dead-letter topic.</summary>
+    public const string TakesDeadLetters = "errors.deadletterqueue.group.enable";
+
+    private const string ByDuration = "by_duration:";
+
+    /// <summary>Ten years. Such a time can be added to the time of day.</summary>
+    private const long LongestMs = 3650L * 24 * 60 * 60 * 1000;
+
+    /// <summary>The keys that a broker key gives a default, and two others limit.</summary>
+    public static string[] Limited => [HeartbeatInterval, SessionTimeout, LockDuration, DeliveryLimit, MaxLocks];
+
+    public static IEnumerable<ConfigKey> Keys =>
+        [
+            Inherited(
+                HeartbeatInterval,
+                "5000",
+                min: 1,
+                "How often members of a share group send heartbeats, in milliseconds."
+            ),
+            Inherited(
+                SessionTimeout,
+                "45000",
+                min: 1,
+                "A member of a share group that is silent for so long is removed, in milliseconds."
+            ),
+            Inherited(
+                LockDuration,
+                "30000",
+                min: 1000,
+                "How long a member of a share group has a record before it goes to another, in milliseconds."
+            ),
+            Inherited(
+                DeliveryLimit,
+                "5",
+                min: 2,
+                "How often a record is delivered to a share group before it is given up."
+            ),
+            Inherited(
+                MaxLocks,
+                "2000",
+                min: 100,
+                "How many records of a partition may be with members of a share group at one time."
+            ),
+            new(
+                Reset,
+                ConfigType.String,
+                "latest",
+                Form("[latest, earliest, by_duration:PnDTnHnMn.nS]", IsReset),
+                "The position at which a share group begins that has none."
+            ),
+            new(
+                Isolation,
+                ConfigType.String,
+                "read_uncommitted",
+                OneOf("read_committed", "read_uncommitted"),
+                "Whether a share group reads records of open transactions."
+            ),
+            new(
+                Renew,
+                ConfigType.Boolean,
+                "true",
+                Any,
+                "Whether a member of a share group may prolong its time with a record."
+            ),
+            new(
+                DeadLetterTopic,
+                ConfigType.String,
+                "",
+                Form("a topic's name that does not begin with __", IsDeadLetterTopic),
+                "The topic a share group puts records into that it gave up."
+            ),
+            new(
+                CopiesDeadRecords,
+                ConfigType.Boolean,
+                "false",
+                Any,
+                "Whether a dead letter has its record's key, value and headers."
+            ),
+            new(
+                MaxWaiting,
+                ConfigType.Int,
+                "100000",
+                Between(100, 1_000_000),
+                "How many unfinished records of a partition that no member holds a share group may have read."
+            ),
+            Time(
+                Backoff,
+                "0",
+                "How long a record waits after its first failed delivery, in milliseconds. Each further one doubles that."
+            ),
+            Time(MaxBackoff, "300000", "The longest wait after a failed delivery, in milliseconds."),
+            Time(
+                MaxDelay,
+                "0",
+                "How long after its timestamp the header flymq-deliver-at may hold a record back, in milliseconds. 0 ignores the header."
+            ),
+            Time(Ttl, "0", "How long after its timestamp or its delay a record expires, in milliseconds. 0 for never."),
+            new(
+                Order,
+                ConfigType.String,
+                "none",
+                OneOf("none", "key"),
+                "With key, a record is delivered only when all earlier ones of its key and partition are finished."
+            ),
+        ];
+
+    /// <summary>The age in a value of <see cref="Reset"/>; null if it has none.</summary>
+    public static TimeSpan? AgeIn(string reset)
+    {
+        try
+        {
+            return reset.StartsWith($"{ByDuration}P", StringComparison.Ordinal)
+                ? XmlConvert.ToTimeSpan(reset[ByDuration.Length..])
+                : null;
+        }
+        catch (Exception error) when (error is FormatException or OverflowException)
+        {
+            return null;
+        }
+    }
+
+    private static ConfigKey Inherited(string name, string @default, int min, string about) =>
+        new(name, ConfigType.Int, @default, AtLeast(min), about)
+        {
+            BrokerSynonyms = [new BrokerSynonym($"group.{name}")],
+        };
+
+    private static ConfigKey Time(string name, string @default, string about) =>
+        new(name, ConfigType.Long, @default, Between(0, LongestMs), about);
+
+    private static bool IsReset(string value) => value is "latest" or "earliest" || AgeIn(value) >= TimeSpan.Zero;
+
+    private static bool IsDeadLetterTopic(string name) => !name.StartsWith("__", StringComparison.Ordinal);
+}

@@ -1,0 +1,77 @@
+using FlyMQ.Broker;
+using FlyMQ.Partitions.Sharing;
+
+namespace FlyMQ.Observability.Metrics.Sections;
+
+/// <summary>The records of share groups in the partitions that this node leads.</summary>
+internal sealed class ShareGroupsSection(KafkaBroker broker) : IMetricsSection
+{
+    private static readonly MetricFamily Records =
+            new(
+                "flymq_share_records",
+                MetricType.Gauge,
+                "Unfinished records that this node has read for a share group",
+                "group",
+                "state"
+            ),
+        Events =
+            new(
+                "flymq_share_record_events_total",
+                MetricType.Counter,
+                "What has happened to records of share groups",
+                "event"
+            ),
+        Memory = new("flymq_share_memory_bytes", MetricType.Gauge, "The memory of those unfinished records"),
+        MemoryLimit =
+            new(
+                "flymq_share_memory_limit_bytes",
+                MetricType.Gauge,
+                "The memory above which this node reads no further ahead"
+            );
+
+    private static readonly (ShareEvent Event, string Label)[] Labels =
+    [
+        (ShareEvent.Accepted, "accepted"),
+        (ShareEvent.Released, "released"),
+        (ShareEvent.Rejected, "rejected"),
+        (ShareEvent.LockEnded, "lock_ended"),
+        (ShareEvent.Redelivered, "redelivered"),
+        (ShareEvent.DeliveryLimit, "delivery_limit"),
+        (ShareEvent.Expired, "expired"),
+        (ShareEvent.UnreadableDelay, "unreadable_delay"),
+    ];
+
+    public IReadOnlyList<MetricFamily> Families => [Records, Events, Memory, MemoryLimit];
+
+    public ValueTask WriteAsync(ScrapeView scrape, IMetricSink page, CancellationToken cancellation)
+    {
+        var sharing = broker.Sharing;
+        var groups = sharing.Shares.All.ToLookup(share => sharing.LabelOf(share.Key.Group) ?? GroupLabels.Other);
+        page.Begin(Records);
+
+        // A node without share groups reports zeros, so that the sum over a cluster has a value.
+        foreach (var group in groups.Select(shares => shares.Key).DefaultIfEmpty(GroupLabels.Other))
+        {
+            var totals = default(WindowTotals);
+            foreach (var share in groups[group])
+            {
+                totals.Add(share.Totals);
+            }
+
+            page.Sample(Records, totals.Available, group, "available");
+            page.Sample(Records, totals.Delayed, group, "delayed");
+            page.Sample(Records, totals.Acquired, group, "acquired");
+            page.Sample(Records, totals.Dying, group, "dying");
+        }
+
+        page.Begin(Events);
+        foreach (var (counted, label) in Labels)
+        {
+            page.Sample(Events, sharing.Parts.Counters[counted], label);
+        }
+
+        page.One(Memory, sharing.Parts.Memory.Used);
+        page.One(MemoryLimit, sharing.Parts.Memory.Limit);
+        return ValueTask.CompletedTask;
+    }
+}

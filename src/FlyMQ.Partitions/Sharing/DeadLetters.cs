@@ -1,0 +1,168 @@
+using System.Globalization;
+using System.Text;
+using FlyMQ.Protocol;
+using FlyMQ.Records;
+
+namespace FlyMQ.Partitions.Sharing;
+
+/// <summary>Makes the dead letters of one group and partition, with Kafka's headers (KIP-1191).</summary>
+internal sealed class DeadLetters(string group, Partition source, LeaderEpoch epoch, int maxOpenedBytes)
+{
+    private const string Prefix = "__dlq.errors.";
+    private const int ReadBytes = 64 << 10;
+
+    /// <summary>More than the lengths and deltas of a record, or of a header.</summary>
+    private const int RecordBytes = 40,
+        HeaderBytes = 10;
+
+    /// <summary>Makes one batch with the letters of the first records. May read files.</summary>
+    /// <param name="dying">In order.</param>
+    /// <param name="copies">Whether a letter has its record's key, value and headers, if the log still has those.</param>
+    /// <param name="maxBytes">The largest batch that the dead-letter topic takes.</param>
+    /// <returns>The batch, and the number of its letters: one at least.</returns>
+    /// <exception cref="IOException">The log cannot be read now.</exception>
+    /// <exception cref="CorruptRecordException">A batch is damaged.</exception>
+    public (byte[] Batch, int Count) Make(List<DyingRecord> dying, bool copies, int maxBytes, long nowMs)
+    {
+        using var builder = new RecordBatchBuilder();
+        var letters = new Letters(builder, dying, maxBytes, nowMs);
+        while (letters.Next is { } next)
+        {
+            if (!copies || !TryCopyFrom(next.Offset, letters))
+            {
+                Add(letters, key: null, value: null, []);
+            }
+        }
+
+        return (builder.Build(), builder.RecordCount);
+    }
+
+    /// <summary>The record that a letter stands for. Null if it is no letter, or one of another group.</summary>
+    public static LetterSource? SourceOf(in Record letter, string group)
+    {
+        Dictionary<string, string> said = [];
+        foreach (var header in letter.Headers)
+        {
+            if (Encoding.UTF8.GetString(header.Key) is var name && name.StartsWith(Prefix, StringComparison.Ordinal))
+            {
+                said[name[Prefix.Length..]] = Encoding.UTF8.GetString(header.Value);
+            }
+        }
+
+        return
+            said.GetValueOrDefault("group") == group
+            && said.TryGetValue("topic", out var topic)
+            && int.TryParse(
+                said.GetValueOrDefault("partition"),
+                NumberStyles.None,
+                CultureInfo.InvariantCulture,
+                out var partition
+            )
+            && long.TryParse(
+                said.GetValueOrDefault("offset"),
+                NumberStyles.None,
+                CultureInfo.InvariantCulture,
+                out var offset
+            )
+            ? new LetterSource(topic, partition, offset)
+            : null;
+    }
+
+    private static string MessageOf(Death death) =>
+        death switch
+        {
+            Death.Rejected => "Offset rejected by client.",
+            Death.Expired => "Record expired.",
+            _ => "Offset delivery count exceeded the threshold.",
+        };
+
+    private static RecordHeader Header(string name, string value) => new(Prefix + name, Encoding.UTF8.GetBytes(value));
+
+    private static long BytesOf(IEnumerable<RecordHeader> headers) =>
+        headers.Sum(h => HeaderBytes + (h.RawKey?.Length ?? h.Key.Length) + (h.Value?.Length ?? 0L));
+
+    private static List<RecordHeader> HeadersOf(in Record record)
+    {
+        List<RecordHeader> headers = [];
+        foreach (var header in record.Headers)
+        {
+            var value = header.IsValueNull ? default(ReadOnlyMemory<byte>?) : header.Value.ToArray().AsMemory();
+            headers.Add(new RecordHeader("", value) { RawKey = header.Key.ToArray() });
+        }
+
+        return headers;
+    }
+
+    /// <returns>False if the log has no record at the offset any more.</returns>
+    private bool TryCopyFrom(long offset, Letters letters)
+    {
+        using var read = ShareRead.Of(source, epoch, offset, ReadBytes, readsCommitted: false);
+        if (read.Batches.IsEmpty)
+        {
+            return offset < source.View.LogStartOffset.Value
+                ? false
+                : throw new IOException($"Offset {offset} cannot be read ({read.Error}).");
+        }
+
+        for (var i = 0; i < read.Batches.Length; i++)
+        {
+            if (read.Batches[i] is not { IsDeliverable: true } batch || !(letters.Next?.Offset <= batch.Last))
+            {
+                continue;
+            }
+
+            using var opened = read.Open(i, maxOpenedBytes);
+            foreach (var record in opened.Records)
+            {
+                if (record.Offset.Value == letters.Next?.Offset)
+                {
+                    var key = record.IsKeyNull ? null : record.Key.ToArray();
+                    Add(letters, key, record.IsValueNull ? null : record.Value.ToArray(), HeadersOf(record));
+                }
+            }
+        }
+
+        return letters.Next?.Offset != offset;
+    }
+
+    /// <summary>Adds the next letter, or ends the batch. One that fits no batch loses its value, and then the rest.</summary>
+    private void Add(Letters letters, byte[]? key, byte[]? value, List<RecordHeader> own)
+    {
+        var (offset, deliveries, death) = letters.Next!.Value;
+        RecordHeader[] added =
+        [
+            Header("topic", source.Topic),
+            Header("partition", source.Id.Partition.ToString(CultureInfo.InvariantCulture)),
+            Header("offset", offset.ToString(CultureInfo.InvariantCulture)),
+            Header("group", group),
+            Header("delivery.count", deliveries.ToString(CultureInfo.InvariantCulture)),
+            Header("message", MessageOf(death)),
+        ];
+        var room = letters.MaxBytes - letters.Builder.UncompressedSize - RecordBytes - BytesOf(added);
+        room -= (key?.Length ?? 0) + BytesOf(own);
+        var fits = room >= (value?.Length ?? 0);
+        if (!fits && letters.Builder.RecordCount > 0)
+        {
+            letters.IsFull = true;
+            return;
+        }
+
+        // The broker's headers come last, because the record may have some of the same names.
+        letters.Builder.Append(
+            letters.NowMs,
+            room >= 0 ? key : null,
+            fits ? value : null,
+            room >= 0 ? [.. own, .. added] : added
+        );
+    }
+
+    private sealed record Letters(RecordBatchBuilder Builder, List<DyingRecord> Dying, int MaxBytes, long NowMs)
+    {
+        public bool IsFull { get; set; }
+
+        public DyingRecord? Next => IsFull || Builder.RecordCount == Dying.Count ? null : Dying[Builder.RecordCount];
+    }
+}
+
+/// <summary>The place of the record that a dead letter stands for.</summary>
+internal readonly record struct LetterSource(string Topic, int Partition, long Offset);

@@ -1,0 +1,25 @@
+namespace FlyMQ.Partitions.Sharing;
+
+/// <summary>Counts what becomes of the records of share groups on one node. Safe to use from any thread.</summary>
+internal sealed class ShareCounters
+{
+    private readonly long[] _counts = new long[(int)ShareEvent.UnreadableDelay + 1];
+
+    public long this[ShareEvent counted] => Volatile.Read(ref _counts[(int)counted]);
+
+    public void Add(ShareEvent counted, long records = 1) => Interlocked.Add(ref _counts[(int)counted], records);
+}
+
+internal enum ShareEvent
+{
+    Accepted,
+    Released,
+    Rejected,
+    LockEnded,
+    Redelivered,
+    DeliveryLimit,
+    Expired,
+
+    /// <summary>A <c>flymq-deliver-at</c> header is no number.</summary>
+    UnreadableDelay,
+}

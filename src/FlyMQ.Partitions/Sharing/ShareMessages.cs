@@ -1,0 +1,58 @@
+using FlyMQ.Protocol.Messages.Coordinator;
+
+namespace FlyMQ.Partitions.Sharing;
+
+/// <summary>A head and pages: all that is stored of a group in a partition, or a change to that.</summary>
+/// <param name="Pages">In a change, a page without runs is deleted.</param>
+internal sealed record ShareState(ShareHeadValue Head, IReadOnlyList<SharePageValue> Pages);
+
+/// <summary>The offsets of one batch in the log.</summary>
+/// <param name="IsDeliverable">False for a marker, an empty batch, and one of an aborted transaction.</param>
+internal readonly record struct ShareBatch(long First, long Last, bool IsDeliverable = true);
+
+/// <summary>Consecutive records that a fetch has acquired.</summary>
+/// <param name="Deliveries">Includes this one.</param>
+internal readonly record struct AcquiredRun(long First, long Last, short Deliveries);
+
+/// <summary>What a leader has read in a record.</summary>
+/// <param name="DeliverAtMs">The time in its header; 0 without one, and <see cref="Unreadable"/> for other text.</param>
+/// <param name="KeyHash">Null for a null key.</param>
+internal readonly record struct RecordFacts(long Offset, long TimestampMs, long DeliverAtMs, ulong? KeyHash)
+{
+    public const long Unreadable = -1;
+}
+
+/// <summary>A member's verdict on consecutive records.</summary>
+/// <param name="Types">One <see cref="AcknowledgeType"/> for all, or one for each.</param>
+internal readonly record struct Acknowledgement(long First, long Last, IReadOnlyList<sbyte> Types)
+{
+    public AcknowledgeType TypeOf(long offset) => (AcknowledgeType)Types[Types.Count == 1 ? 0 : (int)(offset - First)];
+}
+
+internal enum AcknowledgeType : sbyte
+{
+    /// <summary>The offset has no record.</summary>
+    Gap = 0,
+    Accept = 1,
+    Release = 2,
+    Reject = 3,
+
+    /// <summary>The member needs more time (KIP-1222).</summary>
+    Renew = 4,
+}
+
+/// <summary>A record that needs a dead letter.</summary>
+internal readonly record struct DyingRecord(long Offset, short Deliveries, Death Death);
+
+/// <summary>The outcome of a redrive for one record. Nodes send each other these numbers.</summary>
+internal enum RedriveOutcome : byte
+{
+    Redriven = 0,
+
+    /// <summary>The group has not finished the record, so it comes anyway.</summary>
+    Unfinished = 1,
+    Deleted = 2,
+
+    /// <summary>The window is full, or the record has not left it yet. The caller may ask again.</summary>
+    Later = 3,
+}

@@ -1,0 +1,43 @@
+namespace FlyMQ.Partitions.Sharing;
+
+/// <summary>The settings of one share group that a partition's leader follows.</summary>
+internal sealed record ShareRules
+{
+    public int LockMs { get; init; } = 30_000;
+
+    public int DeliveryLimit { get; init; } = 5;
+
+    /// <summary>The most acquired records of a partition.</summary>
+    public int MaxLocks { get; init; } = 2000;
+
+    /// <summary>With so many other unfinished records, the leader reads no further.</summary>
+    public int MaxWaiting { get; init; } = 100_000;
+
+    public bool ReadsCommitted { get; init; }
+
+    public bool MayRenew { get; init; } = true;
+
+    /// <summary>The wait after the first failed delivery, which doubles with each further one. 0 for none.</summary>
+    public long BackoffMs { get; init; }
+
+    public long MaxBackoffMs { get; init; } = 300_000;
+
+    /// <summary>The longest time after its timestamp for which a header can hold a record back. 0 for none.</summary>
+    public long MaxDelayMs { get; init; }
+
+    /// <summary>0 if records do not expire.</summary>
+    public long TtlMs { get; init; }
+
+    public bool OrdersByKey { get; init; }
+
+    /// <summary>Empty if records die without a letter.</summary>
+    public string DeadLetterTopic { get; init; } = "";
+
+    public bool CopiesDeadRecords { get; init; }
+
+    /// <summary>True if the leader has to look into each record before it can be delivered.</summary>
+    public bool Inspects => MaxDelayMs > 0 || TtlMs > 0 || OrdersByKey;
+
+    /// <summary>The wait after so many failed deliveries.</summary>
+    public long BackoffAfter(int deliveries) => (long)Math.Min(MaxBackoffMs, BackoffMs * Math.Pow(2, deliveries - 1));
+}

@@ -1,0 +1,7 @@
+namespace FlyMQ.Partitions.Sharing;
+
+/// <summary>The clocks of a <see cref="ShareWindow"/>.</summary>
+/// <param name="NowMs">A clock that never jumps. Locks follow it.</param>
+/// <param name="UnixMs">The time of day that has come for sure. Records become due by it, and expire.</param>
+/// <param name="DoubtMs">How much later it may be, because the clock has just jumped.</param>
+internal readonly record struct ShareTime(long NowMs, long UnixMs, long DoubtMs = 0);

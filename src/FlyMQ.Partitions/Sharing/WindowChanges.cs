@@ -1,0 +1,108 @@
+using FlyMQ.Protocol;
+using FlyMQ.Protocol.Messages.Coordinator;
+
+namespace FlyMQ.Partitions.Sharing;
+
+/// <summary>
+/// The difference between a window and its stored state. One store is under way at a time. It has every page that no
+/// earlier store is known to have written, so a lost or half-written one does no harm.
+/// </summary>
+/// <param name="loaded">The head that the load has returned.</param>
+internal sealed class WindowChanges(ShareHeadValue loaded, WindowPages pages, KeyQueues keys)
+{
+    private readonly HashSet<long> _stale = new(SeededComparer<long>.Instance);
+    private long _lastStale = -1;
+    private long _sequence = loaded.Sequence;
+    private (long Version, IReadOnlyList<SharePageValue> Pages) _storing = (0, []);
+
+    /// <summary>Rises with each change that has to be stored.</summary>
+    public long Version { get; private set; }
+
+    /// <summary>The changes up to this <see cref="Version"/> are committed.</summary>
+    public long StoredVersion { get; private set; }
+
+    public bool WantsStore => Version > StoredVersion;
+
+    /// <summary>Notes that a record's page differs. That alone needs no store, because the head still ends before it.</summary>
+    public void NoteRead(long offset)
+    {
+        if (WindowPage.NumberOf(offset) is var page && page != _lastStale)
+        {
+            _stale.Add(_lastStale = page);
+        }
+    }
+
+    /// <summary>Notes a record's new state, which takes effect when it is stored.</summary>
+    public void NoteChange(ref WindowRecord record)
+    {
+        record.Marks |= RecordMarks.Changed;
+        NoteRead(record.Offset);
+        Version++;
+    }
+
+    /// <summary>Asks for a store. One without changes still tells whether the window has been fenced.</summary>
+    public void RequestStore() => Version++;
+
+    public ShareState BeginStore(long nextOffset)
+    {
+        List<SharePageValue> changed = [];
+        foreach (var number in _stale)
+        {
+            var page = pages.PageOrNull(number);
+            foreach (ref var record in page is null ? [] : page.Records)
+            {
+                if (record.Has(RecordMarks.Changed))
+                {
+                    record.Marks = (record.Marks & ~RecordMarks.Changed) | RecordMarks.Storing;
+                }
+            }
+
+            changed.Add(
+                new SharePageValue
+                {
+                    Number = number,
+                    StateEpoch = loaded.StateEpoch,
+                    Runs = page?.ToRuns() ?? [],
+                }
+            );
+        }
+
+        _stale.Clear();
+        _stale.ShrinkIfSparse();
+        _lastStale = -1;
+        _storing = (Version, changed);
+        var head = new ShareHeadValue
+        {
+            StateEpoch = loaded.StateEpoch,
+            LeaderEpoch = loaded.LeaderEpoch,
+            LoadEpoch = loaded.LoadEpoch,
+            Sequence = ++_sequence,
+            NextOffset = nextOffset,
+        };
+        return new ShareState(head, changed);
+    }
+
+    /// <param name="isCommitted">False if the outcome is unknown, too.</param>
+    public void EndStore(bool isCommitted)
+    {
+        var (version, stored) = _storing;
+        _storing = (0, []);
+        if (!isCommitted)
+        {
+            _stale.UnionWith(stored.Select(page => page.Number));
+            return;
+        }
+
+        StoredVersion = version;
+        foreach (var page in stored)
+        {
+            foreach (ref var record in pages.Touch(page.Number))
+            {
+                record.Marks &= ~RecordMarks.Storing;
+                keys.DequeueFinished(ref record);
+            }
+        }
+
+        pages.Reindex();
+    }
+}

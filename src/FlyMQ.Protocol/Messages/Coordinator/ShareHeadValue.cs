@@ -1,0 +1,23 @@
+namespace FlyMQ.Protocol.Messages.Coordinator;
+
+/// <summary>How far a share group has read a partition, and which leader may change that.</summary>
+[WireData(0, 0, FlexibleSince = 0)]
+public sealed partial class ShareHeadValue
+{
+    /// <summary>A random number that each reset replaces. Pages with another one do not count.</summary>
+    public long StateEpoch { get; set; }
+
+    /// <summary>The highest leader epoch in which the state was loaded.</summary>
+    public int LeaderEpoch { get; set; }
+
+    /// <summary>Rises with each load. Only the leader that has loaded last may store.</summary>
+    public int LoadEpoch { get; set; }
+
+    /// <summary>Rises with each attempt to store, so that a late one replaces nothing.</summary>
+    public long Sequence { get; set; }
+
+    /// <summary>
+    /// A record below this offset is finished, unless a page lists it. −1 until a leader has chosen the start.
+    /// </summary>
+    public long NextOffset { get; set; }
+}

@@ -1,0 +1,38 @@
+using FlyMQ.Partitions.Sharing;
+
+namespace FlyMQ.Broker.Tests.Sharing.Simulation;
+
+public sealed class QueueSimulationTests
+{
+    [Fact]
+    [Trait("scaled", "simulation")]
+    public void Records_are_neither_lost_nor_repeated_nor_early()
+    {
+        HashSet<ShareEvent> seen = [];
+        foreach (var seed in Enumerable.Range(0, TestSize.Of(40, 5000)))
+        {
+            var simulation = new QueueSimulation(seed, Mistake.None);
+            var failure = Record.Exception(simulation.Run);
+
+            Assert.True(failure is null, $"seed {seed}: {failure}");
+            seen.UnionWith(Enum.GetValues<ShareEvent>().Where(counted => simulation.Counters[counted] > 0));
+        }
+
+        Assert.Equal([ShareEvent.UnreadableDelay], Enum.GetValues<ShareEvent>().Except(seen));
+    }
+
+    [Theory]
+    [InlineData(Mistake.AnswerBeforeCommit, "a record is delivered after its answered accept or reject")]
+    [InlineData(Mistake.StoreWithoutFencing, "a record is delivered after its answered accept or reject")]
+    [InlineData(Mistake.FinishedBeforeLetter, "a dead record has no letter")]
+    public void A_planted_mistake_is_found(Mistake mistake, string invariant) =>
+        Assert.Contains(
+            Enumerable
+                .Range(0, 200)
+                .Select(seed => Record.Exception(() => new QueueSimulation(seed, mistake).Run()))
+                .Where(IsFinding),
+            failure => failure!.Message.StartsWith(invariant, StringComparison.Ordinal)
+        );
+
+    private static bool IsFinding(Exception? failure) => failure is InvalidDataException;
+}

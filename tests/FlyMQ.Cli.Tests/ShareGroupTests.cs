@@ -1,0 +1,163 @@
+using System.Net.Sockets;
+using FlyMQ.Client;
+using FlyMQ.Protocol;
+using FlyMQ.Protocol.Messages.Configs;
+using FlyMQ.Protocol.Messages.Groups;
+using FlyMQ.Protocol.Messages.ShareGroups;
+
+namespace FlyMQ.Cli.Tests;
+
+[Collection(nameof(SharedBroker))]
+public sealed class ShareGroupTests(SharedBroker broker)
+{
+    private const string Group = "mailers",
+        Topic = "mails";
+
+    [Fact]
+    public async Task A_share_group_is_shown_and_reset_and_its_dead_records_are_redriven()
+    {
+        await broker.CreateAsync(Topic, 1, "a", "b", "c", "d");
+        await broker.RunAsync("topics create dlq.mails --config errors.deadletterqueue.group.enable=true");
+        using var socket = new TcpClient("127.0.0.1", broker.Port);
+        var member = new Member(new KafkaConnection(socket.GetStream(), "mailer", maxAnswerBytes: 1 << 20));
+        await member.JoinAsync();
+        Assert.Equal("0-3#1", await member.FetchAsync());
+        await member.AcknowledgeAsync(0, [3, 3, 1]);
+        async Task<string> OffsetAsync() =>
+            string.Join(',', (await broker.RunAsync($"groups lag {Group} -o csv")).Lines[1].Split(',')[..5]);
+        await UntilAsync(async () => await OffsetAsync() == "mails,0,3,4,1");
+
+        Assert.Equal("mailers Stable share 1 1 mails", (await broker.RunAsync("groups list --topic mails")).Rows[1]);
+        Assert.Contains(
+            "m mailer 127.0.0.1 mails:0",
+            (await broker.RunAsync($"groups describe {Group}")).Rows.Select(row =>
+                row.Replace(" - ", " ", StringComparison.Ordinal)
+            )
+        );
+        Assert.Contains(
+            "This is a share group.",
+            (await broker.TryAsync($"groups why {Group}")).Output,
+            StringComparison.Ordinal
+        );
+        using var http = new HttpClient();
+        Assert.Contains(
+            "flymq_share_records{group=\"mailers\",state=\"acquired\"} 1",
+            await http.GetStringAsync(await broker.MetricsUrlAsync()),
+            StringComparison.Ordinal
+        );
+
+        await broker.RunAsync("topics purge mails --before 1 --yes");
+        (await broker.TryAsync($"groups redrive {Group} --since 5 --yes")).FailedWith("takes no offset");
+        Assert.Equal(
+            "2,0,0,0",
+            (await broker.RunAsync($"groups redrive {Group} --since 1h --dry-run -o csv")).Lines[1]
+        );
+        Assert.Equal(
+            "2,1,0,1",
+            (await broker.RunAsync($"groups redrive {Group} --since earliest --yes -o csv")).Lines[1]
+        );
+        Assert.Equal("1-1#1", await member.FetchAsync());
+        Assert.Contains(
+            "Group:mailers",
+            (await broker.RunAsync("audit list --type group.redrive")).Output,
+            StringComparison.Ordinal
+        );
+
+        (await broker.TryAsync($"groups reset {Group} --to 2 --yes")).FailedWith("member");
+        await member.BeatAsync(epoch: -1);
+        await broker.RunAsync($"groups reset {Group} --to 2 --yes");
+        Assert.Equal("mails,0,2,4,2", await OffsetAsync());
+        await broker.RunAsync($"groups delete {Group} --yes");
+        (await broker.TryAsync($"groups redrive {Group} --since earliest --yes")).FailedWith("does not exist");
+    }
+
+    private static async Task UntilAsync(Func<Task<bool>> holds)
+    {
+        using var patience = new CancellationTokenSource(SharedBroker.Patience);
+        while (!await holds())
+        {
+            await Task.Delay(10, patience.Token);
+        }
+    }
+
+    private sealed class Member(KafkaConnection connection)
+    {
+        private Guid _topicId;
+        private int _sessionEpoch;
+
+        public async Task JoinAsync()
+        {
+            await connection.AskAsync(new FindCoordinatorRequest { CoordinatorKeys = [Group] }, default);
+            await connection.AskAsync(
+                new IncrementalAlterConfigsRequest
+                {
+                    Resources =
+                    [
+                        new()
+                        {
+                            ResourceType = 32,
+                            ResourceName = Group,
+                            Configs =
+                            [
+                                new() { Name = "share.auto.offset.reset", Value = "earliest" },
+                                new() { Name = "errors.deadletterqueue.topic.name", Value = "dlq.mails" },
+                            ],
+                        },
+                    ],
+                },
+                default
+            );
+            await UntilAsync(async () =>
+                (_topicId = (await BeatAsync(epoch: 0)).Assignment?.TopicPartitions[0].TopicId ?? default) != default
+            );
+        }
+
+        public async Task<ShareGroupHeartbeatResponse> BeatAsync(int epoch) =>
+            await connection.AskAsync(
+                new ShareGroupHeartbeatRequest
+                {
+                    GroupId = Group,
+                    MemberId = "m",
+                    MemberEpoch = epoch,
+                    SubscribedTopicNames = [Topic],
+                },
+                default
+            );
+
+        public async Task<string> FetchAsync()
+        {
+            var request = new ShareFetchRequest
+            {
+                GroupId = Group,
+                MemberId = "m",
+                ShareSessionEpoch = _sessionEpoch++,
+                MaxWaitMs = 30_000,
+                MaxRecords = 10,
+                Topics = [new() { TopicId = _topicId, Partitions = [new()] }],
+            };
+            var acquired = (await connection.AskAsync(request, default)).Responses[0].Partitions[0].AcquiredRecords;
+            return string.Join(' ', acquired.Select(run => $"{run.FirstOffset}-{run.LastOffset}#{run.DeliveryCount}"));
+        }
+
+        public async Task AcknowledgeAsync(long first, List<sbyte> types)
+        {
+            ShareAcknowledgeRequest.AcknowledgementBatch batch = new()
+            {
+                FirstOffset = first,
+                LastOffset = first + types.Count - 1,
+                AcknowledgeTypes = types,
+            };
+            var request = new ShareAcknowledgeRequest
+            {
+                GroupId = Group,
+                MemberId = "m",
+                ShareSessionEpoch = _sessionEpoch++,
+                Topics = [new() { TopicId = _topicId, Partitions = [new() { AcknowledgementBatches = [batch] }] }],
+            };
+            Assert.Equal(
+                ErrorCode.None,
+                (await connection.AskAsync(request, default)).Responses[0].Partitions[0].ErrorCode
+            );
+        }
+    }
+}

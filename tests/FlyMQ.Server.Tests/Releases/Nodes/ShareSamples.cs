@@ -1,0 +1,107 @@
+using FlyMQ.Broker.Positions;
+using FlyMQ.Broker.Sharing;
+using FlyMQ.Coordination.Groups;
+using FlyMQ.Coordination.Groups.Share;
+using FlyMQ.Metadata.Encoding;
+using FlyMQ.Metadata.Nodes;
+using FlyMQ.Partitions.Sharing;
+using FlyMQ.Protocol;
+using FlyMQ.Protocol.Messages.Coordinator;
+using FlyMQ.Records;
+using static FlyMQ.Server.Tests.Releases.Nodes.MessageSample;
+
+namespace FlyMQ.Server.Tests.Releases.Nodes;
+
+/// <summary>The messages about share groups.</summary>
+internal static class ShareSamples
+{
+    private static readonly TopicIdPartition Partition = new(A, 3);
+    private static readonly ShareKey Key = new("workers", Partition);
+
+    private static readonly ShareState State = new(
+        new ShareHeadValue
+        {
+            StateEpoch = 4,
+            LeaderEpoch = 5,
+            LoadEpoch = 6,
+            Sequence = 7,
+            NextOffset = 600,
+        },
+        [
+            new SharePageValue
+            {
+                Number = 2,
+                StateEpoch = 4,
+                Runs =
+                [
+                    new()
+                    {
+                        FirstOffset = 520,
+                        Count = 8,
+                        Death = 3,
+                        Deliveries = 2,
+                        IsRedriven = true,
+                        DueMs = 9,
+                    },
+                ],
+            },
+        ]
+    );
+
+    private static readonly GroupPosition Position = new(
+        "workers",
+        GroupState.Stable,
+        2,
+        null,
+        null,
+        [new("jobs", A, 3, 592)],
+        [],
+        []
+    )
+    {
+        Oldest = new Dictionary<TopicIdPartition, OldestRecords> { [Partition] = new(520, 9) },
+    };
+
+    public static IEnumerable<MessageSample> All =>
+        [
+            Of(
+                NodeApi.GroupPositions,
+                $"{Request}-share",
+                new PositionsMessage(new TopicIdPartition(B, 1), new LeaderEpoch(5), 70_000, [Position], []),
+                sent => sent.Encode(),
+                PositionsMessage.Decode
+            ),
+            Sample(NodeApi.LoadShare, Request, new LoadShare(Key, new LeaderEpoch(5))),
+            Sample(NodeApi.LoadShare, Answer, new ShareAnswer(ErrorCode.None, LacksMemory: false, State)),
+            Sample(NodeApi.StoreShare, Request, new StoreShare(Key, State)),
+            Sample(NodeApi.StoreShare, Answer, new ShareAnswer(ErrorCode.FencedStateEpoch, LacksMemory: true)),
+            Sample(NodeApi.WriteDeadLetters, Request, new WriteLetters(Partition, "batch"u8.ToArray())),
+            Sample(NodeApi.WriteDeadLetters, Answer, new WrittenLetters(ErrorCode.NotEnoughReplicas)),
+            Sample(NodeApi.LogBounds, Request, new AskLogBounds([Partition])),
+            Sample(NodeApi.LogBounds, Answer, new LogBounds([(Partition, 10, 600)])),
+            Sample(NodeApi.RedriveShare, Request, new RedriveShare(Key, [10, 520])),
+            Sample(
+                NodeApi.RedriveShare,
+                Answer,
+                new RedrivenShare(ErrorCode.None, [RedriveOutcome.Deleted, RedriveOutcome.Later])
+            ),
+        ];
+
+    private static MessageSample Sample<T>(NodeApi api, string name, T message)
+        where T : INodeMessage<T> => Of(api, name, message, Write, Read<T>) with { MayGrow = true };
+
+    private static byte[] Write<T>(T message)
+        where T : INodeMessage<T>
+    {
+        var writer = new MetadataWriter();
+        message.Write(writer);
+        return writer.Written.ToArray();
+    }
+
+    private static T Read<T>(byte[] bytes)
+        where T : INodeMessage<T>
+    {
+        var reader = new MetadataReader(bytes);
+        return T.Read(ref reader);
+    }
+}
