@@ -11,14 +11,23 @@ namespace FlyMQ.Client;
 public sealed class KafkaConnection(Stream stream, string clientId, int maxAnswerBytes)
 {
     /// <exception cref="IOException">No answer came, also after a cancellation. The stream is then of no use.</exception>
-    public async Task<TResponse> AskAsync<TRequest, TResponse>(
+    public Task<TResponse> AskAsync<TRequest, TResponse>(
         IRequestMessage<TRequest, TResponse> request,
+        CancellationToken cancellation
+    )
+        where TRequest : class, IRequestMessage<TRequest, TResponse>
+        where TResponse : class, IResponseMessage<TResponse> =>
+        AskAsync(request, TRequest.Api.StableVersions.Max, cancellation);
+
+    /// <summary>The same in a version that the caller has agreed on with the broker.</summary>
+    internal async Task<TResponse> AskAsync<TRequest, TResponse>(
+        IRequestMessage<TRequest, TResponse> request,
+        short version,
         CancellationToken cancellation
     )
         where TRequest : class, IRequestMessage<TRequest, TResponse>
         where TResponse : class, IResponseMessage<TResponse>
     {
-        var version = TRequest.Api.StableVersions.Max;
         var frame = new ArrayBufferWriter<byte>();
         Frame.WriteRequest(frame, version, correlationId: 0, clientId, request);
         try

@@ -33,14 +33,17 @@ public sealed class InstalledPackages
     {
         var packages = Directory.GetFiles(await PrivateMachine.PackagesAsync(), "*.nupkg");
 
-        Assert.Equal(4, packages.Length);
+        Assert.Equal(5, packages.Length);
         Assert.All(packages, package =>
         {
             using var archive = ZipFile.OpenRead(package);
             using var notices = new StreamReader(archive.GetEntry("THIRD-PARTY-NOTICES")!.Open());
-            var library = Path.GetFileName(package).StartsWith("flymq-cli", StringComparison.Ordinal)
-                ? "Spectre.Console"
-                : "ZRender";
+            var library = Path.GetFileName(package).Split('.') switch
+            {
+                ["flymq-cli", ..] => "Spectre.Console",
+                ["FlyMQ", "Queues", ..] => "Snappier",
+                _ => "ZRender",
+            };
             Assert.Contains(library, notices.ReadToEnd(), StringComparison.Ordinal);
         });
     }

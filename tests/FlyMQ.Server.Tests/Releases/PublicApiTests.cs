@@ -10,6 +10,7 @@ public sealed class PublicApiTests
     /// <summary>The packages for users, and Kafka's messages.</summary>
     private static readonly string[] Growing =
     [
+        "FlyMQ.Queues.",
         "FlyMQ.Testing.",
         "FlyMQ.Aspire.",
         "Aspire.Hosting.",

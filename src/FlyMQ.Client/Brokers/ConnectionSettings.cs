@@ -1,0 +1,7 @@
+namespace FlyMQ.Client.Brokers;
+
+/// <summary>How a client connects to the brokers of one cluster.</summary>
+/// <param name="Timeout">Of one request, beyond the time that it asks the broker to wait.</param>
+/// <param name="Tls">Null for plain text.</param>
+/// <param name="Login">Null for a listener without SASL.</param>
+internal sealed record ConnectionSettings(string ClientId, TimeSpan Timeout, TlsClient? Tls, SaslLogin? Login);

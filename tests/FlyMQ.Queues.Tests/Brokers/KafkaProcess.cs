@@ -1,0 +1,46 @@
+using System.Diagnostics;
+using FlyMQ.Server.Tests;
+
+namespace FlyMQ.Queues.Tests.Brokers;
+
+/// <summary>A node of Apache Kafka, from the folder that CONTRIBUTING.md describes, with a temporary folder.</summary>
+internal sealed class KafkaProcess(int port, params string[] settings) : IAsyncDisposable
+{
+    private static readonly string Script = Path.Combine(
+        Environment.GetEnvironmentVariable("KAFKA_PEER") ?? Path.Combine(Repository.Root, "../shared/peers/kafka"),
+        "broker.sh"
+    );
+
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("flymq-kafka-");
+    private Process? _process;
+
+    public static bool IsInstalled => File.Exists(Script);
+
+    public void Start()
+    {
+        var start = new ProcessStartInfo(Script, [_folder.FullName, $"{port}", .. settings])
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        start.Environment["KAFKA_HEAP"] = "-Xmx512m -XX:TieredStopAtLevel=1";
+        start.Environment["KAFKA_CLUSTER_ID"] = "Zmx5bXEtcXVldWVzLXRlcw";
+        _process = Process.Start(start)!;
+        _process.BeginOutputReadLine();
+        _process.BeginErrorReadLine();
+    }
+
+    public async Task KillAsync()
+    {
+        using var process = _process;
+        _process = null;
+        process?.Kill(entireProcessTree: true);
+        await (process?.WaitForExitAsync() ?? Task.CompletedTask);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await KillAsync();
+        _folder.Delete(recursive: true);
+    }
+}
