@@ -57,10 +57,14 @@ internal sealed class Administrator(string bootstrapServers)
         };
     }
 
-    public async Task<string> NewGroupAsync(params (string Key, string Value)[] configs)
+    public Task<string> NewGroupAsync(params (string Key, string Value)[] configs) =>
+        ConfigureAsync($"jobs-{Guid.NewGuid():N}", configs);
+
+    /// <summary>Has a group start at the first record, and returns its name.</summary>
+    public async Task<string> ConfigureAsync(string name, params (string Key, string Value)[] configs)
     {
         var group = new IncrementalAlterConfigsRequest.AlterConfigsResource { ResourceType = 32 };
-        group.ResourceName = $"jobs-{Guid.NewGuid():N}";
+        group.ResourceName = name;
         foreach (var (key, value) in configs.Append(("share.auto.offset.reset", "earliest")))
         {
             group.Configs.Add(new() { Name = key, Value = value });
