@@ -56,6 +56,15 @@ internal static class ApiOptions
             : $"The admin API asks for the password of {login.Name}.{withheld} Give it with --password or a profile in {Profile.FilePath}. {PasswordVariable} is only for {UsualUser}.");
     }
 
+    /// <summary>The user and password, for a login at a listener of Kafka's protocol.</summary>
+    /// <param name="mayBeStored">Whether they may come from a profile or a data folder.</param>
+    public static (string User, string? Password) Credentials(ParseResult parsed, bool mayBeStored)
+    {
+        var login = LoginOf(parsed, local: null);
+        login = mayBeStored ? login : login with { Profile = null, InFolders = [] };
+        return (login.Name, login.FindPassword() is { } password ? WrittenText.WithoutLineEnd(password) : null);
+    }
+
     public static bool IsUrl(string text) => Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https";
 
     private static Login LoginOf(ParseResult parsed, Uri? local) => new(

@@ -31,6 +31,18 @@ internal sealed class Invocation(ParseResult parsed, CancellationToken cancellat
     /// <summary>The values of an option that can be repeated.</summary>
     public T[] All<T>(Option<T[]> option) => parsed.GetValue(option) ?? [];
 
+    /// <exception cref="IOException">One of the options is on the command line.</exception>
+    public void Refuse(Option[] options, string reason)
+    {
+        if (Array.Find(options, option => parsed.GetResult(option) is { Implicit: false }) is { } given)
+        {
+            throw new IOException($"{given.Name} {reason}.");
+        }
+    }
+
+    /// <inheritdoc cref="ApiOptions.Credentials"/>
+    public (string User, string? Password) Credentials(bool mayBeStored) => ApiOptions.Credentials(parsed, mayBeStored);
+
     public void Show(Answer answer) => answer.WriteTo(Terminal, Format);
 
     /// <summary>Makes a change and shows its answer. With <c>--dry-run</c> it only shows.</summary>

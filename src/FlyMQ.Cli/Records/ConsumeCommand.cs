@@ -10,7 +10,7 @@ using FlyMQ.Security.Audit.Reading;
 
 namespace FlyMQ.Cli.Records;
 
-/// <summary><c>flymq-cli consume</c>. It joins no group and commits nothing.</summary>
+/// <summary><c>flymq-cli consume</c>. Without <c>--share-group</c> it joins no group and commits nothing.</summary>
 internal static class ConsumeCommand
 {
     /// <summary>A follower of a busy topic pauses at its end, to stay below the API's limit of requests.</summary>
@@ -73,9 +73,23 @@ internal static class ConsumeCommand
                 .. SearchOptions.All,
                 Uncommitted,
                 Format,
+                ShareConsume.Group,
+                .. ShareConsume.Connection,
             ],
             async run =>
             {
+                if (run.Get(ShareConsume.Group) is not null)
+                {
+                    var searches = SearchOptions.All.Except([SearchOptions.KeyAs, SearchOptions.ValueAs]);
+                    run.Refuse(
+                        [From, Until, NewestFirst, Partitions, Uncommitted, .. searches],
+                        "does not go with --share-group"
+                    );
+                    await ShareConsume.ReadAsync(run, run.Get(Format)!, run.Get(Limit) ?? long.MaxValue);
+                    return;
+                }
+
+                run.Refuse(ShareConsume.Connection, "needs --share-group");
                 if (run.Get(Follow) && (run.Get(NewestFirst) || run.Get(Until) is not null))
                 {
                     throw new IOException("--follow goes neither with --until nor with --newest-first. Leave one out.");

@@ -1,0 +1,42 @@
+using Confluent.Kafka.Admin;
+
+namespace FlyMQ.Cli.Tests;
+
+[Collection(nameof(SharedBroker))]
+public sealed class ShareConsumeTests(SharedBroker broker)
+{
+    [Fact]
+    public async Task Each_run_takes_the_next_records_of_the_queue()
+    {
+        await broker.CreateAsync("chores", 1, "a", "b", "c");
+        await broker.WriteAsync("chores", "d", key: "last", headers: new() { { "from", "anna"u8.ToArray() } });
+        var earliest = new ConfigEntry
+        {
+            Name = "share.auto.offset.reset",
+            Value = "earliest",
+            IncrementalOperation = AlterConfigOpType.Set,
+        };
+        await broker.Admin.IncrementalAlterConfigsAsync(
+            new() { [new() { Type = ResourceType.Group, Name = "helpers" }] = [earliest] }
+        );
+        var guarded = $"--bootstrap-server {broker.GuardedAddress} --sasl SCRAM-SHA-512";
+
+        Assert.Equal(["a", "b"], (await broker.RunAsync("consume chores --share-group helpers -n 2")).Lines);
+        Assert.Equal(["c"], (await broker.RunAsync($"consume chores --share-group helpers -n 1 {guarded}")).Lines);
+        Assert.Equal(
+            (await broker.RunAsync("consume chores --from 3 -o json")).Output,
+            (await broker.RunAsync("consume chores --share-group helpers -n 1 -o json")).Output
+        );
+        (await broker.TryAsync($"consume chores --share-group helpers {guarded} --user nobody")).FailedWith(
+            "as nobody with SCRAM-SHA-512: SASL_AUTHENTICATION_FAILED"
+        );
+    }
+
+    [Theory]
+    [InlineData("--share-group g --from earliest", "--from does not go with --share-group")]
+    [InlineData("--share-group g --key anna", "--key does not go with --share-group")]
+    [InlineData("--share-group g --bootstrap-server nonsense", "is no address")]
+    [InlineData("--tls", "--tls needs --share-group")]
+    public async Task An_option_without_effect_is_refused(string options, string advice) =>
+        (await broker.TryAsync($"consume chores {options}")).FailedWith(advice);
+}
