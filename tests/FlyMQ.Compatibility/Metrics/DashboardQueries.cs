@@ -31,7 +31,7 @@ public sealed partial class DashboardQueries
         "flymq_storage_tail_memory_waits_total", "flymq_runtime_thread_pool_queue_length", "flymq_storage_unsettled_bytes", "flymq_server_connections_refused_total",
         "flymq_storage_index_bytes_written_total", "flymq_runtime_gc_",
         // The load is light.
-        "flymq_storage_direct_bytes_total",
+        "flymq_storage_direct_bytes_total", "flymq_storage_kept_bytes_total",
         // Clients stay connected, and nothing was deleted.
         "connection.creation.total", "flymq_topic_oldest_offset",
         // A quorum of one, and partitions that are all there.
