@@ -38,7 +38,7 @@ internal sealed class DeadLetters(string group, Partition source, LeaderEpoch ep
     }
 
     /// <summary>The record that a letter stands for. Null if it is no letter, or one of another group.</summary>
-    public static LetterSource? SourceOf(in Record letter, string group)
+    public static LetterSource? SourceOf(in Records.Record letter, string group)
     {
         Dictionary<string, string> said = [];
         foreach (var header in letter.Headers)
@@ -81,7 +81,7 @@ internal sealed class DeadLetters(string group, Partition source, LeaderEpoch ep
     private static long BytesOf(IEnumerable<RecordHeader> headers) =>
         headers.Sum(h => HeaderBytes + (h.RawKey?.Length ?? h.Key.Length) + (h.Value?.Length ?? 0L));
 
-    private static List<RecordHeader> HeadersOf(in Record record)
+    private static List<RecordHeader> HeadersOf(in Records.Record record)
     {
         List<RecordHeader> headers = [];
         foreach (var header in record.Headers)

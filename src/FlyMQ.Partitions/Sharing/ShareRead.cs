@@ -185,7 +185,7 @@ internal sealed class ShareRead : IDisposable
         return false;
     }
 
-    private static long DeliverAtOf(in Record record)
+    private static long DeliverAtOf(in Records.Record record)
     {
         var atMs = 0L;
         foreach (var header in record.Headers)
