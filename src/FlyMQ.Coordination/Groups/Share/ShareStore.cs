@@ -81,6 +81,20 @@ internal sealed class ShareStore(MemoryAccount memory, Func<Guid> newId)
             return ErrorCode.None;
         }
 
+        if (head.Sequence > before.Sequence + 1)
+        {
+            // An earlier store may still come. It must not replace these pages, even if a crash takes the last record.
+            var fence = new ShareHeadValue
+            {
+                StateEpoch = before.StateEpoch,
+                LeaderEpoch = before.LeaderEpoch,
+                LoadEpoch = before.LoadEpoch,
+                Sequence = head.Sequence - 1,
+                NextOffset = before.NextOffset,
+            };
+            effects.Records.Add(new ShareHeadRecord(group.Id, partition, fence));
+        }
+
         // The head comes last. Without it, the records that only the new pages list count as unread.
         effects.MaySplit = true;
         foreach (var page in pages.Where(page => page.Runs.Count > 0 || position.PageRecords.ContainsKey(page.Number)))
