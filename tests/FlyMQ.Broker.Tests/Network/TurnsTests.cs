@@ -107,7 +107,7 @@ public class TurnsTests
     {
         var turns = new RequestTurns(256 << 20);
         var lines = Enum.GetValues<ApiKey>().ToLookup(api => turns.LineOf(api, 100)?.Turns);
-        Assert.Equal([ApiKey.Fetch, ApiKey.OffsetCommit, ApiKey.Heartbeat, ApiKey.SaslHandshake, ApiKey.ApiVersions, ApiKey.SaslAuthenticate], lines[null]);
+        Assert.Equal([ApiKey.Fetch, ApiKey.OffsetCommit, ApiKey.Heartbeat, ApiKey.SaslHandshake, ApiKey.ApiVersions, ApiKey.SaslAuthenticate, ApiKey.ShareFetch, ApiKey.ShareAcknowledge], lines[null]);
         Assert.All(lines.Where(line => line.Key is not null), line => Assert.Single(line));
     }
 
@@ -119,7 +119,7 @@ public class TurnsTests
         {
             Assert.Equal(
                 [ApiKey.JoinGroup, ApiKey.SyncGroup],
-                Enum.GetValues<ApiKey>().Where(api => api != ApiKey.Fetch && turns.LineOf(api, bytes) is { WaitingHandlers: null }));
+                Enum.GetValues<ApiKey>().Where(api => api is not (ApiKey.Fetch or ApiKey.ShareFetch) && turns.LineOf(api, bytes) is { WaitingHandlers: null }));
             // Their lines never stand still, and a tiny request waits for no larger one.
             var mayStandStill = Enum.GetValues<ApiKey>().Select(api => turns.LineOf(api, bytes)).Where(line => line?.WaitingHandlers is not null).Select(line => line!.Value.Turns).ToList();
             Assert.DoesNotContain(turns.LineOf(ApiKey.SyncGroup, bytes)!.Value.Turns, mayStandStill);
