@@ -1,0 +1,24 @@
+namespace FlyMQ.Tiering;
+
+/// <summary>Why a call of an <see cref="IObjectStore"/> has failed.</summary>
+internal enum ObjectFault
+{
+    /// <summary>No answer has come, or the store is busy or broken. The outcome is unknown, and a retry may help.</summary>
+    Unreachable,
+
+    /// <summary>The store has declined: wrong key, right, clock or bucket. Only an operator can help.</summary>
+    Refused,
+
+    /// <summary>The bucket exists, and has no object of that key.</summary>
+    Missing,
+
+    /// <summary>The object is not what was written. Its reader finds that, not the store.</summary>
+    Damaged,
+}
+
+/// <param name="message">Names the object and the reason. It is logged, so it has no secret.</param>
+internal sealed class ObjectStoreException(ObjectFault fault, string message, Exception? cause = null)
+    : IOException(message, cause)
+{
+    public ObjectFault Fault => fault;
+}
