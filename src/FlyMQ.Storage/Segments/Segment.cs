@@ -10,11 +10,12 @@ namespace FlyMQ.Storage.Segments;
 /// A run of settled batches in one file, with its indexes. Written by the settler only; read by anybody who holds a reference. The log file is opened when
 /// needed (<see cref="LogFile"/>), index files are for as long as they are read or written. All are deleted when the last reference goes.
 /// </summary>
-internal sealed class Segment : IKeptBytes
+internal sealed class Segment
 {
     private readonly SegmentFiles _files;
     private readonly SegmentIndexes _indexes;
     private readonly LogFile _log;
+    private readonly SegmentPlaces _places;
     private long _size;
     private CrashCut _crashCut;
     private int _references = 1;
@@ -23,8 +24,6 @@ internal sealed class Segment : IKeptBytes
     private bool _unlinked;
     private bool _isInherited;
     private long? _lostBytes;
-    private long _sweepsWhenUnlinked;
-    private volatile KeptSummary? _kept;
     private volatile bool _hasFailedRead;
 
     /// <summary>A segment that is there.</summary>
@@ -46,6 +45,7 @@ internal sealed class Segment : IKeptBytes
         _isNew = isNew;
         _indexes = new SegmentIndexes(this, files, entries, isNew);
         _log = new LogFile(files.LogFiles, OpenLog);
+        _places = new SegmentPlaces(this, files);
     }
 
     /// <summary>An empty segment, whatever files of its name a crash may have left. Its first batch opens a file, and this does not.</summary>
@@ -77,7 +77,7 @@ internal sealed class Segment : IKeptBytes
     public long UntimedAppendMs { get; set; } = -1;
 
     /// <summary>Null without kept batches. The checkpoint keeps it. Written by the settler, and never ahead of the places.</summary>
-    public KeptSummary? Kept { get => _kept; set => _kept = value; }
+    public KeptSummary? Kept { get => _places.Summary; set => _places.Summary = value; }
 
     /// <summary>The time of the first batch, ms since 1970; −1 when it is not known. The newest batch is as young at least.</summary>
     public long FirstTimestampMs { get; set; } = -1;
@@ -167,7 +167,7 @@ internal sealed class Segment : IKeptBytes
             TryKeepOpen();
         }
 
-        _sweepsWhenUnlinked = _files.Collector?.Sweeps ?? 0;
+        _places.NoteUnlinking();
         Volatile.Write(ref _unlinked, true);
     }
 
@@ -194,7 +194,7 @@ internal sealed class Segment : IKeptBytes
         }
 
         _files.DeletePlaces(BaseOffset, afterLog: true);
-        if (_kept is not null)
+        if (Kept is not null)
         {
             // Also if the places were lost, and the collector has waited for them.
             _files.Collector?.NoteDeletion();
@@ -218,7 +218,14 @@ internal sealed class Segment : IKeptBytes
         using var kept = batches[0].Kept.IsKept ? _log.UseAsSettler() : (LogFileUse?)null;
         if (kept is { File: SegmentFile file })
         {
-            Keep(file, batches);
+            try
+            {
+                _places.Keep(file, batches);
+            }
+            finally
+            {
+                _log.NoteChanged();
+            }
         }
 
         var isDirect = kept is null && _log.Write(pieces, _size, bypassesCache);
@@ -323,10 +330,10 @@ internal sealed class Segment : IKeptBytes
     /// <exception cref="DamagedLogException"/>
     public void ForgetBehind(long position, Offset offset)
     {
-        if (_kept is { } kept && kept.LastPosition >= position)
+        if (Kept is { } kept && kept.LastPosition >= position)
         {
             using var use = _log.Use();
-            _kept = ((SegmentFile)use.File).SummaryBelow(position, kept.FirstGeneration);
+            Kept = ((SegmentFile)use.File).SummaryBelow(position, kept.FirstGeneration);
         }
 
         Volatile.Write(ref _size, position);
@@ -431,7 +438,7 @@ internal sealed class Segment : IKeptBytes
             return Peek(use.File, offset);
         }
 
-        using var opened = WithPlaces(_files.Files.Open(LogPath, FileOpenMode.Read), FileOpenMode.Read);
+        using var opened = _places.Join(_files.Files.Open(LogPath, FileOpenMode.Read), FileOpenMode.Read);
         return Peek(opened, offset);
     }
 
@@ -637,116 +644,7 @@ internal sealed class Segment : IKeptBytes
         // From now on this segment has written everything in the file, even if it opens the file again or cuts it back to nothing.
         _isNew = false;
 
-        return WithPlaces(opened, FileOpenMode.Existing);
-    }
-
-    private SegmentFile WithPlaces(IFile log, FileOpenMode mode)
-    {
-        var file = new SegmentFile(log, LogPath, this);
-        try
-        {
-            var kept = _kept;
-            if (kept is not null || _files.Files.FileExists(PlacesPath))
-            {
-                var places = _files.Files.Open(PlacesPath, mode);
-                AttachPlaces(file, places, kept?.Count);
-                // New entries would hide the loss. A truncation may have come in between.
-                if (places.Length < kept?.PlacesBytes && kept == _kept && !IsUnlinked)
-                {
-                    throw new DamagedLogException(PlacesPath, places.Length, isUnread: true);
-                }
-            }
-
-            // The names may have gone between the two files, and the holes would pass for records.
-            return IsUnlinked ? throw new RecordsGoneException($"{LogPath} was deleted or cut off.") : file;
-        }
-        catch (FileNotFoundException) when (IsUnlinked)
-        {
-            file.Dispose();
-            throw new RecordsGoneException($"{LogPath} was deleted or cut off.");
-        }
-        catch
-        {
-            file.Dispose();
-            throw;
-        }
-    }
-
-    private void AttachPlaces(SegmentFile file, IFile places, int? count = null)
-    {
-        _files.LogFiles.CountAnother();
-        file.Attach(places, Size, count, _files.LogFiles.Unreserve);
-    }
-
-    private void Keep(SegmentFile file, ReadOnlySpan<SettledBatch> batches)
-    {
-        var entries = new PlaceEntry[batches.Length];
-        var position = _size;
-        for (var i = 0; i < batches.Length; position += batches[i++].Length)
-        {
-            entries[i] = new PlaceEntry(checked((int)position), batches[i].Length, batches[i].Kept);
-        }
-
-        if (!file.HasPlaces)
-        {
-            AttachPlaces(file, _files.OpenOrCreate(PlacesPath));
-        }
-
-        try
-        {
-            var (first, last) = (_kept?.FirstGeneration ?? entries[0].Place.Generation, entries[^1]);
-            _kept = new KeptSummary(file.Keep(entries), last.Position, first, last.Place.Generation);
-        }
-        finally
-        {
-            _log.NoteChanged();
-        }
-    }
-
-    void IKeptBytes.ReadAhead(IEnumerable<PlaceEntry> entries) => _files.Kept!.ReadAhead(entries);
-
-    IFile? IKeptBytes.TryOpenToSend(long generation)
-    {
-        try
-        {
-            var kept = _files.Files.SparesSentBytes ? _files.Files.Open(_files.Kept!.PathOf(generation), FileOpenMode.Read) : null;
-            // After the open, for nothing is freed in a file that is open.
-            if (!IsUnlinked && !_files.HasLeft)
-            {
-                return kept;
-            }
-
-            kept?.Dispose();
-            return null;
-        }
-        catch (IOException)
-        {
-            return null;
-        }
-    }
-
-    bool IKeptBytes.TryRead(Span<byte> destination, KeptPlace place)
-    {
-        var path = _files.Kept!.PathOf(place.Generation);
-        int read;
-        try
-        {
-            using var kept = _files.Files.Open(path, FileOpenMode.Read);
-            read = kept.Read(destination, place.Position);
-        }
-        catch (FileNotFoundException)
-        {
-            read = 0;
-        }
-
-        // After the read, which may have got zeros.
-        if ((IsUnlinked && _files.Collector!.Sweeps != _sweepsWhenUnlinked) || _files.IsSweptSinceLeaving)
-        {
-            throw new RecordsGoneException($"{LogPath} was deleted or cut off.");
-        }
-
-        // Not for good: somebody may bring the file back.
-        return read == destination.Length ? true : throw new DamagedLogException(path, place.Position + read, isUnread: true, $" It is missing or too short, and had batches of {LogPath}.");
+        return _places.Join(opened, FileOpenMode.Existing);
     }
 
     private void LoadIndexesAsSettler()
