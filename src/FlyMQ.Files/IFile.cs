@@ -82,6 +82,7 @@ public interface IFile : IDisposable
 
     /// <summary>Gives the room of ranges back to the file system, where <see cref="IFiles.CanFreeRanges"/>. They then read as zeros, and the length stays.</summary>
     /// <returns>False if the file has a second name or another handle in any process, a socket still has bytes of a range, or the disk has no room for the change. Some ranges may be freed then.</returns>
+    /// <exception cref="IOException">Also if the file belongs to another user.</exception>
     bool TryFreeRanges(IEnumerable<(long Position, long Length)> ranges) => false;
 
     /// <summary>Reserves room (fallocate, keeping the length); does nothing where the file system cannot.</summary>

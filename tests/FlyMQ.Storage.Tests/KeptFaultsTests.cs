@@ -2,6 +2,7 @@ using System.Buffers;
 using FlyMQ.Files;
 using FlyMQ.Records;
 using FlyMQ.Storage.Backup;
+using FlyMQ.Storage.Kept;
 using FlyMQ.Storage.Recovery;
 using Microsoft.Extensions.Time.Testing;
 
@@ -236,6 +237,45 @@ public sealed class KeptFaultsTests : KeptStoreTests
         }
 
         await AssertWholeAfterStartAsync(Options);
+    }
+
+    [Theory, InlineData(1), InlineData(int.MaxValue)]
+    public async Task A_backup_that_would_lack_kept_batches_fails_and_names_their_partition(int lostFiles)
+    {
+        await WriteBothAndStopAsync();
+        await using (var store = Open(Options with { Keeping = new KeepingRules { MinBytesPerSecond = int.MaxValue } }))
+        {
+            Write(store, store.Find(Orders)!, 100);
+            await store.CloseCleanlyAsync(CancellationToken.None);
+        }
+
+        var lost = KeptFiles.Skip(1).Take(lostFiles).ToList();
+        lost.ForEach(File.Delete);
+        var target = Directory.CreateDirectory(Path.Combine(Root, "backup")).FullName;
+
+        var error = Assert.Throws<IOException>(() => FolderSnapshot.Copy(new Disk(), Folder, target, keptFreeBytes: 0));
+
+        Assert.StartsWith($"topics/clicks-0 has lost records: {lost[0]} is missing", error.Message);
+    }
+
+    [Fact]
+    public async Task Kept_files_of_another_user_are_reported_and_freed_once_they_are_the_brokers()
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "Only root can act as another user.");
+        await using var store = Open(Options);
+        await WriteBothAsync(store);
+        await store.DeleteAsync(Clicks);
+        var bytes = BytesOfClicks;
+        using (var file = OsFiles.Instance.Open(KeptFiles[0], FileOpenMode.Existing))
+        {
+            var error = Assert.Throws<IOException>(() => Nobody.Does(() => file.TryFreeRanges([(0, 4096)])));
+            Assert.StartsWith($"{KeptFiles[0]} belongs to another user", error.Message);
+        }
+
+        Assert.Equal(bytes, BytesOfClicks);
+        store.CollectOnce();
+        Assert.InRange(BytesOfClicks, 0, bytes / 4);
+        AssertWhole(store.Find(Orders)!);
     }
 
     private static void Refuse(bool refuses, IOException error)

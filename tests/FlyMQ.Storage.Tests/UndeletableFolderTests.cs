@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 using FlyMQ.Records;
 using FlyMQ.Files;
@@ -8,7 +7,7 @@ namespace FlyMQ.Storage.Tests;
 
 /// <summary>Folders of deleted logs with something in them that the broker's user may not delete.</summary>
 [SupportedOSPlatform("linux")]
-public sealed partial class UndeletableFolderTests : IDisposable
+public sealed class UndeletableFolderTests : IDisposable
 {
     private static readonly TopicIdPartition Orders = new(new Guid("00000000-0000-4000-8000-00000000abcd"), 0);
     private readonly string _folder = Directory.CreateTempSubdirectory("flymq-undeletable-").FullName;
@@ -64,9 +63,8 @@ public sealed partial class UndeletableFolderTests : IDisposable
         files, new LogStoreOptions { DataDir = _folder, Threads = false, MinFreeBytes = 0 }, _ => LogConfig.Default, TimeProvider.System, _log);
 
     /// <summary>Deletes folders as a user who may not delete the files in them.</summary>
-    private sealed partial class ProtectedFiles : ForwardedFiles
+    private sealed class ProtectedFiles : ForwardedFiles
     {
-        private const int Nobody = 65534;
         private const UnixFileMode All = (UnixFileMode)0b111_111_111, NotWritable = (UnixFileMode)0b101_101_101;
 
         public override void Delete(string path)
@@ -91,20 +89,14 @@ public sealed partial class UndeletableFolderTests : IDisposable
         private static void AsNobody(string folder, Action delete)
         {
             File.SetUnixFileMode(folder, NotWritable);
-            // Tests may run as root, who may delete everything. This changes the user for the file system, and for this thread only.
-            var user = SetFileSystemUser(Nobody);
             try
             {
-                delete();
+                Nobody.Does(delete);
             }
             finally
             {
-                _ = SetFileSystemUser(user);
                 File.SetUnixFileMode(folder, All);
             }
         }
-
-        [LibraryImport("libc", EntryPoint = "setfsuid")]
-        private static partial int SetFileSystemUser(int user);
     }
 }

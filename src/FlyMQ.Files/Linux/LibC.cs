@@ -103,7 +103,10 @@ internal static partial class LibC
     public static bool IsOnlyHandle(SafeHandle file) =>
         IsOnExt4OrXfs(file) && Fcntl(file, SetSignal, UrgentSignal) == 0 && Fcntl(file, SetLease, WriteLease) == 0 && Fcntl(file, SetLease, NoLease) == 0;
 
-    [LibraryImport("libc", EntryPoint = "fcntl")]
+    /// <summary>True if Linux refuses every lease, because the file belongs to another user.</summary>
+    public static bool IsLeaseForbidden(SafeHandle file) => Fcntl(file, SetLease, NoLease) != 0 && LastError == AccessDenied;
+
+    [LibraryImport("libc", EntryPoint = "fcntl", SetLastError = true)]
     private static partial int Fcntl(SafeHandle descriptor, int command, nint argument);
 
     /// <summary>Takes O_DIRECT from an open file, which keeps O_DSYNC. False if it had none.</summary>

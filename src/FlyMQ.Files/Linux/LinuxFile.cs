@@ -151,7 +151,7 @@ internal sealed class LinuxFile(string path, SafeFileHandle handle) : IFile
     {
         if (LibC.IdentityOf(handle, path).Names > 1 || !LibC.IsOnlyHandle(handle))
         {
-            return false;
+            return LibC.IsLeaseForbidden(handle) ? throw new IOException($"{path} belongs to another user, so its room comes back only with its last batch. Give it to the broker's user with chown.") : false;
         }
 
         using var cached = CachedPages.AreVisible && Length > 0 ? new CachedPages(handle, path, Length) : null;

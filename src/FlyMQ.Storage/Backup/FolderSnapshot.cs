@@ -73,7 +73,18 @@ public sealed class FolderSnapshot
         _files.CreateFolderUnsynced(Path.Combine(target, Topics));
         foreach (var (name, folder) in _folders)
         {
-            folder.CopyTo(Path.Combine(target, name), kept);
+            try
+            {
+                folder.CopyTo(Path.Combine(target, name), kept);
+            }
+            catch (EndOfStreamException lost)
+            {
+                throw new IOException(
+                    $"{name} has lost records: {lost.Message} Bring that file back, or delete those records.",
+                    lost
+                );
+            }
+
             // The broker's disk gets back the segments that were deleted meanwhile.
             folder.Dispose();
         }
@@ -87,7 +98,7 @@ public sealed class FolderSnapshot
     {
         try
         {
-            kept.Pin();
+            kept.Pin(journal.FirstGeneration);
             PinNewLogs();
             journal.Pin(Path.Combine(_source, JournalFolder));
         }

@@ -17,6 +17,8 @@ internal sealed class PinnedJournal(IFiles files, StoreCheckpoint checkpoint) : 
     private readonly SortedList<long, (string Name, IFile File, long Length)> _byGeneration = [];
     private long _lastSequence;
 
+    public long FirstGeneration => checkpoint.Generation;
+
     /// <summary>Finds the journal's present end, which becomes the moment of the backup.</summary>
     public void Pin(string folder)
     {

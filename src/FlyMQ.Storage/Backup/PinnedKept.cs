@@ -11,8 +11,10 @@ internal sealed class PinnedKept(IFiles files, string journalFolder) : IKeptByte
     private long _newest;
 
     /// <summary>Called after the checkpoint is read, and before any log is pinned. A further call opens only the new files.</summary>
-    public void Pin()
+    /// <param name="replayedFrom">The checkpoint's generation. No earlier file can still come.</param>
+    public void Pin(long replayedFrom)
     {
+        _newest = Math.Max(_newest, replayedFrom - 1);
         foreach (var generation in _folder.List().Where(generation => !_open.ContainsKey(generation)))
         {
             _newest = Math.Max(_newest, generation);
@@ -33,7 +35,7 @@ internal sealed class PinnedKept(IFiles files, string journalFolder) : IKeptByte
         && (
             _open.GetValueOrDefault(place.Generation)?.Read(destination, place.Position) == destination.Length
                 ? true
-                : throw new IOException($"{_folder.PathOf(place.Generation)} is missing or too short.")
+                : throw new EndOfStreamException($"{_folder.PathOf(place.Generation)} is missing or too short.")
         );
 
     public void Dispose()
