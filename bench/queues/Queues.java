@@ -46,14 +46,14 @@ public class Queues {
     public static void main(String[] args) throws Exception {
         int seconds = Integer.parseInt(args[3]), rounds = Integer.parseInt(args[4]), records = Integer.parseInt(args[6]), port = 15100;
         System.out.println("| broker | in batches: records/s | broker's CPU, µs/record | one at a time: records/s | broker's CPU, µs/record "
-            + "| join to first record, ms | latest delayed record, ms |\n|---|---|---|---|---|---|---|");
+            + "| a worker's join to first record, ms | a consumer's join to partitions, ms | latest delayed record, ms |\n|---|---|---|---|---|---|---|---|");
         for (String kind : args[5].split(",")) {
             do port += 2; while (!isFree(port) || !isFree(port + 1));
             Queues queues = new Queues(kind, args[0], args[1], Path.of(args[2]), port);
             try {
                 queues.fill(JOBS, PARTITIONS, records, () -> 0);
-                System.out.printf(Locale.ROOT, "| %s | %s | %s | %,d | %s |%n", kind, queues.rates(BATCH, seconds, rounds, records),
-                    queues.rates(1, seconds, rounds, records), queues.joinMs(), kind.startsWith("kafka") ? "no delays" : queues.latenessMs());
+                System.out.printf(Locale.ROOT, "| %s | %s | %s | %,d | %,d | %s |%n", kind, queues.rates(BATCH, seconds, rounds, records),
+                    queues.rates(1, seconds, rounds, records), queues.joinMs(), queues.rebalanceMs(), kind.startsWith("kafka") ? "no delays" : queues.latenessMs());
             } finally {
                 queues.admin.close(Duration.ZERO);
                 queues.broker.destroyForcibly().waitFor();
@@ -149,6 +149,31 @@ public class Queues {
             }
             return (System.nanoTime() - began) / 1_000_000;
         }
+    }
+
+    /** The slowest of three members that join a running KIP-848 group, whose members have to give partitions up. */
+    long rebalanceMs() throws Exception {
+        Map<String, Object> config = Map.of("bootstrap.servers", bootstrap, "group.id", "consumers", "group.protocol", "consumer");
+        List<KafkaConsumer<byte[], byte[]>> members = new ArrayList<>();
+        long slowest = 0;
+        try {
+            while (members.size() < PARTITIONS) {
+                var member = new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+                members.add(member);
+                long began = System.nanoTime();
+                member.subscribe(List.of(JOBS));
+                while (member.assignment().isEmpty()) {
+                    if (System.nanoTime() - began > 120_000_000_000L) throw new TimeoutException("a member gets no partitions");
+                    members.forEach(each -> each.poll(Duration.ofMillis(5)));
+                }
+                if (members.size() > 1) slowest = Math.max(slowest, (System.nanoTime() - began) / 1_000_000);
+                // Longer than the least time between two assignments.
+                for (long until = System.nanoTime() + 1_300_000_000L; System.nanoTime() < until; ) members.forEach(each -> each.poll(Duration.ofMillis(5)));
+            }
+        } finally {
+            members.forEach(KafkaConsumer::close);
+        }
+        return slowest;
     }
 
     /** Some records become due, 10 ms apart, behind many that wait for an hour. */

@@ -67,7 +67,7 @@ public static class BrokerConfigs
         Fixed("group.consumer.max.size", Int, "2147483647", AtLeast(1), "The most members of one consumer group."),
         Fixed("group.consumer.migration.policy", ConfigType.String, "bidirectional", OneOf("disabled", "downgrade", "upgrade", "bidirectional"), "The directions in which a group with members may change its protocol."),
         Fixed("group.consumer.min.assignment.interval.ms", Int, "0", AtLeast(0), "The lowest consumer.assignment.interval.ms of a group."),
-        Fixed("group.consumer.min.heartbeat.interval.ms", Int, "5000", AtLeast(1), "The lowest consumer.heartbeat.interval.ms of a group."),
+        Fixed("group.consumer.min.heartbeat.interval.ms", Int, "500", AtLeast(1), "The lowest consumer.heartbeat.interval.ms of a group."),
         Fixed("group.consumer.min.session.timeout.ms", Int, "45000", AtLeast(1), "The lowest consumer.session.timeout.ms of a group."),
         Fixed("group.coordinator.rebalance.protocols", List, "classic,consumer", ListOf("classic", "consumer"), "The group protocols this broker speaks."),
         Fixed("group.initial.rebalance.delay.ms", Int, "3000", Any, "How long a new classic group waits for more members before its first rebalance, in milliseconds."),

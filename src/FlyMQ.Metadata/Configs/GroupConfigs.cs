@@ -21,7 +21,7 @@ public static class GroupConfigs
         .. ShareConfigs.Keys,
         Of(AssignmentInterval, Int, "1000", AtLeast(0), "The least time between two assignments of a consumer group, in milliseconds."),
         Of("consumer.assignor.offload.enable", ConfigType.Boolean, "true", Any, "Whether a consumer group's assignment is computed beside the coordinator's work."),
-        Of(HeartbeatInterval, Int, "5000", AtLeast(1), "How often members of a consumer group send heartbeats, in milliseconds."),
+        Of(HeartbeatInterval, Int, "500", AtLeast(1), "How often members of a consumer group send heartbeats, in milliseconds."),
         Of(SessionTimeout, Int, "45000", AtLeast(1), "A member of a consumer group that is silent for so long is removed, in milliseconds."),
         Of("share.assignment.interval.ms", Int, "1000", Within(AtLeast(0), 0, 15_000), "The least time between two assignments of a share group, in milliseconds."),
         Of("share.assignor.offload.enable", ConfigType.Boolean, "true", Any, "Whether a share group's assignment is computed beside the coordinator's work."),

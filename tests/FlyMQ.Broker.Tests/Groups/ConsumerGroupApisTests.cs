@@ -78,7 +78,7 @@ public sealed class ConsumerGroupApisTests(GuardedBroker broker) : IClassFixture
             return (altered.Responses[0].ErrorCode, (await client.AskAsync(Join("slow"))).HeartbeatIntervalMs);
         }
 
-        Assert.Equal((ErrorCode.InvalidConfig, 5000), await SetAsync("15001"));
+        Assert.Equal((ErrorCode.InvalidConfig, 500), await SetAsync("15001"));
         Assert.Equal((ErrorCode.None, 15_000), await SetAsync("15000"));
     }
 

@@ -94,8 +94,6 @@ public sealed class ConsumerProtocolUnderLoad
         await using var cluster = await ClusterProcesses.StartAsync(
             new Dictionary<string, string>
             {
-                ["groups.consumer.heartbeat_interval_ms"] = "500",
-                ["groups.consumer.min_heartbeat_interval_ms"] = "500",
             }
         );
         await cluster.CreateTopicAsync(Topic, Partitions);

@@ -41,6 +41,10 @@ internal static class KnownDifferences
             "Groups have keys for back-off, delays, expiry and order by key.",
             "Kafka's share groups lack these."),
         new(
+            ["describeConfigs of *: [*consumer.*heartbeat.interval.ms]", "*consumer.heartbeat.interval.ms=4999*"], "*",
+            "Members of consumer groups send a heartbeat every 500 ms, not every 5 s.",
+            "A new member then has its partitions within a second."),
+        new(
             ["share group: acknowledge, a record that was not read:"], "[0, 121]",
             "Acknowledging a record that the leader has not read gets INVALID_RECORD_STATE, not INVALID_REQUEST.",
             "After a change of leader a correct client does that."),

@@ -40,7 +40,7 @@ public sealed class HeartbeatTests
         a.Step();
         b.Step();
         Assert.Equal(
-            (2, "orders-2 orders-3", 5000, "consumer Stable"),
+            (2, "orders-2 orders-3", 500, "consumer Stable"),
             (a.Epoch, b.Reads, b.Answer.HeartbeatIntervalMs, _scene.State)
         );
         Assert.Equal("a a b b", string.Join(' ', _scene.Reported.OrderBy(p => p.Partition).Select(p => p.ClientId)));

@@ -5,9 +5,10 @@ namespace FlyMQ.Coordination.Groups.Consumer;
 /// <summary>The settings of consumer groups (KIP-848). A group's own keys replace the three times.</summary>
 internal sealed record ConsumerGroupOptions
 {
-    public int HeartbeatIntervalMs { get; init; } = 5000;
+    /// <summary>Kafka has 5 s. A new member waits this long for the owners of its partitions to hear of it.</summary>
+    public int HeartbeatIntervalMs { get; init; } = 500;
 
-    public int MinHeartbeatIntervalMs { get; init; } = 5000;
+    public int MinHeartbeatIntervalMs { get; init; } = 500;
 
     public int MaxHeartbeatIntervalMs { get; init; } = 15_000;
 

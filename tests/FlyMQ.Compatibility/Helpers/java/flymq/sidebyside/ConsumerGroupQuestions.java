@@ -169,7 +169,7 @@ final class ConsumerGroupQuestions {
     private void beat(String question, ConsumerGroupHeartbeatRequestData request) {
         ask("heartbeat, " + question, () -> {
             JsonNode answer = wire.ask(request, 1);
-            return List.of(answer.get("errorCode").asInt(), Math.min(0, answer.get("memberEpoch").asInt()), answer.get("heartbeatIntervalMs").asInt()).toString();
+            return List.of(answer.get("errorCode").asInt(), Math.min(0, answer.get("memberEpoch").asInt()), answer.get("heartbeatIntervalMs").asInt() > 0).toString();
         });
     }
 
