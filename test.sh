@@ -85,11 +85,20 @@ install_tools() {
   command -v dotnet-counters > /dev/null || dotnet tool install dotnet-counters --version 10.0.750501 --tool-path artifacts/tools > /dev/null \
     || echo "Could not install dotnet-counters. The tests that need it are skipped." >&2
 }
+# The stores that tiered storage is tested with.
+install_stores() {
+  command -v minio > /dev/null && command -v garage > /dev/null && return
+  micromamba create -q -y -p "$PWD/artifacts/stores" -c conda-forge minio-server garage > /dev/null \
+    || echo "Could not install MinIO and Garage from conda-forge with micromamba. The tests that need them are skipped." >&2
+}
 # The faults of a cluster in namespaces.
 fault_needs=(ip:iproute2 /sbin/mkfs.ext4:e2fsprogs "/usr/lib/$(uname -m)-linux-gnu/faketime:libfaketime")
 [ "$mode" = default ] || needs+=("${fault_needs[@]}")
-export PATH="$PWD/artifacts/tools:$PATH"
+export PATH="$PWD/artifacts/tools:$PATH:$PWD/artifacts/stores/bin"
+# No test lets AWS' SDK look for the credentials of the machine.
+export AWS_EC2_METADATA_DISABLED=true
 install() {
+  if [[ $mode != fast && $mode != times && " ${projects[*]} " == *" FlyMQ.Server.Tests "* ]]; then install_stores; fi
   if [ "${projects[-1]}" = FlyMQ.Compatibility ]; then install_clients; install_tools
   elif [[ $mode != fast && $mode != times && " ${projects[*]} " == *" FlyMQ.Verification "* ]]; then needs=("${fault_needs[@]}"); install_clients; fi
 }

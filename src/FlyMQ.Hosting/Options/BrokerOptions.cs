@@ -37,6 +37,7 @@ public sealed record BrokerOptions
         Cluster = ClusterKeys.Read(values);
         Metadata = MetadataKeys.Read(values);
         Storage = StorageKeys.Read(values);
+        Bucket = BucketKeys.Read(values);
         Audit = AuditKeys.Read(values);
         Network = NetworkKeys.Read(values);
         Quotas = QuotaKeys.Read(values);
@@ -97,6 +98,8 @@ public sealed record BrokerOptions
     public RaftOptions Metadata { get; init; }
 
     public LogStoreOptions Storage { get; init; }
+
+    internal Tiering.BucketOptions Bucket { get; init; }
 
     public AuditOptions Audit { get; init; }
 

@@ -19,6 +19,10 @@ internal static class OptionRules
         CheckClientCertificate(values.Get(TracingKeys.Enabled), TracingKeys.Connection, values, Refuse);
         CheckClientCertificate(values.Get(OtlpMetricsKeys.Enabled), OtlpMetricsKeys.Connection, values, Refuse);
         CheckClientCertificate(values.Get(ClientMetricsKeys.Forward.Endpoint) is not null, ClientMetricsKeys.Forward, values, Refuse);
+        if (BucketKeys.ProblemOf(values) is { } problem)
+        {
+            Refuse(BucketKeys.Bucket, values.Text(BucketKeys.Bucket), problem);
+        }
     }
 
     private delegate void Refusal(OptionKey key, string value, string what);

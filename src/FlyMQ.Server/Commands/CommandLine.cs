@@ -38,6 +38,7 @@ internal static class CommandLine
         {
             var loaded = starts ? await NetworkWait.LoadAsync(() => Load(parsed, config, flags, output), output) : Load(parsed, config, flags, output);
             loaded = opensFiles && loaded.Problems.Count == 0 ? loaded with { Problems = NamedFiles.ProblemsOf(loaded) } : loaded;
+            loaded = opensFiles && loaded.Problems.Count == 0 ? loaded with { Problems = await BucketProblems.OfAsync(loaded) } : loaded;
             if (loaded.Problems.Count == 0)
             {
                 return await then(loaded);
@@ -62,7 +63,7 @@ internal static class CommandLine
             return Task.FromResult(Ok);
         }));
 
-        var check = new Command("check", "Checks the configuration and the files that it names.");
+        var check = new Command("check", "Checks the configuration, and the files and the bucket that it names.");
         check.SetAction(parsed => WithConfig(parsed, loaded =>
         {
             Warn(loaded, output);

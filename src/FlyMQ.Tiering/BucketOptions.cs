@@ -1,0 +1,31 @@
+namespace FlyMQ.Tiering;
+
+/// <summary>Where a bucket is, and how to log in to it.</summary>
+internal sealed record BucketOptions
+{
+    /// <summary>Null without tiered storage.</summary>
+    public string? Name { get; init; }
+
+    /// <summary>The folder of all keys, without slashes around it. Empty for the whole bucket.</summary>
+    public string Prefix { get; init; } = "flymq";
+
+    /// <summary>Null for AWS.</summary>
+    public Uri? Endpoint { get; init; }
+
+    public string? Region { get; init; }
+
+    /// <summary>Whether requests to <see cref="Endpoint"/> name the bucket in their path, and not in the host's name.</summary>
+    public bool UsesPathStyle { get; init; } = true;
+
+    public string? AccessKeyId { get; init; }
+
+    public string? SecretAccessKey { get; init; }
+
+    public bool UsesPlatformCredentials { get; init; }
+
+    /// <summary>The authorities of <see cref="Endpoint"/>, in PEM. Null for those that the machine trusts.</summary>
+    public string? CertificateFile { get; init; }
+
+    // A record would print its secret.
+    public override string ToString() => $"s3://{Name}/{Prefix}";
+}

@@ -1,0 +1,32 @@
+using FlyMQ.Server.Commands;
+
+namespace FlyMQ.Server.Tests.Buckets;
+
+public sealed class BucketKeysTests
+{
+    [Theory]
+    [InlineData("bucket=s3://records", "without s3://")]
+    [InlineData("bucket=records access_key_id=id secret_access_key=hunter2", "needs its place")]
+    [InlineData("bucket=records region=eu-central-1", "needs one kind of credentials")]
+    [InlineData("bucket=records region=eu-central-1 secret_access_key=hunter2", "needs one kind of credentials")]
+    [InlineData("bucket=records region=r access_key_id=id secret_access_key=hunter2 platform_credentials=true", "needs one kind")]
+    [InlineData("endpoint=https://id:hunter2@localhost", "without a login")]
+    [InlineData("endpoint=localhost:9000", "https://HOST[:PORT]")]
+    [InlineData("endpoint=http://localhost/records", "without the bucket")]
+    [InlineData("prefix=a/../b", "between folders")]
+    [InlineData("secret_access_key=hunter2\n", "without spaces")]
+    public async Task Settings_that_cannot_work_are_refused_without_their_secret(string settings, string reason)
+    {
+        using var output = new StringWriter();
+
+        var code = await CommandLine.RunAsync(
+            ["config", "print", .. settings.Split(' ').Select(setting => $"--tiering.s3.{setting}")],
+            new CommandOutput(output, output, new Dictionary<string, string>()),
+            (_, _) => throw new InvalidOperationException("The broker must not run.")
+        );
+
+        Assert.Equal(CommandLine.BadConfiguration, code);
+        Assert.Contains(reason, output.ToString());
+        Assert.DoesNotContain("hunter2", output.ToString());
+    }
+}
