@@ -91,11 +91,7 @@ public sealed class ConsumerProtocolUnderLoad
     )
     {
         ClientFactory.Require(ClientColumns.JavaClient);
-        await using var cluster = await ClusterProcesses.StartAsync(
-            new Dictionary<string, string>
-            {
-            }
-        );
+        await using var cluster = await ClusterProcesses.StartAsync(new Dictionary<string, string> { });
         await cluster.CreateTopicAsync(Topic, Partitions);
         await using var confluent = ClientFactory.Open(ClientColumns.Confluent, cluster.Bootstrap);
         await using var java = ClientFactory.Open(ClientColumns.JavaClient, cluster.Bootstrap);

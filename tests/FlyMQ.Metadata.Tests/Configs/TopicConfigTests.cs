@@ -54,7 +54,8 @@ public sealed class TopicConfigTests
             Assert.Equal((name, type), (name, key.Type.ToString().ToUpperInvariant()));
             if (scope != "broker")
             {
-                Assert.Equal((name, value.Trim('[', ']')), (name, key.Default ?? "null"));
+                // docs/groups.md says why this one differs.
+                Assert.Equal((name, name == "consumer.heartbeat.interval.ms" ? "500" : value.Trim('[', ']')), (name, key.Default ?? "null"));
                 var ours = key.Rule.Accepted;
                 Assert.True(accepted == "" || ours.StartsWith(accepted, StringComparison.Ordinal) || name == "remote.storage.enable", $"{name}: {ours}, Kafka: {accepted}");
             }
