@@ -51,7 +51,10 @@ internal static class BucketCheck
 
                 var skew = (listed[0].WrittenAt - time.GetUtcNow()).Duration();
                 return skew > MaxSkew
-                    ? (S3Cause.Clock, $"the clocks of this machine and of the store differ by {skew.TotalMinutes:0} minutes")
+                    ? (
+                        S3Cause.Clock,
+                        $"the clocks of this machine and of the store differ by {skew.TotalMinutes:0} minutes"
+                    )
                     : null;
             }
             catch (ObjectStoreException error)
@@ -61,5 +64,6 @@ internal static class BucketCheck
         }
     }
 
-    private static (S3Cause, string) ProblemOf(ObjectStoreException error) => (S3Failures.CauseOf(error), error.Message);
+    private static (S3Cause, string) ProblemOf(ObjectStoreException error) =>
+        (S3Failures.CauseOf(error), error.Message);
 }

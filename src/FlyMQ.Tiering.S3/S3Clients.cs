@@ -53,13 +53,7 @@ internal static class S3Clients
     // A native binary cannot load it by reflection. Without explicit credentials it would look for them again, and deadlock.
     private static void RegisterTokenService(RegionEndpoint region) =>
         GlobalRuntimeDependencyRegistry.Instance.RegisterSecurityTokenServiceClient(
-            context => new AmazonSecurityTokenServiceClient(
-                context.SecurityTokenServiceClientContextData.Action
-                == SecurityTokenServiceClientContext.ActionContext.AssumeRoleAWSCredentials
-                    ? context.SecurityTokenServiceClientContextData.SourceCredentials
-                    : new AnonymousAWSCredentials(),
-                region
-            )
+            _ => new AmazonSecurityTokenServiceClient(new AnonymousAWSCredentials(), region)
         );
 
     private sealed class Connections(BucketOptions bucket) : HttpClientFactory

@@ -84,9 +84,8 @@ internal sealed class S3Store(BucketOptions bucket, TimeProvider time) : IObject
                 // A store may answer with an empty page, and have more.
                 do
                 {
-                    page = RequireS3(
-                        await client.ListObjectsV2Async(request, ending).ConfigureAwait(false),
-                        r => r.Name
+                    page = RequireS3(await client.ListObjectsV2Async(request, ending).ConfigureAwait(false), r =>
+                        r.Name
                     );
                     request.ContinuationToken = page.NextContinuationToken;
                 } while (page is { IsTruncated: true, S3Objects: null or [] });

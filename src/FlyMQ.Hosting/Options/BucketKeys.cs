@@ -14,9 +14,8 @@ internal static class BucketKeys
 
     public static readonly OptionKey<string?> Bucket = Section.Key(
         "bucket",
-        OptionalText(
-            "a name of 3 to 255 letters, digits, '.', '_' and '-', without s3:// and without a folder",
-            text => text.Length is >= 3 and <= 255 && text.All(IsOfName)
+        OptionalText("a name of 3 to 255 letters, digits, '.', '_' and '-', without s3:// and without a folder", text =>
+            text.Length is >= 3 and <= 255 && text.All(IsOfName)
         ),
         null,
         "The name of a bucket that exists. Without it, no topic can be tiered."
@@ -70,7 +69,7 @@ internal static class BucketKeys
         OptionTypes.Boolean,
         false,
         "Whether the broker looks for credentials as AWS' tools do, instead of a static key: in the AWS_ variables, "
-            + "a profile, and the role of the pod, container or machine."
+            + "a profile with keys, and the role of the pod, container or machine."
     );
 
     public static readonly OptionKey<string?> CertificateFile = Section.Key(
@@ -122,7 +121,8 @@ internal static class BucketKeys
     {
         public override OptionForm Form => OptionForm.Text;
 
-        public override string Accepted => "https://HOST[:PORT] or http://HOST[:PORT], without a login and without the bucket";
+        public override string Accepted =>
+            "https://HOST[:PORT] or http://HOST[:PORT], without a login and without the bucket";
 
         public override bool TryRead(string text, out string? value)
         {

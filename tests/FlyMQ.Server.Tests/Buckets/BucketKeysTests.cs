@@ -9,12 +9,15 @@ public sealed class BucketKeysTests
     [InlineData("bucket=records access_key_id=id secret_access_key=hunter2", "needs its place")]
     [InlineData("bucket=records region=eu-central-1", "needs one kind of credentials")]
     [InlineData("bucket=records region=eu-central-1 secret_access_key=hunter2", "needs one kind of credentials")]
-    [InlineData("bucket=records region=r access_key_id=id secret_access_key=hunter2 platform_credentials=true", "needs one kind")]
+    [InlineData(
+        "bucket=records region=r access_key_id=id secret_access_key=hunter2 platform_credentials=true",
+        "needs one kind"
+    )]
     [InlineData("endpoint=https://id:hunter2@localhost", "without a login")]
     [InlineData("endpoint=localhost:9000", "https://HOST[:PORT]")]
     [InlineData("endpoint=http://localhost/records", "without the bucket")]
     [InlineData("prefix=a/../b", "between folders")]
-    [InlineData("secret_access_key=hunter2\n", "without spaces")]
+    [InlineData("secret_access_key=hunter2\nx", "without spaces")]
     public async Task Settings_that_cannot_work_are_refused_without_their_secret(string settings, string reason)
     {
         using var output = new StringWriter();

@@ -32,7 +32,10 @@ internal sealed class LocalStore : IAsyncDisposable
     {
         var name = kind.Split('-')[0];
         var program = Programs.Find(name);
-        Assert.SkipWhen(program is null, $"{name} is not installed. ./test.sh gets it from conda-forge, if micromamba is there.");
+        Assert.SkipWhen(
+            program is null,
+            $"{name} is not installed. ./test.sh gets it from conda-forge, if micromamba is there."
+        );
         var store = new LocalStore();
         try
         {

@@ -29,7 +29,12 @@ public sealed class OddStoreTests : IDisposable
     [InlineData(404, "NoSuchKey", "Missing", "MissingObject")]
     [InlineData(404, "", "Unreachable", "Address")]
     [InlineData(503, "SlowDown", "Unreachable", "Store")]
-    public async Task An_error_is_told_by_its_code_and_stays_one_line(int status, string code, string fault, string cause)
+    public async Task An_error_is_told_by_its_code_and_stays_one_line(
+        int status,
+        string code,
+        string fault,
+        string cause
+    )
     {
         var body = code == "" ? "<html>Not found</html>" : $"<Error><Code>{code}</Code><Message>a\nb</Message></Error>";
         using var store = Serve($"HTTP/1.1 {status} No\r\nContent-Length: {body.Length}", body);
@@ -67,7 +72,11 @@ public sealed class OddStoreTests : IDisposable
     [Fact]
     public async Task A_store_that_hangs_within_its_answer_is_given_up()
     {
-        using var store = Serve("HTTP/1.1 206 Part\r\nContent-Range: bytes 2-5/8\r\nContent-Length: 4", "23", hangs: true);
+        using var store = Serve(
+            "HTTP/1.1 206 Part\r\nContent-Range: bytes 2-5/8\r\nContent-Length: 4",
+            "23",
+            hangs: true
+        );
         var read = ReadAsync(store);
         await _answered.Task;
 

@@ -53,12 +53,13 @@ public sealed class RealStoreTests
             ["FLYMQ_TIERING_S3_SECRET_ACCESS_KEY"] = bucket.SecretAccessKey!,
             ["FLYMQ_TIERING_S3_CERTIFICATE_FILE"] = bucket.CertificateFile ?? "",
         };
-        await CommandLine.RunAsync(
-            ["config", "check"],
-            new CommandOutput(output, output, variables),
-            (_, _) => throw new InvalidOperationException("The broker must not run.")
+        await CommandLine.RunAsync(["config", "check"], new CommandOutput(output, output, variables), (_, _) =>
+            throw new InvalidOperationException("The broker must not run.")
         );
-        return string.Join('\n', output.ToString().Split('\n').Where(line => !line.StartsWith("warning: ", StringComparison.Ordinal)));
+        return string.Join(
+            '\n',
+            output.ToString().Split('\n').Where(line => !line.StartsWith("warning: ", StringComparison.Ordinal))
+        );
     }
 
     private static async Task KeepsPromisesAsync(string kind, int listed)
@@ -81,11 +82,16 @@ public sealed class RealStoreTests
         Assert.Equal(ObjectFault.Missing, await FaultOfAsync(() => store.CopyAsync("a/b.data", "a/c", Ending)));
         using (var elsewhere = new S3Store(server.Bucket with { Name = "other" }, TimeProvider.System))
         {
-            Assert.Equal(ObjectFault.Refused, await FaultOfAsync(() => elsewhere.GetAsync("a/copy", 0, new byte[1], Ending)));
+            Assert.Equal(
+                ObjectFault.Refused,
+                await FaultOfAsync(() => elsewhere.GetAsync("a/copy", 0, new byte[1], Ending))
+            );
         }
 
         var keys = Enumerable.Range(0, listed).Select(i => (Key: $"many/{i % 7}/{i}", Bytes: (long)i)).ToList();
-        await Parallel.ForEachAsync(keys, Ending, async (one, ending) => await store.PutAsync(one.Key, new byte[one.Bytes], ending));
+        await Parallel.ForEachAsync(keys, Ending, async (one, ending) =>
+            await store.PutAsync(one.Key, new byte[one.Bytes], ending)
+        );
         List<StoredObject> found = [];
         for (var hasMore = true; hasMore; )
         {
