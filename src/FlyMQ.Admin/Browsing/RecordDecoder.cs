@@ -3,6 +3,7 @@ using FlyMQ.Admin.Registry;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Client.Admin;
 using FlyMQ.Records;
+using FlyMQ.Schemas.Protobuf;
 using FlyMQ.Schemas.Values;
 
 namespace FlyMQ.Admin.Browsing;
@@ -48,13 +49,19 @@ internal sealed class RecordDecoder(AdminCall call)
         {
             KeyJson = key.Length == 0 ? null : key,
             KeySchemaId = keyId,
+            KeyMessage = keyId is null ? null : MessageOf(record, isKey: true),
             KeyError = keyError,
             ValueJson = value.IsEmpty ? null : Encoding.UTF8.GetString(value[..length]),
             ValueSchemaId = valueId,
+            ValueMessage = valueId is null ? null : MessageOf(record, isKey: false),
             ValueError = valueError,
             Truncated = info.Truncated || length < value.Length,
         };
     }
+
+    /// <summary>For the record that was decoded last.</summary>
+    private string? MessageOf(in Record record, bool isKey) =>
+        ((isKey ? _ofKey : _ofValue)!.Codec as ProtoCodec)?.RecordNameOf(EncodedValue.Of(record, isKey));
 
     /// <returns>Empty unless it is decoded.</returns>
     private ReadOnlySpan<byte> Decode(in Record record, bool isKey, out int? id, out string? error)

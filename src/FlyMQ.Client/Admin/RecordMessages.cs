@@ -30,6 +30,10 @@ public sealed record RecordInfo(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? KeySchemaId { get; init; }
 
+    /// <summary>With <c>decode</c>: the full name of its message, if that schema is one of Protobuf.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? KeyMessage { get; init; }
+
     /// <summary>With <c>decode</c>: the reason why a key that names a schema is not decoded.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? KeyError { get; init; }
@@ -41,6 +45,10 @@ public sealed record RecordInfo(
     /// <summary>Like <see cref="KeySchemaId"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? ValueSchemaId { get; init; }
+
+    /// <summary>Like <see cref="KeyMessage"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ValueMessage { get; init; }
 
     /// <summary>Like <see cref="KeyError"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -1,8 +1,10 @@
+import { get } from '../lib/api.js';
 import { bytesOf, hex, hexDump } from '../lib/bytes.js';
 import { fill, h } from '../lib/dom.js';
 import { visible } from '../lib/format.js';
+import { go } from '../lib/router.js';
 import { integerOf, isBinary, uuidOf, VIEWS } from '../lib/views.js';
-import { copyButton, segments } from './controls.js';
+import { button, copyButton, segments } from './controls.js';
 import { badge, muted } from './layout.js';
 import { notice } from './notice.js';
 
@@ -46,7 +48,7 @@ export function previewOf(record, part, view) {
  */
 export function payload(record, part, view) {
   const title = part === 'key' ? 'Key' : 'Value';
-  const [text, encoding, json, error, id] = ['', '_encoding', '_json', '_error', '_schema_id'].map(
+  const [text, encoding, json, error, id, message] = ['', '_encoding', '_json', '_error', '_schema_id', '_message'].map(
     (suffix) => record[part + suffix],
   );
   if (text === null || (text === '' && !json && !error)) return h('section.payload', h('div.row', h('h3', title), preview(text)));
@@ -78,8 +80,17 @@ export function payload(record, part, view) {
     show,
   );
   const copy = copyButton(`Copy the ${part}${json ? ' as JSON' : encoding ? ' as base64' : ''}`, json ?? text);
-  const head = h('div.row', h('h3', title), id && muted(`Schema ${id}`), h('div.row.push', choice, copy));
+  const schema = id && [button(`Schema ${id}`, () => goToSchema(id), { kind: 'quiet' }), message && muted(visible(message))];
+  const head = h('div.row', h('h3', title), schema, h('div.row.push', choice, copy));
   return h('section.payload', head, error && notice('warn', `Not decoded. ${visible(error)}`), box);
+}
+
+/** @param {number} id */
+async function goToSchema(id) {
+  const { items } = await get('schemas', { id });
+  const found = items.find(({ deleted }) => !deleted) ?? items[0];
+  if (!found) throw new Error(`No subject that you may see has the schema ${id}.`);
+  go(['schemas', found.subject], { version: found.version });
 }
 
 const hexOf = (bytes) =>

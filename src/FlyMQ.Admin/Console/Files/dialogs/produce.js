@@ -5,7 +5,7 @@ import { path, send } from '../lib/api.js';
 import { toBase64, utf8 } from '../lib/bytes.js';
 import { h } from '../lib/dom.js';
 import { count, visible } from '../lib/format.js';
-import { schemaChoice } from './schema-choice.js';
+import { firstEncoding, schemaChoice } from './schema-choice.js';
 
 const lineOf = (header) => visible(`${header.key}=${header.value ?? ''}`);
 
@@ -16,7 +16,7 @@ const forField = (name, record) =>
     : null;
 
 /** Produces one record. With `original`, the form starts as a copy of that record. */
-export function openProduce(topic, original = { key: null, value: '', headers: [] }) {
+export async function openProduce(topic, original = { key: null, value: '', headers: [] }) {
   original = { ...original, ...forField('key', original), ...forField('value', original) };
   const area = (rows, text, placeholder) => h('textarea', { rows, placeholder, spellcheck: 'false' }, text);
   const target = input('topic', { value: topic.name, required: true });
@@ -39,11 +39,11 @@ export function openProduce(topic, original = { key: null, value: '', headers: [
 
   // A part that was decoded is shown as JSON. It keeps its bytes while neither it nor its schema is changed.
   const schemas = {
-    key: schemaChoice('key', topic.name, Boolean(original.key_json)),
-    value: schemaChoice('value', topic.name, Boolean(original.value_json)),
+    key: schemaChoice('key', topic.name, await firstEncoding('key', topic.name, original)),
+    value: schemaChoice('value', topic.name, await firstEncoding('value', topic.name, original)),
   };
   const encodingOf = (part) => (original[`${part}_json`] ? undefined : original[`${part}_encoding`]);
-  const isNew = (part, control) => isEdited(control) || schemas[part].isChanged();
+  const isNew = (part, control) => !('offset' in original) || isEdited(control) || schemas[part].isChanged();
 
   async function onSubmit() {
     const record = {

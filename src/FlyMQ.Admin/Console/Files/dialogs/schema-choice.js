@@ -1,4 +1,5 @@
 import { checkbox, field, input } from '../components/controls.js';
+import { get } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 
 /**
@@ -8,17 +9,49 @@ import { h } from '../lib/dom.js';
  * @property {() => boolean} isChanged Whether the user has chosen something else than at first.
  */
 
+/** @typedef {{subject: string, version?: number, message?: string}} Encoding */
+
+/** More versions than this hardly share one schema, and more subjects hardly have a topic's name in theirs. */
+const LISTED = 10000;
+
+/**
+ * The schema that a form starts with. A copy keeps that of its record, and a new record gets its topic's.
+ * @param {'key'|'value'} part
+ * @param {string} topic
+ * @param {Record<string, any>} record
+ * @returns {Promise<Encoding|null>} Null if the part is not encoded.
+ */
+export async function firstEncoding(part, topic, record) {
+  const usual = `${topic}-${part}`;
+  if (!('offset' in record)) {
+    /** @type {{items: import('../lib/schemas.js').Subject[]}} */
+    const { items } = await get('subjects', { q: usual, limit: LISTED }, null).catch((error) =>
+      // A node whose schema registry is off answers 409.
+      error.status === 409 ? { items: [] } : Promise.reject(error),
+    );
+    return items.some(({ name, latest }) => name === usual && latest) ? { subject: usual } : null;
+  }
+
+  if (!record[`${part}_json`]) return null;
+  /** @type {{items: import('../lib/schemas.js').Version[]}} */
+  const { items } = await get('schemas', { id: record[`${part}_schema_id`], limit: LISTED }, null);
+  const live = items.filter(({ deleted }) => !deleted);
+  const found = live.find(({ subject }) => subject === usual) ?? live.at(0);
+  return { subject: found?.subject ?? usual, version: found?.version, message: record[`${part}_message`] };
+}
+
 /**
  * The controls that have a key or a value encoded with a schema of the registry.
  * @param {'key'|'value'} part
  * @param {string} topic
- * @param {boolean} isOn
+ * @param {Encoding|null} encoding
  * @returns {SchemaChoice}
  */
-export function schemaChoice(part, topic, isOn) {
-  const subject = input(`${part}_subject`, { value: `${topic}-${part}`, required: true });
-  const version = input(`${part}_version`, { type: 'number', min: 1, placeholder: 'latest' });
-  const message = input(`${part}_message`, { placeholder: 'first' });
+export function schemaChoice(part, topic, encoding) {
+  const isOn = encoding !== null;
+  const subject = input(`${part}_subject`, { value: encoding?.subject ?? `${topic}-${part}`, required: true });
+  const version = input(`${part}_version`, { value: encoding?.version, type: 'number', min: 1, placeholder: 'latest' });
+  const message = input(`${part}_message`, { value: encoding?.message, placeholder: 'first' });
   const inputs = /** @type {HTMLInputElement[]} */ ([subject, version, message]);
   const fields = h(
     'div.fields',
