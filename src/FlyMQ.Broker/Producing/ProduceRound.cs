@@ -245,6 +245,11 @@ internal sealed partial class ProduceRound(ProduceServices services, ProduceRequ
         _claim?.Dispose();
         if (answer.ErrorCode != ErrorCode.None)
         {
+            if (_check is not null && _refused == 0 && answer.RecordErrors is [{ BatchIndexErrorMessage: { } reason }, ..])
+            {
+                services.Events.RecordRefused(partition!.Topic, context.Client.Remote, context.ClientId, reason);
+            }
+
             LimitReasons(answer);
         }
 

@@ -4,6 +4,7 @@ using FlyMQ.Broker.Topics;
 using FlyMQ.Broker.Tracing;
 using FlyMQ.Broker.Transactions;
 using FlyMQ.Storage;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Broker.Producing;
 
@@ -17,6 +18,8 @@ internal sealed record ProduceServices(PartitionLookup Lookup, ILogStore Logs, H
 
     /// <summary>Null in a broker without a schema registry.</summary>
     public NewSchemaCheck? SchemaChecks { get; init; }
+
+    public ProduceEvents Events { get; init; } = new(NullLogger.Instance);
 
     /// <summary>A batch with an unknown schema waits here.</summary>
     public SharedBarrier Barrier { get; init; } = new(Lookup.Metadata.ReadBarrierAsync, Time);
