@@ -6,6 +6,7 @@ public sealed class AvroValueTests
 {
     private const string Money = "{'type':'bytes','logicalType':'decimal','precision':5,'scale':2}";
     private const string Millis = "{'type':'long','logicalType':'timestamp-millis'}";
+    private const string Uuid = "{'type':'string','logicalType':'uuid'}";
     private const string Point = "{'type':'record','name':'P','fields':[{'name':'x','type':'int'}]}";
 
     [Theory]
@@ -35,6 +36,7 @@ public sealed class AvroValueTests
     [InlineData(Millis, "1000", "'1970-01-01T00:00:01Z'")]
     [InlineData("'long'", "'9007199254740993'", "9007199254740993")]
     [InlineData("'int'", "12.0", "12")]
+    [InlineData(Uuid, "'0B0E8E0A-1111-4222-8333-44445555666f'", "'0B0E8E0A-1111-4222-8333-44445555666f'")]
     [InlineData("['null','string']", "{'string':'a'}", "'a'")]
     [InlineData($"['null',{Point}]", "{'P':{'x':1}}", "{'x':1}")]
     [InlineData("['null',{'type':'map','values':'int'}]", "{'map':{'a':1}}", "{'a':1}")]
@@ -62,6 +64,7 @@ public sealed class AvroValueTests
     [InlineData(Point, "{'x':1", "at /: it is no JSON")]
     [InlineData($"{{'type':'array','items':['null',{Point}]}}", "[null,{'x':true}]", "at /1/x: true is no int")]
     [InlineData("['int','boolean']", "[]", "at /: no branch of the union takes an array")]
+    [InlineData($"['null',{Uuid}]", "'x'", "at /: \"x\" is no uuid")]
     [InlineData("'float'", "1e39", "at /: 1e39 is no float")]
     [InlineData(Money, "0.001", "at /: 0.001 is no decimal of 5 digits, 2 of them after the point")]
     [InlineData(Money, "1000", "at /: 1000 is no decimal of 5 digits")]

@@ -33,6 +33,20 @@ public sealed class ProtobufValueTests
     [InlineData("map<bool, string> a = 1;", "0a 05 08 01 12 01 78", "{'a':{'true':'x'}}")]
     [InlineData("map<sint64, M> a = 1;", "0a 04 08 01 12 00", "{'a':{'-1':{'a':{}}}}")]
     [InlineData("google.protobuf.Timestamp a = 1;", "0a 04 08 01 10 01", "{'a':'1970-01-01T00:00:01.000000001Z'}")]
+    [InlineData("google.protobuf.Duration a = 1;", "0a 08 08 01 10 80cab5ee01", "{'a':'1.5s'}")]
+    [InlineData("google.protobuf.Duration a = 1;", "0a 0b 10 ffffffffffffffffff01", "{'a':'-0.000000001s'}")]
+    [InlineData(
+        "google.protobuf.Duration a = 1;",
+        "0a 0d 08 01 10 ffffffffffffffffff01",
+        "{'a':{'seconds':'1','nanos':-1}}"
+    )]
+    [InlineData("google.protobuf.Struct a = 1;", "0a 0a 0a 08 0a016b 12 03 1a0178", "{'a':{'k':'x'}}")]
+    [InlineData("google.protobuf.Value a = 1; google.protobuf.Value b = 2;", "0a 02 0800", "{'a':null}")]
+    [InlineData(
+        "google.protobuf.Value a = 1;",
+        "0a 19 32 17 0a 02 2000 0a 09 11000000000000f83f 0a 02 2a00 0a 02 0800",
+        "{'a':[false,1.5,{},null]}"
+    )]
     [InlineData("google.protobuf.Int32Value a = 1; google.protobuf.StringValue b = 2;", "0a 00", "{'a':0}")]
     [InlineData("int32 a = 1;", "08 01 10 02", "{'a':1,'@unknown':'EAI='}")]
     public void A_message_has_one_form_in_both_directions(string fields, string hex, string json)
@@ -76,6 +90,8 @@ public sealed class ProtobufValueTests
         "{'a':1,'b':2}",
         "at /b: the field is in one oneof with 'a', which is given too"
     )]
+    [InlineData("google.protobuf.Duration a = 1;", "{'a':'5m'}", "at /a: \"5m\" is no duration such as \"1.5s\"")]
+    [InlineData("google.protobuf.Struct a = 1;", "{'a':1}", "at /a: 1 is no object")]
     [InlineData("2:required int32 a = 1;", "{}", "at /a: the field is required")]
     [InlineData("int32 a = 1;", "{'@unknown':'CAE='}", "at /: @unknown needs fields that the message lacks, in base64")]
     public void Json_that_is_no_message_is_refused_with_the_place(string fields, string json, string? refusal) =>
@@ -100,6 +116,18 @@ public sealed class ProtobufValueTests
         Assert.Equal("""{"a":5}""", codec.Decode(Hex("02 00 0805")));
         Assert.Equal("at /: the schema lacks its message", codec.ProblemOf(Hex("02 04")));
         Assert.Equal("at /: the schema has no message 'C'", RefusalOf(() => codec.Encode("{}", "C")));
+    }
+
+    [Fact]
+    public void Lists_in_a_Value_count_as_levels()
+    {
+        static byte[] Within(byte tag, byte[] inner) =>
+            [tag, (byte)(inner.Length | 0x80), (byte)(inner.Length >> 7), .. inner];
+        var value = Enumerable.Range(0, 200).Aggregate((byte[])[], (inner, _) => Within(0x32, Within(0x0A, inner)));
+
+        var problem = CodecOf("google.protobuf.Value a = 1;").ProblemOf([0, .. Within(0x0A, value)]);
+
+        Assert.EndsWith("more than 128 levels of nesting", problem, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -129,6 +157,7 @@ public sealed class ProtobufValueTests
             $$"""
             syntax = "proto{{(fields[0] == '2' ? 2 : 3)}}";
             import "google/protobuf/timestamp.proto"; import "google/protobuf/wrappers.proto";
+            import "google/protobuf/duration.proto"; import "google/protobuf/struct.proto";
             message M { {{fields.TrimStart('2', ':')}} } enum E { ZERO = 0; ONE = 1; }
             """
         );

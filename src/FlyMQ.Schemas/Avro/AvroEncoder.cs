@@ -188,7 +188,9 @@ internal sealed class AvroEncoder(ValueWriter writer, ValueWork work, bool isDef
             case AvroKind.Double when JsonInput.RealOf<double>(value) is { } real:
                 writer.Fixed(BitConverter.DoubleToUInt64Bits(real), sizeof(double));
                 return true;
-            case AvroKind.String when JsonInput.TextOf(value) is { } text:
+            case AvroKind.String
+                when JsonInput.TextOf(value) is { } text
+                    && (isDefault || type.Logical is not AvroUuid || AvroUuid.Accepts(text)):
                 WriteWithLength(Encoding.UTF8.GetBytes(text));
                 return true;
             case AvroKind.Bytes when BytesOf(type, value) is { } bytes:

@@ -6,7 +6,7 @@ using FlyMQ.Schemas.Values;
 
 namespace FlyMQ.Schemas.Avro;
 
-/// <summary>A logical type whose values people cannot read in their plain form.</summary>
+/// <summary>A logical type whose values people cannot read in their plain form, or can get wrong in it.</summary>
 internal abstract record AvroLogicalType
 {
     /// <summary>Null for any other, and for one that is not valid. The specification has those ignored.</summary>
@@ -17,6 +17,7 @@ internal abstract record AvroLogicalType
         var name = properties.Count == 0 ? null : JsonText.StringOf(Property("logicalType"));
         return (kind, name) switch
         {
+            (AvroKind.String, "uuid") => new AvroUuid(),
             (AvroKind.Int, "date") => new AvroTime(name, AvroTime.NanosOfDay),
             (AvroKind.Long, "timestamp-millis" or "local-timestamp-millis") => new AvroTime(name, 1_000_000),
             (AvroKind.Long, "timestamp-micros" or "local-timestamp-micros") => new AvroTime(name, 1000),
@@ -28,6 +29,14 @@ internal abstract record AvroLogicalType
             _ => null,
         };
     }
+}
+
+/// <summary>Deserializers fail at any other string.</summary>
+internal sealed record AvroUuid : AvroLogicalType
+{
+    public static bool Accepts(string text) => text.Length == 36 && Guid.TryParseExact(text, "D", out _);
+
+    public override string ToString() => $"uuid, such as \"{Guid.Empty}\"";
 }
 
 /// <summary>A date or a timestamp, which counts units since 1970.</summary>

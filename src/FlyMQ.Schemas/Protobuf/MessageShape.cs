@@ -3,13 +3,30 @@ namespace FlyMQ.Schemas.Protobuf;
 /// <summary>A message as a codec needs it, with all that syntax and features decide. It does not change once it is made.</summary>
 internal sealed class MessageShape
 {
+    private const string Struct = "google.protobuf.Struct",
+        ListValue = "google.protobuf.ListValue";
+
     private MessageShape(ProtoMessage message)
     {
         Name = message.Symbol.FullName;
-        IsTimestamp =
-            Name == "google.protobuf.Timestamp"
-            && message.Fields is [{ Number: 1, Kind: ProtoKind.Int64 }, { Number: 2, Kind: ProtoKind.Int32 }]
+        var hasSeconds =
+            message.Fields is [{ Number: 1, Kind: ProtoKind.Int64 }, { Number: 2, Kind: ProtoKind.Int32 }]
             && message.Fields.TrueForAll(field => field is { Label: ProtoLabel.Optional, Oneof: null });
+        IsTimestamp = hasSeconds && Name == "google.protobuf.Timestamp";
+        IsDuration = hasSeconds && Name == "google.protobuf.Duration";
+        IsCollection = Name is Struct or ListValue && message.Fields is [{ Label: ProtoLabel.Repeated }];
+        IsJsonValue =
+            Name == "google.protobuf.Value"
+            && message.Fields
+                is [
+                    { Number: 1, Kind: ProtoKind.Enum, Oneof: { } kind },
+                    { Number: 2, Kind: ProtoKind.Double },
+                    { Number: 3, Kind: ProtoKind.String },
+                    { Number: 4, Kind: ProtoKind.Bool },
+                    { Number: 5, Message.Symbol.FullName: Struct },
+                    { Number: 6, Message.Symbol.FullName: ListValue },
+                ]
+            && message.Fields.TrueForAll(field => field.Oneof == kind);
         IsWrapper =
             message.Fields is [{ Name: "value", Label: ProtoLabel.Optional, Type: null, Oneof: null } only]
             && Name == $"google.protobuf.{only.Kind}Value";
@@ -19,6 +36,14 @@ internal sealed class MessageShape
     public string Name { get; }
 
     public bool IsTimestamp { get; }
+
+    public bool IsDuration { get; }
+
+    /// <summary>Google's <c>Struct</c> or <c>ListValue</c>, whose JSON is that of their one field.</summary>
+    public bool IsCollection { get; }
+
+    /// <summary>Google's <c>Value</c>. Its fields are null, a number, a string, a boolean, an object and an array.</summary>
+    public bool IsJsonValue { get; }
 
     /// <summary>One of Google's messages that only make a scalar optional.</summary>
     public bool IsWrapper { get; }

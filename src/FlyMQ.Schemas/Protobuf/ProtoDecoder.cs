@@ -42,7 +42,15 @@ internal readonly struct ProtoDecoder(ValueWork work)
         {
             ReadLast(message.Fields[0], bytes, first, _found.Count);
         }
-        else if (message.IsTimestamp && isKnown && !_output.IsMuted && TimeOf(bytes, first) is { } time)
+        else if (message.IsCollection && isKnown)
+        {
+            ReadAll(message.Fields[0], bytes, first, _found.Count);
+        }
+        else if (message.IsJsonValue && isKnown)
+        {
+            ReadJsonValue(message, bytes, first);
+        }
+        else if (isKnown && !_output.IsMuted && TimeOf(message, bytes, first) is { } time)
         {
             _output.Text(time);
         }
@@ -52,6 +60,18 @@ internal readonly struct ProtoDecoder(ValueWork work)
         }
 
         CollectionsMarshal.SetCount(_found, first);
+    }
+
+    private void ReadJsonValue(MessageShape message, ReadOnlySpan<byte> bytes, int first)
+    {
+        if (first == _found.Count || _found[first].Index == 0)
+        {
+            _output.Raw("null"u8);
+        }
+        else
+        {
+            ReadLast(message.Fields[_found[first].Index], bytes, first, _found.Count);
+        }
     }
 
     /// <summary>A member of a oneof displaces all that came before it from other members. Those have to be valid too.</summary>
@@ -248,9 +268,14 @@ internal readonly struct ProtoDecoder(ValueWork work)
         }
     }
 
-    /// <summary>Null if the numbers are no time.</summary>
-    private string? TimeOf(ReadOnlySpan<byte> bytes, int first)
+    /// <summary>Null unless it is a timestamp or a duration with valid numbers.</summary>
+    private string? TimeOf(MessageShape message, ReadOnlySpan<byte> bytes, int first)
     {
+        if (!message.IsTimestamp && !message.IsDuration)
+        {
+            return null;
+        }
+
         var (seconds, nanos) = (0L, 0);
         for (var i = first; i < _found.Count; i++)
         {
@@ -258,8 +283,9 @@ internal readonly struct ProtoDecoder(ValueWork work)
             (seconds, nanos) = _found[i].Index == 0 ? ((long)bits, nanos) : (seconds, (int)bits);
         }
 
-        return nanos is >= 0 and < Instants.NanosOfSecond
-            ? Instants.Print(((Int128)seconds * Instants.NanosOfSecond) + nanos, isLocal: false)
+        return message.IsDuration ? Durations.Print(seconds, nanos)
+            : nanos is >= 0 and < Instants.NanosOfSecond
+                ? Instants.Print(((Int128)seconds * Instants.NanosOfSecond) + nanos, isLocal: false)
             : null;
     }
 

@@ -11,9 +11,22 @@ internal sealed class ProtoEncoder(ValueWriter writer, ValueWork work)
     public void WriteMessage(MessageShape message, JsonElement value)
     {
         work.SpendOnScalar(value);
-        if (value.ValueKind == JsonValueKind.Object)
+        if (message.IsCollection)
+        {
+            Write(message.Fields[0], value);
+        }
+        else if (message.IsJsonValue)
+        {
+            WriteJsonValue(message, value);
+        }
+        else if (value.ValueKind == JsonValueKind.Object)
         {
             WriteFields(message, value);
+        }
+        else if (message.IsDuration && Durations.Parse(JsonInput.TextOf(value)) is { } duration)
+        {
+            WriteUnlessZero(number: 1, duration.Seconds);
+            WriteUnlessZero(number: 2, duration.Nanos);
         }
         else if (message.IsWrapper)
         {
@@ -27,8 +40,9 @@ internal sealed class ProtoEncoder(ValueWriter writer, ValueWork work)
         }
         else
         {
-            var wanted = message.IsTimestamp
-                ? "time such as \"1970-01-01T00:00:00Z\""
+            var wanted =
+                message.IsTimestamp ? "time such as \"1970-01-01T00:00:00Z\""
+                : message.IsDuration ? "duration such as \"1.5s\""
                 : $"message {Quote(message.Name)}";
             throw work.Refusal($"{JsonInput.Describe(value)} is no {wanted}");
         }
@@ -57,6 +71,26 @@ internal sealed class ProtoEncoder(ValueWriter writer, ValueWork work)
 
     private static ulong? ZigZag(long? number) => (ulong?)((number << 1) ^ (number >> 63));
 
+    private void WriteJsonValue(MessageShape message, JsonElement value)
+    {
+        if (value.ValueKind == JsonValueKind.Null)
+        {
+            WriteTag(number: 1, WireType.Varint);
+            writer.Varint(0);
+            return;
+        }
+
+        var index = value.ValueKind switch
+        {
+            JsonValueKind.Number => 1,
+            JsonValueKind.String => 2,
+            JsonValueKind.Object => 4,
+            JsonValueKind.Array => 5,
+            _ => 3,
+        };
+        WriteField(message.Fields[index], value, keepsDefault: true);
+    }
+
     private void WriteFields(MessageShape message, JsonElement value)
     {
         var (given, oneofs) = (new Dictionary<FieldShape, JsonElement>(), new Dictionary<int, FieldShape>());
@@ -71,7 +105,12 @@ internal sealed class ProtoEncoder(ValueWriter writer, ValueWork work)
                         ? member.Value
                         : throw work.Refusal($"the message {Quote(message.Name)} has no field {Quote(name)}");
             }
-            else if (member.Value.ValueKind != JsonValueKind.Null && !given.TryAdd(field, member.Value))
+            else if (
+                (
+                    member.Value.ValueKind != JsonValueKind.Null
+                    || field is { IsRepeated: false, Message.IsJsonValue: true }
+                ) && !given.TryAdd(field, member.Value)
+            )
             {
                 throw work.Refusal($"the field {Quote(field.Name)} is given twice");
             }
