@@ -57,6 +57,38 @@ public sealed class SearchTests(SharedBroker broker)
     }
 
     [Fact]
+    public async Task Times_in_fields_are_compared_as_times()
+    {
+        await broker.CreateAsync("times");
+        string[] times =
+        [
+            "2026-01-02",
+            "2026-01-02T03:04:05Z",
+            "2026-01-02T03:04:05.006Z",
+            "2026-01-02T03:00:00-02:00",
+        ];
+        await broker.RunAsync(
+            "produce times",
+            string.Join('\n', times.Append("soon").Select(t => $"{{\"at\": \"{t}\"}}"))
+        );
+
+        foreach (
+            var (condition, offsets) in new[]
+            {
+                ("at>=2026-01-02", "0 1 2 3"),
+                ("at<2026-01-02", ""),
+                ("at>2026-01-02T03:04:05Z", "2 3"),
+                ("at<=2026-01-02T04:04:05+01:00", "0 1"),
+                ("at>2026-01-02T04:00:00", "3"),
+            }
+        )
+        {
+            var found = (await broker.RunAsync($"consume times -o table --field {condition}")).Rows.Skip(1);
+            Assert.Equal((condition, offsets), (condition, string.Join(' ', found.Select(row => row.Split(' ')[1]))));
+        }
+    }
+
+    [Fact]
     public async Task An_empty_key_is_a_filter_too()
     {
         await broker.CreateAsync("unkeyed", 1, "without");
@@ -70,6 +102,7 @@ public sealed class SearchTests(SharedBroker broker)
     [InlineData("--field a=>1", "Write the equals sign last")]
     [InlineData("--field a=~b", "Write the equals sign last")]
     [InlineData("--field a>b", "needs a number")]
+    [InlineData("--field a>2026-13-01", "or a time like")]
     [InlineData("--field ''", "--field is empty")]
     [InlineData("--header ''", "--header is empty")]
     [InlineData("--ignore-case", "--ignore-case needs")]

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using FlyMQ.Schemas.Values;
 
 namespace FlyMQ.Admin.Browsing;
 
@@ -21,6 +22,7 @@ internal sealed class JsonField
     private readonly byte[] _path;
     private readonly string? _operator;
     private readonly string _operand;
+    private readonly Int128? _time;
     private readonly StringComparison _comparison;
 
     /// <exception cref="FormatException">The text is no condition.</exception>
@@ -45,20 +47,23 @@ internal sealed class JsonField
             throw new FormatException("Compare with one equals sign. For a text that begins with one, use ~.");
         }
 
-        if (
-            _operator is "="
-            && (_operand is ['~', ..] || (_operand is ['<' or '>', .. var rest] && Compare(rest, rest) is not null))
-        )
+        if (_operator is "=" && (_operand is ['~', ..] || (_operand is ['<' or '>', .. var rest] && IsBound(rest))))
         {
             throw new FormatException(
                 "Write the equals sign last, as in >=, and ~ alone. Put a text like that in double quotes."
             );
         }
 
-        if (_operator is ['<' or '>', ..] && Compare(_operand, _operand) is null)
+        if (_operator is ['<' or '>', ..] && !IsBound(_operand))
         {
-            throw new FormatException($"{_operator} needs a number.");
+            throw new FormatException(
+                $"{_operator} needs a number, or a time like 2026-01-02 or 2026-01-02T03:04:05Z."
+            );
         }
+
+        _time = TimeOf(_operand);
+
+        static bool IsBound(string text) => Compare(text, text) is not null || TimeOf(text) is not null;
 
         static bool IsNoIndex(string part) =>
             part.Split(']') is not [var index, "" or ['.', ..]]
@@ -90,6 +95,12 @@ internal sealed class JsonField
             return false;
         }
     }
+
+    /// <summary>The nanoseconds since 1970; null if it is no time. A date is its midnight, and the zone is UTC by default.</summary>
+    private static Int128? TimeOf(string text) =>
+        text is not [_, _, _, _, '-', ..] ? null
+        : text.Length == "2026-01-02".Length ? Instants.Parse($"{text}T00:00:00", isLocal: true)
+        : Instants.Parse(text, isLocal: false) ?? Instants.Parse(text, isLocal: true);
 
     /// <summary>Null unless both are numbers. Long ids differ in digits that a double drops.</summary>
     private static int? Compare(string one, string other)
@@ -192,11 +203,14 @@ internal sealed class JsonField
             "=" => IsEqual(field, isText),
             "!=" => !IsEqual(field, isText),
             "~" => field.Contains(_operand, _comparison),
-            "<" => Compare(field, _operand) < 0,
-            "<=" => Compare(field, _operand) <= 0,
-            ">" => Compare(field, _operand) > 0,
-            _ => Compare(field, _operand) >= 0,
+            "<" => CompareToBound(field) < 0,
+            "<=" => CompareToBound(field) <= 0,
+            ">" => CompareToBound(field) > 0,
+            _ => CompareToBound(field) >= 0,
         };
+
+    private int? CompareToBound(string field) =>
+        _time is { } time ? TimeOf(field)?.CompareTo(time) : Compare(field, _operand);
 
     private bool IsEqual(string field, bool isText) =>
         field.Equals(_operand, _comparison)
