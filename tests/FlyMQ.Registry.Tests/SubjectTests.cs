@@ -11,6 +11,23 @@ public sealed class SubjectTests(SharedRegistry shared)
     private readonly RegistryClient _registry = shared.Client;
     private readonly string _name = SharedRegistry.NewName();
 
+    [Theory]
+    [InlineData("{'type':'object'}")]
+    [InlineData("message M {}")]
+    public async Task A_schema_without_its_type_is_refused_as_Avro_and_told_so(string schema)
+    {
+        const string hint = "Without \"schemaType\"";
+
+        var (unnamed, named) = (
+            await _registry.RegisterAsync(_name, schema),
+            await _registry.RegisterAsync(_name, schema, "'schemaType':'AVRO'")
+        );
+
+        Assert.Equal((42201, 42201), (unnamed.Code, named.Code));
+        Assert.Contains(hint, unnamed.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain(hint, named.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_schema_has_one_id_in_all_subjects_and_a_version_in_each()
     {

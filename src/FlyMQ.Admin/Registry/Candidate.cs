@@ -48,7 +48,7 @@ internal sealed record Candidate(StoredSchema Schema, string? Flaw, bool IsNorma
         bool isImport
     )
     {
-        var parsed = ParsedSchema.Parse(StoredTexts.SourceOf(image, request.Format, request.Text, references));
+        var parsed = Parse(image, request, references);
         var printed = parsed.Print(normalize);
         ImmutableArray<StoredReference> sorted =
         [
@@ -112,6 +112,25 @@ internal sealed record Candidate(StoredSchema Schema, string? Flaw, bool IsNorma
                 return (version.Number, SchemaWork.Parse(settings.Image, settings.Image.Schemas[version.Id]));
             });
         return settings.Level.ProblemsOf(SchemaWork.Parse(settings.Image, Schema), older, OptionsOf(settings));
+    }
+
+    private static ParsedSchema Parse(
+        SchemaImage image,
+        SchemaRequest request,
+        ImmutableArray<StoredReference> references
+    )
+    {
+        try
+        {
+            return ParsedSchema.Parse(StoredTexts.SourceOf(image, request.Format, request.Text, references));
+        }
+        catch (SchemaException invalid)
+            when (request is { Format: SchemaFormat.Avro, NamesFormat: false } && !invalid.IsTooLarge)
+        {
+            throw new SchemaException(
+                $"{invalid.Message} Without \"schemaType\", JSON or PROTOBUF, it is read as AVRO."
+            );
+        }
     }
 
     /// <summary>Null if qualified names make it too long.</summary>

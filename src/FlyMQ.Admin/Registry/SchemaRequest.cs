@@ -13,6 +13,9 @@ internal sealed record SchemaRequest(SchemaFormat Format, string Text)
     /// <summary>A version of null is the latest.</summary>
     public IReadOnlyList<(string Name, string Subject, int? Version)> References { get; init; } = [];
 
+    /// <summary>False if the format is Avro by default.</summary>
+    public bool NamesFormat { get; init; }
+
     public string? Metadata { get; init; }
 
     public string? RuleSet { get; init; }
@@ -36,6 +39,7 @@ internal sealed record SchemaRequest(SchemaFormat Format, string Text)
                 ?? throw Invalid("The request needs the field \"schema\", with the schema as a string.")
         )
         {
+            NamesFormat = body["schemaType"] is not null,
             References = ReferencesOf(body["references"]),
             Metadata = Attached(body, "metadata"),
             RuleSet = Attached(body, "ruleSet"),

@@ -158,6 +158,7 @@ internal static class SchemaChangeRoutes
         return request with
         {
             Format = format,
+            NamesFormat = true,
             Metadata = body.Metadata is null ? latest?.Metadata : request.Metadata,
             RuleSet = body.RuleSet is null ? latest?.RuleSet : request.RuleSet,
         };
