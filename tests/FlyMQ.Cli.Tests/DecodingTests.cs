@@ -1,4 +1,5 @@
 using System.Net.Http.Json;
+using System.Text;
 using System.Text.Json.Nodes;
 
 namespace FlyMQ.Cli.Tests;
@@ -82,6 +83,8 @@ public sealed class DecodingTests(SharedBroker broker)
         );
         run.FailedWith("Wrote 2 records");
         Assert.Equal(["""{"n":1}""", """{"n":0}"""], (await broker.RunAsync("consume proto --decode")).Lines);
+        var first = (await broker.RunAsync("consume proto --decode -n 1 -o json")).Json;
+        Assert.Equal("B", first.GetProperty("value_message").GetString());
         Assert.Equal(
             [
                 [8, 1],
@@ -89,10 +92,67 @@ public sealed class DecodingTests(SharedBroker broker)
             ],
             broker.Read("proto").Select(record => record.Message.Value)
         );
+        (await broker.TryAsync(produce, "{\n  \"n\": 1\n}\n")).FailedWith(
+            "Each line is a record, and this JSON has several."
+        );
         (await broker.TryAsync("produce proto --encode", "{}")).FailedWith("The subject 'proto-value' does not exist.");
         (await broker.TryAsync("produce proto --key-version 1", "{}")).FailedWith("need --key-subject");
         (await broker.TryAsync("produce proto --schema-in-header", "{}")).FailedWith("needs --encode");
         (await broker.TryAsync("consume proto --decode --value-as hex -i")).FailedWith("needs something to search for");
+    }
+
+    [Fact]
+    public async Task Whoever_forgets_to_encode_or_to_decode_is_told_of_the_subject()
+    {
+        await RegisterAsync("forgetful-key", "\"string\"");
+        await RegisterAsync("forgetful-value", Order);
+        await broker.CreateAsync("forgetful");
+        await broker.CreateAsync("forget");
+        async Task<string> NotesAsync(string line, string input = "", bool atTerminal = false) =>
+            (await broker.RunAsync(line, input, atTerminal: atTerminal)).Error.Trim();
+
+        Assert.Equal("", await NotesAsync("produce forgetful --encode", "{\"id\": 1}"));
+        Assert.Equal("", await NotesAsync("produce forgetful --encode --schema-in-header", "{\"id\": 2}"));
+        Assert.Equal(
+            "",
+            await NotesAsync("produce forgetful -i json", (await broker.RunAsync("consume forgetful -o json")).Output)
+        );
+        Assert.Equal("", await NotesAsync("produce forget", "{}"));
+        Assert.Equal(
+            "flymq-cli: A value is not encoded, although the registry has the subject forgetful-value. Its deserializers cannot read that. --encode encodes JSON.",
+            await NotesAsync("produce forgetful", "{}\n{}")
+        );
+        Assert.EndsWith(
+            "--key-subject forgetful-key encodes JSON.",
+            await NotesAsync("produce forgetful --encode --key-separator |", "anna|{\"id\": 1}"),
+            StringComparison.Ordinal
+        );
+
+        const string note =
+            "flymq-cli: The registry has the subject forgetful-value. --decode shows and searches its records as JSON.";
+        Assert.Equal(note, await NotesAsync("consume forgetful --field id=1"));
+        Assert.Contains(note, await NotesAsync("consume forgetful", atTerminal: true), StringComparison.Ordinal);
+        Assert.Equal("", await NotesAsync("consume forgetful"));
+        Assert.Equal("", await NotesAsync("consume forgetful --field id=1 --decode"));
+    }
+
+    [Theory]
+    [InlineData("utf-8")]
+    [InlineData("utf-16")]
+    public async Task A_file_is_encoded_as_an_editor_has_saved_it(string encoding)
+    {
+        var (topic, path) = ($"saved-{encoding}", Path.Combine(broker.Folder, $"{encoding}.json"));
+        await RegisterAsync($"{topic}-value", Order);
+        await broker.CreateAsync(topic);
+        await File.WriteAllTextAsync(
+            path,
+            "{\r\n  \"id\": 1,\r\n  \"note\": \"Köln\"\r\n}\r\n",
+            Encoding.GetEncoding(encoding)
+        );
+
+        await broker.RunAsync($"produce {topic} --encode --input files '{path}'");
+
+        Assert.Equal(["""{"id":1,"note":"Köln"}"""], (await broker.RunAsync($"consume {topic} --decode")).Lines);
     }
 
     private static byte[] Framed(int id, params byte[] payload) =>

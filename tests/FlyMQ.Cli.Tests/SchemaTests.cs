@@ -70,6 +70,9 @@ public sealed class SchemaTests(SharedBroker broker) : IDisposable
             "'a.proto' is none of the schema's references"
         );
         await broker.RunAsync("schemas register parcels - --reference a.proto=shop/a.proto", parcel);
+        (await broker.TryAsync("schemas check parcels -", parcel)).FailedWith(
+            "needs its own --reference. The latest has: a.proto=shop/a.proto:1"
+        );
         Assert.Contains(
             "Refers to a.proto=shop/a.proto:1",
             (await broker.RunAsync("schemas show parcels")).Error,
@@ -97,7 +100,10 @@ public sealed class SchemaTests(SharedBroker broker) : IDisposable
     public async Task Levels_and_modes_are_set_and_inherited_again()
     {
         await broker.RunAsync("schemas alter tuned --compatibility full-transitive --policy lenient --mode readonly");
-        await broker.RunAsync("schemas alter tuned --mode readwrite --dry-run");
+        Assert.Equal(
+            ["The subject tuned, which has no version yet, would be given mode=READWRITE."],
+            (await broker.RunAsync("schemas alter tuned --mode readwrite --dry-run")).Lines
+        );
         Assert.Equal(
             "{'compatibilityLevel':'FULL_TRANSITIVE','compatibilityPolicy':'LENIENT'}",
             await _registry.AskAsync("GET /config/tuned")

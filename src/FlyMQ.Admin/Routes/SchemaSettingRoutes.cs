@@ -80,9 +80,12 @@ internal static class SchemaSettingRoutes
             );
         }
 
-        await call.Registry.Settings.ChangeAsync(call.RegistryCaller, subject, Change);
+        var found = await call.Registry.Settings.ChangeAsync(call.RegistryCaller, subject, Change);
         return call.Changed(
-            subject is null ? "The registry" : $"The subject {subject}",
+            subject is null ? "The registry"
+                // Its name may have been mistyped.
+                : found.Image.SubjectOf(subject).Versions.IsEmpty ? $"The subject {subject}, which has no version yet,"
+                : $"The subject {subject}",
             $"given {string.Join(", ", given.Select(one => $"{one.Setting.Field}={one.Value}"))}"
         );
 

@@ -127,6 +127,12 @@ internal static class ConsumeCommand
 
         // The first request does not wait, so that the position is fixed before anything can fail.
         await pages.ReadAsync(output, limit, waits: false);
+        // A pipe without a search wants the bytes.
+        if (!run.Get(SearchOptions.Decode) && (run.Terminal.IsOutputTerminal || search != plain))
+        {
+            await TellOfSchemaAsync(run, progress);
+        }
+
         if (follows)
         {
             await FollowAsync(run, pages, output, held, open, progress);
@@ -152,6 +158,18 @@ internal static class ConsumeCommand
         {
             var since = run.Get(From) is { Time: not null } from ? $" from {from.Describe(DateTimeOffset.UtcNow)}" : "";
             run.Terminal.Tell($"No record was found{since}. --follow waits for new ones.");
+        }
+    }
+
+    private static async Task TellOfSchemaAsync(Invocation run, ProgressLine progress)
+    {
+        var (ofKeys, ofValues) = await TopicSubjects.FindAsync(run);
+        if ((ofValues ?? ofKeys) is { } subject)
+        {
+            progress.Clear();
+            run.Terminal.Tell(
+                $"flymq-cli: The registry has the subject {subject}. --decode shows and searches its records as JSON."
+            );
         }
     }
 

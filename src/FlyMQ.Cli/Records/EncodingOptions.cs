@@ -32,6 +32,12 @@ internal static class EncodingOptions
             : null;
     }
 
+    public static bool EncodesValues(Invocation run) => Value.HasSubject(run) || run.Get(Encode);
+
+    /// <summary>The notes for what the options leave as it is.</summary>
+    public static EncodingNotes NotesOf(Invocation run, TopicSubjects subjects, Action<string> tell) =>
+        new(Key.HasSubject(run) ? null : subjects.OfKeys, EncodesValues(run) ? null : subjects.OfValues, tell);
+
     private sealed class OfPart(string part)
     {
         private readonly Option<string?> _subject = Inputs.Text(
@@ -51,6 +57,8 @@ internal static class EncodingOptions
         );
 
         public Option[] All => [_subject, _version, _message];
+
+        public bool HasSubject(Invocation run) => run.Get(_subject) is not null;
 
         public ApiPath AddTo(ApiPath path, Invocation run, string? usualSubject)
         {

@@ -12,6 +12,9 @@ internal sealed class EncodingOutbox(AdminCalls api, ApiPath path, IOutbox inner
     /// <summary>A request to that route has 16 MiB, in which the quotes of JSON are escaped.</summary>
     private const int MaxJsonBytes = 8 << 20;
 
+    private const string IndentedJson =
+        "Each line is a record, and this JSON has several. Join them, for example with jq -c, or send a file with --input files.";
+
     private readonly JsonRecords _records = new();
 
     public int MaxRecordBytes => Math.Min(inner.MaxRecordBytes, MaxJsonBytes);
@@ -47,7 +50,8 @@ internal sealed class EncodingOutbox(AdminCalls api, ApiPath path, IOutbox inner
             var (failed, reasons) = added > 0 ? await inner.SendAsync() : (0, []);
             if ((problem ?? (added == encoded.Records.Count ? encoded.Error : null)) is { } error)
             {
-                reasons.Add((all[done].Place, error));
+                var isIndented = all[done].Record.Value?.Trim() is "{" or "[";
+                reasons.Add((all[done].Place, isIndented ? IndentedJson : error));
             }
 
             if (reasons.Count > 0)

@@ -3,6 +3,7 @@ using FlyMQ.Cli.Commands;
 using FlyMQ.Cli.Output;
 using FlyMQ.Cli.Parsing;
 using FlyMQ.Cli.Terminals;
+using FlyMQ.Files;
 
 namespace FlyMQ.Cli.Records;
 
@@ -35,6 +36,8 @@ internal static class ProduceCommand
             ?? new JsonOutbox(run.Api, TopicCommands.PathOf(run, "records").With("dry_run", isDryRun));
         using var encoder = encoding is null ? null : await EncodingOutbox.OpenAsync(run.Api, encoding, plain);
         var outbox = encoder ?? plain;
+        // A broker without the route for batches is older than the registry.
+        var subjects = plain is BatchOutbox ? await TopicSubjects.FindAsync(run) : TopicSubjects.None;
         var isTyped = run.Terminal.IsInputTerminal && files.Contains(StandardInput);
         if (isTyped)
         {
@@ -42,7 +45,9 @@ internal static class ProduceCommand
         }
 
         using var progress = new ProgressLine(run.Terminal, isTyped ? TimeSpan.MaxValue : ProgressLine.UsualDelay);
-        var sender = new RecordSender(outbox, options.Complete, progress, run.Cancellation);
+        var hasJsonFiles = options.HasWholeFiles && EncodingOptions.EncodesValues(run);
+        var notes = EncodingOptions.NotesOf(run, subjects, Tell);
+        var sender = new RecordSender(outbox, Complete, progress, run.Cancellation);
         try
         {
             foreach (var file in files)
@@ -75,6 +80,14 @@ internal static class ProduceCommand
                 new Report().Line(Summary())
             )
         );
+
+        // A file that is to be encoded is text, in whichever encoding it was saved.
+        InputRecord Complete(InputRecord record) =>
+            notes.Pass(
+                options.Complete(
+                    hasJsonFiles ? record with { Value = WrittenText.AsUtf8(record.Value!.Value.Span) } : record
+                )
+            );
 
         void Tell(string line)
         {

@@ -126,6 +126,8 @@ internal sealed class ProduceOptions
     /// <summary>Whether the input may be in another encoding than UTF-8.</summary>
     public bool IsText => !_isRaw && _format != Files;
 
+    public bool HasWholeFiles => _format == Files;
+
     /// <summary>The reader of one input.</summary>
     /// <inheritdoc cref="LineFormat"/>
     public IRecordFormat NewFormat(int maxBytes, Action<string> tell) =>

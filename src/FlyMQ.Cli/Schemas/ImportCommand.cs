@@ -112,7 +112,7 @@ internal static class ImportCommand
         catch (ApiException error)
         {
             throw new IOException(
-                $"{error.Message} The import has ended after {copy.Added + copy.Present} of {Words.Count(versions.Count, "version")}. It can be repeated.",
+                $"The import has ended after {copy.Added + copy.Present} of {Words.Count(versions.Count, "version")}. It can be repeated. {error.Message}",
                 error
             );
         }

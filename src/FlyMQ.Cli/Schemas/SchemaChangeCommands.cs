@@ -122,13 +122,37 @@ internal static class SchemaChangeCommands
         );
     }
 
-    private static Task<T> PostAsync<T>(Invocation run, string part, NewSchema schema, bool isDryRun) =>
-        run.Api.SendAsync<T>(
-            HttpMethod.Post,
-            ApiPath
-                .Of("subjects", run.Get(Subject), part)
-                .With("normalize", run.Get(Normalize))
-                .With("dry_run", isDryRun),
-            Json.Of(schema)
-        );
+    private static async Task<T> PostAsync<T>(Invocation run, string part, NewSchema schema, bool isDryRun)
+    {
+        var path = ApiPath.Of("subjects", run.Get(Subject), part).With("normalize", run.Get(Normalize));
+        try
+        {
+            return await run.Api.SendAsync<T>(HttpMethod.Post, path.With("dry_run", isDryRun), Json.Of(schema));
+        }
+        catch (ApiException invalid) when (invalid.Status == 400 && schema.References is [])
+        {
+            if (await LatestReferencesAsync(run) is not [_, ..] references)
+            {
+                throw;
+            }
+
+            var written = references.Select(one => $"{one.Name}={one.Subject}:{one.Version}");
+            throw new IOException(
+                $"{invalid.Message} A new version needs its own --reference. The latest has: {string.Join(", ", written)}",
+                invalid
+            );
+        }
+    }
+
+    private static async Task<IReadOnlyList<SchemaReference>> LatestReferencesAsync(Invocation run)
+    {
+        try
+        {
+            return (await run.Api.GetAsync<SchemaDetail>(VersionPath(run.Get(Subject), null))).References;
+        }
+        catch (ApiException error) when (error.Status is 400 or 404)
+        {
+            return [];
+        }
+    }
 }
