@@ -7,15 +7,12 @@ using FlyMQ.Records;
 namespace FlyMQ.Broker.Sharing;
 
 /// <summary>
-/// One share group in one partition, while this node leads that under one epoch. It gives a <see cref="ShareWindow"/>
+/// One share group in one partition, while this node leads that under one epoch. It gives a <see cref="LedWindow"/>
 /// its lock, its clock and its waiting fetches. <see cref="ShareJobs"/> does the window's I/O, without the lock.
 /// </summary>
 /// <remarks>Any thread. An instance that has ended stays so, and the next fetch makes another.</remarks>
 internal sealed class LedShare : IPartitionWatcher
 {
-    /// <summary>So often an unused window is dropped, and a used one asks whether its group has been reset.</summary>
-    private const int UpkeepMs = 30_000;
-
     /// <summary>The node's memory hears of changes in steps of this size.</summary>
     private const int ChargeBytes = 16 << 10;
 
@@ -31,17 +28,11 @@ internal sealed class LedShare : IPartitionWatcher
     private readonly ITimer _timer;
 
     // Under the lock.
-    private ShareWindow? _window;
+    private readonly LedWindow _led;
     private TaskCompletionSource? _progress;
-    private long _usableVersion,
-        _imageVersion = -1,
+    private long _imageVersion = -1,
         _chargedBytes,
-        _armedForMs,
-        _upkeepAtMs;
-    private bool _isStoring,
-        _isBurying,
-        _wasUsed = true,
-        _coordinatorLacksMemory;
+        _armedForMs = long.MaxValue;
     private volatile bool _hasEnded;
 
     /// <param name="ended">Is called once, under the lock.</param>
@@ -60,6 +51,7 @@ internal sealed class LedShare : IPartitionWatcher
         _parts = parts;
         _jobs = jobs;
         _ended = ended;
+        _led = new LedWindow(Now().NowMs);
         _timer = parts.Time.CreateTimer(
             static s => ((LedShare)s!).OnTimer(),
             this,
@@ -93,13 +85,10 @@ internal sealed class LedShare : IPartitionWatcher
         {
             lock (_gate)
             {
-                return _window?.Totals ?? default;
+                return _led.Window?.Totals ?? default;
             }
         }
     }
-
-    /// <summary>The window, if fetches may use it. Under the lock.</summary>
-    private ShareWindow? Usable => _window?.Changes.StoredVersion >= _usableVersion ? _window : null;
 
     public void Start()
     {
@@ -108,9 +97,6 @@ internal sealed class LedShare : IPartitionWatcher
             if (!_hasEnded)
             {
                 Partition.Watch(this);
-                _upkeepAtMs = Now().NowMs + UpkeepMs;
-                _armedForMs = _upkeepAtMs;
-                _timer.Change(TimeSpan.FromMilliseconds(UpkeepMs), Timeout.InfiniteTimeSpan);
                 _jobs.Load(this);
             }
         }
@@ -118,7 +104,7 @@ internal sealed class LedShare : IPartitionWatcher
         OnAdvanced(Partition, 0);
     }
 
-    /// <summary>Begins to serve what a load has returned, once the group's start is stored.</summary>
+    /// <inheritdoc cref="LedWindow.Open"/>
     public void Open(ShareAnswer loaded, long startOffset)
     {
         var window = new ShareWindow(
@@ -131,34 +117,30 @@ internal sealed class LedShare : IPartitionWatcher
         window.Tick(Now());
         lock (_gate)
         {
-            if (!_hasEnded)
-            {
-                _window = window;
-                _usableVersion = window.Changes.Version;
-                _coordinatorLacksMemory = loaded.LacksMemory;
-                AfterChange();
-                SignalProgress();
-            }
+            _led.Open(window, loaded.LacksMemory);
+            AfterChange();
+            SignalProgress();
         }
     }
 
-    /// <summary>Delivers nothing until the coordinator has confirmed the state. The group may have been reset.</summary>
-    public void Confirm() =>
-        Change(window =>
+    /// <inheritdoc cref="LedWindow.Confirm"/>
+    public void Confirm()
+    {
+        lock (_gate)
         {
-            window.Changes.RequestStore();
-            _usableVersion = window.Changes.Version;
-        });
+            _led.Confirm();
+            AfterChange();
+        }
+    }
 
-    /// <summary>The next thing to read for a fetch; null if there is none.</summary>
-    /// <param name="from">The fetch can take no lower offset.</param>
+    /// <inheritdoc cref="LedWindow.NextStep"/>
     public ShareStep? NextStep(long from)
     {
         lock (_gate)
         {
-            _wasUsed = true;
+            _led.NoteUse();
             FollowSurroundings();
-            return StepOf(Usable, from);
+            return StepOf(from);
         }
     }
 
@@ -167,7 +149,7 @@ internal sealed class LedShare : IPartitionWatcher
     {
         lock (_gate)
         {
-            var goesOn = Usable?.Acquire(from, read.Batches, demand, Now(), acquired) == true;
+            var goesOn = _led.Usable?.Acquire(from, read.Batches, demand, Now(), acquired) == true;
             AfterChange();
             return goesOn;
         }
@@ -178,7 +160,7 @@ internal sealed class LedShare : IPartitionWatcher
     {
         lock (_gate)
         {
-            if (_window is { } window)
+            if (_led.Window is { } window)
             {
                 change(window);
                 AfterChange();
@@ -191,29 +173,23 @@ internal sealed class LedShare : IPartitionWatcher
     /// <returns>Also after an error that is not the change's own, the change may be stored.</returns>
     public ValueTask<ErrorCode> CommitAsync(Func<ShareWindow, ErrorCode> change, CancellationToken abandoned)
     {
-        WindowChanges changes;
+        ErrorCode error;
         long version;
         lock (_gate)
         {
-            _wasUsed = true;
             FollowSurroundings();
-            var error = _window is null ? ErrorCode.InvalidRecordState : change(_window);
+            (error, version) = _led.Commit(change);
             AfterChange();
-            if (error != ErrorCode.None)
-            {
-                return ValueTask.FromResult(error);
-            }
-
-            changes = _window!.Changes;
-            version = changes.Version;
         }
 
-        return UntilAsync(() => changes.StoredVersion >= version, abandoned);
+        return error != ErrorCode.None
+            ? ValueTask.FromResult(error)
+            : UntilAsync(() => _led.OutcomeOf(version), abandoned);
     }
 
     /// <summary>Waits until the state is loaded and confirmed.</summary>
     public ValueTask<ErrorCode> UntilUsableAsync(CancellationToken abandoned) =>
-        UntilAsync(() => Usable is not null, abandoned);
+        UntilAsync(_led.OutcomeOfLoad, abandoned);
 
     /// <summary>Lets a fetch wait until it is the first in line and there is something to read.</summary>
     /// <returns>Its place, for <see cref="StopWaiting"/>. Null if it need not wait.</returns>
@@ -221,7 +197,7 @@ internal sealed class LedShare : IPartitionWatcher
     {
         lock (_gate)
         {
-            return _hasEnded || StepOf(Usable, from: 0) is not null ? null : _fetches.AddLast(woken);
+            return _hasEnded || StepOf(from: 0) is not null ? null : _fetches.AddLast(woken);
         }
     }
 
@@ -247,27 +223,39 @@ internal sealed class LedShare : IPartitionWatcher
     {
         lock (_gate)
         {
-            _isStoring = _window?.Changes.WantsStore == true;
-            return _isStoring ? _window!.Changes.BeginStore(_window.NextOffset) : null;
+            return _led.BeginStore();
         }
     }
 
-    public void EndStore(ShareAnswer answer) =>
-        Change(window =>
+    public void EndStore(ShareAnswer answer)
+    {
+        lock (_gate)
         {
-            window.Changes.EndStore(isCommitted: answer.Error == ErrorCode.None);
-            _coordinatorLacksMemory = answer.Error == ErrorCode.None ? answer.LacksMemory : _coordinatorLacksMemory;
+            _led.EndStore(answer);
+            AfterChange();
             SignalProgress();
-        });
+        }
+    }
 
     /// <returns>Null if no letter is to be written. The next death then starts another job.</returns>
-    public (List<DyingRecord> Records, ShareRules Rules)? NextDying(int max)
+    public (List<DyingRecord> Records, ShareRules Rules)? BeginLetters(int max)
     {
         lock (_gate)
         {
             FollowSurroundings();
-            _isBurying = _window?.HasDying == true;
-            return _isBurying ? (_window!.Dying(max), _window.Rules) : null;
+            var next = _led.BeginLetters(max);
+            AfterChange();
+            return next;
+        }
+    }
+
+    /// <inheritdoc cref="LedWindow.EndLetters"/>
+    public void EndLetters(List<DyingRecord> records, int committed)
+    {
+        lock (_gate)
+        {
+            _led.EndLetters(records, committed);
+            AfterChange();
         }
     }
 
@@ -290,26 +278,8 @@ internal sealed class LedShare : IPartitionWatcher
     {
         lock (_gate)
         {
-            if (_hasEnded)
-            {
-                return;
-            }
-
-            Error = error;
-            _hasEnded = true;
-            _window = null;
-            _ended(this);
-            Partition.Unwatch(this);
-            _timer.Dispose();
-            _parts.Memory.Change(-_chargedBytes, payer: "");
-            SignalProgress();
-            foreach (var fetch in _fetches)
-            {
-                fetch.TrySetResult();
-            }
-
-            // The callbacks run on the thread pool, because this may be the journal's thread.
-            _ = _ending.CancelAsync();
+            _led.End(error);
+            AfterChange();
         }
     }
 
@@ -319,7 +289,7 @@ internal sealed class LedShare : IPartitionWatcher
         return new ShareTime((long)_parts.Time.GetElapsedTime(0).TotalMilliseconds, earliestMs, latestMs - earliestMs);
     }
 
-    private async ValueTask<ErrorCode> UntilAsync(Func<bool> isDone, CancellationToken abandoned)
+    private async ValueTask<ErrorCode> UntilAsync(Func<ErrorCode?> outcomeOrNull, CancellationToken abandoned)
     {
         var began = _parts.Time.GetTimestamp();
         while (true)
@@ -327,11 +297,9 @@ internal sealed class LedShare : IPartitionWatcher
             Task progress;
             lock (_gate)
             {
-                if (isDone() || _hasEnded)
+                if (outcomeOrNull() is { } outcome)
                 {
-                    return isDone() ? ErrorCode.None
-                        : Error == ErrorCode.None ? ErrorCode.NotLeaderOrFollower
-                        : Error;
+                    return outcome;
                 }
 
                 progress = (
@@ -358,60 +326,45 @@ internal sealed class LedShare : IPartitionWatcher
         _progress = null;
     }
 
-    private ShareStep? StepOf(ShareWindow? window, long from)
+    private ShareStep? StepOf(long from)
     {
-        if (window is null)
-        {
-            return null;
-        }
-
-        var (view, rules) = (Partition.View, window.Rules);
-        var end = (rules.ReadsCommitted ? view.LastStableOffset : view.HighWatermark).Value;
-        var isOutOfRecords = window.OffsetToAcquire() >= end && window.Totals.Acquired < rules.MaxLocks;
-        var offset = isOutOfRecords ? window.OffsetToInspect : window.OffsetToAcquire(from);
-        return offset < end ? new ShareStep(offset, IsInspection: isOutOfRecords, rules) : null;
+        var view = Partition.View;
+        return _led.NextStep(from, view.HighWatermark.Value, view.LastStableOffset.Value);
     }
 
     /// <summary>Tells the window of new settings, deleted records and the node's memory. Under the lock.</summary>
     private void FollowSurroundings()
     {
-        if (_window is not { } window)
-        {
-            return;
-        }
-
-        window.LacksMemory = _coordinatorLacksMemory || _parts.Memory.Used > _parts.Memory.Limit;
-        if (_parts.Metadata.Image.Version is var version && version != _imageVersion)
+        if (_led.Window is { } window && _parts.Metadata.Image.Version is var version && version != _imageVersion)
         {
             _imageVersion = version;
             window.Follow(_parts.RulesOf(Key.Group));
         }
 
-        window.SkipDeleted(Partition.View.LogStartOffset.Value);
+        _led.Follow(Partition.View.LogStartOffset.Value, _parts.Memory.Used > _parts.Memory.Limit);
     }
 
     /// <summary>Starts whatever the window wants now. Under the lock.</summary>
     private void AfterChange()
     {
-        if (_window is not { } window)
+        if (_led.Ending is { } error)
         {
+            Close(error);
             return;
         }
 
         FollowSurroundings();
-        if (window.Changes.WantsStore && !_isStoring)
+        if (_led.TryStartStoring())
         {
-            _isStoring = true;
             _jobs.Store(this);
         }
 
-        if (window.HasDying && !_isBurying)
+        if (_led.TryStartBurying())
         {
-            _isBurying = true;
             _jobs.Bury(this);
         }
 
-        if (Math.Abs(window.Bytes - _chargedBytes) >= ChargeBytes || _chargedBytes == 0)
+        if (_led.Window is { } window && (Math.Abs(window.Bytes - _chargedBytes) >= ChargeBytes || _chargedBytes == 0))
         {
             var bytes = Math.Max(window.Bytes, ChargeBytes / 8);
             _parts.Memory.Change(bytes - _chargedBytes, payer: "");
@@ -419,8 +372,31 @@ internal sealed class LedShare : IPartitionWatcher
         }
 
         var now = Now();
-        Arm(now, Math.Min(window.MsUntilTick(now), _upkeepAtMs - now.NowMs));
+        Arm(now, _led.MsUntilTick(now));
         WakeOne();
+    }
+
+    private void Close(ErrorCode error)
+    {
+        if (_hasEnded)
+        {
+            return;
+        }
+
+        Error = error;
+        _hasEnded = true;
+        _ended(this);
+        Partition.Unwatch(this);
+        _timer.Dispose();
+        _parts.Memory.Change(-_chargedBytes, payer: "");
+        SignalProgress();
+        foreach (var fetch in _fetches)
+        {
+            fetch.TrySetResult();
+        }
+
+        // The callbacks run on the thread pool, because this may be the journal's thread.
+        _ = _ending.CancelAsync();
     }
 
     private void Arm(ShareTime now, long waitMs)
@@ -434,7 +410,7 @@ internal sealed class LedShare : IPartitionWatcher
 
     private void WakeOne()
     {
-        while (_fetches.First is { } first && StepOf(Usable, from: 0) is not null)
+        while (_fetches.First is { } first && StepOf(from: 0) is not null)
         {
             _fetches.RemoveFirst();
             if (first.Value.TrySetResult())
@@ -448,34 +424,9 @@ internal sealed class LedShare : IPartitionWatcher
     {
         lock (_gate)
         {
-            var now = Now();
             _armedForMs = long.MaxValue;
-            _window?.Tick(now);
-            if (now.NowMs >= _upkeepAtMs)
-            {
-                if (
-                    !_wasUsed
-                    && _fetches.Count == 0
-                    && _window is null or { Totals: { Acquired: 0, Dying: 0 }, Changes.WantsStore: false }
-                )
-                {
-                    End(ErrorCode.None);
-                }
-
-                _wasUsed = false;
-                _upkeepAtMs = now.NowMs + UpkeepMs;
-                _window?.Changes.RequestStore();
-            }
-
-            if (!_hasEnded)
-            {
-                Arm(now, _upkeepAtMs - now.NowMs);
-                AfterChange();
-            }
+            _led.Tick(Now(), isAwaited: _fetches.Count > 0);
+            AfterChange();
         }
     }
 }
-
-/// <summary>A read that a fetch is to do for a window.</summary>
-/// <param name="IsInspection">True if the window wants keys and times, and false if it has records to give.</param>
-internal readonly record struct ShareStep(long Offset, bool IsInspection, ShareRules Rules);

@@ -69,14 +69,9 @@ internal sealed class ShareJobs(ShareParts parts, ShareCoordinators coordinators
         var loaded = await coordinators
             .LoadAsync(new LoadShare(share.Key, share.Epoch), share.Ending)
             .ConfigureAwait(false);
-        if (loaded.Error is ErrorCode.FencedLeaderEpoch or ErrorCode.GroupIdNotFound)
+        if (LedWindow.EndingOf(loaded) is { } error)
         {
-            // Clients know only these errors for a partition of a fetch.
-            share.End(
-                loaded.Error == ErrorCode.GroupIdNotFound
-                    ? ErrorCode.UnknownTopicOrPartition
-                    : ErrorCode.NotLeaderOrFollower
-            );
+            share.End(error);
             return true;
         }
 
@@ -107,14 +102,8 @@ internal sealed class ShareJobs(ShareParts parts, ShareCoordinators coordinators
             var answer = await coordinators
                 .StoreAsync(new StoreShare(share.Key, change), share.Ending)
                 .ConfigureAwait(false);
-            if (answer.Error == ErrorCode.FencedStateEpoch)
-            {
-                share.End(ErrorCode.None);
-                return;
-            }
-
             share.EndStore(answer);
-            failures = answer.Error == ErrorCode.None ? 0 : failures + 1;
+            failures = answer.Error == ErrorCode.None || share.HasEnded ? 0 : failures + 1;
             if (failures > 0)
             {
                 await PauseAsync(share, failures).ConfigureAwait(false);
@@ -126,13 +115,12 @@ internal sealed class ShareJobs(ShareParts parts, ShareCoordinators coordinators
     {
         var (group, partition) = (share.Key.Group, share.Key.Partition.Partition);
         var letters = new DeadLetters(group, share.Partition, share.Epoch, parts.Work.OpenedBytes);
-        for (var failures = 0; share.NextDying(LettersTogether) is var (dying, rules); )
+        for (var failures = 0; share.BeginLetters(LettersTogether) is var (dying, rules); )
         {
-            var (written, problem) =
-                rules.DeadLetterTopic.Length == 0
-                    ? (dying.Count, null)
-                    : await writer.WriteAsync(letters, dying, rules, partition, share.Ending).ConfigureAwait(false);
-            share.Change(window => window.Bury(dying.Take(written)));
+            var (written, problem) = await writer
+                .WriteAsync(letters, dying, rules, partition, share.Ending)
+                .ConfigureAwait(false);
+            share.EndLetters(dying, written);
             failures = problem is null ? 0 : failures + 1;
             if (failures == ToldAfterFailures)
             {
