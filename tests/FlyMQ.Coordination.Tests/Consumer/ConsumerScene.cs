@@ -51,6 +51,9 @@ internal sealed class ConsumerScene : ITopicLookup, IGroupListener
     /// <summary>Is asked for each decision with records. A number fails it after so many of them.</summary>
     public Func<Effects, int?>? FailsAfter { get; set; }
 
+    /// <summary>May change a decision's records before they are appended.</summary>
+    public Action<Effects>? Tamper { get; set; }
+
     public ShardContext Context => new(NowMs, Scene.Start + NowMs, this, MaxRecordBytes);
 
     public IEnumerable<string> TopicNames => _topics.Keys;
@@ -139,6 +142,7 @@ internal sealed class ConsumerScene : ITopicLookup, IGroupListener
     {
         var effects = new Effects();
         var result = decide(effects);
+        Tamper?.Invoke(effects);
         var count = effects.Records.Count;
         Assert.True(effects.MaySplit || effects.Records.Sum(record => record.Bytes) <= MaxRecordBytes);
         var appended = (count > 0 ? FailsAfter?.Invoke(effects) : null) ?? count;

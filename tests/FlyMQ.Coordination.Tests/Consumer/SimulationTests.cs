@@ -1,4 +1,5 @@
 using FlyMQ.Coordination.Groups.Consumer;
+using FlyMQ.Coordination.Groups.Consumer.Records;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 
@@ -11,14 +12,24 @@ namespace FlyMQ.Coordination.Tests.Consumer;
 /// </summary>
 public sealed class SimulationTests
 {
+    private const int DefaultSeeds = 60;
+
+    /// <summary>A mistake in the coordinator, which the simulation has to find.</summary>
+    public enum Mistake
+    {
+        None,
+        AnyEarlierEpochCommits,
+        ConversionFreesRevokedPartitions,
+    }
+
     [Fact]
     [Trait("scaled", "simulation")]
     public void The_invariants_hold_in_random_histories()
     {
         Dictionary<string, int> seen = [];
-        for (var seed = 1; seed <= TestSize.Of(60, 5000); seed++)
+        for (var seed = 1; seed <= TestSize.Of(DefaultSeeds, 5000); seed++)
         {
-            var history = new History(seed, seen);
+            var history = new History(seed, seen, Mistake.None);
             try
             {
                 history.Play();
@@ -41,6 +52,17 @@ public sealed class SimulationTests
         Assert.All(wanted, what => Assert.True(seen.GetValueOrDefault(what) >= 10, $"Too few of: {what}"));
     }
 
+    [Theory]
+    [InlineData(Mistake.AnyEarlierEpochCommits, "has overwritten a later owner's commit")]
+    [InlineData(Mistake.ConversionFreesRevokedPartitions, "A partition has two owners.")]
+    public void A_planted_mistake_is_found(Mistake mistake, string invariant) =>
+        Assert.Contains(
+            Enumerable
+                .Range(1, DefaultSeeds)
+                .Select(seed => Xunit.Record.Exception(new History(seed, [], mistake).Play)),
+            failure => failure?.Message.Contains(invariant, StringComparison.Ordinal) == true
+        );
+
     private sealed record Commit(Reader By, string MemberId, int Epoch, TopicIdPartition Partition, int Tenure);
 
     private sealed class History
@@ -50,6 +72,10 @@ public sealed class SimulationTests
         private readonly Random _random;
         private readonly Dictionary<string, int> _seen;
         private readonly ConsumerScene _scene;
+        private readonly Mistake _mistake;
+
+        // Then a member of the new protocol comes only while a cooperative one is revoking.
+        private readonly bool _isCooperative;
         private readonly List<Reader> _readers = [];
         private readonly List<Commit> _commits = [];
 
@@ -64,9 +90,9 @@ public sealed class SimulationTests
         private bool _isCalm;
         private int _numbers;
 
-        public History(int seed, Dictionary<string, int> seen)
+        public History(int seed, Dictionary<string, int> seen, Mistake mistake)
         {
-            (_random, _seen) = (new Random(seed), seen);
+            (_random, _seen, _mistake, _isCooperative) = (new Random(seed), seen, mistake, seed % 3 == 0);
             _scene = new ConsumerScene(new ConsumerGroupOptions { AssignmentIntervalMs = seed % 2 * 1000 });
             _scene.FailsAfter = effects =>
                 !Fails(0.04) ? null
@@ -74,6 +100,7 @@ public sealed class SimulationTests
                 : effects.MaySplit && !effects.Records.Exists(record => record.IsTombstone)
                     ? _random.Next(effects.Records.Count)
                 : 0;
+            _scene.Tamper = mistake == Mistake.ConversionFreesRevokedPartitions ? FreeAtConversion : null;
         }
 
         public List<string> Events { get; } = [];
@@ -105,14 +132,23 @@ public sealed class SimulationTests
         private string Act()
         {
             var reader = _readers.Count == 0 ? null : Pick(_readers);
+            if (_isCooperative && _kind == "classic" && reader is ClassicReader { ToRevoke.Count: > 0 } && Fails(0.3))
+            {
+                return Start(isClassic: false);
+            }
+
             switch (reader is null ? 0 : _random.Next(100))
             {
                 case < 4 when _readers.Count < 5:
-                    return Start();
+                    return Start(isClassic: _isCooperative || Fails(0.5));
                 case < 52:
                     return $"{reader!.Name} asks: {reader.Step()}";
                 case < 62:
-                    reader!.Revoke();
+                    // A client commits what it gives up, and need not wait for the answer.
+                    _commits.AddRange(
+                        reader!.ToRevoke.Where(_ => !_zombies.Contains(reader)).Select(p => CommitOf(reader, p))
+                    );
+                    reader.Revoke();
                     return $"{reader.Name} revokes";
                 case < 65:
                     _readers.Remove(reader!);
@@ -121,10 +157,10 @@ public sealed class SimulationTests
                     return Subscribe(reader!);
                 case < 74 when reader!.Owned.Count > 0 && !_zombies.Contains(reader):
                     var partition = Pick([.. reader.Owned]);
-                    _commits.Add(
-                        new Commit(reader, reader.MemberId, reader.Epoch, partition, _owners[partition].Tenure)
-                    );
-                    return $"{reader.Name} sends a commit of {_scene.Show([partition])}";
+                    _commits.Add(CommitOf(reader, partition));
+                    return Fails(0.5)
+                        ? $"{reader.Name} sends a commit of {_scene.Show([partition])}"
+                        : Deliver(_commits[^1]);
                 case < 82 when _commits.Count > 0:
                     return Deliver(Pick(_commits));
                 case < 88:
@@ -148,12 +184,26 @@ public sealed class SimulationTests
             }
         }
 
-        private string Start()
+        private Commit CommitOf(Reader reader, TopicIdPartition partition) =>
+            new(reader, reader.MemberId, reader.Epoch, partition, _owners[partition].Tenure);
+
+        private void FreeAtConversion(Effects effects)
+        {
+            for (var i = 0; _kind == "classic" && i < effects.Records.Count; i++)
+            {
+                if (effects.Records[i] is CurrentRecord { Value: { } current } record)
+                {
+                    effects.Records[i] = record with { Value = current with { Revoking = CurrentAssignment.Nothing } };
+                }
+            }
+        }
+
+        private string Start(bool isClassic)
         {
             var name = $"c{++_numbers}";
             var instance = _readers.Exists(other => other.InstanceId is not null) || Fails(0.7) ? null : "static";
-            Reader reader = Fails(0.5)
-                ? new ClassicReader(_scene, name) { IsCooperative = Fails(0.5) }
+            Reader reader = isClassic
+                ? new ClassicReader(_scene, name) { IsCooperative = _isCooperative || Fails(0.5) }
                 : new NewReader(_scene, name) { InstanceId = instance, Assignor = Fails(0.3) ? "range" : null };
             reader.LosesAnswer = () => Fails(0.08);
             reader.Assigned = NoteOwner;
@@ -191,7 +241,10 @@ public sealed class SimulationTests
                 _commits.Remove(commit);
             }
 
-            var error = _scene.Commit(commit.MemberId, commit.Epoch, commit.Partition, ++_numbers);
+            var present = _scene.Described?.Members.Find(member => member.MemberId == commit.MemberId)?.MemberEpoch
+                ?? 0;
+            var epoch = _mistake == Mistake.AnyEarlierEpochCommits ? Math.Max(commit.Epoch, present) : commit.Epoch;
+            var error = _scene.Commit(commit.MemberId, epoch, commit.Partition, ++_numbers);
             Count($"commit {error}");
             if (error == ErrorCode.None)
             {
